@@ -123,7 +123,7 @@ std::string trial_schema(std::string_view database) {
   return fmt::format("{}__try", database);
 }
 
-std::uint32_t sql_slot_of(std::string_view key, std::uint32_t slots) {
+std::uint32_t slot_of_key(std::string_view key, std::uint32_t slots) {
   const auto* bytes = static_cast<const Bytef*>(static_cast<const void*>(key.data()));
   return static_cast<std::uint32_t>(::crc32_z(0, bytes, key.size()) % slots);
 }

@@ -20,7 +20,7 @@ inline constexpr std::uint32_t slots_max = 256;
 
 /// The ids that a program has given to new rows, and their slots: `slots_max` if unknown.
 /// A negative id is in two's complement.
-using sql_given_ids = std::map<std::uint64_t, std::uint32_t>;
+using slots_by_id = std::map<std::uint64_t, std::uint32_t>;
 
 /// A column, as far as routing depends on it.
 struct table_column {
@@ -133,7 +133,7 @@ slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots);
 is_named_as_sql_slot(std::string_view schema, std::string_view database);
 
 /// `CRC32(key) % slots`, as a server computes it. An integer is in its plain decimal form.
-[[nodiscard]] std::uint32_t sql_slot_of(std::string_view key, std::uint32_t slots);
+[[nodiscard]] std::uint32_t slot_of_key(std::string_view key, std::uint32_t slots);
 
 /// Why a database for which the map `lags` is not used.
 [[nodiscard]] std::string text_for_outdated(std::string_view database);

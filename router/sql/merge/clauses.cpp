@@ -80,7 +80,7 @@ std::optional<row_limit> read_limit(const token_list& words, const block& x) {
   return is_valid && at == x.limit.end ? std::optional{result} : std::nullopt;
 }
 
-source source_of(const planning::sql_source& x, const sharded_database& database) {
+source source_of(const planning::table_source& x, const sharded_database& database) {
   auto result = source{.alias = lower_case(x.alias)};
   if (const auto found = database.tables.find(x.table.name);
       found != database.tables.end()) {
@@ -139,7 +139,7 @@ public:
 
   void run() {
     while (at_ < xs_.size()) {
-      if (xs_[at_].what == lexeme::kind::sign)
+      if (xs_[at_].what == lexeme::kind::symbol)
         take_sign();
       else if (wants_operand_)
         take_operand();
@@ -201,8 +201,7 @@ private:
       size += 2;
     const auto last = at_ + size - 1;
     if (ahead(size).is("(")) {
-      x.role
-        = size == 1 && is_sql_aggregate(x.id) ? token::use::aggregate : token::use::call;
+      x.role = size == 1 && is_aggregate(x.id) ? token::use::aggregate : token::use::call;
       x.size = size + ahead(size).size;
     } else {
       x.role = token::use::column;
@@ -366,7 +365,7 @@ std::string clauses::with_limit(std::uint64_t count) const {
 std::variant<sql_error, std::unique_ptr<clauses>> read_clauses(const merge_query& x) {
   auto result = std::make_unique<clauses>(x);
   const auto& words = result->words;
-  const auto tree = planning::read_sql_query({words, sharding_map{}}, {0, words.size()});
+  const auto tree = planning::parse_query({words, sharding_map{}}, {0, words.size()});
   if (
     !tree || words.is_shortened() || !has_only_known_clauses(words, tree->blocks.front()))
     return cannot_merge("a SELECT of this form", "Check its syntax");

@@ -51,7 +51,7 @@ dialect dialect_of(const merge_query& x) {
 std::string in_backticks(std::string_view name, syntax::pairs charset) {
   auto result = std::string{"`"};
   while (!name.empty()) {
-    const auto character = name.substr(0, sql_character_bytes(name, charset));
+    const auto character = name.substr(0, first_character_bytes(name, charset));
     result.append(character).append(character == "`" ? "`" : "");
     name.remove_prefix(character.size());
   }
@@ -554,7 +554,7 @@ private:
 
 } // namespace merging
 
-std::variant<sql_error, std::unique_ptr<merge>> plan_sql_merge(const merge_query& x) {
+std::variant<sql_error, std::unique_ptr<merge>> make_merge(const merge_query& x) {
   auto select = merging::read_clauses(x);
   if (auto* failure = std::get_if<sql_error>(&select))
     return std::move(*failure);

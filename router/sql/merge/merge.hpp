@@ -80,7 +80,7 @@ public:
 /// Returns a refusal, a merge, or null if the rows of the slots only have to be appended.
 /// The merge keeps nothing of `x` by reference.
 [[nodiscard]] std::variant<sql_error, std::unique_ptr<merge>>
-plan_sql_merge(const merge_query& x);
+make_merge(const merge_query& x);
 
 [[nodiscard]] sql_error merge_too_large(std::size_t bytes_max);
 

@@ -384,7 +384,7 @@ private:
 constexpr std::size_t added_bytes_max = std::size_t{1} << 20;
 
 token bracket_token(std::string_view sign) {
-  return token{{lexeme::kind::sign, sign, sign, sql_id(sign)}};
+  return token{{lexeme::kind::symbol, sign, sign, sql_id(sign)}};
 }
 
 } // namespace

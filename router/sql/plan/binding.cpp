@@ -38,12 +38,12 @@ bool columns::spend(std::size_t steps) {
   return steps_left_ > 0;
 }
 
-std::vector<std::string_view> columns::joined_names(const sql_condition& x) {
+std::vector<std::string_view> columns::joined_names(const row_condition& x) {
   auto result = std::vector<std::string_view>{};
-  if (x.what == sql_condition::kind::using_columns)
+  if (x.what == row_condition::kind::using_columns)
     for (auto i = x.words.first; i < x.words.end; i += 2)
       result.push_back(words_.name(i));
-  if (x.what == sql_condition::kind::natural)
+  if (x.what == row_condition::kind::natural)
     for (auto i = x.scope.sources.first; i < x.scope.sources.end && spend(1); ++i)
       if (const auto& table = query_.sources[i].table; table.is_split())
         if (const auto* key = table.layout->column(table.layout->key))
@@ -59,7 +59,7 @@ std::optional<column_use> columns::find(range words, planning::scope scope) {
   const auto x = name_parts{
     words.size() > 1 ? words_.name(words.end - 3) : std::string_view{},
     words_.name(words.end - 1)};
-  for (; scope.block != sql_nowhere; scope = query_.blocks[scope.block].outer) {
+  for (; scope.block != no_index; scope = query_.blocks[scope.block].outer) {
     if (scope.has_aliases && x.table.empty())
       break;
     if (const auto found = look_up(x, scope); found.is_final)
@@ -114,7 +114,7 @@ bool columns::is_hidden(std::string_view name, std::size_t source, range seen) {
 std::optional<column_use>
 columns::find_in_derived(std::string_view name, std::size_t source) {
   const auto block = query_.sources[source].inner;
-  if (block == sql_nowhere || !spend(query_.blocks[block].list.size()))
+  if (block == no_index || !spend(query_.blocks[block].list.size()))
     return std::nullopt;
   for (const auto item : words_.split(query_.blocks[block].list)) {
     auto use = std::optional<column_use>{};
@@ -184,7 +184,7 @@ binding::binding(const plan_input& in, const planning::query& query, std::uint32
   // Each WHERE comes before its joins.
   for (auto i = query.conditions.size(); i > 0; --i) {
     const auto x = strengthened(query.conditions[i - 1]);
-    if (x.what == sql_condition::kind::expression)
+    if (x.what == row_condition::kind::expression)
       read_condition(x.words, {x});
     else
       read_join(x);
@@ -212,7 +212,7 @@ slot_set binding::all_slots() const {
 }
 
 /// An outer join is an inner one if the WHERE demands a row of its inner side.
-sql_condition binding::strengthened(sql_condition x) {
+row_condition binding::strengthened(row_condition x) {
   if (x.is_where() || !columns_.spend(x.filtered.size()))
     return x;
   for (auto i = x.filtered.first; i < x.filtered.end; ++i)
@@ -221,14 +221,14 @@ sql_condition binding::strengthened(sql_condition x) {
   return x;
 }
 
-void binding::read_join(const sql_condition& x) {
+void binding::read_join(const row_condition& x) {
   const auto all = x.scope.sources;
   for (const auto name : columns_.joined_names(x)) {
     const auto left = columns_.find({}, name, {x.scope.block, {all.first, x.middle}});
     const auto right = columns_.find({}, name, {x.scope.block, {x.middle, all.end}});
     if (!left || !right)
       continue;
-    const auto is_natural = x.what == sql_condition::kind::natural;
+    const auto is_natural = x.what == row_condition::kind::natural;
     if (is_natural && (left->column->is_invisible || right->column->is_invisible))
       continue;
     if (filters(*right, x))
@@ -276,7 +276,7 @@ void binding::read_condition(range words, const term& x) {
     if (words_.without_brackets(part) == part)
       read_comparison(part, x);
     else
-      read_condition(part, {x.condition, x.info, x.depth + 1});
+      read_condition(part, {x.condition, x.facts, x.depth + 1});
     rest.first = found.end;
   }
 }
@@ -285,15 +285,15 @@ void binding::read_branches(range words, const term& x) {
   auto common = std::vector<fact>{};
   for (auto rest = words; !rest.empty();) {
     const auto found = find_junction(rest, junction::any);
-    auto info = std::vector<fact>{};
-    read_condition({rest.first, found.first}, {x.condition, &info, x.depth + 1});
+    auto facts = std::vector<fact>{};
+    read_condition({rest.first, found.first}, {x.condition, &facts, x.depth + 1});
     if (rest.first != words.first) {
-      for (auto& each : info) {
+      for (auto& each : facts) {
         const auto before = std::ranges::find(common, each.node, &fact::node);
         each.slots |= before == common.end() ? slot_set{}.set() : before->slots;
       }
     }
-    common = std::move(info);
+    common = std::move(facts);
     rest.first = found.end;
   }
   // If one side says nothing about a table, its rows may also be the NULLs of an outer join.
@@ -334,7 +334,7 @@ void binding::read_equality(range left, range right, bool is_null_safe, const te
   const auto b = columns_.find(right, x.condition.scope);
   if (a && b) {
     // Two keys that outer joins have made NULL are equal for `<=>`.
-    if (x.info || (is_null_safe && a->is_nullable && b->is_nullable))
+    if (x.facts || (is_null_safe && a->is_nullable && b->is_nullable))
       return;
     if (filters(*b, x.condition))
       add_edge(*a, *b);
@@ -345,16 +345,16 @@ void binding::read_equality(range left, range right, bool is_null_safe, const te
   const auto& use = a ? a : b;
   if (!use || !filters(*use, x.condition))
     return;
-  auto key = compared_sql_key(in_, a ? right : left, *use->column);
+  auto key = compared_key(in_, a ? right : left, *use->column);
   auto slots = slot_set{};
   if (key.what == planning::key::kind::value)
-    slots.set(sql_slot_of(key.value, slot_count_));
+    slots.set(slot_of_key(key.value, slot_count_));
   else if (
     key.what == planning::key::kind::unclear
     || (is_null_safe && key.what == planning::key::kind::null))
     return;
   add_fact({node_of(*use), use->source, slots}, x);
-  if (use->is_key && !x.info && key.what == planning::key::kind::value)
+  if (use->is_key && !x.facts && key.what == planning::key::kind::value)
     tables_[use->source].key = std::move(key.value);
 }
 
@@ -363,7 +363,7 @@ void binding::read_in(range left, std::size_t open, bool is_negated, const term&
   if (words_[open].opens_query) {
     const auto block = query_.block_of(words_.inside(open));
     const auto outer = columns_.find(left, scope);
-    if (x.info || !outer || block == sql_nowhere)
+    if (x.facts || !outer || block == no_index)
       return;
     const auto inner = columns_.find_item(query_.blocks[block].list, block);
     if (!inner)
@@ -399,11 +399,11 @@ void binding::bind(
   const column_use& use, const std::vector<range>& values, const term& x) {
   auto slots = slot_set{};
   for (const auto each : values) {
-    const auto key = compared_sql_key(in_, each, *use.column);
+    const auto key = compared_key(in_, each, *use.column);
     if (key.what == planning::key::kind::unclear)
       return;
     if (key.what == planning::key::kind::value)
-      slots.set(sql_slot_of(key.value, slot_count_));
+      slots.set(slot_of_key(key.value, slot_count_));
   }
   add_fact({node_of(use), use.source, slots}, x);
 }
@@ -425,16 +425,16 @@ std::size_t binding::node_of(const column_use& use) {
 
 void binding::add_fact(const fact& added, const term& x) {
   const auto& [node, source, slots] = added;
-  if (!x.info) {
+  if (!x.facts) {
     tables_[node].slots &= slots;
     if (x.condition.is_where() && query_.sources[source].block == x.condition.scope.block)
       tables_[source].is_required = true;
     return;
   }
-  columns_.spend(x.info->size());
-  const auto found = std::ranges::find(*x.info, node, &fact::node);
-  if (found == x.info->end())
-    x.info->push_back(added);
+  columns_.spend(x.facts->size());
+  const auto found = std::ranges::find(*x.facts, node, &fact::node);
+  if (found == x.facts->end())
+    x.facts->push_back(added);
   else
     found->slots &= slots;
 }
@@ -444,18 +444,18 @@ void binding::add_edge(const column_use& from, const column_use& to) {
     edges_.push_back({node_of(from), node_of(to)});
 }
 
-bool binding::filters(const column_use& use, const sql_condition& x) const {
+bool binding::filters(const column_use& use, const row_condition& x) const {
   return is_like_key(use) && use.can_filter && x.filtered.contains(use.via)
          && query_.sources[use.via].block == x.scope.block;
 }
 
 bool binding::is_in_each_row(std::size_t source, std::size_t block) {
-  for (auto i = source; i != sql_nowhere && !query_.sources[i].is_nullable;) {
+  for (auto i = source; i != no_index && !query_.sources[i].is_nullable;) {
     const auto around = query_.sources[i].block;
     if (around == block)
       return true;
     i = query_.blocks[around].owner;
-    if (i != sql_nowhere && !columns_.keeps_keys_apart(around, source))
+    if (i != no_index && !columns_.keeps_keys_apart(around, source))
       return false;
   }
   return false;

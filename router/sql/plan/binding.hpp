@@ -43,7 +43,7 @@ public:
   [[nodiscard]] std::optional<column_use> find_item(range item, std::size_t block);
 
   /// The names of keys that USING or NATURAL may compare.
-  [[nodiscard]] std::vector<std::string_view> joined_names(const sql_condition& x);
+  [[nodiscard]] std::vector<std::string_view> joined_names(const row_condition& x);
 
   /// Whether each row of the block comes from rows with one key of this source, and from
   /// no other rows of it.
@@ -129,8 +129,8 @@ private:
 
   /// A part of a condition.
   struct term {
-    const sql_condition& condition;
-    std::vector<fact>* info
+    const row_condition& condition;
+    std::vector<fact>* facts
       = nullptr; ///< Of a branch of an OR. Otherwise it always holds.
     std::size_t depth = 0;
   };
@@ -139,8 +139,8 @@ private:
 
   [[nodiscard]] bool is_read(std::size_t source) const;
   [[nodiscard]] range find_junction(range words, junction what) const;
-  [[nodiscard]] sql_condition strengthened(sql_condition x);
-  void read_join(const sql_condition& x);
+  [[nodiscard]] row_condition strengthened(row_condition x);
+  void read_join(const row_condition& x);
   void read_condition(range words, const term& x);
   void read_branches(range words, const term& x);
   void read_comparison(range words, const term& x);
@@ -151,7 +151,7 @@ private:
   [[nodiscard]] std::size_t node_of(const column_use& use);
   void add_fact(const fact& added, const term& x);
   void add_edge(const column_use& from, const column_use& to);
-  [[nodiscard]] bool filters(const column_use& use, const sql_condition& x) const;
+  [[nodiscard]] bool filters(const column_use& use, const row_condition& x) const;
   [[nodiscard]] bool is_in_each_row(std::size_t source, std::size_t block);
   [[nodiscard]] bool reaches_all(std::size_t source);
 

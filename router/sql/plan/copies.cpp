@@ -51,18 +51,18 @@ bool reads_only_own_row(const routing& x, range assignment) {
 
 } // namespace
 
-bool is_sql_monotonic(const routing& x) {
+bool is_monotonic_write(const routing& x) {
   constexpr auto levels_max = 16;
   const auto& query = x.query;
   if (
     query.what == planning::query::kind::insert || query.has_lock
-    || std::ranges::any_of(query.sources, &sql_source::is_nullable))
+    || std::ranges::any_of(query.sources, &table_source::is_nullable))
     return false;
   auto harmless = std::size_t{1}; // Blocks, beginning with that of the write.
   for (const auto& each : query.blocks) {
     if (each.has_aggregate || each.has_limit || !each.group.empty())
       return false;
-    harmless += each.owner != sql_nowhere ? 1 : 0;
+    harmless += each.owner != no_index ? 1 : 0;
   }
   for (const auto& each : query.conditions)
     harmless += count_positive(x, each.words, levels_max);

@@ -23,10 +23,10 @@ public:
 
   sql::plan plan() {
     if (!read_targets() || !read_body())
-      return plan_sql_unread(in_);
+      return plan_unread(in_);
     const auto is_mapped = [](const named_table& x) { return x.layout != nullptr; };
     if (const auto moved = std::ranges::find_if(moved_, is_mapped); moved != moved_.end())
-      return sql_refused(
+      return refused_plan(
         fmt::format(
           "{} cannot be renamed, or exchange rows with another table", described(*moved)),
         "Create a new table, and copy the rows");
@@ -35,7 +35,7 @@ public:
     });
     const auto is_temporary = words_.is(kind_ - 1, "temporary");
     if (mapped != targets_.end() && is_temporary && creates_table())
-      return sql_refused(
+      return refused_plan(
         fmt::format("{} cannot be hidden by a temporary table", described(*mapped)),
         "Choose another name");
     const auto switches_keys = at_ + 2 == words_.size()
@@ -122,22 +122,22 @@ private:
   [[nodiscard]] sql::plan plan_ordinary() const {
     auto result = sql::plan{};
     if (query_ < words_.size()) {
-      auto query = read_sql_query(in_.names(), {query_, words_.size()});
+      auto query = parse_query(in_.names(), {query_, words_.size()});
       if (!query)
-        return plan_sql_unread(in_);
+        return plan_unread(in_);
       query->what = planning::query::kind::other;
-      result = plan_sql_rows(in_, *query);
+      result = plan_rows(in_, *query);
       if (result.what == sql::plan::kind::refused)
         return result;
     }
     for (const auto& x : parents_)
       if (x.is_away())
-        return sql_refused(
+        return refused_plan(
           fmt::format("{} cannot be the parent of an ordinary table", described(x)),
           "Split the child by the same key, or leave the foreign key out");
     for (const auto* list : {&targets_, &models_, &parents_, &moved_})
       for (const auto& x : *list)
-        add_sql_database(result, x.database);
+        add_database(result, x.database);
     return result;
   }
 
@@ -149,7 +149,7 @@ private:
 
   [[nodiscard]] std::optional<sql::plan> check_job(const named_table& main) const {
     const auto refused = [&main](std::string_view what, std::string_view remedy) {
-      return sql_refused(fmt::format("{} {}", described(main), what), remedy);
+      return refused_plan(fmt::format("{} {}", described(main), what), remedy);
     };
     if (query_ < words_.size())
       return refused(
@@ -225,15 +225,15 @@ plan plan_database(const plan_input& in, std::size_t name) {
                           && name + 3 >= words.size());
   const auto database = has_name ? words.name(name) : in.context.database;
   if (!words.is_sound() || (!has_name && !alters))
-    return plan_sql_unread(in);
+    return plan_unread(in);
   if (in.map.find(database) && (alters || words.is(in.first + 1, "or")))
-    return sql_refused(
+    return refused_plan(
       fmt::format(
         "The sharded database {} cannot be altered or replaced", quoted_name(database)),
       "Alter its tables, or drop it and create it again");
   auto result = plan{.commits = true};
   if (alters) {
-    add_sql_database(result, database);
+    add_database(result, database);
     return result;
   }
   result.what = words.is(in.first, "create") ? plan::kind::create_database
@@ -248,20 +248,19 @@ std::optional<plan> plan_view(const plan_input& in, const named_table& view) {
   auto body = range{words.find({view.words.end, words.size()}, {"as"}) + 1, words.size()};
   if (words.is(body.end - 1, "option") && words.is(body.end - 2, "check"))
     body.end -= words.is(body.end - 3, "with") ? 3 : 4;
-  auto query
-    = body.empty() || view.layout ? std::nullopt : read_sql_query(in.names(), body);
-  const auto is_away = [](const sql_source& x) { return x.table.is_away(); };
+  auto query = body.empty() || view.layout ? std::nullopt : parse_query(in.names(), body);
+  const auto is_away = [](const table_source& x) { return x.table.is_away(); };
   if (!query || std::ranges::any_of(query->sources, is_away))
     return std::nullopt;
-  const auto is_global = [](const sql_source& x) { return x.table.is_global(); };
+  const auto is_global = [](const table_source& x) { return x.table.is_global(); };
   if (
     std::ranges::any_of(query->sources, is_global)
     && words.find({in.first, view.words.first}, {"temptable"}) == view.words.first)
-    return sql_refused(
+    return refused_plan(
       "A write through a view would change only one copy of a global table",
       "Make the view read-only with ALGORITHM = TEMPTABLE");
   query->what = planning::query::kind::other;
-  return plan_sql_rows(in, *query);
+  return plan_rows(in, *query);
 }
 
 /// Views, sequences and stored programs.
@@ -269,7 +268,7 @@ plan plan_object(const plan_input& in, std::size_t kind, std::size_t at) {
   const auto& words = in.words;
   auto name = in.table_at(at);
   if (!name)
-    return plan_sql_unread(in);
+    return plan_unread(in);
   auto result = plan{};
   const auto drops = words.is(in.first, "drop");
   const auto is_table = words.is(kind, {"view", "sequence"});
@@ -279,7 +278,7 @@ plan plan_object(const plan_input& in, std::size_t kind, std::size_t at) {
       : is_table && !drops ? name
                            : std::nullopt;
   if (table && table->layout)
-    return sql_refused(
+    return refused_plan(
       fmt::format(
         "{} cannot {}", described(*table),
         is_table ? "be a view or a sequence" : "have triggers"),
@@ -287,14 +286,14 @@ plan plan_object(const plan_input& in, std::size_t kind, std::size_t at) {
   if (auto view = words.is(kind, "view") && !drops ? plan_view(in, *name) : std::nullopt)
     result = std::move(*view);
   else if (!drops || !words.is_sound())
-    if (auto refusal = check_sql_program(in, table ? table->words.end : name->words.end))
+    if (auto refusal = check_program(in, table ? table->words.end : name->words.end))
       return std::move(*refusal);
   if (result.what == plan::kind::refused)
     return result;
   for (; name; name = drops && words.is(name->words.end, ",")
                         ? in.table_at(name->words.end + 1)
                         : std::nullopt)
-    add_sql_database(result, name->database);
+    add_database(result, name->database);
   result.commits = !words.is(kind - 1, "temporary");
   return result;
 }
@@ -309,17 +308,17 @@ std::size_t find_kind(const token_list& words, std::size_t first) {
         i, {"table", "tables", "index", "view", "sequence", "database", "schema", "user",
             "role", "procedure", "function", "trigger", "event", "package", "prepare"}))
       return i;
-  return sql_nowhere;
+  return no_index;
 }
 
 } // namespace
 
-sql::plan plan_sql_definition(const plan_input& in) {
+sql::plan plan_definition(const plan_input& in) {
   const auto& words = in.words;
   const auto is_bare = words.is(in.first, "truncate") && !words.is(in.first + 1, "table");
   const auto kind = is_bare ? in.first : find_kind(words, in.first);
-  if (kind == sql_nowhere)
-    return plan_sql_unread(in);
+  if (kind == no_index)
+    return plan_unread(in);
   auto name = kind + (words.is(kind, "package") && words.is(kind + 1, "body") ? 2 : 1);
   if (words.is(name, "if"))
     name += words.is(name + 1, "not") ? 3 : 2;
@@ -328,11 +327,11 @@ sql::plan plan_sql_definition(const plan_input& in) {
   if (words.is(kind, {"database", "schema"}))
     return plan_database(in, name);
   if (words.is(kind, "prepare"))
-    return plan_sql_other(in);
+    return plan_other(in);
   if (!words.is(kind, {"user", "role"}))
     return plan_object(in, kind, name);
   return words.is_sound() ? sql::plan{.what = sql::plan::kind::accounts, .commits = true}
-                          : plan_sql_unread(in);
+                          : plan_unread(in);
 }
 
 } // namespace troupe::sql::planning

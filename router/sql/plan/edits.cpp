@@ -28,7 +28,7 @@ std::string column_alias(std::string_view text, const sql::syntax& syntax) {
   auto result = std::string{quote};
   for (auto at = std::size_t{0}; at < size;) {
     const auto next
-      = text.substr(at, sql_character_bytes(text.substr(at), syntax.charset));
+      = text.substr(at, first_character_bytes(text.substr(at), syntax.charset));
     if (at += next.size(); at > size)
       break;
     result += next;
@@ -95,7 +95,7 @@ void edits::keep_names(const planning::block& block, std::vector<edit>& aliases)
       bare = words_.without_brackets({bare.first + 1, bare.end});
     if (
       is_changed(item) && !words_.is_column(bare) && !words_.is(item.end - 1, "*")
-      && words_.alias_of(item) == sql_nowhere)
+      && words_.alias_of(item) == no_index)
       aliases.push_back(
         {{item.end, item.end}, " AS " + column_alias(words_.raw(item), words_.syntax())});
   }

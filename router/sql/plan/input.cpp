@@ -35,7 +35,7 @@ std::optional<named_table> plan_input::suspect(range x) const {
   const auto look = [&](std::size_t i, std::string_view database) {
     const auto name = words.name(i);
     const auto* layout = map.find(database, name);
-    layout = layout ? layout : find_sql_table_in_lower_case(map, database, name);
+    layout = layout ? layout : find_table_in_lower_case(map, database, name);
     if (layout && (!result || result->is_global()))
       result = named_table{{i, i + 1}, database, name, layout};
   };
@@ -53,7 +53,7 @@ std::optional<named_table> plan_input::suspect(range x) const {
   return result;
 }
 
-plan sql_refused(std::string_view reason, std::string_view remedy) {
+plan refused_plan(std::string_view reason, std::string_view remedy) {
   return {.what = plan::kind::refused, .why = sql_refusal(reason, remedy)};
 }
 
@@ -65,14 +65,14 @@ std::string described(const named_table& x) {
   return fmt::format("The {} table {}", what, name);
 }
 
-void add_sql_database(sql::plan& plan, std::string_view database) {
+void add_database(sql::plan& plan, std::string_view database) {
   if (
     !database.empty() && !is_sql_server_database(database)
     && plan.databases.size() < databases_max && !has_element(plan.databases, database))
     plan.databases.emplace_back(database);
 }
 
-void add_sql_mentions(sql::plan& plan, const token_list& words) {
+void add_mentions(sql::plan& plan, const token_list& words) {
   constexpr std::size_t literal_bytes_max = 200;
   for (std::size_t i = 0; i < words.size() && plan.mentioned.size() < databases_max;
        ++i) {
@@ -84,7 +84,7 @@ void add_sql_mentions(sql::plan& plan, const token_list& words) {
   }
 }
 
-bool is_sql_utf8(std::string_view charset) {
+bool is_utf8(std::string_view charset) {
   return charset.empty() || charset.starts_with("utf8");
 }
 

@@ -39,18 +39,18 @@ struct plan_input {
   [[nodiscard]] std::optional<named_table> suspect(range x) const;
 };
 
-[[nodiscard]] plan sql_refused(std::string_view reason, std::string_view remedy);
+[[nodiscard]] plan refused_plan(std::string_view reason, std::string_view remedy);
 
 /// "The split table `orders`", for the beginning of a sentence.
 [[nodiscard]] std::string described(const named_table& x);
 
 /// Adds to `plan::databases`, unless it is empty, there already, or the server's.
-void add_sql_database(sql::plan& plan, std::string_view database);
+void add_database(sql::plan& plan, std::string_view database);
 
 /// Adds the texts of the statement to `plan::mentioned`.
-void add_sql_mentions(sql::plan& plan, const token_list& words);
+void add_mentions(sql::plan& plan, const token_list& words);
 
 /// Whether the name of a character set or a collation is one of UTF-8. So is an empty one.
-[[nodiscard]] bool is_sql_utf8(std::string_view charset);
+[[nodiscard]] bool is_utf8(std::string_view charset);
 
 } // namespace troupe::sql::planning

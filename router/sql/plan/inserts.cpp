@@ -67,7 +67,7 @@ private:
   };
 
   [[nodiscard]] sql::plan refused(std::string_view what, std::string_view remedy) const {
-    return sql_refused(fmt::format("{} {}", described(table_), what), remedy);
+    return refused_plan(fmt::format("{} {}", described(table_), what), remedy);
   }
 
   [[nodiscard]] range values_of(range x) const {
@@ -80,7 +80,7 @@ private:
     const auto found = std::ranges::find(columns_, x);
     return x && found != columns_.end()
              ? static_cast<std::size_t>(found - columns_.begin())
-             : sql_nowhere;
+             : no_index;
   }
 
   [[nodiscard]] const table_column* column_of(range name) const {
@@ -119,14 +119,13 @@ private:
     if (id_ && id_->what != table_column::kind::integer)
       return refused(
         "has an AUTO_INCREMENT column that is no integer", "Change its type");
-    if (key_ && key_ != id_ && key_at_ == sql_nowhere)
+    if (key_ && key_ != id_ && key_at_ == no_index)
       return refused_key();
     for (const auto& each : table_.layout->columns)
-      if (
-        table_.is_global() && each.has_varying_default && place_of(&each) == sql_nowhere)
+      if (table_.is_global() && each.has_varying_default && place_of(&each) == no_index)
         return refused_variation(
           fmt::format("the default of {}", quoted_name(each.name)));
-    if (id_ && id_at_ == sql_nowhere && insertion_.has_column_aliases)
+    if (id_ && id_at_ == no_index && insertion_.has_column_aliases)
       return refused(
         "cannot get ids in rows whose columns have aliases",
         "Give an alias only to the row");
@@ -157,8 +156,8 @@ private:
       names.append(",").append(quoted_name(id_->name));
     const auto charset = x_.in.context.settings.get("character_set_client");
     if (
-      !is_sql_utf8(charset) && charset != "binary"
-      && !(is_sql_ascii(names) && (!adds_id || is_sql_ascii(id_->name))))
+      !is_utf8(charset) && charset != "binary"
+      && !(is_ascii(names) && (!adds_id || is_ascii(id_->name))))
       return refused(
         "has names of columns that troupe cannot write in the client's character set",
         "List the columns, or use utf8mb4");
@@ -220,7 +219,7 @@ private:
   }
 
   verdict read_row(const std::vector<range>& values, std::size_t end) {
-    rows_.push_back({.id = id_at_ == sql_nowhere ? range{end, end} : values[id_at_]});
+    rows_.push_back({.id = id_at_ == no_index ? range{end, end} : values[id_at_]});
     auto& added = rows_.back();
     for (std::size_t i = 0; i < values.size() && table_.is_global(); ++i)
       if (columns_[i] && columns_[i]->has_varying_default && is_default(values[i]))
@@ -236,9 +235,9 @@ private:
   }
 
   verdict read_key(row& to, range value) {
-    const auto key = stored_sql_key(x_.in, value, *key_);
+    const auto key = stored_key(x_.in, value, *key_);
     if (key.what == planning::key::kind::value)
-      to.slot = sql_slot_of(key.value, x_.slots);
+      to.slot = slot_of_key(key.value, x_.slots);
     else if (
       key.what == planning::key::kind::unfit && is_strict() && insertion_.select.empty())
       return doomed();
@@ -251,7 +250,7 @@ private:
     // DEFAULT stands for 0, also if 0 is a value like others.
     auto id = to.id.empty()       ? planning::key{planning::key::kind::null}
               : is_default(to.id) ? planning::key{planning::key::kind::value, "0"}
-                                  : stored_sql_key(x_.in, to.id, *id_);
+                                  : stored_key(x_.in, to.id, *id_);
     if (id.what == planning::key::kind::unfit && is_strict() && insertion_.select.empty())
       return doomed();
     if (id.what == planning::key::kind::unfit || id.what == planning::key::kind::unclear)
@@ -268,7 +267,7 @@ private:
     has_positive_ids_ = has_positive_ids_ && number > 0;
     highest_id_ = std::max(highest_id_, number);
     if (key_ == id_)
-      to.slot = sql_slot_of(id.value, x_.slots);
+      to.slot = slot_of_key(id.value, x_.slots);
     to.given_id = std::move(id.value);
     return std::nullopt;
   }
@@ -304,8 +303,7 @@ private:
     if (words_.is(words.first, "(") && words_.after(words.first) == words.end)
       words = words_.inside(words.first);
     const auto block = x_.query.block_of(words);
-    auto items
-      = words_.split(block == sql_nowhere ? range{} : x_.query.blocks[block].list);
+    auto items = words_.split(block == no_index ? range{} : x_.query.blocks[block].list);
     const auto has_star
       = std::ranges::any_of(items, [this](range x) { return words_.is(x.end - 1, "*"); });
     if (!items.empty() && !has_star && items.size() != columns_.size())
@@ -385,7 +383,7 @@ private:
   }
 
   verdict fill_ids() {
-    if (auto refusal = write_columns(id_ && id_at_ == sql_nowhere))
+    if (auto refusal = write_columns(id_ && id_at_ == no_index))
       return refusal;
     const auto first = x_.in.is_explained ? 1 : x_.in.context.first_id;
     if (id_count_ == 0)
@@ -406,7 +404,7 @@ private:
         continue;
       auto id = std::to_string(next++);
       if (key_ == id_)
-        each.slot = sql_slot_of(id, x_.slots);
+        each.slot = slot_of_key(id, x_.slots);
       if (each.id.empty())
         x_.edits.append(each.id.first - 1, prefix + id);
       else
@@ -446,7 +444,7 @@ private:
     for (std::uint32_t slot = 0; slot < x_.slots; ++slot) {
       if (by_slot[slot].empty())
         continue;
-      auto piece = sql_piece{slot_schema(x_.database, slot, x_.slots), {}};
+      auto piece = plan_piece{slot_schema(x_.database, slot, x_.slots), {}};
       x_.edits.write_before(piece.text);
       x_.edits.write(piece.text, {0, insertion_.rows.front().first}, piece.schema);
       for (const auto each : by_slot[slot]) {
@@ -468,8 +466,8 @@ private:
   const table_column* key_;
   const table_column* id_;
   std::vector<const table_column*> columns_; // Of the values. Null: the map lacks it.
-  std::size_t key_at_ = sql_nowhere;
-  std::size_t id_at_ = sql_nowhere;
+  std::size_t key_at_ = no_index;
+  std::size_t id_at_ = no_index;
   std::vector<row> rows_;
   std::uint64_t id_count_ = 0;
   std::uint64_t highest_id_ = 0;
@@ -480,9 +478,9 @@ private:
 
 } // namespace
 
-sql::plan plan_sql_insert(const routing& x) { return insert_planner{x}.plan(); }
+sql::plan plan_insert(const routing& x) { return insert_planner{x}.plan(); }
 
-sql::plan check_sql_assigned_id(const routing& x, sql::plan plan) {
+sql::plan check_assigned_id(const routing& x, sql::plan plan) {
   const auto& query = x.query;
   auto reads = false;
   auto assigns = false;
@@ -500,7 +498,7 @@ sql::plan check_sql_assigned_id(const routing& x, sql::plan plan) {
                        && (x.in.first == 0 || x.in.is_explained)
                        && (plan.id_count == 0 || is_only_on_update);
   if (plan.what != sql::plan::kind::one || reads || !is_told)
-    return sql_refused(
+    return refused_plan(
       "LAST_INSERT_ID(expr) needs an INSERT or UPDATE of one slot, without RETURNING and "
       "LAST_INSERT_ID(). With a generated id, it must be in the UPDATE of a single row",
       "Write one row by its key, or read the value with a SELECT");

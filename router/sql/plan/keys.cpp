@@ -152,7 +152,7 @@ bool is_kept(const plan_input& in, const text_literal& x, column_kind column) {
   const auto is_reinterpreted = client == "binary" || connection == "binary";
   const auto bytes_max = std::min(common_bytes(client), common_bytes(connection));
   return utf8_length(x.bytes, bytes_max).has_value()
-         && (!is_reinterpreted || bytes_max == 4 || is_sql_ascii(x.bytes));
+         && (!is_reinterpreted || bytes_max == 4 || is_ascii(x.bytes));
 }
 
 std::optional<whole_number> integer_key(const plan_input& in, range x, bool is_stored) {
@@ -218,11 +218,11 @@ key read_key(const plan_input& in, range x, const table_column& column, bool is_
 
 } // namespace
 
-key compared_sql_key(const plan_input& in, range words, const table_column& column) {
+key compared_key(const plan_input& in, range words, const table_column& column) {
   return read_key(in, words, column, false);
 }
 
-key stored_sql_key(const plan_input& in, range words, const table_column& column) {
+key stored_key(const plan_input& in, range words, const table_column& column) {
   return read_key(in, words, column, true);
 }
 

@@ -18,16 +18,16 @@ struct key {
   };
 
   kind what = kind::unclear;
-  std::string value{}; ///< As for `sql_slot_of`.
+  std::string value{}; ///< As for `slot_of_key`.
 };
 
 /// The only value of the column that is equal to these words.
 [[nodiscard]] key
-compared_sql_key(const plan_input& in, range words, const table_column& column);
+compared_key(const plan_input& in, range words, const table_column& column);
 
 /// The value that the column has after these words were assigned to it.
 [[nodiscard]] key
-stored_sql_key(const plan_input& in, range words, const table_column& column);
+stored_key(const plan_input& in, range words, const table_column& column);
 
 /// @pre it is an integer.
 [[nodiscard]] std::uint64_t highest_value(const table_column& column);

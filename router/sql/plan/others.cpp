@@ -26,15 +26,15 @@ plan guessed_plan(const plan_input& in) {
   auto result = plan{};
   const auto what = read_sql_statement(words.text(), words.syntax());
   for (const auto& x : what.tables)
-    add_sql_database(result, x.database.empty() ? in.context.database : x.database);
+    add_database(result, x.database.empty() ? in.context.database : x.database);
   for (auto i = in.first; i < words.size(); ++i) {
     if (const auto name = announces_name(words, i) ? in.table_at(i + 1) : std::nullopt)
-      add_sql_database(result, name->database);
+      add_database(result, name->database);
     if (words.is_name(i) && words.is(i + 1, ".") && words.is(i + 3, {".", "("}))
-      add_sql_database(result, words.name(i));
+      add_database(result, words.name(i));
   }
   result.writes = what.verb == sql::verb::write;
-  result.locks = what.has(sql_locks_rows);
+  result.locks = what.has(trait_locks_rows);
   // Pools test a connection with a mere comment.
   const auto is_empty = words.size() == 0 && in.context.is_whole;
   result.may_end = !what.is_within_transaction() && !is_empty;
@@ -50,7 +50,7 @@ bool may_write(const token_list& words, std::size_t i) {
 }
 
 plan refused_dynamic() {
-  return sql_refused(
+  return refused_plan(
     "troupe cannot route the text of PREPARE or EXECUTE IMMEDIATE, which may name a sharded table",
     "Send the statement itself, or prepare it with the client's library");
 }
@@ -86,21 +86,20 @@ plan plan_dynamic(const plan_input& in, std::size_t i, std::string_view database
 std::size_t dynamic_text_at(const token_list& words, std::size_t i) {
   if (words.is(i, "prepare") && words.is(i + 2, "from"))
     return i + 3;
-  return words.is(i, "execute") && words.is(i + 1, "immediate") ? i + 2 : sql_nowhere;
+  return words.is(i, "execute") && words.is(i + 1, "immediate") ? i + 2 : no_index;
 }
 
 plan plan_prepare(const plan_input& in) {
   const auto text = dynamic_text_at(in.words, in.first);
-  auto result = text == sql_nowhere ? plan{.writes = in.words.is(in.first, "execute")}
-                                    : plan_dynamic(in, text, in.context.database);
-  if (auto rest = plan_sql_expressions(in, in.first + 2);
-      rest.what == plan::kind::refused)
+  auto result = text == no_index ? plan{.writes = in.words.is(in.first, "execute")}
+                                 : plan_dynamic(in, text, in.context.database);
+  if (auto rest = plan_expressions(in, in.first + 2); rest.what == plan::kind::refused)
     return rest;
   // EXECUTE has to find the connection that has prepared it.
   if (
     result.what == plan::kind::plain
     && (result.databases.empty() || in.words.is(in.first, "prepare")))
-    add_sql_database(result, in.context.database);
+    add_database(result, in.context.database);
   result.writes = result.writes && in.words.is(in.first, "execute");
   result.may_end = in.words.is(in.first, "execute");
   return result;
@@ -109,10 +108,10 @@ plan plan_prepare(const plan_input& in) {
 plan plan_call(const plan_input& in) {
   const auto name = in.table_at(in.first + 1);
   if (!name)
-    return plan_sql_unread(in);
-  auto result = plan_sql_expressions(in, name->words.end);
+    return plan_unread(in);
+  auto result = plan_expressions(in, name->words.end);
   if (result.what == plan::kind::plain) {
-    add_sql_database(result, name->database);
+    add_database(result, name->database);
     result.writes = result.may_end = true;
   }
   return result;
@@ -125,15 +124,15 @@ plan plan_direct_access(const plan_input& in) {
     = is_load ? words.find({in.first, words.size()}, {"table"}) : in.first;
   const auto name = in.table_at(before + 1);
   if (!name)
-    return plan_sql_unread(in);
+    return plan_unread(in);
   if (name->layout)
-    return sql_refused(
+    return refused_plan(
       fmt::format(
         "{} cannot be used with {}", described(*name), is_load ? "LOAD" : "HANDLER"),
       is_load ? "Use INSERT" : "Use SELECT");
-  auto result = plan_sql_expressions(in, name->words.end);
+  auto result = plan_expressions(in, name->words.end);
   if (result.what == plan::kind::plain) {
-    add_sql_database(result, name->database);
+    add_database(result, name->database);
     result.writes = is_load;
   }
   return result;
@@ -160,9 +159,9 @@ std::optional<named_table> table_of_values(const plan_input& in) {
 
 } // namespace
 
-plan plan_sql_unread(const plan_input& in) {
+plan plan_unread(const plan_input& in) {
   if (const auto table = in.suspect({0, in.words.size()}))
-    return sql_refused(
+    return refused_plan(
       fmt::format(
         "{} may be used by this statement, which troupe does not understand",
         described(*table)),
@@ -170,13 +169,13 @@ plan plan_sql_unread(const plan_input& in) {
   return guessed_plan(in);
 }
 
-plan plan_sql_expressions(const plan_input& in, std::size_t first) {
+plan plan_expressions(const plan_input& in, std::size_t first) {
   const auto end = in.words.size();
-  const auto query = read_sql_expressions(in.names(), {std::min(first, end), end});
-  return query ? plan_sql_rows(in, *query) : plan_sql_unread(in);
+  const auto query = parse_expressions(in.names(), {std::min(first, end), end});
+  return query ? plan_rows(in, *query) : plan_unread(in);
 }
 
-std::optional<plan> check_sql_program(const plan_input& in, std::size_t body) {
+std::optional<plan> check_program(const plan_input& in, std::size_t body) {
   const auto& words = in.words;
   auto database = in.context.database;
   auto writes = false;
@@ -187,7 +186,7 @@ std::optional<plan> check_sql_program(const plan_input& in, std::size_t body) {
   }
   const auto table = in.suspect({in.first, words.size()});
   if (table && (table->is_away() || writes))
-    return sql_refused(
+    return refused_plan(
       fmt::format(
         "{} cannot be {} by a view, a trigger, a routine, an event or a compound statement",
         described(*table), table->is_away() ? "used" : "written"),
@@ -195,7 +194,7 @@ std::optional<plan> check_sql_program(const plan_input& in, std::size_t body) {
   auto checked = std::size_t{0};
   for (auto i = body; i < words.size() && !in.map.sharded.empty(); ++i) {
     const auto text = dynamic_text_at(words, i);
-    if (text == sql_nowhere)
+    if (text == no_index)
       continue;
     if (i < checked || plan_dynamic(in, text, database).what == plan::kind::refused)
       return refused_dynamic();
@@ -205,15 +204,15 @@ std::optional<plan> check_sql_program(const plan_input& in, std::size_t body) {
   return std::nullopt;
 }
 
-plan plan_sql_compound(const plan_input& in) {
-  if (auto refusal = check_sql_program(in, in.first))
+plan plan_compound(const plan_input& in) {
+  if (auto refusal = check_program(in, in.first))
     return std::move(*refusal);
   auto result = guessed_plan(in);
   result.writes = true;
   return result;
 }
 
-plan plan_sql_other(const plan_input& in) {
+plan plan_other(const plan_input& in) {
   const auto& words = in.words;
   const auto i = in.first;
   if (words.is(i, "call"))
@@ -224,19 +223,19 @@ plan plan_sql_other(const plan_input& in) {
     return plan_direct_access(in);
   if (
     words.is(i, {"case", "for", "if", "loop", "repeat", "while"}) || words.is(i + 1, ":"))
-    return plan_sql_compound(in);
+    return plan_compound(in);
   if (!words.is(i, {"do", "get", "kill", "signal", "resignal", "help"}))
-    return plan_sql_unread(in);
-  auto result = plan_sql_expressions(in, i + 1);
+    return plan_unread(in);
+  auto result = plan_expressions(in, i + 1);
   result.asks_last = words.is(i, "get");
   return result;
 }
 
-plan plan_sql_beginning(const plan_input& in) {
+plan plan_beginning(const plan_input& in) {
   const auto& words = in.words;
   if (const auto table = table_of_values(in); table && !table->layout) {
     auto result = plan{.writes = true};
-    add_sql_database(result, table->database);
+    add_database(result, table->database);
     return result;
   }
   auto is_sharded = in.map.find(in.context.database) != nullptr;
@@ -244,12 +243,12 @@ plan plan_sql_beginning(const plan_input& in) {
     is_sharded = words.is_word(i) && (words.is(i + 1, ".") || words.is(i - 1, "use"))
                  && in.map.find(words.name(i));
   if (is_sharded)
-    return sql_refused(
+    return refused_plan(
       "This statement is too long for a sharded database",
       "Send fewer rows or shorter values in one statement");
   auto result = guessed_plan(in);
   if (result.databases.empty())
-    add_sql_database(result, in.context.database);
+    add_database(result, in.context.database);
   return result;
 }
 

@@ -13,8 +13,8 @@ namespace troupe::sql::planning {
 namespace {
 
 plan plan_query(const plan_input& in) {
-  const auto query = read_sql_query(in.names(), {in.first, in.words.size()});
-  return query ? plan_sql_rows(in, *query) : plan_sql_unread(in);
+  const auto query = parse_query(in.names(), {in.first, in.words.size()});
+  return query ? plan_rows(in, *query) : plan_unread(in);
 }
 
 /// Why the words may not be those that a server sees. Empty if they are.
@@ -23,7 +23,7 @@ std::string_view find_doubt(const plan_input& in) {
     return "in the sql_mode ORACLE or MSSQL";
   if (
     in.words.syntax().charset != sql::syntax::pairs::none
-    || is_sql_utf8(in.context.settings.get("character_set_client")))
+    || is_utf8(in.context.settings.get("character_set_client")))
     return {};
   // Some character sets have a blank there.
   for (std::size_t i = 0; i < in.words.size(); ++i)
@@ -104,18 +104,18 @@ plan plan_words(const plan_input& in) {
   const auto has_shards = !in.map.sharded.empty();
   if (const auto doubt = has_shards ? find_doubt(in) : ""; !doubt.empty())
     if (has_name_of_map(in))
-      return sql_refused(
+      return refused_plan(
         fmt::format("troupe cannot read statements on sharded tables {}", doubt),
         "Use the ordinary syntax");
   const auto is_whole = in.context.is_whole && !in.words.is_shortened();
-  auto result = is_whole ? plan_sql_statement(in) : plan_sql_beginning(in);
+  auto result = is_whole ? plan_statement(in) : plan_beginning(in);
   if (const auto schema = has_shards ? find_own_schema(in, result) : ""; !schema.empty())
-    result = sql_refused(
+    result = refused_plan(
       fmt::format(
         "The name {} is reserved for the schemas of a sharded database",
         quoted_name(schema.substr(0, 64))),
       fmt::format("Use the database {}", quoted_name(in.map.database_of(schema))));
-  apply_sql_settings(in, result);
+  apply_settings(in, result);
   if (result.what != plan::kind::refused)
     add_traits(in.words, result);
   return result;
@@ -123,7 +123,7 @@ plan plan_words(const plan_input& in) {
 
 } // namespace
 
-plan plan_sql_statement(const plan_input& in) {
+plan plan_statement(const plan_input& in) {
   switch (in.words[in.first].id) {
     case sql_id("("):
     case sql_id("delete"):
@@ -142,39 +142,39 @@ plan plan_sql_statement(const plan_input& in) {
     case sql_id("savepoint"):
     case sql_id("start"):
     case sql_id("xa"):
-      return plan_sql_transaction(in);
+      return plan_transaction(in);
     case sql_id("alter"):
     case sql_id("create"):
     case sql_id("drop"):
     case sql_id("rename"):
     case sql_id("truncate"):
-      return plan_sql_definition(in);
+      return plan_definition(in);
     case sql_id("analyze"):
     case sql_id("check"):
     case sql_id("checksum"):
     case sql_id("optimize"):
     case sql_id("repair"):
-      return plan_sql_maintenance(in);
+      return plan_maintenance(in);
     case sql_id("desc"):
     case sql_id("describe"):
     case sql_id("explain"):
-      return plan_sql_explain(in);
+      return plan_explain(in);
     case sql_id("set"):
-      return plan_sql_set(in);
+      return plan_set(in);
     case sql_id("use"):
-      return plan_sql_use(in);
+      return plan_use(in);
     case sql_id("show"):
-      return plan_sql_show(in);
+      return plan_show(in);
     case sql_id("grant"):
     case sql_id("revoke"):
-      return plan_sql_grant(in);
+      return plan_grant(in);
     case sql_id("lock"):
     case sql_id("unlock"):
-      return plan_sql_lock(in);
+      return plan_lock(in);
     case sql_id("flush"):
-      return plan_sql_flush(in);
+      return plan_flush(in);
     default:
-      return plan_sql_other(in);
+      return plan_other(in);
   }
 }
 

@@ -43,7 +43,7 @@ struct plan_context {
 };
 
 /// What one schema executes. The text names its tables with their schema.
-struct sql_piece {
+struct plan_piece {
   std::string schema;
   std::string text;
 };
@@ -101,7 +101,7 @@ struct plan {
   /// Texts in a query of `information_schema` that may be names of databases.
   std::vector<std::string> mentioned{};
 
-  std::vector<sql_piece> pieces{};
+  std::vector<plan_piece> pieces{};
   std::shared_ptr<sql::merge> merge{};
   std::vector<std::string> tables{};
 
@@ -118,7 +118,7 @@ struct plan {
 
   std::uint64_t id_count = 0;   ///< That troupe has filled in, or has to.
   std::uint64_t highest_id = 0; ///< That the client has given to a row of `tables[0]`.
-  sql_given_ids given_ids{};
+  slots_by_id given_ids{};
 
   bool writes = false;         ///< It may change rows.
   bool commits = false;        ///< A server commits the transaction before it.

@@ -50,34 +50,34 @@ plan plain_plan(const plan_input& in, const planning::query& query) {
   auto result = plan{.writes = is_write(query), .locks = query.has_lock};
   auto is_about_server = false;
   for (const auto& x : query.sources) {
-    add_sql_database(result, x.table.database);
+    add_database(result, x.table.database);
     is_about_server = is_about_server || is_sql_server_database(x.table.database);
   }
   for (const auto& x : query.sequences)
-    add_sql_database(result, x.database);
+    add_database(result, x.database);
   for (const auto& x : query.calls) {
     const auto is_stored = function_of(in.words[x.word].id) == function::unknown;
     result.calls_function = result.calls_function || is_stored;
     if (in.words.is(x.word - 1, "."))
-      add_sql_database(result, in.words.name(x.word - 2));
+      add_database(result, in.words.name(x.word - 2));
     else if (is_stored || in.words.is(x.word, {"database", "schema"}))
-      add_sql_database(result, in.context.database);
+      add_database(result, in.context.database);
   }
   if (is_about_server)
-    add_sql_mentions(result, in.words);
+    add_mentions(result, in.words);
   return result;
 }
 
 /// Whether an assignment of an UPDATE may change this source.
-bool is_assigned(const token_list& words, range column, const sql_source& x) {
+bool is_assigned(const token_list& words, range column, const table_source& x) {
   if (column.size() > 1)
     return words.name(column.end - 3) == x.alias;
   const auto name = words.name(column.first);
   return x.table.layout
-         && (x.table.layout->column(name) || !is_sql_ascii(name) || is_same_sql_column(name, "_rowid"));
+         && (x.table.layout->column(name) || !is_ascii(name) || is_same_sql_column(name, "_rowid"));
 }
 
-bool is_removed(const plan_input& in, range name, const sql_source& x) {
+bool is_removed(const plan_input& in, range name, const table_source& x) {
   const auto database = name.size() > 1 ? in.words.name(name.first) : x.table.database;
   return in.words.name(name.end - 1) == x.alias && database == x.table.database;
 }
@@ -91,9 +91,10 @@ bool writes_global(const plan_input& in, const planning::query& query) {
   if (!find_table(query, [](const named_table& x) { return !x.is_global(); }))
     return true;
   const auto assignments = in.words.split(query.assignments);
-  const auto is_in_main = [&query](const sql_source& x) { return x.block == query.main; };
+  const auto is_in_main
+    = [&query](const table_source& x) { return x.block == query.main; };
   const auto is_alone = query.blocks[query.main].source_count == 1;
-  return std::ranges::any_of(query.sources, [&](const sql_source& x) {
+  return std::ranges::any_of(query.sources, [&](const table_source& x) {
     const auto assigns = [&](range each) {
       return is_assigned(in.words, assigned_column(in.words, each), x);
     };
@@ -119,7 +120,7 @@ bool is_mere_match(const token_list& words, std::size_t against) {
   while (words.is(around.first - 1, "(") && words.is(around.end, ")"))
     around = {around.first - 1, around.end + 1};
   return words.is(around.first - 1, {"where", "and", "or", "not", "on"})
-         && (words[around.end].what != lexeme::kind::sign || words.is(around.end, ")"));
+         && (words[around.end].what != lexeme::kind::symbol || words.is(around.end, ")"));
 }
 
 /// Something in the statement that only the home schema's connection can execute.
@@ -187,11 +188,11 @@ std::optional<plan> check_company(const planning::query& query, const named_tabl
     return std::nullopt;
   const auto name = quoted_name(other->name.substr(0, shown_bytes_max));
   if (other->database != main.database)
-    return sql_refused(
+    return refused_plan(
       fmt::format(
         "{} cannot be used together with {} of another database", described(main), name),
       "Use one statement for each database");
-  return sql_refused(
+  return refused_plan(
     fmt::format(
       "{} cannot be used together with {}, which is not in the same schemas",
       described(main), name),
@@ -230,7 +231,7 @@ std::optional<plan> check_update(const routing& x, std::string& only_schema) {
   for (const auto assignment : words.split(x.query.assignments)) {
     const auto target = x.target_of(assignment);
     if (!columns.spend(sources.size()))
-      return sql_refused("This statement is too complex for troupe", "Divide it");
+      return refused_plan("This statement is too complex for troupe", "Divide it");
     auto is_known = false;
     for (auto i = sources.first; i < sources.end; ++i) {
       const auto& source = x.query.sources[i];
@@ -245,7 +246,7 @@ std::optional<plan> check_update(const routing& x, std::string& only_schema) {
         continue;
       const auto value = x.value_of(assignment);
       const auto same = columns.find(value, {x.query.main});
-      const auto key = stored_sql_key(x.in, value, *column);
+      const auto key = stored_key(x.in, value, *column);
       const auto is_pinned = is_key && key.what == planning::key::kind::value
                              && x.binding.key_of(i) == key.value;
       const auto may_be_pinned = is_key && key.what == planning::key::kind::parameter
@@ -258,7 +259,7 @@ std::optional<plan> check_update(const routing& x, std::string& only_schema) {
         !is_key || column->is_id || key.what != planning::key::kind::value
         || sources.size() > 1 || x.binding.all_slots().count() <= 1)
         return refused_change(source.table, column->name);
-      only_schema = slot_schema(x.database, sql_slot_of(key.value, x.slots), x.slots);
+      only_schema = slot_schema(x.database, slot_of_key(key.value, x.slots), x.slots);
     }
     if (auto failure = is_known ? std::nullopt : x.check_unknown_target(target))
       return failure;
@@ -269,9 +270,10 @@ std::optional<plan> check_update(const routing& x, std::string& only_schema) {
 /// The tables before FROM have to be written as those behind it.
 void qualify_removed(const routing& x) {
   for (const auto name : x.query.removed) {
-    const auto found = std::ranges::find_if(x.query.sources, [&](const sql_source& each) {
-      return each.block == x.query.main && is_removed(x.in, name, each);
-    });
+    const auto found
+      = std::ranges::find_if(x.query.sources, [&](const table_source& each) {
+          return each.block == x.query.main && is_removed(x.in, name, each);
+        });
     if (found != x.query.sources.end() && (name.size() > 1 || !found->has_alias))
       x.edits.qualify(name, found->alias);
   }
@@ -329,7 +331,7 @@ sql::plan plan_routed(const routing& x, const named_table& main) {
     if (
       main.is_split() && words.is(call.word, "against")
       && !is_mere_match(words, call.word))
-      return sql_refused(
+      return refused_plan(
         "The relevance that MATCH computes in a slot differs from that in the whole table",
         "Use MATCH only as a condition, and without query expansion");
   x.edits.adapt(x.in, x.query, x.database);
@@ -340,7 +342,7 @@ sql::plan plan_routed(const routing& x, const named_table& main) {
     return result;
   }
   if (x.query.what == query_kind::insert)
-    return plan_sql_insert(x);
+    return plan_insert(x);
   auto only_schema = std::string{};
   if (x.query.what == query_kind::update)
     if (auto refusal = check_update(x, only_schema))
@@ -355,7 +357,7 @@ sql::plan plan_routed(const routing& x, const named_table& main) {
                         && x.query.sources.size() == 1
                         && !x.query.blocks.front().has_window && !conditions.empty()
                         && pins_id(x, conditions.front().words);
-  auto result = is_by_id ? x.in_slots(sql::plan::kind::write, slots) : plan_sql_spread(x);
+  auto result = is_by_id ? x.in_slots(sql::plan::kind::write, slots) : plan_spread(x);
   result.is_by_id = is_by_id;
   result.needs_one_slot
     = is_by_id
@@ -382,7 +384,7 @@ sql::plan routing::in_slots(sql::plan::kind what, const slot_set& which) const {
   if (
     is_write(query) && what != sql::plan::kind::one && in.context.needs_all_bits
     && !query.blocks[query.main].list.empty())
-    return sql_refused(
+    return refused_plan(
       "RETURNING of this prepared statement would round a FLOAT or DOUBLE(M, D)",
       "Read that column with a SELECT");
   auto result = plan(what);
@@ -408,8 +410,8 @@ sql::plan routing::in_copies() const {
     ++option;
   const auto reads_others
     = query.blocks[query.main].has_limit
-      || std::ranges::count_if(query.sources, &sql_source::is_table) > 1;
-  const auto is_monotonic = reads_others && is_sql_monotonic(*this);
+      || std::ranges::count_if(query.sources, &table_source::is_table) > 1;
+  const auto is_monotonic = reads_others && is_monotonic_write(*this);
   // Below REPEATABLE READ, a subquery would not lock the rows that it finds.
   for (std::size_t i = 0; is_monotonic && i < query.blocks.size(); ++i)
     if (i != query.main && !query.blocks[i].from.empty())
@@ -430,16 +432,15 @@ std::optional<sql::plan> routing::check_unknown_target(range target) const {
   const auto name = in.words.name(target.end - 1).substr(0, shown_bytes_max);
   // The map has the names in UTF-8, so it cannot find this one. A key's name is ASCII.
   const auto is_foreign
-    = !is_sql_ascii(name)
-      && !is_sql_utf8(in.context.settings.get("character_set_client"));
+    = !is_ascii(name) && !is_utf8(in.context.settings.get("character_set_client"));
   const auto has_foreign_id = [](const named_table& x) {
     const auto* id = x.layout->id_column();
-    return id != nullptr && !is_sql_ascii(id->name);
+    return id != nullptr && !is_ascii(id->name);
   };
   if (
     is_same_sql_column(name, "_rowid")
     || (is_foreign && find_table(query, has_foreign_id)))
-    return sql_refused(
+    return refused_plan(
       fmt::format(
         "The table has no column {}, but a server may take it for the key or the id",
         quoted_name(name)),
@@ -461,7 +462,7 @@ range routing::value_of(range assignment) const {
 }
 
 plan refused_change(const named_table& table, std::string_view column) {
-  return sql_refused(
+  return refused_plan(
     fmt::format(
       "{} does not allow changes of {}, its {}", described(table), quoted_name(column),
       table.is_split() && is_same_sql_column(column, table.layout->key)
@@ -471,13 +472,13 @@ plan refused_change(const named_table& table, std::string_view column) {
 }
 
 plan refused_variation(std::string_view what) {
-  return sql_refused(
+  return refused_plan(
     fmt::format(
       "The copies of a global table could become different because of {}", what),
     "Compute the values first, and write them as literals");
 }
 
-sql::plan plan_sql_rows(const plan_input& in, const planning::query& query) {
+sql::plan plan_rows(const plan_input& in, const planning::query& query) {
   const auto* mapped = find_table(query, [](const named_table& x) { return x.layout; });
   if (!mapped)
     return plain_plan(in, query);
@@ -485,7 +486,7 @@ sql::plan plan_sql_rows(const plan_input& in, const planning::query& query) {
     // The home schema may have the table before the map has its columns.
     if (in.map.find(missing->database)->job == 0)
       return plain_plan(in, query);
-    return sql_refused(
+    return refused_plan(
       fmt::format(
         "{} does not exist yet, and a job may be creating it", described(*missing)),
       "Try again when `sql status` shows no job");
@@ -496,17 +497,17 @@ sql::plan plan_sql_rows(const plan_input& in, const planning::query& query) {
     return plan_at_home(in, query, mapped->database);
   const auto& main = away ? *away : *mapped;
   if (query.what == query_kind::other)
-    return sql_refused(
+    return refused_plan(
       fmt::format("{} cannot be read within this kind of statement", described(main)),
       "Read it with a SELECT of its own");
   if (auto refusal = check_company(query, main))
     return std::move(*refusal);
   if (away && changes_copies)
-    return sql_refused(
+    return refused_plan(
       fmt::format("{} cannot be used in a write to a global table", described(main)),
       "Read it with a SELECT of its own");
   if (const auto obstacle = find_obstacle(in, query))
-    return sql_refused(
+    return refused_plan(
       fmt::format("{} cannot be used together with {}", described(main), *obstacle),
       "Compute that in a statement of its own, and pass values as literals or parameters");
   const auto slots = in.map.find(main.database)->slots;
@@ -515,7 +516,7 @@ sql::plan plan_sql_rows(const plan_input& in, const planning::query& query) {
   const auto routing = planning::routing{in, query, main.database, slots, binding, edits};
   if (!in.context.insert_id && needs_insert_id(in, query))
     return routing.plan(sql::plan::kind::needs_insert_id);
-  return check_sql_assigned_id(routing, plan_routed(routing, main));
+  return check_assigned_id(routing, plan_routed(routing, main));
 }
 
 } // namespace troupe::sql::planning

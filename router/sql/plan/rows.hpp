@@ -12,7 +12,7 @@
 
 namespace troupe::sql::planning {
 
-[[nodiscard]] plan plan_sql_rows(const plan_input& in, const planning::query& query);
+[[nodiscard]] plan plan_rows(const plan_input& in, const planning::query& query);
 
 /// A statement on tables of the map, which all are in one database.
 struct routing {
@@ -41,16 +41,16 @@ struct routing {
 };
 
 /// @pre the table is split or global.
-[[nodiscard]] plan plan_sql_insert(const routing& x);
+[[nodiscard]] plan plan_insert(const routing& x);
 
 /// Whether further rows in its tables can only make a write change further rows.
-[[nodiscard]] bool is_sql_monotonic(const routing& x);
+[[nodiscard]] bool is_monotonic_write(const routing& x);
 
 /// Marks or refuses the plan of a write that has LAST_INSERT_ID(expr).
-[[nodiscard]] sql::plan check_sql_assigned_id(const routing& x, sql::plan plan);
+[[nodiscard]] sql::plan check_assigned_id(const routing& x, sql::plan plan);
 
 /// Plans a statement whose split tables are not bound to one slot.
-[[nodiscard]] plan plan_sql_spread(const routing& x);
+[[nodiscard]] plan plan_spread(const routing& x);
 
 [[nodiscard]] plan refused_change(const named_table& table, std::string_view column);
 [[nodiscard]] plan refused_variation(std::string_view what);

@@ -16,7 +16,7 @@ plan plan_savepoint(const plan_input& in, plan::kind what, std::size_t i) {
   if (!in.words.is_word(i) || i + 1 != in.words.size())
     return malformed_plan();
   if (equals_ignoring_case(in.words.name(i), own_savepoint))
-    return sql_refused("troupe needs this savepoint itself", "Choose another name");
+    return refused_plan("troupe needs this savepoint itself", "Choose another name");
   return {.what = what, .name = lower_case(in.words.name(i))};
 }
 
@@ -67,7 +67,7 @@ plan plan_end(const plan_input& in) {
   if (i != words.size())
     return malformed_plan();
   if (releases)
-    return sql_refused(
+    return refused_plan(
       "troupe cannot end a transaction with RELEASE on a port for all groups",
       "End it with NO RELEASE, and close the connection");
   return {
@@ -80,23 +80,23 @@ plan plan_set_statement(const plan_input& in) {
   auto changes_meaning = false;
   for (auto i = in.first; i < before; ++i) {
     if (words.is(i, {"select", "table"}))
-      return plan_sql_unread(in);
+      return plan_unread(in);
     const auto name = lower_case(words.name(i));
     changes_meaning = changes_meaning || name == "sql_mode" || name == "insert_id"
                       || name == "timestamp" || name == "sql_select_limit";
   }
   if (in.first > 0 || before == words.size())
-    return plan_sql_unread(in);
+    return plan_unread(in);
   auto inner = in;
   inner.first = before + 1;
-  auto result = plan_sql_statement(inner);
+  auto result = plan_statement(inner);
   using enum plan::kind;
   const auto is_routed = !result.tables.empty() && result.what != lock_tables;
   if (
     result.what == plain || result.what == refused || result.what == accounts
     || (is_routed && !changes_meaning))
     return result;
-  return sql_refused(
+  return refused_plan(
     "troupe cannot route this statement within SET STATEMENT",
     "Set the variables for the session");
 }
@@ -117,7 +117,7 @@ plan plan_set_transactions(const plan_input& in) {
     is_alone && words.is_sound()
     && (words.is(last, "null") || value == "one" || value == "several"))
     return {.what = plan::kind::set_transactions, .name = value};
-  return sql_refused(
+  return refused_plan(
     "@troupe_transactions can only be set alone, and only to one of three literals",
     "Use SET @troupe_transactions = 'several', 'one' or NULL");
 }
@@ -200,7 +200,7 @@ void look_at_assignment(const plan_input& in, range x, sql::plan& plan) {
         break;
       plan = is_alone && value != "?" && words[x.end - 1].what != lexeme::kind::system
                ? plan_next_setting(lower_case(words.name(name)), value)
-               : sql_refused(
+               : refused_plan(
                  "This sets the next transaction of only one group",
                  "Use SET TRANSACTION, or SET SESSION");
       break;
@@ -219,13 +219,13 @@ std::string granted_database(std::string_view pattern) {
 
 } // namespace
 
-plan plan_sql_transaction(const plan_input& in) {
+plan plan_transaction(const plan_input& in) {
   const auto& words = in.words;
   const auto i = in.first;
   if (words.is(i, "begin") && i + 1 < words.size() && !words.is(i + 1, "work"))
-    return plan_sql_compound(in);
+    return plan_compound(in);
   if (!words.is_sound())
-    return plan_sql_unread(in);
+    return plan_unread(in);
   switch (words[i].id) {
     case sql_id("begin"):
       return i + 2 < words.size() ? malformed_plan()
@@ -240,7 +240,7 @@ plan plan_sql_transaction(const plan_input& in) {
                : malformed_plan();
     case sql_id("xa"):
       if (in.map.find(in.context.database) && !words.is(i + 1, "recover"))
-        return sql_refused(
+        return refused_plan(
           "A sharded database has no XA transactions", "Use BEGIN and COMMIT");
       return {.may_end = true};
     default:
@@ -248,7 +248,7 @@ plan plan_sql_transaction(const plan_input& in) {
   }
 }
 
-plan plan_sql_set(const plan_input& in) {
+plan plan_set(const plan_input& in) {
   const auto& words = in.words;
   const auto i = in.first + 1;
   if (words.is(i, "statement"))
@@ -256,7 +256,7 @@ plan plan_sql_set(const plan_input& in) {
   for (const auto x : words.split({i, words.size()}))
     if (is_transactions_variable(words, x.first))
       return plan_set_transactions(in);
-  auto result = plan_sql_expressions(in, i);
+  auto result = plan_expressions(in, i);
   if (result.what == plan::kind::refused || !words.is_sound())
     return result;
   if (words.is(i, "transaction"))
@@ -270,17 +270,17 @@ plan plan_sql_set(const plan_input& in) {
   return result;
 }
 
-plan plan_sql_use(const plan_input& in) {
+plan plan_use(const plan_input& in) {
   const auto i = in.first + 1;
   if (!in.words.is_word(i) || i + 1 != in.words.size() || !in.words.is_sound())
-    return plan_sql_unread(in);
+    return plan_unread(in);
   return {.what = plan::kind::use, .name = std::string{in.words.name(i)}};
 }
 
-plan plan_sql_grant(const plan_input& in) {
+plan plan_grant(const plan_input& in) {
   const auto& words = in.words;
   if (!words.is_sound())
-    return plan_sql_unread(in);
+    return plan_unread(in);
   auto result = plan{.what = plan::kind::accounts, .commits = true};
   const auto on = words.find({in.first, words.size()}, {"on"});
   if (on == words.size() || words.is(on - 1, "proxy"))

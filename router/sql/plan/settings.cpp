@@ -45,14 +45,14 @@ sql::settings settings_of_statement(const plan_input& in) {
 }
 
 plan refused_setting(std::string_view name, std::string_view where) {
-  return sql_refused(
+  return refused_plan(
     fmt::format("troupe cannot obey the setting '{}' {}", name.substr(0, 64), where),
     "Use a session without it");
 }
 
 } // namespace
 
-void apply_sql_settings(const plan_input& in, sql::plan& plan) {
+void apply_settings(const plan_input& in, sql::plan& plan) {
   const auto needs_ids = plan.what == sql::plan::kind::needs_ids;
   if (!needs_ids && (plan.pieces.size() <= 1 || plan.commits))
     return;

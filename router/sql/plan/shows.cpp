@@ -35,25 +35,25 @@ std::string_view shown_database(const plan_input& in, std::size_t i) {
 
 } // namespace
 
-plan plan_sql_show(const plan_input& in) {
+plan plan_show(const plan_input& in) {
   const auto& words = in.words;
   auto i = in.first + 1;
   while (words.is(i, {"full", "extended"}))
     ++i;
   const auto filter = words.find({i, words.size()}, {"where", "limit"});
-  auto result = plan_sql_expressions(in, filter);
+  auto result = plan_expressions(in, filter);
   if (result.what == plan::kind::refused || !words.is_sound())
     return result;
   if (words.is(i, {"databases", "schemas"}))
     return {.what = plan::kind::show_databases};
-  add_sql_database(result, shown_database(in, i));
+  add_database(result, shown_database(in, i));
   if (words.is(i, {"procedure", "function", "package"}) && !words.is(i + 1, "code"))
-    add_sql_mentions(result, words);
+    add_mentions(result, words);
   result.asks_last = words.is(i, {"warnings", "errors", "count"});
   return result;
 }
 
-plan plan_sql_explain(const plan_input& in) {
+plan plan_explain(const plan_input& in) {
   const auto& words = in.words;
   auto inner = in;
   auto executes = words.is(in.first, "analyze");
@@ -67,17 +67,17 @@ plan plan_sql_explain(const plan_input& in) {
             "values"})) {
     const auto name = in.table_at(i);
     if (!name || executes || name->words.end + 1 < words.size() || !words.is_sound())
-      return plan_sql_unread(in);
+      return plan_unread(in);
     auto result = plan{};
-    add_sql_database(result, name->database);
+    add_database(result, name->database);
     return result;
   }
   inner.is_explained = !executes;
-  auto result = plan_sql_statement(inner);
+  auto result = plan_statement(inner);
   if (executes) {
     // Its answer would not tell the ids.
     if (result.pieces.size() > 1 || result.id_count > 0)
-      return sql_refused(
+      return refused_plan(
         "ANALYZE of a statement works only within one slot, and without generated ids",
         "Use EXPLAIN, or add a condition on the key");
     return result;

@@ -24,7 +24,7 @@ std::string key_remedy(const routing& x) {
 }
 
 plan refused_in_several(const routing& x, std::string_view what) {
-  return sql_refused(fmt::format("{} cannot run on several slots", what), key_remedy(x));
+  return refused_plan(fmt::format("{} cannot run on several slots", what), key_remedy(x));
 }
 
 /// An aggregate in a subquery belongs to the outer query if it has only columns of that.
@@ -56,12 +56,12 @@ std::optional<std::string_view> find_dependence(const routing& x, std::size_t bl
   for (const auto& call : x.query.calls) {
     if (words.is(call.word, "rand") && !words.is(call.word + 2, ")"))
       return "RAND() with a seed";
-    if (call.block == block || call.block == sql_nowhere)
+    if (call.block == block || call.block == no_index)
       continue;
     if (words.is(call.word, {"rand", "uuid", "uuid_short", "sys_guid", "random_bytes"}))
       return "A subquery with random values";
     if (
-      is_sql_aggregate(words[call.word].id) && x.query.blocks[call.block].is_in_expression
+      is_aggregate(words[call.word].id) && x.query.blocks[call.block].is_in_expression
       && may_aggregate_outside(x, call))
       return "A subquery that may aggregate columns of the outer query";
   }
@@ -85,7 +85,7 @@ bool only_counts_subquery(const routing& x) {
   if (outer.from.empty())
     return words.is(inner.first - 2, "exists");
   const auto item = words.without_alias(outer.list);
-  return outer.source_count == 1 && blocks[1].owner != sql_nowhere && outer.where.empty()
+  return outer.source_count == 1 && blocks[1].owner != no_index && outer.where.empty()
          && item.size() == 4 && words.is(item.first, "count")
          && words.is(item.first + 1, "(")
          && (words.is(item.first + 2, "*") || words[item.first + 2].what == lexeme::kind::number);
@@ -116,7 +116,7 @@ plan plan_spread_read(const routing& x, std::size_t block, const slot_set& slots
     x.edits.write(query.outer->before, {x.in.first, merged.first}, schema);
     x.edits.write(query.outer->behind, {merged.end, x.in.words.size()}, schema);
   }
-  auto outcome = plan_sql_merge(query);
+  auto outcome = make_merge(query);
   if (auto* error = std::get_if<sql_error>(&outcome))
     return {.what = plan::kind::refused, .why = std::move(*error)};
   auto& merge = std::get<std::unique_ptr<sql::merge>>(outcome);
@@ -129,17 +129,17 @@ plan plan_spread_read(const routing& x, std::size_t block, const slot_set& slots
 
 } // namespace
 
-plan plan_sql_spread(const routing& x) {
+plan plan_spread(const routing& x) {
   const auto& words = x.in.words;
   const auto is_read = x.query.what == planning::query::kind::select;
   auto block = is_read ? x.query.block_of({x.in.first, words.size()}) : x.query.main;
-  if (block == sql_nowhere || (is_read && !words.is(x.in.first, "select")))
+  if (block == no_index || (is_read && !words.is(x.in.first, "select")))
     return refused_in_several(x, "A query with UNION, WITH, TABLE or outer brackets");
   auto anchor = x.binding.anchor(block);
   if (!anchor && is_read && only_counts_subquery(x))
     anchor = x.binding.anchor(++block);
   if (!anchor)
-    return sql_refused(
+    return refused_plan(
       "A join or a subquery needs rows of different slots together",
       fmt::format(
         "{}, or join the split tables by their keys, with one of them on the preserved side "

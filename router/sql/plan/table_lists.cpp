@@ -32,7 +32,7 @@ std::vector<listed_table> read_table_list(const plan_input& in, range words) {
 plan plain_for_list(const std::vector<listed_table>& all) {
   auto result = plan{.commits = true};
   for (const auto& x : all)
-    add_sql_database(result, x.table.database);
+    add_database(result, x.table.database);
   return result;
 }
 
@@ -54,7 +54,7 @@ plan divide_list(
     .commits = true};
   for (const auto& x : all) {
     if (x.table.database != database)
-      return sql_refused(
+      return refused_plan(
         fmt::format(
           "This list has sharded tables of {}, and tables of another database",
           quoted_name(database)),
@@ -87,21 +87,21 @@ plan divide_list(
 
 } // namespace
 
-plan plan_sql_lock(const plan_input& in) {
+plan plan_lock(const plan_input& in) {
   const auto& words = in.words;
   if (!words.is(in.first + 1, {"table", "tables"}))
-    return plan_sql_unread(in);
+    return plan_unread(in);
   if (words.is(in.first, "unlock"))
     return words.size() == in.first + 2 && words.is_sound()
              ? plan{.what = plan::kind::unlock_tables}
-             : plan_sql_unread(in);
+             : plan_unread(in);
   const auto all = read_table_list(in, {in.first + 2, words.size()});
   if (all.empty())
-    return plan_sql_unread(in);
+    return plan_unread(in);
   const auto* mapped = first_existing(all);
   if (
     mapped && words.is(words.size() - 1, "nowait") != words.is(words.size() - 2, "wait"))
-    return sql_refused(
+    return refused_plan(
       "LOCK TABLES of sharded tables has no WAIT or NOWAIT", "Set lock_wait_timeout");
   auto result
     = mapped ? divide_list(in, all, mapped->database, true) : plain_for_list(all);
@@ -110,12 +110,12 @@ plan plan_sql_lock(const plan_input& in) {
   return result;
 }
 
-plan plan_sql_flush(const plan_input& in) {
+plan plan_flush(const plan_input& in) {
   const auto& words = in.words;
   const auto i
     = in.first + (words.is(in.first + 1, {"local", "no_write_to_binlog"}) ? 2 : 1);
   if (!words.is_sound())
-    return plan_sql_unread(in);
+    return plan_unread(in);
   if (words.is(i, "privileges") && i + 1 == words.size())
     return {.what = plan::kind::accounts, .commits = true};
   if (!words.is(i, {"table", "tables"}))
@@ -123,28 +123,28 @@ plan plan_sql_flush(const plan_input& in) {
   const auto end = words.find({i, words.size()}, {"with", "for"});
   const auto all = read_table_list(in, {i + 1, end});
   if (const auto* mapped = first_existing(all); mapped && end < words.size())
-    return sql_refused(
+    return refused_plan(
       fmt::format("{} cannot be locked with FLUSH", described(*mapped)),
       "Use LOCK TABLES");
   return plain_for_list(all);
 }
 
-plan plan_sql_maintenance(const plan_input& in) {
+plan plan_maintenance(const plan_input& in) {
   const auto& words = in.words;
   const auto i
     = in.first + (words.is(in.first + 1, {"local", "no_write_to_binlog"}) ? 2 : 1);
   if (!words.is(i, {"table", "tables", "view"}))
-    return words.is(in.first, "analyze") ? plan_sql_explain(in) : plan_sql_unread(in);
+    return words.is(in.first, "analyze") ? plan_explain(in) : plan_unread(in);
   // The options may have commas, too.
   const auto end = words.find({i, words.size()}, {"update", "drop"});
   const auto all = read_table_list(in, {i + 1, end});
   if (all.empty())
-    return plan_sql_unread(in);
+    return plan_unread(in);
   const auto* mapped = first_existing(all);
   if (words.is(in.first, "checksum")) {
     for (const auto& x : all)
       if (x.table.is_away() && !x.table.is_missing())
-        return sql_refused(
+        return refused_plan(
           fmt::format("{} has no CHECKSUM", described(x.table)),
           "Compute one with a SELECT, such as SUM(CRC32(...))");
     auto result = plain_for_list(all);
@@ -155,7 +155,7 @@ plan plan_sql_maintenance(const plan_input& in) {
     return plain_for_list(all);
   if (std::any_of(
         all.begin(), all.end() - 1, [](const auto& x) { return !x.rest.empty(); }))
-    return plan_sql_unread(in);
+    return plan_unread(in);
   auto result = divide_list(in, all, mapped->database, false);
   const auto options = words.raw({all.back().rest.first, words.size()});
   for (auto& x : result.pieces)

@@ -74,8 +74,9 @@ private:
   void opened(const sql_error* why) override { client_.opened(why); }
   void wants_upload() override { client_.wants_upload(); }
   [[nodiscard]] std::uint32_t number() const override { return client_.number(); }
-  void kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
-    override {
+  void kill(
+    const kill_request& x,
+    std::function<void(const std::optional<sql_error>&)> done) override {
     client_.kill(x, std::move(done));
   }
   void list_clients(bool only_locking, std::function<void(process_list)> done) override {

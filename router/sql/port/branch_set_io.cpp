@@ -126,7 +126,7 @@ void branch_set::ask_to_prepare(branch& x, std::string_view text, outcome_step d
   const auto close
     = [&x, done = std::move(done)](const std::optional<std::string>& bytes) {
         if (!bytes || bytes->size() < sql_header_bytes + 5)
-          return done(sql_too_long());
+          return done(statement_too_long());
         if ((*bytes)[sql_header_bytes] == '\xff')
           return done(read_sql_error(bytes->substr(sql_header_bytes)));
         x.ask(
@@ -144,7 +144,7 @@ void branch_set::ask_to_prepare(branch& x, std::string_view text, outcome_step d
 
 std::optional<sql_error> branch_set::reason_to_stop() const {
   if (command_.is_interrupted)
-    return sql_interrupted();
+    return query_interrupted();
   if (plan_.time_max.count() > 0 && groups_.now() - current_.since > plan_.time_max)
     return out_of_time(session().syntax().is_mysql);
   return std::nullopt;

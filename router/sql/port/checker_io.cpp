@@ -11,7 +11,7 @@ namespace troupe::sql {
 
 namespace {
 
-constexpr std::size_t questions_max = 10'000;
+constexpr std::size_t queries_max = 10'000;
 
 constexpr auto check_overdue = "it does not answer a check within sql.check_deadline";
 
@@ -51,7 +51,7 @@ void checker::look_up() {
 }
 
 void checker::connect() {
-  connecting_ = all_.make_connection(server_, [](const client_connection&) {});
+  connecting_ = all_.make_connection(server_, [](const server_connection&) {});
   all_.secure(*connecting_, all_.own_credentials());
   connecting_->connect(
     where_, all_.own_credentials(), time_point::max(),
@@ -91,7 +91,7 @@ void checker::take_info(const std::vector<sql_row>& rows) {
   if (
     !is_mysql && all_.checks_hosts() && !all_.config().group.empty() && !admits_node(row))
     return;
-  info_ = read_sql_info(row, dialect, connection_->greeting().version);
+  info_ = read_server_info(row, dialect, connection_->greeting().version);
   if (is_mysql)
     ask_mysql();
   else
@@ -151,7 +151,7 @@ void checker::take_replication(const std::optional<std::vector<sql_row>>& rows) 
         "sql.user may not see its replication; use GRANT {} ON *.*: {}",
         replication_right(info_.dialect), last_error_),
       false);
-  read_sql_replication(*rows, info_);
+  read_replication(*rows, info_);
   checking_ = false;
   all_.checked(server_, std::move(info_));
 }
@@ -169,7 +169,7 @@ void checker::ask(std::string_view query, rows_callback done) {
 }
 
 void checker::send(std::string_view query, answer_callback done) {
-  if (!connection_ || questions_.size() >= questions_max)
+  if (!connection_ || questions_.size() >= queries_max)
     return done({});
   questions_.emplace_back(query_payload(query), std::move(done));
   run_next();
@@ -195,7 +195,7 @@ void checker::run_next() {
 
 // -- failures
 
-void checker::connection_lost(client_connection& /*x*/, const sql_error& why) {
+void checker::connection_lost(server_connection& /*x*/, const sql_error& why) {
   fail(why.text, false); // Somebody may have ended this connection only.
 }
 

@@ -64,14 +64,14 @@ private:
   [[nodiscard]] bool admits_node(const sql_row& info);
   void run_next();
   void fail(const std::string& why, bool is_lost);
-  void connection_lost(client_connection& x, const sql_error& why) override;
+  void connection_lost(server_connection& x, const sql_error& why) override;
 
   servers& all_;
   std::size_t server_;
   actors::name_query name_;
   boost::asio::ip::tcp::endpoint where_;
-  std::shared_ptr<client_connection> connection_; // Null until the login has succeeded.
-  std::shared_ptr<client_connection> connecting_;
+  std::shared_ptr<server_connection> connection_; // Null until the login has succeeded.
+  std::shared_ptr<server_connection> connecting_;
   time_point next_;
   time_point deadline_ = time_point::max();
   server_info info_;

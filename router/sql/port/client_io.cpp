@@ -76,12 +76,12 @@ bool needs_server(command x) {
 
 } // namespace
 
-server_client::server_client(
+port_client::port_client(
   clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address)
     : all_{all}, number_{number}, address_{std::move(address)},
       stream_{all.servers().poller(), *this}, login_{all.random()} {}
 
-void server_client::start(boost::asio::ip::tcp::socket socket) {
+void port_client::start(boost::asio::ip::tcp::socket socket) {
   moved_at_ = all_.servers().now();
   if (!stream_.open(std::move(socket)))
     return close();
@@ -89,7 +89,7 @@ void server_client::start(boost::asio::ip::tcp::socket socket) {
 }
 
 /// The greeting has a server's version, which a port that has just started does not know yet.
-void server_client::prepare_greeting(time_point now) {
+void port_client::prepare_greeting(time_point now) {
   if (all_.groups().first().group().version().empty()) {
     if (now - moved_at_ < all_.servers().config().connect_deadline)
       return;
@@ -107,7 +107,7 @@ void server_client::prepare_greeting(time_point now) {
   });
 }
 
-void server_client::greet() {
+void port_client::greet() {
   phase_ = phase::login;
   certificates_ = all_.certificates();
   needs_tls_ = certificates_ && all_.servers().config().require_tls;
@@ -123,7 +123,7 @@ void server_client::greet() {
     stream_.await_input();
 }
 
-void server_client::refuse(boost::asio::ip::tcp::socket socket, const sql_error& why) {
+void port_client::refuse(boost::asio::ip::tcp::socket socket, const sql_error& why) {
   if (stream_.open(std::move(socket)))
     static_cast<void>(stream_.send(refusal_packet(why), {}));
   close();
@@ -133,7 +133,7 @@ void server_client::refuse(boost::asio::ip::tcp::socket socket, const sql_error&
 
 /// Begins TLS if the client asks for it. What follows its request is encrypted already, so
 /// both must not be read together. Returns false if it logs in without TLS.
-bool server_client::look_for_tls() {
+bool port_client::look_for_tls() {
   const auto in = stream_.peek();
   if (in.end != actors::socket_stream::ending::none) {
     close();
@@ -151,7 +151,7 @@ bool server_client::look_for_tls() {
   return true;
 }
 
-void server_client::readable() {
+void port_client::readable() {
   const auto self = shared_from_this();
   if (may_ask_for_tls_ && look_for_tls())
     return;
@@ -168,7 +168,7 @@ void server_client::readable() {
 }
 
 /// Takes as much input as possible, and then awaits more if there is room for it.
-void server_client::process() {
+void port_client::process() {
   const auto self = shared_from_this();
   if (std::exchange(is_processing_, true))
     return;
@@ -187,7 +187,7 @@ void server_client::process() {
     stream_.await_input();
 }
 
-void server_client::process_soon() {
+void port_client::process_soon() {
   if (std::exchange(will_process_, true))
     return;
   boost::asio::post(all_.servers().poller().executor(), [weak = weak_from_this()] {
@@ -198,14 +198,14 @@ void server_client::process_soon() {
   });
 }
 
-bool server_client::has_room() const {
+bool port_client::has_room() const {
   const auto payload_max
     = dispatcher_ ? all_.servers().config().statement_buffer.bytes : login_bytes_max;
   return input_.view().size() <= sql_header_bytes + payload_max;
 }
 
 /// One frame at a time, because a small one may have much content.
-bool server_client::unpack() {
+bool port_client::unpack() {
   if (!compressor_ || !has_room())
     return false;
   auto content = std::string{};
@@ -219,7 +219,7 @@ bool server_client::unpack() {
 }
 
 /// Returns false if nothing can be taken before something else happens.
-bool server_client::take_some() {
+bool port_client::take_some() {
   if (phase_ == phase::executing && dispatcher_->expects_upload())
     return upload();
   const auto input = input_.view();
@@ -246,7 +246,7 @@ bool server_client::take_some() {
   return true;
 }
 
-bool server_client::upload() {
+bool port_client::upload() {
   const auto count = input_.view().empty() ? 0 : dispatcher_->upload(input_.view());
   if (phase_ != phase::closed)
     input_.take(count);
@@ -255,26 +255,26 @@ bool server_client::upload() {
 
 // -- login
 
-void server_client::take_login(std::string_view payload) {
+void port_client::take_login(std::string_view payload) {
   if (mysql_login_) {
     phase_ = phase::checking;
     mysql_login_->received(payload);
     return look_up_account(false);
   }
-  const auto question = login_.received(payload, last_number_);
+  const auto prompt = login_.received(payload, last_number_);
   if (login_.is_malformed())
     return end(&malformed_login);
   if (needs_tls_ && !stream_.is_encrypted())
     return end(&needs_tls);
-  if (question)
-    reply(*question);
+  if (prompt)
+    reply(*prompt);
   else if (login_.dialect() == sql_dialect::mysql)
     begin_mysql_login();
   else
     look_up_database();
 }
 
-void server_client::look_up_database() {
+void port_client::look_up_database() {
   phase_ = phase::checking;
   all_.groups().find_for_login(
     login_.login().database,
@@ -295,7 +295,7 @@ void server_client::look_up_database() {
     });
 }
 
-void server_client::look_up_account(bool must_be_new) {
+void port_client::look_up_account(bool must_be_new) {
   all_.find_account(
     *groups_.back(), login_.login().user, must_be_new,
     [weak = weak_from_this()] {
@@ -316,9 +316,9 @@ void server_client::look_up_account(bool must_be_new) {
     });
 }
 
-std::string server_client::host() const { return host_of(address_); }
+std::string port_client::host() const { return host_of(address_); }
 
-void server_client::take_account(const sql::account& x, bool is_new) {
+void port_client::take_account(const sql::account& x, bool is_new) {
   // A server cannot tell that the client has no TLS if the node always has.
   const auto may_need_tls
     = stream_.is_encrypted() || all_.servers().config().server_tls != sql_switch::on;
@@ -339,7 +339,7 @@ void server_client::take_account(const sql::account& x, bool is_new) {
 
 // After a failed change of the user, MariaDB goes on with the former one, in a new session.
 // MySQL ends the connection.
-void server_client::refuse_login(const sql_error& why) {
+void port_client::refuse_login(const sql_error& why) {
   all_.metrics().refused_logins.add();
   if (!former_ || login_.dialect() == sql_dialect::mysql)
     return end(&why);
@@ -351,7 +351,7 @@ void server_client::refuse_login(const sql_error& why) {
   begin_session(std::move(former.credentials), former.uses_slaves);
 }
 
-void server_client::begin_session(sql::credentials credentials, bool uses_slaves) {
+void port_client::begin_session(sql::credentials credentials, bool uses_slaves) {
   const auto is_change = dispatcher_ != nullptr;
   if (is_change)
     dispatcher_->leave();
@@ -366,8 +366,8 @@ void server_client::begin_session(sql::credentials credentials, bool uses_slaves
       uses_slaves,
       {.client = number_,
        .database = login.database,
-       .takes_many = (login.features & sql_many_statements) != 0,
-       .reads_reports = (login.features & sql_session_tracking) != 0,
+       .takes_many = (login.features & feature_many_statements) != 0,
+       .reads_reports = (login.features & feature_session_tracking) != 0,
        .tracking = servers.defaults().tracking,
        .version = version_number(servers.group().version()),
        .is_mysql = login_.dialect() == sql_dialect::mysql}});
@@ -376,7 +376,7 @@ void server_client::begin_session(sql::credentials credentials, bool uses_slaves
   dispatcher_->open(is_change);
 }
 
-void server_client::opened(const sql_error* why) {
+void port_client::opened(const sql_error* why) {
   const auto self = shared_from_this();
   if (why != nullptr)
     return refuse_login(*why);
@@ -388,14 +388,14 @@ void server_client::opened(const sql_error* why) {
   else
     reply(is_logged_in_ ? ok_packet(next, session.status()) : session.welcome(next));
   is_logged_in_ = true;
-  if (!compressor_ && (login_.login().features & sql_compression) != 0)
+  if (!compressor_ && (login_.login().features & feature_compression) != 0)
     compressor_ = std::make_unique<compressor>();
   executed();
 }
 
 // -- commands
 
-void server_client::take_command(std::string_view payload, std::size_t size) {
+void port_client::take_command(std::string_view payload, std::size_t size) {
   if (payload.empty())
     return close();
   const auto command = static_cast<sql::command>(payload.front());
@@ -428,7 +428,7 @@ void server_client::take_command(std::string_view payload, std::size_t size) {
   }
 }
 
-void server_client::change_user(std::string_view payload) {
+void port_client::change_user(std::string_view payload) {
   if (refusals_ >= refusals_max) {
     reply(error_packet(
       1, {1047, "08S01", "Three changes of the user have failed; connect again"}));
@@ -438,34 +438,34 @@ void server_client::change_user(std::string_view payload) {
     login_.login(), dispatcher_->credentials(), uses_slaves_, &dispatcher_->servers()};
   former_->login.database = dispatcher_->database();
   phase_ = phase::login;
-  if (const auto question = login_.change_user(payload, last_number_))
-    return reply(*question);
+  if (const auto prompt = login_.change_user(payload, last_number_))
+    return reply(*prompt);
   if (login_.is_malformed())
     end(&malformed_login);
   else
     begin_mysql_login();
 }
 
-void server_client::kill(
-  const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done) {
+void port_client::kill(
+  const kill_request& x, std::function<void(const std::optional<sql_error>&)> done) {
   all_.directory().kill(
     dispatcher_->servers(), dispatcher_->credentials(), x, std::move(done));
 }
 
-void server_client::list_clients(
+void port_client::list_clients(
   bool only_locking, std::function<void(process_list)> done) {
   all_.directory().list(
     dispatcher_->servers(), dispatcher_->credentials(), only_locking, std::move(done));
 }
 
-client_row server_client::row() const {
+client_row port_client::row() const {
   auto result = client_row{
     .number = number_, .host = host_of(address_) + ':' + std::to_string(address_.port())};
   dispatcher_->describe(result);
   return result;
 }
 
-void server_client::executed() {
+void port_client::executed() {
   if (phase_ == phase::closed)
     return;
   const auto self = shared_from_this(); // `leave` may remove its last owner.
@@ -477,7 +477,7 @@ void server_client::executed() {
 
 // -- output
 
-void server_client::reply(std::string_view bytes) {
+void port_client::reply(std::string_view bytes) {
   if (phase_ == phase::closed || bytes.empty())
     return;
   moved_at_ = all_.servers().now();
@@ -486,7 +486,7 @@ void server_client::reply(std::string_view bytes) {
     close();
 }
 
-void server_client::output_moved() {
+void port_client::output_moved() {
   moved_at_ = all_.servers().now();
   if (dispatcher_ && phase_ == phase::executing)
     dispatcher_->go_on();
@@ -496,7 +496,7 @@ void server_client::output_moved() {
 
 // -- the end
 
-void server_client::end(const sql_error* why) {
+void port_client::end(const sql_error* why) {
   const auto self = shared_from_this();
   if (phase_ == phase::ready)
     last_number_ = 0; // It will be the answer to the next command.
@@ -505,7 +505,7 @@ void server_client::end(const sql_error* why) {
   close();
 }
 
-void server_client::leave() {
+void port_client::leave() {
   is_leaving_ = true;
   const auto is_idle = phase_ == phase::ready && !dispatcher_->in_transaction();
   if (is_idle || phase_ <= phase::login)
@@ -513,7 +513,7 @@ void server_client::leave() {
 }
 
 /// A session can shorten the time for being idle, and extend the others.
-duration server_client::timeout(bool is_idle) const {
+duration port_client::timeout(bool is_idle) const {
   const auto& config = all_.servers().config();
   const auto limit = duration{is_idle ? config.idle_max : config.client_deadline};
   if (!dispatcher_)
@@ -526,7 +526,7 @@ duration server_client::timeout(bool is_idle) const {
   return is_idle && own > duration{0} ? std::min(limit, own) : std::max(limit, own);
 }
 
-void server_client::check(time_point now) {
+void port_client::check(time_point now) {
   if (phase_ == phase::accepted)
     return prepare_greeting(now);
   if (now - moved_at_ < std::chrono::milliseconds{100}) // No limit is shorter.
@@ -538,7 +538,7 @@ void server_client::check(time_point now) {
     close();
 }
 
-void server_client::close() {
+void port_client::close() {
   if (std::exchange(phase_, phase::closed) == phase::closed)
     return;
   const auto self = shared_from_this();
@@ -550,7 +550,7 @@ void server_client::close() {
 
 // -- the login in front of MySQL servers
 
-void server_client::begin_mysql_login() {
+void port_client::begin_mysql_login() {
   has_new_account_ = false;
   mysql_login_ = std::make_unique<mysql_login>(
     mysql_login::client{
@@ -559,7 +559,7 @@ void server_client::begin_mysql_login() {
   look_up_database();
 }
 
-mysql_login::info server_client::mysql_info(const sql::account& x) const {
+mysql_login::info port_client::mysql_info(const sql::account& x) const {
   auto& servers = *groups_.back();
   auto& passwords = servers.passwords().known();
   const auto& user = login_.login().user;
@@ -571,7 +571,7 @@ mysql_login::info server_client::mysql_info(const sql::account& x) const {
     passwords.may_guess(user, host(), servers.now()), checks_hosts};
 }
 
-void server_client::take_mysql_account(const sql::account& x, bool is_new) {
+void port_client::take_mysql_account(const sql::account& x, bool is_new) {
   has_new_account_ = has_new_account_ || is_new;
   // Otherwise each login of a user of the next group would be a full one.
   if (x.hosts.empty() && groups_.size() > 1 && has_new_account_)
@@ -579,11 +579,11 @@ void server_client::take_mysql_account(const sql::account& x, bool is_new) {
   perform(mysql_login_->next(mysql_info(x)), x);
 }
 
-void server_client::perform(mysql_login::step next, const sql::account& account) {
+void port_client::perform(mysql_login::step next, const sql::account& account) {
   using login = mysql_login;
-  if (const auto* question = std::get_if<login::ask_client>(&next)) {
+  if (const auto* prompt = std::get_if<login::ask_client>(&next)) {
     phase_ = phase::login;
-    reply(sql_packet(++last_number_, question->payload));
+    reply(sql_packet(++last_number_, prompt->payload));
     process();
   } else if (auto* unknown = std::get_if<login::ask_server>(&next)) {
     check_password(std::move(unknown->credentials), account);
@@ -619,7 +619,7 @@ void server_client::perform(mysql_login::step next, const sql::account& account)
   }
 }
 
-void server_client::check_password(
+void port_client::check_password(
   sql::credentials credentials, const sql::account& account) {
   const auto has_left = [weak = weak_from_this()] {
     const auto self = weak.lock();
@@ -638,7 +638,7 @@ void server_client::check_password(
      }});
 }
 
-void server_client::refuse_mysql_login(const sql_error& why) {
+void port_client::refuse_mysql_login(const sql_error& why) {
   groups_.pop_back();
   has_new_account_ = false;
   if (groups_.empty())

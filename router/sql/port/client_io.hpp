@@ -25,13 +25,12 @@ namespace troupe::sql {
 
 class clients;
 
-class server_client final : public actors::socket_stream_owner,
-                            public executor_owner,
-                            public std::enable_shared_from_this<server_client> {
+class port_client final : public actors::socket_stream_owner,
+                          public executor_owner,
+                          public std::enable_shared_from_this<port_client> {
 public:
   /// @param number its own in the cluster.
-  server_client(
-    clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
+  port_client(clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
 
   void start(boost::asio::ip::tcp::socket socket);
 
@@ -75,8 +74,9 @@ private:
   void executed() override;
   void wants_upload() override { process(); }
   void opened(const sql_error* why) override;
-  void kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
-    override;
+  void kill(
+    const kill_request& x,
+    std::function<void(const std::optional<sql_error>&)> done) override;
   void list_clients(bool only_locking, std::function<void(process_list)> done) override;
   void end(const sql_error* why) override;
 
@@ -122,7 +122,7 @@ private:
 
   /// What the client goes on with if its change of the user fails.
   struct former_user {
-    sql_login login;
+    login_reply login;
     sql::credentials credentials;
     bool uses_slaves = false;
     servers* group = nullptr;

@@ -8,12 +8,12 @@
 
 namespace troupe::sql {
 
-bool connection_pair::must_save(const client_connection& x) const {
+bool connection_pair::must_save(const server_connection& x) const {
   const auto& from = &x == writer.connection.get() ? writer : reader;
   return keeps(from) || session_.next_chore(x.state, from.side, true).has_value();
 }
 
-void connection_pair::save(client_connection& x, const std::function<void(bool)>& done) {
+void connection_pair::save(server_connection& x, const std::function<void(bool)>& done) {
   auto& from = slot_of(x);
   from.saved = done;
   from.has_chore = true;
@@ -55,7 +55,7 @@ void connection_pair::do_chores(slot& x) {
      step = *chore](const sql_answer& answer, const std::string& bytes) {
       session_.stepped(step, answer, bytes, x.connection->state, x.side);
       if (session_.has_lost_lock())
-        return owner_.end(sql_lost_session(
+        return owner_.end(session_lost(
           "another client needed it; a trigger, view or routine had left a lock there"));
       do_chores(x);
     });
@@ -83,7 +83,7 @@ void connection_pair::rest(slot& x) {
     servers_.idle(*x.connection, &x == &writer && session_.is_attached());
 }
 
-void connection_pair::connection_taken(client_connection& x) {
+void connection_pair::connection_taken(server_connection& x) {
   auto& from = slot_of(x);
   from.connection.reset();
   session_.gave_up(from.side);
@@ -117,39 +117,40 @@ void connection_pair::release_all() {
 // -- master or slave
 
 server_chooser::server_chooser(
-  executor& owner, servers& group, connection_pair& pair, request& current, wish& wanted,
-  bool uses_slaves)
+  executor& owner, servers& group, connection_pair& pair, request& current,
+  connection_needs& wanted, bool uses_slaves)
     : owner_{owner}, servers_{group}, session_{owner.session()}, pair_{pair},
-      request_{current}, wish_{wanted}, uses_slaves_{
-                                          uses_slaves
-                                          || group.group().stops_administrators()} {}
+      request_{current}, needs_{wanted}, uses_slaves_{
+                                           uses_slaves
+                                           || group.group().stops_administrators()} {}
 
 server_chooser::slot* server_chooser::choose() {
   if (
     pair_.writer.connection && !session_.keeps_writer()
     && pair_.writer.connection->server() != servers_.group().roles().master)
     pair_.release(pair_.writer);
-  place_ = uses_slaves_ ? session_.place_of(request_) : sql_place::writer;
-  if (place_ == sql_place::conflict || (place_ == sql_place::snapshot && use_master)) {
+  place_ = uses_slaves_ ? session_.place_of(request_) : destination::writer;
+  if (
+    place_ == destination::conflict || (place_ == destination::snapshot && use_master)) {
     servers_.keep_transactions(owner_.credentials().user);
     session_.abort_transaction();
     owner_.refuse(lost_snapshot());
     return nullptr;
   }
-  if (place_ == sql_place::snapshot)
+  if (place_ == destination::snapshot)
     return &pair_.reader;
-  if (place_ == sql_place::writer || use_master)
+  if (place_ == destination::writer || use_master)
     return &pair_.writer;
-  if (place_ == sql_place::either) {
+  if (place_ == destination::either) {
     if (pair_.active != nullptr)
       return pair_.active;
     if (pair_.writer.connection || !servers_.is_master_busy())
       return &pair_.writer;
-    wish_.own = {};
+    needs_.own = {};
     return choose_reader();
   }
   const auto is_of_transaction
-    = session_.in_transaction() || (session_.status() & sql_autocommit) == 0;
+    = session_.in_transaction() || (session_.status() & status_autocommit) == 0;
   const auto tables = servers_.known_tables().judge(
     owner_.credentials().user, session_.database_of(request_), request_.what.tables);
   request_.has_plain_tables = tables.is_safe && !tables.missing;
@@ -169,13 +170,13 @@ server_chooser::slot* server_chooser::choose() {
 
 server_chooser::slot* server_chooser::choose_reader() {
   const auto* present = pair_.reader.connection.get();
-  const auto reader = servers_.reader_for(wish_.own, present);
+  const auto reader = servers_.reader_for(needs_.own, present);
   if (reader && present != nullptr && present->server() != *reader)
     pair_.release(pair_.reader);
   return reader ? &pair_.reader : &pair_.writer;
 }
 
-/// Puts the writes that the read must see into `wish_`. False: the master is asked for them.
+/// Puts the writes that the read must see into `needs_`. False: the master is asked for them.
 bool server_chooser::knows_needed_writes(bool may_guess) {
   if (std::exchange(knows_writes_, true))
     return true;
@@ -183,7 +184,7 @@ bool server_chooser::knows_needed_writes(bool may_guess) {
   if (
     level == sql_reads::any
     || (level == sql_reads::own && session_.position() != nullptr)) {
-    wish_.own = level == sql_reads::any ? sql::position{} : *session_.position();
+    needs_.own = level == sql_reads::any ? sql::position{} : *session_.position();
     return true;
   }
   if (may_guess && guesses_needed_writes())
@@ -202,9 +203,9 @@ bool server_chooser::guesses_needed_writes() {
   const auto* last = servers_.steady_position();
   if (
     last == nullptr || session_.in_transaction()
-    || (session_.status() & sql_autocommit) == 0)
+    || (session_.status() & status_autocommit) == 0)
     return false;
-  wish_.own = *last;
+  needs_.own = *last;
   guess_ = guess::unchecked;
   servers_.ask_newest([this, self = owner_.shared_from_this(),
                        command = owner_.command_number()](const position* newest) {
@@ -215,7 +216,7 @@ bool server_chooser::guesses_needed_writes() {
 }
 
 void server_chooser::check_guess(const position* newest) {
-  const auto is_right = newest != nullptr && wish_.own.covers(*newest);
+  const auto is_right = newest != nullptr && needs_.own.covers(*newest);
   const auto is_at_slave = pair_.active == &pair_.reader && owner_.has_sent();
   guess_ = is_right || !is_at_slave ? guess::right : guess::wrong;
   take_newest(newest);
@@ -231,7 +232,7 @@ void server_chooser::check_guess(const position* newest) {
 
 void server_chooser::take_newest(const position* newest) {
   if (newest != nullptr) {
-    wish_.own = *newest;
+    needs_.own = *newest;
     session_.has_seen(*newest);
   } else {
     use_master = true;
@@ -258,8 +259,8 @@ bool server_chooser::waits_for_check() {
 
 bool server_chooser::prepares_slave() {
   const auto server = active().server();
-  const auto is_late
-    = place_ == sql_place::reader && !servers_.group().position(server).covers(wish_.own);
+  const auto is_late = place_ == destination::reader
+                       && !servers_.group().position(server).covers(needs_.own);
   const auto tables = servers_.known_tables().judge(
     owner_.credentials().user, session_.database_of(request_), request_.what.tables);
   if (!is_late && tables.is_safe && !tables.missing)
@@ -272,12 +273,12 @@ bool server_chooser::prepares_slave() {
   }
   const auto text
     = is_late
-        ? wait_query(active().dialect(), wish_.own, servers_.config().own_writes_wait)
+        ? wait_query(active().dialect(), needs_.own, servers_.config().own_writes_wait)
         : sql::known_tables::query_for(*tables.missing);
   active().state.interrupt();
   active().ask(
     query_payload(text), answer_kind::result,
-    [this, self = owner_.shared_from_this(), server, is_late, awaited = wish_.own,
+    [this, self = owner_.shared_from_this(), server, is_late, awaited = needs_.own,
      table = tables.missing](const sql_answer&, const std::string& bytes) {
       const auto rows = read_sql_rows(bytes);
       if (!is_late)

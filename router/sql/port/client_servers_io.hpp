@@ -21,7 +21,7 @@ class connection_pair {
 public:
   struct slot {
     sql::side side;
-    std::shared_ptr<client_connection> connection{};
+    std::shared_ptr<server_connection> connection{};
     bool has_chore = false;
     std::function<void(bool)> saved{}; ///< Waits for the end of `save`.
   };
@@ -30,9 +30,9 @@ public:
       : owner_{owner}, servers_{group}, session_{session} {}
 
   /// These three implement the functions of `connection_user`.
-  [[nodiscard]] bool must_save(const client_connection& x) const;
-  void save(client_connection& x, const std::function<void(bool)>& done);
-  void connection_taken(client_connection& x);
+  [[nodiscard]] bool must_save(const server_connection& x) const;
+  void save(server_connection& x, const std::function<void(bool)>& done);
+  void connection_taken(server_connection& x);
 
   void do_chores(slot& x);
   void end_chores(slot& x);
@@ -48,7 +48,7 @@ public:
   /// Closes the connection.
   void discard(slot& x);
   void release_all();
-  [[nodiscard]] slot& slot_of(const client_connection& x) {
+  [[nodiscard]] slot& slot_of(const server_connection& x) {
     return &x == writer.connection.get() ? writer : reader;
   }
 
@@ -72,7 +72,7 @@ public:
 
   server_chooser(
     executor& owner, servers& group, connection_pair& pair, request& current,
-    wish& wanted, bool uses_slaves);
+    connection_needs& wanted, bool uses_slaves);
 
   void next_command() {
     use_master = knows_writes_ = false;
@@ -88,7 +88,7 @@ public:
   [[nodiscard]] bool waits_for_check();
   /// Whether the slave's read was given up because of a wrong guess. Forgets that guess.
   [[nodiscard]] bool take_wrong_guess();
-  [[nodiscard]] sql_place place() const { return place_; }
+  [[nodiscard]] destination place() const { return place_; }
 
   bool use_master = false; ///< No slave can execute the current command.
 
@@ -101,18 +101,18 @@ private:
   [[nodiscard]] bool guesses_needed_writes();
   void check_guess(const position* newest);
   void take_newest(const position* newest);
-  [[nodiscard]] client_connection& active() const { return *pair_.active->connection; }
+  [[nodiscard]] server_connection& active() const { return *pair_.active->connection; }
 
   executor& owner_;
   servers& servers_;
   client_session& session_;
   connection_pair& pair_;
   request& request_;
-  wish& wish_;
+  connection_needs& needs_;
   bool uses_slaves_;
-  sql_place place_ = sql_place::writer;
+  destination place_ = destination::writer;
   guess guess_ = guess::right;
-  bool knows_writes_ = false; // `wish_.own` has all that the read must see.
+  bool knows_writes_ = false; // `needs_.own` has all that the read must see.
 };
 
 } // namespace troupe::sql

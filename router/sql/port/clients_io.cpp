@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t accounts_max = 10'000;
 
 // For each group. The checks of a server share a queue with them, and must find room.
-constexpr std::size_t account_questions_max = 1'000;
+constexpr std::size_t account_queries_max = 1'000;
 
 boost::asio::ip::tcp::endpoint address_of(const boost::asio::ip::tcp::socket& socket) {
   auto failure = boost::system::error_code{}; // Then its first read fails, too.
@@ -37,7 +37,7 @@ void find_rights(
   servers.log_in_once(
     roles.master ? *roles.master : roles.readers.front(), by, "SHOW GRANTS",
     [done = std::move(done)](const auto& rows, const sql_error& why) {
-      done(rows ? std::optional{read_sql_rights(*rows)} : std::nullopt, why.text);
+      done(rows ? std::optional{read_rights(*rows)} : std::nullopt, why.text);
     });
 }
 
@@ -50,7 +50,7 @@ std::string directory::servers_name() const {
   return fmt::format("{}{}", config_.group, fmt::join(all, ","));
 }
 
-clients_query directory::question(sql::servers& servers) const {
+clients_query directory::query_for(sql::servers& servers) const {
   const auto master = servers.group().roles().master;
   return {servers_name(), master ? servers.metrics_of(*master).name : std::string{}};
 }
@@ -58,7 +58,7 @@ clients_query directory::question(sql::servers& servers) const {
 void directory::list(
   sql::servers& servers, const credentials& by, bool only_locking,
   std::function<void(process_list)> done) {
-  auto asked = question(servers);
+  auto asked = query_for(servers);
   asked.only_locking = only_locking;
   if (only_locking) // Everybody may know who has a lock.
     return ask_(asked, std::move(done));
@@ -75,9 +75,9 @@ void directory::list(
 }
 
 void directory::kill(
-  sql::servers& servers, const credentials& by, const sql_kill& x,
+  sql::servers& servers, const credentials& by, const kill_request& x,
   std::function<void(const std::optional<sql_error>&)> done) {
-  auto asked = question(servers);
+  auto asked = query_for(servers);
   asked.kill = x;
   asked.only_of = by.user;
   ask_(
@@ -140,7 +140,7 @@ void clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*listener*
     last_number_ = (last_number_ + 1) % range_size;
     number = first_number + range_ * range_size + last_number_;
   } while (all_.contains(number));
-  const auto client = std::make_shared<server_client>(*this, number, address_of(socket));
+  const auto client = std::make_shared<port_client>(*this, number, address_of(socket));
   if (all_.size() >= servers_.config().clients_max)
     return client->refuse(
       std::move(socket),
@@ -151,7 +151,7 @@ void clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*listener*
 }
 
 void clients::refuse(boost::asio::ip::tcp::socket socket) {
-  const auto client = std::make_shared<server_client>(*this, 0, address_of(socket));
+  const auto client = std::make_shared<port_client>(*this, 0, address_of(socket));
   client->refuse(
     std::move(socket),
     {1040, "08004",
@@ -161,7 +161,7 @@ void clients::refuse(boost::asio::ip::tcp::socket socket) {
 void clients::find_account(
   sql::servers& group, const std::string& user, bool must_be_new,
   std::function<bool()> has_left, account_callback done) {
-  if (!is_sql_user_name(user))
+  if (!is_user_name(user))
     return done(sql::account{});
   const auto found = accounts_.find({&group, user});
   const auto is_fresh
@@ -180,20 +180,20 @@ void clients::ask(account_query x) {
     return;
   auto& group = *x.group;
   auto& asked = asked_[&group];
-  if (asked >= account_questions_max)
+  if (asked >= account_queries_max)
     return servers_.now() < x.deadline ? unanswered_.push_back(std::move(x))
                                        : x.done(std::nullopt);
   ++asked;
   const auto is_mysql = group.is_mysql();
-  const auto query = is_mysql ? mysql_account_query(x.user) : sql_account_query(x.user);
+  const auto query
+    = is_mysql ? mysql_account_query(x.user) : mariadb_account_query(x.user);
   group.ask(query, [this, is_mysql, x = std::move(x)](const auto& rows) {
     --asked_[x.group];
     if (!rows && servers_.now() < x.deadline)
       return unanswered_.push_back(x);
     if (!rows)
       return x.done(std::nullopt);
-    const auto account
-      = is_mysql ? read_sql_mysql_account(*rows) : read_sql_account(*rows);
+    const auto account = is_mysql ? read_myaccount(*rows) : read_mariadb_account(*rows);
     if (accounts_.size() >= accounts_max)
       accounts_.clear();
     accounts_.insert_or_assign({x.group, x.user}, known_account{account, servers_.now()});
@@ -207,7 +207,7 @@ process_list clients::answer(const clients_query& x) {
     return result;
   if (!x.kill && !x.only_locking)
     result.threads = groups_.threads_at(x.master);
-  auto named = std::vector<std::shared_ptr<server_client>>{};
+  auto named = std::vector<std::shared_ptr<port_client>>{};
   for (const auto& [number, client] : all_) {
     auto* dispatcher = client->dispatcher();
     if (dispatcher == nullptr)
@@ -241,7 +241,7 @@ void clients::map_changed() {
       x->dispatcher()->map_changed();
 }
 
-void clients::forget(const server_client& x) {
+void clients::forget(const port_client& x) {
   all_.erase(x.number());
   metrics_.clients.set(static_cast<double>(all_.size()));
   report_ended();

@@ -45,14 +45,14 @@ public:
 
   /// Ends statements or connections, as far as `by` may. `done` gets an error if not.
   void kill(
-    sql::servers& servers, const credentials& by, const sql_kill& x,
+    sql::servers& servers, const credentials& by, const kill_request& x,
     std::function<void(const std::optional<sql_error>&)> done);
 
   /// Equal for ports before the same servers.
   [[nodiscard]] std::string servers_name() const;
 
 private:
-  [[nodiscard]] clients_query question(sql::servers& servers) const;
+  [[nodiscard]] clients_query query_for(sql::servers& servers) const;
 
   const sql::config& config_;
   asker ask_;
@@ -127,7 +127,7 @@ public:
   /// Call it after each change of the map.
   void map_changed();
 
-  // For `server_client`:
+  // For `port_client`:
 
   /// Finds an account in memory or at a server. None: no server answers within
   /// `sql.wait_max`.
@@ -135,7 +135,7 @@ public:
     sql::servers& group, const std::string& user, bool must_be_new,
     std::function<bool()> has_left, account_callback done);
 
-  void forget(const server_client& x);
+  void forget(const port_client& x);
 
   [[nodiscard]] port_groups& groups() { return groups_; }
 
@@ -171,7 +171,7 @@ private:
   client_metrics metrics_;
   certificates_source tls_;
   sql::login_keys login_keys_;
-  std::unordered_map<std::uint32_t, std::shared_ptr<server_client>> all_;
+  std::unordered_map<std::uint32_t, std::shared_ptr<port_client>> all_;
   sql::directory directory_;
   std::uint32_t last_number_; // Within the range.
   std::uint32_t range_;

@@ -23,7 +23,7 @@ std::string proxy_header(const std::string& client) {
 
 } // namespace
 
-client_connection::client_connection(
+server_connection::server_connection(
   boost::asio::io_context& context, actors::socket_poller& poller, std::size_t server,
   std::uint64_t number, closed_callback closed)
     : server_{server}, number_{number}, closed_{std::move(closed)}, socket_{context},
@@ -31,14 +31,14 @@ client_connection::client_connection(
 
 // -- login
 
-void client_connection::secure(
+void server_connection::secure(
   std::shared_ptr<const server_tls> tls, std::string host, bool is_required) {
   tls_ = std::move(tls);
   host_ = std::move(host);
   requires_tls_ = is_required;
 }
 
-void client_connection::connect(
+void server_connection::connect(
   const boost::asio::ip::tcp::endpoint& where, sql::credentials credentials,
   time_point deadline, connect_callback done) {
   credentials_ = std::move(credentials);
@@ -55,14 +55,14 @@ void client_connection::connect(
     });
 }
 
-void client_connection::connected(bool success) {
+void server_connection::connected(bool success) {
   if (!success)
     return fail("the connection is broken");
   phase_ = phase::greeting;
   stream_.await_input();
 }
 
-void client_connection::take_login_packets(std::string_view bytes) {
+void server_connection::take_login_packets(std::string_view bytes) {
   login_input_ += bytes;
   while (phase_ == phase::greeting || phase_ == phase::login) {
     if (login_input_.size() < sql_header_bytes)
@@ -82,7 +82,7 @@ void client_connection::take_login_packets(std::string_view bytes) {
   }
 }
 
-void client_connection::take_greeting(std::string_view payload, std::uint8_t number) {
+void server_connection::take_greeting(std::string_view payload, std::uint8_t number) {
   auto greeting = read_sql_greeting(payload);
   if (!greeting)
     return fail("it is neither a MariaDB nor a MySQL server");
@@ -113,14 +113,14 @@ void client_connection::take_greeting(std::string_view payload, std::uint8_t num
   readable();
 }
 
-void client_connection::send_login(const std::string& header) {
+void server_connection::send_login(const std::string& header) {
   const auto payload = login_payload(login_->login());
   phase_ = phase::login;
   if (!send(header + sql_packet(++login_number_, payload)))
     fail("the connection is broken");
 }
 
-void client_connection::take_login_reply(std::string_view payload, std::uint8_t number) {
+void server_connection::take_login_reply(std::string_view payload, std::uint8_t number) {
   const auto next = login_->received(payload);
   if (next.is_done || next.failure)
     finish_connect(next.failure);
@@ -130,11 +130,11 @@ void client_connection::take_login_reply(std::string_view payload, std::uint8_t 
     fail("the connection is broken");
 }
 
-void client_connection::finish_connect(const std::optional<sql_error>& why) {
+void server_connection::finish_connect(const std::optional<sql_error>& why) {
   const auto self = shared_from_this();
   const auto done = std::exchange(connect_done_, {});
   deadline_ = time_point::max();
-  state.takes_many = (credentials_.features & sql_many_statements) != 0;
+  state.takes_many = (credentials_.features & feature_many_statements) != 0;
   if (why)
     close();
   else
@@ -145,7 +145,7 @@ void client_connection::finish_connect(const std::optional<sql_error>& why) {
 
 // -- commands
 
-void client_connection::ask(
+void server_connection::ask(
   std::string_view payload, answer_kind kind, answer_callback done) {
   answer_done_ = std::move(done);
   begin(kind, 0, 0);
@@ -155,14 +155,14 @@ void client_connection::ask(
     deliver();
 }
 
-void client_connection::begin(
+void server_connection::begin(
   answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
   sql::reports reports) {
   output_.clear();
   answer_.begin(kind, last_number, statement, reports);
 }
 
-void client_connection::readable() {
+void server_connection::readable() {
   const auto self = shared_from_this(); // Its user may leave it.
   if (paused_)
     return;
@@ -186,7 +186,7 @@ void client_connection::readable() {
     stream_.await_input();
 }
 
-void client_connection::deliver() {
+void server_connection::deliver() {
   if (!answer_done_) {
     if (user_ != nullptr)
       user_->answer_moved(*this);
@@ -198,29 +198,29 @@ void client_connection::deliver() {
   }
 }
 
-void client_connection::go_on() {
+void server_connection::go_on() {
   if (std::exchange(paused_, false) && stream_.is_open())
     stream_.await_input();
 }
 
-void client_connection::output_moved() {
+void server_connection::output_moved() {
   if (user_ != nullptr)
     user_->command_moved(*this);
 }
 
 // -- the end
 
-void client_connection::end_by(time_point deadline, std::string why) {
+void server_connection::end_by(time_point deadline, std::string why) {
   deadline_ = deadline;
   deadline_reason_ = std::move(why);
 }
 
-void client_connection::check(time_point now) {
+void server_connection::check(time_point now) {
   if (now >= deadline_)
     fail(deadline_reason_);
 }
 
-void client_connection::fail(const std::string& why) {
+void server_connection::fail(const std::string& why) {
   const auto self = shared_from_this();
   const auto done = std::exchange(connect_done_, {});
   auto* user = std::exchange(user_, nullptr);
@@ -233,7 +233,7 @@ void client_connection::fail(const std::string& why) {
     user->connection_lost(*this, unreachable(why));
 }
 
-void client_connection::close() {
+void server_connection::close() {
   if (std::exchange(phase_, phase::closed) == phase::closed)
     return;
   const auto self = shared_from_this();

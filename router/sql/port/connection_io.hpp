@@ -24,7 +24,7 @@
 
 namespace troupe::sql {
 
-class client_connection;
+class server_connection;
 
 /// The code of errors that mean: no connection to the server. MySQL clients know it.
 inline constexpr auto sql_unreachable = std::uint16_t{2003};
@@ -37,37 +37,37 @@ public:
   connection_user& operator=(const connection_user&) = delete;
 
   /// `output` has more of the answer.
-  virtual void answer_moved(client_connection& /*from*/) {}
+  virtual void answer_moved(server_connection& /*from*/) {}
 
   /// The server accepts more of the command.
-  virtual void command_moved(client_connection& /*from*/) {}
+  virtual void command_moved(server_connection& /*from*/) {}
 
   /// The connection is closed, and not by its user.
-  virtual void connection_lost(client_connection& x, const sql_error& why) = 0;
+  virtual void connection_lost(server_connection& x, const sql_error& why) = 0;
 
   /// Whether `save` has to be called before another client gets this idle connection.
-  [[nodiscard]] virtual bool must_save(const client_connection& /*x*/) const {
+  [[nodiscard]] virtual bool must_save(const server_connection& /*x*/) const {
     return false;
   }
 
   /// Reads from the connection what its user may still need. `done` says whether another
   /// client may have it then.
-  virtual void save(client_connection& /*x*/, const std::function<void(bool)>& done) {
+  virtual void save(server_connection& /*x*/, const std::function<void(bool)>& done) {
     done(true);
   }
 
   /// Another client has got the connection while it was idle.
-  virtual void connection_taken(client_connection& /*x*/) {}
+  virtual void connection_taken(server_connection& /*x*/) {}
 
 protected:
   ~connection_user() = default;
 };
 
-class client_connection final : public actors::socket_stream_owner,
-                                public std::enable_shared_from_this<client_connection> {
+class server_connection final : public actors::socket_stream_owner,
+                                public std::enable_shared_from_this<server_connection> {
 public:
   /// Called when the connection is closed, for whatever reason.
-  using closed_callback = std::function<void(client_connection&)>;
+  using closed_callback = std::function<void(server_connection&)>;
 
   /// None: the connection is ready.
   using connect_callback = std::function<void(const std::optional<sql_error>&)>;
@@ -77,7 +77,7 @@ public:
     = std::function<void(const sql_answer& answer, const std::string& bytes)>;
 
   /// @param number its own in the process.
-  client_connection(
+  server_connection(
     boost::asio::io_context& context, actors::socket_poller& poller, std::size_t server,
     std::uint64_t number, closed_callback closed);
 

@@ -17,7 +17,7 @@ constexpr auto rollback_text = "ROLLBACK AND NO CHAIN NO RELEASE";
 
 sql_error lost_in(branch& x) {
   return x.executor().take_pending().value_or(
-    sql_lost_transaction("in the group '" + x.group() + "'"));
+    transaction_lost("in the group '" + x.group() + "'"));
 }
 
 } // namespace
@@ -162,7 +162,7 @@ void transaction_coordinator::commit_all(outcome_step done) {
   for (const auto& x : branches_.all())
     if (transaction_.has_ended_in(x->group(), x->transaction()))
       return roll_back_all([why = lost_in(*x), done = std::move(done)] { done(why); });
-  const auto commit = std::make_shared<sql_commit>(transaction_.commit());
+  const auto commit = std::make_shared<commit_steps>(transaction_.commit());
   auto steps = batch{.take = [commit](std::size_t i, const query_result& x) {
     return commit->take(i, x.failure);
   }};
@@ -195,7 +195,7 @@ void transaction_coordinator::roll_back_all(step then) {
   branches_.run(std::move(rollbacks), [this, then = std::move(then)](const auto&) {
     for (const auto& x : branches_.all()) {
       if (x->session().in_transaction()) { // Only the end of its connection is left.
-        const auto why = sql_lost_session("a rollback has failed");
+        const auto why = session_lost("a rollback has failed");
         return owner_.end(&why);
       }
     }
@@ -274,7 +274,7 @@ void transaction_coordinator::begin_transaction() {
       return roll_back_all([this, why] { fail(*why); });
     if (!joined().empty())
       transaction_.begin(
-        std::string{own_text()}, (session().status() & sql_in_read_only) != 0);
+        std::string{own_text()}, (session().status() & status_in_read_only) != 0);
     answer({});
   });
 }
@@ -314,7 +314,7 @@ void transaction_coordinator::pass_savepoint() {
     branches_.run(
       std::move(each), [this, first = all.front()](std::optional<sql_error> why) {
         if (why && branches_.leader() != first) // Only some groups have executed it.
-          return roll_back_all([this, why] { fail(sql_lost_transaction(why->text)); });
+          return roll_back_all([this, why] { fail(transaction_lost(why->text)); });
         if (!why && plan_.what == kind::savepoint)
           why = transaction_.save(plan_.name);
         else if (!why && plan_.what == kind::release_savepoint)

@@ -64,7 +64,7 @@ void ddl_runner::open_job(
       if (reply.number != 0)
         return opened(reply.number);
       if (command_.is_interrupted)
-        return failed(sql_interrupted());
+        return failed(query_interrupted());
       if (groups_.now() - current_.since >= groups_.config().client_deadline)
         return failed(job_is_in_the_way());
       groups_.later(
@@ -299,8 +299,7 @@ void ddl_runner::change_accounts() {
     if (!*result && (x.failure || queries[i].text != branches_.role)) {
       why = x.failure;
       *result = std::move(x);
-    } else if (
-      x.failure && !is_sql_nothing_to_change(*x.failure) && !(*result)->failure) {
+    } else if (x.failure && !is_nothing_to_change(*x.failure) && !(*result)->failure) {
       x.failure->text = fmt::format(
         "The statement was executed in the group '{}', but not in '{}': {}",
         queries.front().branch->group(), queries[i].branch->group(), x.failure->text);

@@ -47,14 +47,14 @@ struct current_statement {
   std::optional<std::uint64_t> first_id{};
   std::optional<std::uint64_t> insert_id{};
   std::shared_ptr<id_claim> claim{};
-  sql_given_ids admitted_ids{};
+  slots_by_id admitted_ids{};
   bool has_listed = false; ///< The groups have been asked for their schemas.
   bool has_sent = false;   ///< The client has a part of the answer.
   bool uses_relay = false;
   bool holds_answer
     = false; ///< The answer waits until the steps after it have succeeded.
   std::optional<sql_error> swallowed{}; ///< An error that the client has not got yet.
-  sql_ending ending{};
+  command_ending ending{};
   query_result warnings{};
   /// The server's counters of writes before the call of a stored function.
   std::optional<std::vector<sql_values>> write_counts{};
@@ -110,7 +110,7 @@ protected:
   [[nodiscard]] client_session& session() const;
   [[nodiscard]] bool in_transaction() const;
   [[nodiscard]] bool is_autocommit() const {
-    return (session().status() & sql_autocommit) != 0;
+    return (session().status() & status_autocommit) != 0;
   }
   [[nodiscard]] auto own_text() const { return current_.text.substr(0, plan_.length); }
 

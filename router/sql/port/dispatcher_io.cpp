@@ -20,7 +20,8 @@ constexpr std::size_t kept_buffer_max = 1'024;
 // A longer answer is sent although what follows the statement may still fail.
 constexpr std::size_t held_answer_max = std::size_t{64} << 10;
 
-constexpr auto transaction_bits = std::uint16_t{sql_in_transaction | sql_in_read_only};
+constexpr auto transaction_bits
+  = std::uint16_t{status_in_transaction | status_in_read_only};
 
 void shrink_buffer(std::string& x) {
   if (x.capacity() > kept_buffer_max)
@@ -158,9 +159,9 @@ std::uint16_t dispatcher::status() const {
   auto result = static_cast<std::uint16_t>(session().status() & ~transaction_bits);
   if (!in_transaction())
     return result;
-  result |= sql_in_transaction;
+  result |= status_in_transaction;
   if (coordinator_.state().is_read_only())
-    result |= sql_in_read_only;
+    result |= status_in_read_only;
   for (const auto& x : branches_.all())
     result |= static_cast<std::uint16_t>(x->session().status() & transaction_bits);
   return result;
@@ -180,7 +181,7 @@ void dispatcher::map_changed() {
   if (!former->session().keeps_state())
     return static_cast<void>(branches_.home());
   const auto self = shared_from_this();
-  const auto why = sql_lost_session("the database has moved to another group");
+  const auto why = session_lost("the database has moved to another group");
   end(&why);
 }
 
@@ -276,7 +277,7 @@ void dispatcher::route() {
   current_.swallowed.reset();
   current_.warnings = {};
   if (command_.is_interrupted)
-    return fail(sql_interrupted());
+    return fail(query_interrupted());
   if (prepared_.is_bulk())
     return prepared_.plan_bulk();
   if (command_.kind == command::use_database)
@@ -352,7 +353,7 @@ void dispatcher::execute_plan() {
 
 // -- the answer
 
-sql_relay_part dispatcher::relay_part() const {
+relay_options dispatcher::relay_part() const {
   const auto is_text_for_binary = command_.prepared != nullptr && !current_.is_payload;
   const auto has_names = is_text_for_binary && !command_.prepared->columns.names.empty();
   return {
@@ -402,7 +403,7 @@ void dispatcher::take_answer(std::string_view bytes) {
     = bytes.size() > sql_header_bytes && bytes[sql_header_bytes] == '\xff';
   if (is_error && !current_.has_sent && held_.empty() && command_.is_whole()) {
     auto why = read_sql_error(bytes.substr(sql_header_bytes));
-    if (is_sql_missing_schema(why.code)) {
+    if (is_missing_schema(why.code)) {
       current_.swallowed = std::move(why);
       return;
     }
@@ -440,9 +441,8 @@ void dispatcher::answer(query_result x) {
   if (
     !targets_.empty()
     || !current_.warnings.rows.empty()) // Otherwise a server keeps them, too.
-    branches_.last.warnings = current_.warnings.rows.empty()
-                                ? std::string{}
-                                : print_sql_result(current_.warnings);
+    branches_.last.warnings
+      = current_.warnings.rows.empty() ? std::string{} : print_result(current_.warnings);
   branches_.last_at = nullptr;
   current_.is_payload = false;
   current_.uses_relay = true;
@@ -450,7 +450,7 @@ void dispatcher::answer(query_result x) {
   part.database
     = groups_.map().find(plan_.name) != nullptr ? plan_.name : std::string_view{};
   relay_.begin_part(part);
-  deliver(print_sql_result(x));
+  deliver(print_result(x));
   conclude(false);
 }
 
@@ -469,7 +469,7 @@ void dispatcher::fail(const sql_error& why) {
   if (why.code == not_supported)
     groups_.base().refusals().add();
   if (!current_.warnings.rows.empty()) {
-    branches_.last = {-1, branches_.last.found_rows, print_sql_result(current_.warnings)};
+    branches_.last = {-1, branches_.last.found_rows, print_result(current_.warnings)};
     branches_.last_at = nullptr;
   }
   auto shown = why;

@@ -75,7 +75,7 @@ public:
   /// Sends a command to the leader `to`, and relays the answer to the client.
   void pass(branch& to, std::string_view payload, step then);
   void take_answer(std::string_view bytes);
-  [[nodiscard]] sql_relay_part relay_part() const;
+  [[nodiscard]] relay_options relay_part() const;
   /// Waits until the client has received enough.
   void with_room(step then);
   /// Ends a statement whose answer a server has given.

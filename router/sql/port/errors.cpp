@@ -21,7 +21,7 @@ bool has_matched(std::string_view info) {
 
 } // namespace
 
-bool is_sql_nothing_to_change(const sql_error& x) {
+bool is_nothing_to_change(const sql_error& x) {
   // No such column, grant, table or routine.
   constexpr auto missing = std::array{1054, 1141, 1146, 1147, 1305, 1403};
   constexpr auto operation_failed = 1396;
@@ -29,7 +29,7 @@ bool is_sql_nothing_to_change(const sql_error& x) {
          || (x.code == operation_failed && has_substring(x.text, "DROP "));
 }
 
-bool is_sql_missing_schema(std::uint16_t code) {
+bool is_missing_schema(std::uint16_t code) {
   constexpr auto unknown_database = 1049;
   constexpr auto unknown_table = 1146;
   constexpr auto invalid_view = 1356;
@@ -47,7 +47,9 @@ std::optional<sql_error> failure_of_other_slot(const query_result& x) {
     "Delete the row, and insert it with the new key");
 }
 
-sql_error sql_interrupted() { return {1317, "70100", "Query execution was interrupted"}; }
+sql_error query_interrupted() {
+  return {1317, "70100", "Query execution was interrupted"};
+}
 
 sql_error out_of_time(bool is_mysql) {
   if (is_mysql)

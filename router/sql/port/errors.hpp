@@ -13,16 +13,16 @@ namespace troupe::sql {
 inline constexpr auto unknown_thread = 1094;
 
 /// Whether the error of a statement about accounts only says that a group has nothing to change.
-[[nodiscard]] bool is_sql_nothing_to_change(const sql_error& x);
+[[nodiscard]] bool is_nothing_to_change(const sql_error& x);
 
 /// Whether a statement may have failed because its schema has left the group.
-[[nodiscard]] bool is_sql_missing_schema(std::uint16_t code);
+[[nodiscard]] bool is_missing_schema(std::uint16_t code);
 
 /// The error of an UPDATE that assigns the key, if a slot that lacks that key has answered so.
 [[nodiscard]] std::optional<sql_error> failure_of_other_slot(const query_result& x);
 
 /// After KILL QUERY.
-[[nodiscard]] sql_error sql_interrupted();
+[[nodiscard]] sql_error query_interrupted();
 
 /// After `max_statement_time`, or MySQL's `max_execution_time`.
 [[nodiscard]] sql_error out_of_time(bool is_mysql);

@@ -24,8 +24,8 @@ executor::executor(
   bool uses_slaves, client_session session)
     : servers_{servers}, client_{&client},
 
-      session_{std::move(session)}, wish_{.credentials = std::move(credentials)},
-      chooser_{*this, servers, pair_, request_, wish_, uses_slaves} {}
+      session_{std::move(session)}, needs_{.credentials = std::move(credentials)},
+      chooser_{*this, servers, pair_, request_, needs_, uses_slaves} {}
 
 // -- a command
 
@@ -99,7 +99,7 @@ void executor::work() {
     connection.state.has_old_rights = true;
   }
   if (
-    chosen == &pair_.reader && chooser_.place() != sql_place::either
+    chosen == &pair_.reader && chooser_.place() != destination::either
     && chooser_.prepares_slave())
     return;
   if (const auto step = session_.next_step(request_, connection.state, chosen->side))
@@ -134,7 +134,7 @@ bool executor::answers_without_server() {
       return true;
     }
     if (request_.executes() && request_.what.verb == sql::verb::kill && !pending_) {
-      const auto target = read_sql_kill(
+      const auto target = read_kill(
         session_.text_of(request_, payload_), session_.syntax(), client_->number());
       // Lower numbers are those of the master's own connections.
       if (target && (target->number == 0 || target->number >= first_number)) {
@@ -148,7 +148,7 @@ bool executor::answers_without_server() {
     return true;
   }
   if (progress_.is_interrupted && request_.executes()) {
-    refuse(sql_interrupted());
+    refuse(query_interrupted());
     return true;
   }
   if (pair_.reader.connection && session_.needs_saved_reader(request_)) {
@@ -167,18 +167,18 @@ bool executor::answers_without_server() {
     return true;
   }
   if (
-    !request_.executes() || !request_.what.has(sql_asks_clients | sql_asks_owner)
+    !request_.executes() || !request_.what.has(trait_asks_clients | trait_asks_owner)
     || request_.clients)
     return false;
   client_->list_clients(
-    !request_.what.has(sql_asks_clients), [self = shared_from_this()](process_list x) {
+    !request_.what.has(trait_asks_clients), [self = shared_from_this()](process_list x) {
       self->request_.clients = std::move(x);
       self->work();
     });
   return true;
 }
 
-void executor::kill(const sql_kill& x) {
+void executor::kill(const kill_request& x) {
   client_->kill(
     x, [self = shared_from_this(),
         of_user = x.number == 0](const std::optional<sql_error>& why) {
@@ -211,7 +211,7 @@ void executor::forward() {
   } else {
     const auto size = size_ + payload.size() - payload_.size();
     if (size != size_ && size >= sql_payload_max)
-      return end(sql_too_long());
+      return end(statement_too_long());
     auto header = std::string{};
     append_little_endian(header, size, sql_header_bytes);
     upload_.begin(sql::upload::ending::short_packet, 0);
@@ -258,14 +258,14 @@ std::size_t executor::upload(std::string_view bytes) {
   return count;
 }
 
-void executor::command_moved(client_connection& from) {
+void executor::command_moved(server_connection& from) {
   if (pair_.active != nullptr && &from == &active() && !upload_.ended())
     client_->wants_upload();
 }
 
 // -- the answer
 
-void executor::answer_moved(client_connection& from) {
+void executor::answer_moved(server_connection& from) {
   const auto self = shared_from_this();
   if (pair_.active == nullptr || &from != &active() || !progress_.sent)
     return;
@@ -303,7 +303,7 @@ void executor::go_on() {
 }
 
 /// Lets the master execute what a slave or a former master cannot.
-bool executor::try_elsewhere(const sql_outcome& x) {
+bool executor::try_elsewhere(const answer_end& x) {
   if (pair_.active == &pair_.writer) {
     const auto is_refused = x.failure && x.failure->code == refuses_writes
                             && has_substring(x.failure->text, "read-only");
@@ -311,11 +311,11 @@ bool executor::try_elsewhere(const sql_outcome& x) {
       master_is_gone();
     return is_refused;
   }
-  if (chooser_.place() == sql_place::snapshot || client_session::is_final(x))
+  if (chooser_.place() == destination::snapshot || client_session::is_final(x))
     return false;
   chooser_.use_master = true;
   // Otherwise it has a setting that the session will not know, or a transaction.
-  drop_answer(x.failure && (session_.status() & sql_autocommit) != 0);
+  drop_answer(x.failure && (session_.status() & status_autocommit) != 0);
   return true;
 }
 
@@ -356,7 +356,7 @@ void executor::finish() {
     session_.answered(
       request_, payload_, active().answer(), active().state, pair_.active->side,
       progress_.is_small);
-    if (what.has(sql_defines))
+    if (what.has(trait_defines))
       servers_.known_tables().forget();
     auto& metrics = servers_.metrics_of(active().server());
     (what.is_harmless() ? metrics.read_seconds : metrics.write_seconds)
@@ -442,15 +442,15 @@ bool executor::is_unfit() const {
 }
 
 void executor::seek(bool of_master) {
-  wish_.of_master = of_master;
-  wish_.has_database = !session_.database().empty() && !request_.lacks_database;
-  wish_.deadline = since_ + servers_.config().wait_max;
+  needs_.of_master = of_master;
+  needs_.has_database = !session_.database().empty() && !request_.lacks_database;
+  needs_.deadline = since_ + servers_.config().wait_max;
   servers_.seek(shared_from_this());
 }
 
-void executor::found(std::shared_ptr<client_connection> x) {
+void executor::found(std::shared_ptr<server_connection> x) {
   const auto is_master = x->server() == servers_.group().roles().master;
-  auto& to = wish_.of_master || is_master ? pair_.writer : pair_.reader;
+  auto& to = needs_.of_master || is_master ? pair_.writer : pair_.reader;
   chooser_.use_master = chooser_.use_master || is_master;
   if (
     to.connection) { // The last slave has failed meanwhile, and the master is connected.
@@ -464,13 +464,13 @@ void executor::found(std::shared_ptr<client_connection> x) {
 }
 
 void executor::not_found(const sql_error& why) {
-  if (wish_.of_master)
+  if (needs_.of_master)
     return refuse(why);
   chooser_.use_master = true; // A slave may lack a new account or password yet.
   work();
 }
 
-void executor::take_step(const sql_step& x) {
+void executor::take_step(const setup_step& x) {
   progress_.has_stepped = true;
   active().ask(
     x.payload, x.answer,
@@ -479,17 +479,17 @@ void executor::take_step(const sql_step& x) {
       if (const auto& why = answer.outcome().failure)
         return step_failed(x, *why);
       session_.stepped(x, answer, bytes, active().state, pair_.active->side);
-      if (x.what == sql_step::kind::check_role && !active().state.is_writable)
+      if (x.what == setup_step::kind::check_role && !active().state.is_writable)
         return master_is_gone();
       work();
     });
 }
 
-void executor::step_failed(const sql_step& x, const sql_error& why) {
+void executor::step_failed(const setup_step& x, const sql_error& why) {
   auto& there = active().state;
   there.interrupt();
   there.has_warnings = true;
-  const auto is_dropped = x.what == sql_step::kind::use_database && !opening_
+  const auto is_dropped = x.what == setup_step::kind::use_database && !opening_
                           && why.code == unknown_database && pair_.active == &pair_.writer
                           && x.payload.substr(1) == session_.database();
   // A direct connection goes on in a database that somebody has dropped.
@@ -504,11 +504,11 @@ void executor::step_failed(const sql_step& x, const sql_error& why) {
     return work();
   }
   if (
-    x.what != sql_step::kind::use_database && x.what != sql_step::kind::prepare
+    x.what != setup_step::kind::use_database && x.what != setup_step::kind::prepare
     && !pair_.keeps(*pair_.active))
     pair_.discard(*pair_.active);
   if (
-    chooser_.place() == sql_place::writer || chooser_.place() == sql_place::snapshot
+    chooser_.place() == destination::writer || chooser_.place() == destination::snapshot
     || chooser_.use_master)
     return refuse(why);
   chooser_.use_master = true;
@@ -517,7 +517,7 @@ void executor::step_failed(const sql_step& x, const sql_error& why) {
 
 // -- connections that are lost
 
-void executor::connection_lost(client_connection& x, const sql_error& why) {
+void executor::connection_lost(server_connection& x, const sql_error& why) {
   const auto self = shared_from_this();
   auto& from = pair_.slot_of(x);
   const auto was_active = &from == pair_.active;
@@ -545,7 +545,7 @@ void executor::connection_lost(client_connection& x, const sql_error& why) {
     (was_active && !pair_.defers_command) || (kept && how == recovery::lost_session))
     recover(how, why.text);
   else if (kept && how != recovery::repeat)
-    pending_ = sql_lost_transaction(why.text);
+    pending_ = transaction_lost(why.text);
   if (from.has_chore && !from.connection)
     pair_.end_chores(from);
   // The other one may have a part of the transaction.
@@ -559,11 +559,11 @@ void executor::recover(recovery how, const std::string& why) {
     case recovery::repeat:
       return work();
     case recovery::lost_transaction:
-      return refuse(sql_lost_transaction(why));
+      return refuse(transaction_lost(why));
     case recovery::unknown_outcome:
-      return refuse(sql_unknown_outcome(why));
+      return refuse(outcome_unknown(why));
     case recovery::lost_session:
-      return end(sql_lost_session(why));
+      return end(session_lost(why));
   }
 }
 

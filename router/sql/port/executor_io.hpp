@@ -52,7 +52,7 @@ public:
 
   /// Ends statements or connections on any node. `done` gets an error if it cannot.
   virtual void
-  kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
+  kill(const kill_request& x, std::function<void(const std::optional<sql_error>&)> done)
     = 0;
 
   /// Finds the clients of all nodes.
@@ -68,14 +68,14 @@ protected:
 };
 
 /// How the last command has ended.
-struct sql_ending {
+struct command_ending {
   std::uint16_t error = 0; ///< Its code. 0: it has succeeded.
   std::uint64_t insert_id = 0;
   bool may_have_written = false;
 };
 
 class executor final : public connection_user,
-                       public seeker,
+                       public connection_waiter,
                        public std::enable_shared_from_this<executor> {
 public:
   /// @param uses_slaves whether slaves may answer the client's reads.
@@ -126,17 +126,17 @@ public:
     return std::exchange(pending_, std::nullopt);
   }
 
-  [[nodiscard]] const sql_ending& ending() const { return ending_; }
+  [[nodiscard]] const command_ending& ending() const { return ending_; }
   [[nodiscard]] std::size_t held_bytes() const {
     return payload_.capacity() + session_.held_bytes();
   }
   [[nodiscard]] client_session& session() { return session_; }
-  [[nodiscard]] const sql::credentials& credentials() const { return wish_.credentials; }
+  [[nodiscard]] const sql::credentials& credentials() const { return needs_.credentials; }
   [[nodiscard]] bool has_left() const override { return client_ == nullptr; }
 
   // For `connection_pair` and `server_chooser`:
   void work();
-  void answer_moved(client_connection& from) override;
+  void answer_moved(server_connection& from) override;
   void drop_answer(bool keeps_reader);
   void refuse(const sql_error& why);
   void end(const sql_error& why);
@@ -158,44 +158,44 @@ private:
     std::optional<std::size_t> lost_at{}; ///< This server was lost during the execution.
   };
 
-  [[nodiscard]] const sql::wish& wish() const override { return wish_; }
-  void found(std::shared_ptr<client_connection> x) override;
+  [[nodiscard]] const connection_needs& needs() const override { return needs_; }
+  void found(std::shared_ptr<server_connection> x) override;
   void not_found(const sql_error& why) override;
-  void command_moved(client_connection& from) override;
-  void connection_lost(client_connection& x, const sql_error& why) override;
-  void connection_taken(client_connection& x) override { pair_.connection_taken(x); }
-  [[nodiscard]] bool must_save(const client_connection& x) const override {
+  void command_moved(server_connection& from) override;
+  void connection_lost(server_connection& x, const sql_error& why) override;
+  void connection_taken(server_connection& x) override { pair_.connection_taken(x); }
+  [[nodiscard]] bool must_save(const server_connection& x) const override {
     return pair_.must_save(x);
   }
-  void save(client_connection& x, const std::function<void(bool)>& done) override {
+  void save(server_connection& x, const std::function<void(bool)>& done) override {
     pair_.save(x, done);
   }
 
   void begin();
-  void kill(const sql_kill& x);
+  void kill(const kill_request& x);
   [[nodiscard]] bool answers_without_server();
   [[nodiscard]] bool is_unfit() const;
   void seek(bool of_master);
-  void take_step(const sql_step& x);
-  void step_failed(const sql_step& x, const sql_error& why);
+  void take_step(const setup_step& x);
+  void step_failed(const setup_step& x, const sql_error& why);
   void forward();
   void close_statement();
-  [[nodiscard]] bool try_elsewhere(const sql_outcome& x);
+  [[nodiscard]] bool try_elsewhere(const answer_end& x);
   void master_is_gone();
   void recover(recovery how, const std::string& why);
   void finish();
   void conclude();
 
-  [[nodiscard]] client_connection& active() const { return *pair_.active->connection; }
+  [[nodiscard]] server_connection& active() const { return *pair_.active->connection; }
 
   sql::servers& servers_;
   executor_owner* client_; // Null when it has left.
   client_session session_;
-  sql::wish wish_;
+  connection_needs needs_;
   connection_pair pair_{*this, servers_, session_};
   std::optional<sql_error> pending_; // For the next command.
   std::uint64_t commands_ = 0;
-  sql_ending ending_;
+  command_ending ending_;
 
   // The present command:
   request request_;

@@ -33,7 +33,7 @@ int health_of(servers& x) {
 
 port_groups::port_groups(
   boost::asio::io_context& context, const sql::config& config, servers_maker make,
-  keeper_asker ask_keeper, std::uint64_t seed)
+  keeper_caller ask_keeper, std::uint64_t seed)
     : serves_all_{config.group == all_groups}, make_{std::move(make)},
       ask_keeper_{std::move(ask_keeper)}, random_{seed},
       without_servers_{make_()}, base_{without_servers_.get()},
@@ -159,7 +159,7 @@ void port_groups::ask_keeper(
 }
 
 void port_groups::take_ids(
-  const id_wish& x, std::shared_ptr<id_claim>& claim, const reply_callback& done) {
+  const id_request& x, std::shared_ptr<id_claim>& claim, const reply_callback& done) {
   auto& ids = ids_[{x.database, x.table}];
   if (!claim)
     claim = ids.add_claim();
@@ -203,7 +203,7 @@ void port_groups::take_ids(
     });
 }
 
-bool port_groups::yield_ids(const id_wish& x) {
+bool port_groups::yield_ids(const id_request& x) {
   auto& ids = ids_[{x.database, x.table}];
   ids.floor = std::max(ids.floor, x.above);
   return ids.contests(x.given);

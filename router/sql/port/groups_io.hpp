@@ -34,7 +34,7 @@ public:
   /// @param ask_keeper calls back on the loop.
   port_groups(
     boost::asio::io_context& context, const sql::config& config, servers_maker make,
-    keeper_asker ask_keeper, std::uint64_t seed);
+    keeper_caller ask_keeper, std::uint64_t seed);
 
   void follow(const std::string& group, const published_roles& roles);
   void follow(std::shared_ptr<const sharding_map> x) { places_.follow(std::move(x)); }
@@ -74,10 +74,10 @@ public:
   /// @param claim that of the statement. It gets the ids, and is made if it is null.
   /// @pre `x` has either a count or given ids.
   void take_ids(
-    const id_wish& x, std::shared_ptr<id_claim>& claim, const reply_callback& done);
+    const id_request& x, std::shared_ptr<id_claim>& claim, const reply_callback& done);
 
   /// Leaves the ids up to `x.above` to programs. Returns whether a claim contests `x.given`.
-  [[nodiscard]] bool yield_ids(const id_wish& x);
+  [[nodiscard]] bool yield_ids(const id_request& x);
 
   [[nodiscard]] std::uint64_t draw_ticket() {
     return random_.between(1, ~std::uint64_t{1});
@@ -106,7 +106,7 @@ private:
 
   bool serves_all_;
   servers_maker make_;
-  keeper_asker ask_keeper_;
+  keeper_caller ask_keeper_;
   random_source random_;
   by_name all_;
   std::unique_ptr<servers> without_servers_; // Null unless it serves all.

@@ -45,28 +45,28 @@ bool id_assigner::has_values(const plan& x, const step& again) {
     return true;
   const auto* layout = groups_.map().find(x.name, x.tables.front());
   const auto* column = layout != nullptr ? layout->id_column() : nullptr;
-  auto wish = id_wish{x.name, x.tables.front()};
+  auto wanted = id_request{x.name, x.tables.front()};
   // The counter never goes back. So an id counts only if a server can accept it of this client.
   if (!x.given_ids.empty() && column != nullptr && fits_column(x.highest_id, *column)) {
     if (!may_insert(x.name, x.tables.front(), column->name, again))
       return false;
-    wish.above = x.highest_id;
-    wish.has_table_locks = branches_.has_table_locks();
+    wanted.above = x.highest_id;
+    wanted.has_table_locks = branches_.has_table_locks();
     for (const auto& each : x.given_ids)
       if (const auto found = current_.admitted_ids.find(each.first);
           found == current_.admitted_ids.end() || *found != each)
-        wish.given.insert(wish.given.end(), each);
+        wanted.given.insert(wanted.given.end(), each);
   }
-  if (wish.given.empty() && x.what != kind::needs_ids)
+  if (wanted.given.empty() && x.what != kind::needs_ids)
     return true;
-  wish.count = wish.given.empty() ? x.id_count : 0;
+  wanted.count = wanted.given.empty() ? x.id_count : 0;
   if (
     current_.claim
-    && current_.claim->contests(wish.given)) // An earlier row of a bulk has it.
+    && current_.claim->contests(wanted.given)) // An earlier row of a bulk has it.
     fail(sql_refusal(
       "This could write an id to two slots", "Give each row an id of its own"));
   else
-    ask_for_ids(std::move(wish), again);
+    ask_for_ids(std::move(wanted), again);
   return false;
 }
 
@@ -96,25 +96,25 @@ bool id_assigner::may_insert(
   return false;
 }
 
-void id_assigner::ask_for_ids(id_wish wish, const step& again) {
+void id_assigner::ask_for_ids(id_request wanted, const step& again) {
   auto admitted = again;
-  const auto* database = groups_.map().find(wish.database);
+  const auto* database = groups_.map().find(wanted.database);
   const auto most
     = std::min(given_ids_max, id_look_ups_max / (database ? database->slots : 1));
-  if (wish.given.size() > most) {
-    auto given = std::exchange(wish.given, {});
-    const auto rest = std::make_shared<id_wish>(wish);
-    while (wish.given.size() < most)
-      wish.given.insert(given.extract(given.begin()));
+  if (wanted.given.size() > most) {
+    auto given = std::exchange(wanted.given, {});
+    const auto rest = std::make_shared<id_request>(wanted);
+    while (wanted.given.size() < most)
+      wanted.given.insert(given.extract(given.begin()));
     rest->given = std::move(given);
     admitted = [this, rest, again] { ask_for_ids(std::move(*rest), again); };
   }
-  const auto take = [this, wish, admitted](const keeper_reply& reply) {
+  const auto take = [this, wanted, admitted](const keeper_reply& reply) {
     if (!reply.unanswered.empty() || reply.failure)
       return fail(reply.failure.value_or(no_ids(reply.unanswered)));
     if (reply.is_contested) {
       // Two rivals both withdraw. Chance lets one of them return first.
-      for (const auto& each : wish.given)
+      for (const auto& each : wanted.given)
         current_.claim->given.erase(each.first);
       const auto retry = owner_.guarded([this] {
         router_.wait(
@@ -123,19 +123,19 @@ void id_assigner::ask_for_ids(id_wish wish, const step& again) {
       });
       return groups_.draw_ticket() % 2 == 0 ? retry() : groups_.later(retry);
     }
-    if (wish.count == 0)
-      return look_for_ids(wish, reply.locked_index, admitted);
+    if (wanted.count == 0)
+      return look_for_ids(wanted, reply.locked_index, admitted);
     current_.first_id = reply.number;
     admitted();
   };
-  groups_.take_ids(wish, current_.claim, owner_.guarded(take));
+  groups_.take_ids(wanted, current_.claim, owner_.guarded(take));
 }
 
 /// Searches the other slots in the client's session, which passes its own locks and waits for
 /// those of others.
 /// @param index empty if the keeper has searched them.
 void id_assigner::look_for_ids(
-  const id_wish& x, const std::string& index, const step& then) {
+  const id_request& x, const std::string& index, const step& then) {
   const auto admit = [this, given = x.given, then] {
     targets_.clear();
     for (const auto& [id, slot] : given)
@@ -207,7 +207,7 @@ void id_assigner::give_insert_id(branch& to, const step& then) {
   });
 }
 
-void id_assigner::note_ids(const sql_ending& x) {
+void id_assigner::note_ids(const command_ending& x) {
   // The assigned value may be 0, and an id counts as generated only for a new row.
   if (plan_.assigns_insert_id && (x.insert_id == 0 || branches_.last.row_count != 1))
     return branches_.leader()->ids.add(x.insert_id, stamp_);

@@ -29,7 +29,7 @@ public:
   /// Sets LAST_INSERT_ID() in a branch, for a statement that may read or change it.
   void give_insert_id(branch& to, const step& then);
   /// These two record the id in the answer to a piece, and to a plain statement.
-  void note_ids(const sql_ending& x);
+  void note_ids(const command_ending& x);
   void note_plain();
 
   [[nodiscard]] bool has_insert_id() const { return insert_id_stamp_ != 0; }
@@ -44,8 +44,8 @@ private:
   [[nodiscard]] bool may_insert(
     const std::string& database, const std::string& table, std::string_view column,
     const step& again);
-  void ask_for_ids(id_wish wish, const step& again);
-  void look_for_ids(const id_wish& x, const std::string& index, const step& then);
+  void ask_for_ids(id_request wanted, const step& again);
+  void look_for_ids(const id_request& x, const std::string& index, const step& then);
   void find_insert_id(std::size_t from, std::function<void(std::uint64_t)> done);
 
   std::uint64_t stamp_ = 0;     // Counts statements.

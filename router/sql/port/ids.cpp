@@ -42,7 +42,7 @@ void id_block::granted(
   since_ = now;
 }
 
-bool id_claim::contests(const sql_given_ids& ids) const {
+bool id_claim::contests(const slots_by_id& ids) const {
   return std::ranges::any_of(ids, [this](const auto& x) {
     const auto same = given.find(x.first);
     const auto range = generated.lower_bound(x.first);
@@ -58,7 +58,7 @@ std::shared_ptr<id_claim> table_ids::add_claim() {
   return result;
 }
 
-bool table_ids::contests(const sql_given_ids& ids) const {
+bool table_ids::contests(const slots_by_id& ids) const {
   return !ids.empty() && std::ranges::any_of(claims, [&ids](const auto& x) {
     return !x.expired() && x.lock()->contests(ids);
   });
@@ -66,7 +66,7 @@ bool table_ids::contests(const sql_given_ids& ids) const {
 
 std::map<std::string, std::string> id_look_ups(
   const sharding_map& map, std::string_view database, std::string_view table,
-  const sql_given_ids& ids, std::string_view index, std::string_view lock) {
+  const slots_by_id& ids, std::string_view index, std::string_view lock) {
   const auto* layout = map.find(database, table);
   const auto* column = layout != nullptr ? layout->id_column() : nullptr;
   if (column == nullptr)

@@ -46,12 +46,12 @@ private:
 
 /// The ids that a statement is about to write. No look-up finds their rows yet.
 struct id_claim {
-  sql_given_ids given;
+  slots_by_id given;
   std::map<std::uint64_t, std::uint64_t>
     generated; ///< The first id of each range, by its last.
 
   /// Whether the statement may write one of these ids to another slot.
-  [[nodiscard]] bool contests(const sql_given_ids& ids) const;
+  [[nodiscard]] bool contests(const slots_by_id& ids) const;
 };
 
 /// What a node knows about the ids of one table.
@@ -65,7 +65,7 @@ struct table_ids {
 
   /// The claim counts as long as the caller keeps it.
   [[nodiscard]] std::shared_ptr<id_claim> add_claim();
-  [[nodiscard]] bool contests(const sql_given_ids& ids) const;
+  [[nodiscard]] bool contests(const slots_by_id& ids) const;
 };
 
 /// A query for each group, which returns one of `ids` that a slot other than its own has.
@@ -73,7 +73,7 @@ struct table_ids {
 /// @param lock the locking clause.
 [[nodiscard]] std::map<std::string, std::string> id_look_ups(
   const sharding_map& map, std::string_view database, std::string_view table,
-  const sql_given_ids& ids, std::string_view index, std::string_view lock);
+  const slots_by_id& ids, std::string_view index, std::string_view lock);
 
 [[nodiscard]] sql_error duplicate_id(std::string_view id, std::string_view index);
 

@@ -36,16 +36,16 @@ struct job_wait {
   std::uint64_t job = 0;
 };
 
-struct id_wish {
+struct id_request {
   std::string database;
   std::string table;
   std::uint64_t count = 0;
   std::uint64_t above = 0;
-  sql_given_ids given{};
+  slots_by_id given{};
   bool has_table_locks = false;
 };
 
-using keeper_query = std::variant<job_opening, job_start, job_wait, id_wish>;
+using keeper_query = std::variant<job_opening, job_start, job_wait, id_request>;
 
 struct keeper_reply {
   std::string unanswered{}; ///< Why the keeper has not answered. Empty: it has.
@@ -60,7 +60,7 @@ struct keeper_reply {
 };
 
 /// Calls its second argument once.
-using keeper_asker
+using keeper_caller
   = std::function<void(const keeper_query&, std::function<void(keeper_reply)>)>;
 
 } // namespace troupe::sql

@@ -10,7 +10,7 @@
 
 namespace troupe::sql {
 
-[[nodiscard]] inline sql::v1::TakeSqlIds ids_to_wire(const id_wish& x) {
+[[nodiscard]] inline sql::v1::TakeSqlIds ids_to_wire(const id_request& x) {
   auto result = sql::v1::TakeSqlIds{};
   result.set_database(x.database);
   result.set_table(x.table);
@@ -21,8 +21,8 @@ namespace troupe::sql {
   return result;
 }
 
-[[nodiscard]] inline id_wish ids_from_wire(const sql::v1::TakeSqlIds& x) {
-  auto result = id_wish{x.database(), x.table(), x.count(), x.above()};
+[[nodiscard]] inline id_request ids_from_wire(const sql::v1::TakeSqlIds& x) {
+  auto result = id_request{x.database(), x.table(), x.count(), x.above()};
   result.given.insert(x.given().begin(), x.given().end());
   result.has_table_locks = x.has_table_locks();
   return result;

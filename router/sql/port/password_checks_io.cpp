@@ -20,7 +20,7 @@ constexpr auto chosen_account_query = "SELECT CURRENT_USER() AS account LIMIT 1"
 
 } // namespace
 
-void password_checks::check(question x) {
+void password_checks::check(attempt x) {
   const auto user = x.credentials.user;
   x.deadline = servers_.now() + servers_.config().wait_max;
   users_[user].waiting.push_back(std::move(x));
@@ -73,7 +73,7 @@ void password_checks::go_on(const std::string& user) {
 }
 
 std::optional<password_checks::verdict>
-password_checks::verdict_without_server(const question& x) {
+password_checks::verdict_without_server(const attempt& x) {
   const auto& user = x.credentials.user;
   for (const auto& each : known_.of(user, x.stamp))
     if (each.key == x.credentials.key && (each.password || !x.credentials.password))
@@ -111,7 +111,7 @@ void password_checks::accepted(
   std::size_t server, const std::string& user, const known_password& x) {
   servers_.ask_at(server, mysql_account_query(user), [this, user, x](const auto& rows) {
     if (rows)
-      answered(user, x, read_sql_mysql_account(*rows).stamp);
+      answered(user, x, read_myaccount(*rows).stamp);
     else
       answered(user, sql_error{sql_unreachable, {}, {}});
   });
@@ -124,7 +124,7 @@ void password_checks::answered(
     return;
   at->second.is_busy = false;
   const auto* why = std::get_if<sql_error>(&x);
-  if (why != nullptr && (why->code == sql_unreachable || is_sql_server_full(*why)))
+  if (why != nullptr && (why->code == sql_unreachable || is_server_full(*why)))
     return; // Until `sweep`.
   const auto first = std::move(at->second.waiting.front());
   at->second.waiting.pop_front();
@@ -135,7 +135,7 @@ void password_checks::answered(
   // The server's error names the node. If it has no account for the node, it pretends one
   // with any method.
   if (why != nullptr && (why->code == wrong_password || why->code == other_login_method || (why->code == method_is_off && first.credentials.password)))
-    first.done(sql_access_denied(user, first.address, !first.credentials.key.empty()));
+    first.done(login_denied(user, first.address, !first.credentials.key.empty()));
   else
     first.done(x);
   go_on(user);

@@ -26,7 +26,7 @@ class password_checks {
 public:
   using verdict = std::variant<known_password, sql_error>;
 
-  struct question {
+  struct attempt {
     sql::credentials credentials;
     std::string stamp;   ///< Of the account.
     std::string address; ///< Of the client.
@@ -45,7 +45,7 @@ public:
   /// @pre `servers` outlives it.
   explicit password_checks(sql::servers& servers) : servers_{servers} {}
 
-  void check(question x);
+  void check(attempt x);
 
   /// Waits until `known_passwords::may_guess` holds.
   void wait_for_turn(guesser x);
@@ -60,13 +60,13 @@ public:
   [[nodiscard]] known_passwords& known() { return known_; }
 
 private:
-  struct line {
-    std::deque<question> waiting;
+  struct user_queue {
+    std::deque<attempt> waiting;
     bool is_busy = false; ///< A server has the first one.
   };
 
   void go_on(const std::string& user);
-  [[nodiscard]] std::optional<verdict> verdict_without_server(const question& x);
+  [[nodiscard]] std::optional<verdict> verdict_without_server(const attempt& x);
   void ask_server(std::size_t server, const sql::credentials& credentials);
   void accepted(std::size_t server, const std::string& user, const known_password& x);
   /// @param stamp of the account at the server that has accepted the password.
@@ -74,7 +74,7 @@ private:
 
   sql::servers& servers_;
   known_passwords known_;
-  std::map<std::string, line> users_;
+  std::map<std::string, user_queue> users_;
   std::vector<guesser> guessers_;
 };
 

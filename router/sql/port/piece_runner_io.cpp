@@ -94,7 +94,7 @@ void piece_runner::execute_pieces() {
 // -- reads
 
 /// @pre its branch is the leader.
-void piece_runner::pass_piece(std::size_t i, sql_relay_part part, step then) {
+void piece_runner::pass_piece(std::size_t i, relay_options part, step then) {
   auto* at = targets_[i].branch;
   const auto& text = plan_.pieces[i].text;
   part.database = plan_.name;
@@ -110,7 +110,7 @@ void piece_runner::pass_piece(std::size_t i, sql_relay_part part, step then) {
     static_cast<char>(command::prepare) + text, prepared_answer_max,
     [this, at, part, then = std::move(then)](const std::optional<std::string>& bytes) {
       if (!bytes || bytes->size() < sql_header_bytes + 5)
-        return fail(sql_too_long());
+        return fail(statement_too_long());
       if ((*bytes)[sql_header_bytes] == '\xff')
         return router_.end_reading(read_sql_error(bytes->substr(sql_header_bytes)), {});
       owner_.relay().begin_part(part);
@@ -134,8 +134,7 @@ void piece_runner::append_from(std::size_t i) {
       return owner_.with_room([this, i] { append_from(i + 1); });
     branches_.last = {
       -1, owner_.relay().rows(),
-      current_.warnings.rows.empty() ? std::string{}
-                                     : print_sql_result(current_.warnings)};
+      current_.warnings.rows.empty() ? std::string{} : print_result(current_.warnings)};
     branches_.last_at = nullptr;
     owner_.passed();
   };
@@ -290,7 +289,7 @@ void piece_runner::write_within(const outcome_step& done) {
     *targets_.front().branch, "SELECT CAST(@@timestamp AS DECIMAL(20, 6)) LIMIT 1",
     [done, write_at](const query_result& x) {
       if (x.failure || x.rows.empty())
-        return done(x.failure.value_or(sql_lost_transaction("it has not told its time")));
+        return done(x.failure.value_or(transaction_lost("it has not told its time")));
       write_at(x.rows[0][0].value_or("0"));
     });
 }
@@ -306,7 +305,7 @@ void piece_runner::undo_pieces(const sql_error& why) {
   branches_.run(std::move(undo), [this, why](const std::optional<sql_error>& failure) {
     if (failure)
       return coordinator_.roll_back_all(
-        [this, failure] { fail(sql_lost_transaction(failure->text)); });
+        [this, failure] { fail(transaction_lost(failure->text)); });
     if (!results_.has_diverged)
       return router_.end_reading(why, {});
     if (groups_.now() - current_.since >= groups_.config().wait_max)
@@ -318,7 +317,7 @@ void piece_runner::undo_pieces(const sql_error& why) {
 
 void piece_runner::answer_write() {
   auto result
-    = sum_sql_writes(results_.answers, plan_.pieces.front().text, session().syntax());
+    = sum_writes(results_.answers, plan_.pieces.front().text, session().syntax());
   if (plan_.what == kind::copies) // Each copy has had the same.
     current_.warnings.rows.resize(
       std::min<std::size_t>(current_.warnings.rows.size(), result.warnings));

@@ -24,7 +24,7 @@ public:
   void drop_results() { results_ = {}; }
 
 private:
-  void pass_piece(std::size_t i, sql_relay_part part, step then);
+  void pass_piece(std::size_t i, relay_options part, step then);
   void append_from(std::size_t i);
   void merge_round();
   void read_round(const sql::merge_round& round);

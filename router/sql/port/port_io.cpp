@@ -38,9 +38,9 @@ void add_status(
   }
 }
 
-class asio_sql_port final : public sql_port {
+class asio_port final : public sql_port {
 public:
-  asio_sql_port(
+  asio_port(
     const sql::config& config, sql::environment environment,
     std::shared_ptr<const server_tls> tls)
       : environment_{std::move(environment)},
@@ -71,7 +71,7 @@ public:
       };
   }
 
-  ~asio_sql_port() override {
+  ~asio_port() override {
     const auto lock = std::lock_guard{inbox_->mutex};
     inbox_->is_open = false;
   }
@@ -95,7 +95,7 @@ public:
     return clients_.answer(x);
   }
 
-  [[nodiscard]] sql::held_users held_users(const id_wish& ids) override {
+  [[nodiscard]] sql::held_users held_users(const id_request& ids) override {
     return {groups_.map().version, clients_.users_of_held(), groups_.yield_ids(ids)};
   }
 
@@ -173,7 +173,7 @@ sql_port::open(const sql::config& config, sql::environment environment) {
   if (!tls)
     return tls.error();
   auto port
-    = std::make_unique<asio_sql_port>(config, std::move(environment), std::move(*tls));
+    = std::make_unique<asio_port>(config, std::move(environment), std::move(*tls));
   if (auto why = port->start(config.listen))
     return why;
   return std::unique_ptr<sql_port>{std::move(port)};

@@ -57,7 +57,7 @@ struct environment {
   std::function<void(std::function<void(std::optional<std::uint32_t>)>)> ask_range{};
 
   /// The same for the keeper of sharded databases.
-  keeper_asker ask_keeper{};
+  keeper_caller ask_keeper{};
 
   actors::workers* workers = nullptr; ///< Null: the loop does all work.
 };
@@ -65,7 +65,7 @@ struct environment {
 /// A database server, for operators.
 struct status_row {
   std::string server;
-  std::string state;  ///< As `sql_server_state`.
+  std::string state;  ///< As `server_health`.
   std::string remedy; ///< Why it is not used, and what to do.
   std::string position;
   std::optional<duration> lag;
@@ -105,7 +105,7 @@ public:
   [[nodiscard]] virtual process_list clients(const clients_query& x) = 0;
 
   /// @pre called on the loop of the port.
-  [[nodiscard]] virtual sql::held_users held_users(const id_wish& ids) = 0;
+  [[nodiscard]] virtual sql::held_users held_users(const id_request& ids) = 0;
 
   /// The supervisor of a group has decided something. Any thread may call these two.
   virtual void follow(std::string group, published_roles roles) = 0;

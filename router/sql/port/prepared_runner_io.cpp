@@ -164,7 +164,7 @@ void prepared_runner::note_prepared(std::string_view answer) {
       number, {branches_.leader()->group(),
                branches_.database,
                {there->parameter_count},
-               read_sql_prepared_columns(answer)});
+               read_prepared_columns(answer)});
 }
 
 } // namespace troupe::sql

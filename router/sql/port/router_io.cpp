@@ -46,8 +46,8 @@ sql_error group_is_silent(std::string_view group) {
 /// Whether an error of it means that it has had no effect.
 bool fails_as_a_whole(std::string_view text, const sql::syntax& syntax) {
   const auto x = read_sql_statement(text, syntax);
-  return !x.has(sql_many)
-         && (x.verb == sql::verb::select || x.verb == sql::verb::write || x.verb == sql::verb::show || x.has(sql_locks_tables));
+  return !x.has(trait_many)
+         && (x.verb == sql::verb::select || x.verb == sql::verb::write || x.verb == sql::verb::show || x.has(trait_locks_tables));
 }
 
 } // namespace
@@ -146,7 +146,7 @@ bool statement_router::can_be_repeated() const {
 /// A move fences its source before the map changes. So the statement may have met the fence.
 void statement_router::repeat_or_fail(const sql_error& why) {
   if (
-    !is_sql_missing_schema(why.code) || current_.has_sent || !can_be_repeated()
+    !is_missing_schema(why.code) || current_.has_sent || !can_be_repeated()
     || coordinator_.is_lost())
     return fail(why);
   groups_.list_schemas(owner_.guarded([this, why] {
@@ -266,7 +266,7 @@ void statement_router::execute_plain() {
   }
   if (
     plan_.commits
-    && read_sql_statement(own_text(), session().syntax()).has(sql_locks_tables)) {
+    && read_sql_statement(own_text(), session().syntax()).has(trait_locks_tables)) {
     if (branches_.has_table_locks() && branches_.all().size() > 1)
       return coordinator_.commit_implicitly(
         *to, [this] { coordinator_.unlock_all([this] { route(); }); });
@@ -379,9 +379,8 @@ void statement_router::judge_function() {
   };
   // The query would replace what the client can still ask about its statement.
   branches_.gather_warnings(*branches_.leader(), [this, judge] {
-    branches_.last.warnings = current_.warnings.rows.empty()
-                                ? std::string{}
-                                : print_sql_result(current_.warnings);
+    branches_.last.warnings
+      = current_.warnings.rows.empty() ? std::string{} : print_result(current_.warnings);
     if (branches_.last.found_rows)
       return branches_.ask(*branches_.leader(), write_counts_query, judge);
     branches_.ask(

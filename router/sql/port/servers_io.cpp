@@ -19,8 +19,8 @@ namespace {
 
 constexpr auto proxy_refused = std::uint16_t{1130};
 
-bool serves(sql_server_state x) {
-  return x == sql_server_state::master || x == sql_server_state::slave;
+bool serves(server_health x) {
+  return x == server_health::master || x == server_health::slave;
 }
 
 metric_labels labels_of(const actors::address& server, const char* kind = nullptr) {
@@ -55,7 +55,7 @@ server_metrics::server_metrics(metrics_registry& registry, const actors::address
         "1 for the master and for slaves that answer reads, otherwise 0.",
         labels_of(server))} {}
 
-counter& make_sql_refusals(metrics_registry& registry) {
+counter& make_refusals(metrics_registry& registry) {
   return registry.make_counter(
     "troupe_router_sql_refusals_total",
     "Statements that the port has answered with an error of its own, as without a master.");
@@ -111,8 +111,8 @@ void servers::follow(const published_roles& x) {
   const auto states_before = states();
   const auto was_switching = group_.is_switching();
   group_.follow(std::move(decision), now());
-  if (was_switching && !group_.trouble().empty())
-    log_.error("no database server may become the master", "why", group_.trouble());
+  if (was_switching && !group_.failure().empty())
+    log_.error("no database server may become the master", "why", group_.failure());
   roles_changed(before, states_before);
   for (const auto& checker : checkers_)
     checker->hurry();
@@ -120,13 +120,13 @@ void servers::follow(const published_roles& x) {
 
 // -- connections for clients
 
-void servers::seek(std::shared_ptr<seeker> who) {
+void servers::seek(std::shared_ptr<connection_waiter> who) {
   if (!serve(who))
     enqueue(std::move(who));
 }
 
 std::optional<std::size_t>
-servers::reader_for(const position& own, const client_connection* present) {
+servers::reader_for(const position& own, const server_connection* present) {
   // A new connection comes from a slave that has one, if possible.
   std::ranges::transform(pools_, used_.begin(), [present](const sql::pool& x) {
     return present == nullptr && x.is_full() ? std::numeric_limits<std::size_t>::max()
@@ -136,19 +136,20 @@ servers::reader_for(const position& own, const client_connection* present) {
     own, used_, present != nullptr ? std::optional{present->server()} : std::nullopt);
 }
 
-std::optional<std::size_t> servers::server_for(const wish& x) {
+std::optional<std::size_t> servers::server_for(const connection_needs& x) {
   const auto reader = x.of_master ? std::nullopt : reader_for(x.own, nullptr);
   return reader ? reader : group_.roles().master;
 }
 
 /// Returns false if the client has to wait.
-bool servers::serve(const std::shared_ptr<seeker>& who) {
-  const auto& wish = who->wish();
-  const auto server = server_for(wish);
+bool servers::serve(const std::shared_ptr<connection_waiter>& who) {
+  const auto& needs = who->needs();
+  const auto server = server_for(needs);
   if (!server || pools_[*server].is_full())
     return false;
   using enum sql::pool::advice;
-  const auto advice = pools_[*server].choose(wish.credentials.text(), wish.has_database);
+  const auto advice
+    = pools_[*server].choose(needs.credentials.text(), needs.has_database);
   if (advice.what == open) {
     // The client waits for one of the connections that there are.
     auto* account = poller_.account();
@@ -177,8 +178,8 @@ bool servers::serve(const std::shared_ptr<seeker>& who) {
 }
 
 void servers::hand_over(
-  const std::shared_ptr<client_connection>& x, bool replaces,
-  const std::shared_ptr<seeker>& who) {
+  const std::shared_ptr<server_connection>& x, bool replaces,
+  const std::shared_ptr<connection_waiter>& who) {
   auto* former = x->user();
   x->use(nullptr);
   x->state.session = 0;
@@ -190,7 +191,7 @@ void servers::hand_over(
   connect(x->server(), who);
 }
 
-void servers::secure(client_connection& x, const sql::credentials& credentials) const {
+void servers::secure(server_connection& x, const sql::credentials& credentials) const {
   const auto is_required = config_.server_tls == sql_switch::on;
   if (
     is_required
@@ -214,19 +215,19 @@ std::vector<std::uint32_t> servers::threads_at(std::string_view server) const {
   return result;
 }
 
-std::shared_ptr<client_connection>
-servers::make_connection(std::size_t server, client_connection::closed_callback closed) {
-  return std::make_shared<client_connection>(
+std::shared_ptr<server_connection>
+servers::make_connection(std::size_t server, server_connection::closed_callback closed) {
+  return std::make_shared<server_connection>(
     context_, poller_, server, ++last_number_, std::move(closed));
 }
 
-void servers::connect(std::size_t server, const std::shared_ptr<seeker>& who) {
-  const auto connection = make_connection(server, [this](client_connection& x) {
+void servers::connect(std::size_t server, const std::shared_ptr<connection_waiter>& who) {
+  const auto connection = make_connection(server, [this](server_connection& x) {
     pools_[x.server()].remove(x.number());
     connections_.erase(x.number());
     serve_waiting_soon();
   });
-  const auto& credentials = who->wish().credentials;
+  const auto& credentials = who->needs().credentials;
   connections_.emplace(connection->number(), connection);
   pools_[server].add(connection->number(), credentials.text());
   secure(*connection, credentials);
@@ -245,7 +246,8 @@ void servers::connect(std::size_t server, const std::shared_ptr<seeker>& who) {
 
 // The client does not notice when another server, or the same one later, is as good.
 void servers::connect_failed(
-  std::size_t server, const std::shared_ptr<seeker>& who, const sql_error& why) {
+  std::size_t server, const std::shared_ptr<connection_waiter>& who,
+  const sql_error& why) {
   if (closed_)
     return;
   if (why.code == sql_unreachable)
@@ -253,7 +255,7 @@ void servers::connect_failed(
   const auto lacks_proxy
     = why.code == proxy_refused && why.text.starts_with("Proxy header");
   if (
-    why.code == sql_unreachable || is_sql_server_full(why)
+    why.code == sql_unreachable || is_server_full(why)
     || (lacks_proxy && !config_.group.empty()))
     later_.push_back(who);
   else if (lacks_proxy && !who->has_left())
@@ -267,7 +269,7 @@ void servers::connect_failed(
 }
 
 void servers::kill(
-  const client_connection& target, const sql::credentials& credentials,
+  const server_connection& target, const sql::credentials& credentials,
   bool with_connection, const std::function<bool()>& is_needed) {
   const auto server = target.server();
   const auto thread = std::to_string(target.greeting().connection);
@@ -299,7 +301,7 @@ void servers::log_in_once(
   // A connection closes before it reports a failed login, and reports no later loss.
   const auto awaits_answer = std::make_shared<bool>(false);
   const auto connection
-    = make_connection(server, [this, awaits_answer, finish](const client_connection& x) {
+    = make_connection(server, [this, awaits_answer, finish](const server_connection& x) {
         connections_.erase(x.number());
         if (*awaits_answer)
           finish(std::nullopt, {sql_unreachable, "08S01", "it does not answer"});
@@ -327,7 +329,7 @@ void servers::log_in_once(
     });
 }
 
-void servers::idle(client_connection& x, bool is_precious) {
+void servers::idle(server_connection& x, bool is_precious) {
   x.idle_since = now();
   pools_[x.server()].idle(
     x.number(), x.user() != nullptr, !x.state.database.empty(), is_precious);
@@ -335,7 +337,7 @@ void servers::idle(client_connection& x, bool is_precious) {
 }
 
 // A routine or a trigger may have taken a lock, and prepared statements count against a limit.
-void servers::clean(const std::shared_ptr<client_connection>& x) {
+void servers::clean(const std::shared_ptr<server_connection>& x) {
   x->use(nullptr);
   x->state.session = 0; // The next session of the same client has the same number.
   const auto needs_reset = x->state.is_dirty || !x->state.statements.empty();
@@ -359,8 +361,8 @@ void servers::clean(const std::shared_ptr<client_connection>& x) {
 
 // -- clients that wait
 
-void servers::enqueue(std::shared_ptr<seeker> who) {
-  auto& queue = who->wish().of_master ? wait_for_master_ : wait_for_slave_;
+void servers::enqueue(std::shared_ptr<connection_waiter> who) {
+  auto& queue = who->needs().of_master ? wait_for_master_ : wait_for_slave_;
   queue.push_back(std::move(who));
 }
 
@@ -397,22 +399,22 @@ void servers::serve_waiting(bool for_master, bool all) {
     queue.pop_front();
     if (who->has_left())
       continue;
-    if (at >= who->wish().deadline)
-      who->not_found(explain(who->wish()));
+    if (at >= who->needs().deadline)
+      who->not_found(explain(who->needs()));
     else
       seek(std::move(who));
   }
 }
 
-sql_error servers::explain(const wish& x) {
+sql_error servers::explain(const connection_needs& x) {
   if (const auto server = server_for(x))
     return {
       1040, "08004",
       "All connections to " + metrics_[*server].name
         + " are busy. Raise sql.connections_max, or max_connections of the server"};
   auto why = std::string{x.of_master ? "No server accepts writes" : "No server answers"};
-  if (!group_.trouble().empty())
-    why += ". " + std::string{group_.trouble()};
+  if (!group_.failure().empty())
+    why += ". " + std::string{group_.failure()};
   for (std::size_t i = 0; i < metrics_.size(); ++i) {
     const auto& row = group_.row(i);
     if (!group_.is_member(i))
@@ -443,7 +445,7 @@ void servers::ask_at(
 
 std::vector<std::string> servers::warnings_of(std::size_t server) const {
   auto result = std::vector<std::string>{};
-  if (group_.row(server).state != sql_server_state::master)
+  if (group_.row(server).state != server_health::master)
     return result;
   if (!checks_hosts())
     result.emplace_back(
@@ -471,7 +473,7 @@ void servers::ask_master(std::string_view query, Done done) {
 
 void servers::send_newest(master_query<position>::callback done) {
   ask_master(
-    is_mysql() ? newest::mysql_query : newest::query,
+    is_mysql() ? master_position::mysql_query : master_position::query,
     [this, done = std::move(done)](std::string_view answer) {
       done(position_.read(answer, now()));
     });
@@ -493,9 +495,9 @@ void servers::send_defaults(master_query<sql::defaults>::callback done) {
       };
       defaults_ = {
         static_cast<std::uint16_t>(
-          (value_of(*row, "commits") == "1" ? sql_autocommit : 0)
-          | (has_mode("NO_BACKSLASH_ESCAPES") ? sql_no_escapes : 0)
-          | (has_mode("ANSI_QUOTES") && !is_mysql() ? sql_ansi_quotes : 0)),
+          (value_of(*row, "commits") == "1" ? status_autocommit : 0)
+          | (has_mode("NO_BACKSLASH_ESCAPES") ? status_no_escapes : 0)
+          | (has_mode("ANSI_QUOTES") && !is_mysql() ? status_ansi_quotes : 0)),
         {value_of(*row, "variables"), value_of(*row, "db") == "1",
          value_of(*row, "state") == "1", "OFF", value_of(*row, "gtids")},
         !value_of(*row, "init").empty()};
@@ -549,15 +551,15 @@ void servers::failed(std::size_t server, const std::string& why, bool is_lost) {
       x->fail(why);
 }
 
-std::vector<sql_server_state> servers::states() const {
-  auto result = std::vector<sql_server_state>{};
+std::vector<server_health> servers::states() const {
+  auto result = std::vector<server_health>{};
   for (std::size_t i = 0; i < metrics_.size(); ++i)
     result.push_back(group_.row(i).state);
   return result;
 }
 
 void servers::roles_changed(
-  const sql::roles& before, const std::vector<sql_server_state>& states) {
+  const sql::roles& before, const std::vector<server_health>& states) {
   const auto& roles = group_.roles();
   for (std::size_t i = 0; i < states.size(); ++i) {
     const auto& row = group_.row(i);

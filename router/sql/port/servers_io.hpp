@@ -49,12 +49,12 @@ struct server_metrics {
 };
 
 /// Counts the statements that the port itself has answered with an error.
-[[nodiscard]] counter& make_sql_refusals(metrics_registry& registry);
+[[nodiscard]] counter& make_refusals(metrics_registry& registry);
 
 class checker;
 
 /// What a client needs.
-struct wish {
+struct connection_needs {
   sql::credentials credentials{};
   bool of_master = false; ///< Otherwise of a slave, if there is one.
   position own{};         ///< Transactions that the slave should have.
@@ -64,26 +64,26 @@ struct wish {
 
 /// What the global settings of the master mean for a new session.
 struct defaults {
-  std::uint16_t status = sql_autocommit;
+  std::uint16_t status = status_autocommit;
   sql::tracking tracking{};
   bool has_init_connect = false; ///< A reset would undo it, and not repeat it.
 };
 
 /// Waits for a connection.
-class seeker {
+class connection_waiter {
 public:
-  seeker() = default;
-  seeker(const seeker&) = delete;
-  seeker& operator=(const seeker&) = delete;
+  connection_waiter() = default;
+  connection_waiter(const connection_waiter&) = delete;
+  connection_waiter& operator=(const connection_waiter&) = delete;
 
   /// The client does not need it any more.
   [[nodiscard]] virtual bool has_left() const = 0;
-  [[nodiscard]] virtual const sql::wish& wish() const = 0;
-  virtual void found(std::shared_ptr<client_connection> x) = 0;
+  [[nodiscard]] virtual const connection_needs& needs() const = 0;
+  virtual void found(std::shared_ptr<server_connection> x) = 0;
   virtual void not_found(const sql_error& why) = 0;
 
 protected:
-  ~seeker() = default;
+  ~connection_waiter() = default;
 };
 
 class servers {
@@ -101,26 +101,26 @@ public:
   void follow(const published_roles& x);
 
   /// Gives `who` a connection, perhaps before this returns.
-  void seek(std::shared_ptr<seeker> who);
+  void seek(std::shared_ptr<connection_waiter> who);
 
   /// A client uses its idle connection again.
-  void busy(client_connection& x) { pools_[x.server()].busy(x.number()); }
+  void busy(server_connection& x) { pools_[x.server()].busy(x.number()); }
 
-  [[nodiscard]] bool is_busy(const client_connection& x) const {
+  [[nodiscard]] bool is_busy(const server_connection& x) const {
     return pools_[x.server()].is_busy(x.number());
   }
 
   /// The connection has no command to execute, and nothing that its client would miss.
   /// `is_precious` as in `pool`.
-  void idle(client_connection& x, bool is_precious = false);
+  void idle(server_connection& x, bool is_precious = false);
 
   /// The client of an idle connection is gone. What it has left there ends at once.
-  void clean(const std::shared_ptr<client_connection>& x);
+  void clean(const std::shared_ptr<server_connection>& x);
 
   /// Finds a position that has each write that the master has acknowledged until now.
   void ask_newest(master_query<position>::callback done) { newest_.ask(std::move(done)); }
 
-  /// As `newest::steady`.
+  /// As `master_position::steady`.
   [[nodiscard]] const position* steady_position() const {
     return position_.steady(now());
   }
@@ -148,7 +148,7 @@ public:
 
   /// Sends `KILL` for `target` with `log_in_once`. No client waits for it, so a failure is logged.
   void kill(
-    const client_connection& target, const sql::credentials& credentials,
+    const server_connection& target, const sql::credentials& credentials,
     bool with_connection, const std::function<bool()>& is_needed = {});
 
   /// Executes one statement on a connection of its own, whatever the limits say. Without rows,
@@ -174,7 +174,7 @@ public:
 
   /// As `replica_group::reader_for`. `present` may be null.
   [[nodiscard]] std::optional<std::size_t>
-  reader_for(const position& own, const client_connection* present);
+  reader_for(const position& own, const server_connection* present);
 
   /// Begins checks, and ends what takes too long. Call it regularly.
   void sweep();
@@ -199,9 +199,9 @@ public:
 
   // For `checker`:
   [[nodiscard]] const sql::credentials& own_credentials() const { return own_; }
-  [[nodiscard]] std::shared_ptr<client_connection>
-  make_connection(std::size_t server, client_connection::closed_callback closed);
-  void secure(client_connection& x, const sql::credentials& credentials) const;
+  [[nodiscard]] std::shared_ptr<server_connection>
+  make_connection(std::size_t server, server_connection::closed_callback closed);
+  void secure(server_connection& x, const sql::credentials& credentials) const;
   void checked(std::size_t server, server_info info);
 
   /// `is_lost`: its connections are of no use any more.
@@ -209,31 +209,32 @@ public:
 
 private:
   [[nodiscard]] std::size_t number_of(const actors::address& x);
-  [[nodiscard]] bool serve(const std::shared_ptr<seeker>& who);
+  [[nodiscard]] bool serve(const std::shared_ptr<connection_waiter>& who);
   void hand_over(
-    const std::shared_ptr<client_connection>& x, bool replaces,
-    const std::shared_ptr<seeker>& who);
+    const std::shared_ptr<server_connection>& x, bool replaces,
+    const std::shared_ptr<connection_waiter>& who);
   template <class Done>
   void ask_master(std::string_view query, Done done);
   void send_newest(master_query<position>::callback done);
   void send_defaults(master_query<sql::defaults>::callback done);
-  void connect(std::size_t server, const std::shared_ptr<seeker>& who);
+  void connect(std::size_t server, const std::shared_ptr<connection_waiter>& who);
   void connect_failed(
-    std::size_t server, const std::shared_ptr<seeker>& who, const sql_error& why);
-  void enqueue(std::shared_ptr<seeker> who);
+    std::size_t server, const std::shared_ptr<connection_waiter>& who,
+    const sql_error& why);
+  void enqueue(std::shared_ptr<connection_waiter> who);
   [[nodiscard]] bool has_room(bool for_master) const;
   void serve_waiting(bool for_master, bool all);
   void serve_waiting_soon();
-  [[nodiscard]] std::optional<std::size_t> server_for(const wish& x);
-  [[nodiscard]] sql_error explain(const wish& x);
-  void roles_changed(const roles& before, const std::vector<sql_server_state>& states);
-  [[nodiscard]] std::vector<sql_server_state> states() const;
+  [[nodiscard]] std::optional<std::size_t> server_for(const connection_needs& x);
+  [[nodiscard]] sql_error explain(const connection_needs& x);
+  void roles_changed(const roles& before, const std::vector<server_health>& states);
+  [[nodiscard]] std::vector<server_health> states() const;
   void dismiss_clients(std::size_t former_master);
 
   boost::asio::io_context& context_;
   const actors::node_clock& clock_;
   metrics_registry& registry_;
-  counter& refusals_ = make_sql_refusals(registry_);
+  counter& refusals_ = make_refusals(registry_);
   const sql::config& config_;
   logger log_;
   actors::socket_poller poller_;
@@ -245,19 +246,19 @@ private:
   std::unordered_set<std::string> keep_transactions_; // Users who have logged in.
   password_checks passwords_{*this};
   sql::defaults defaults_;
-  newest position_;
+  master_position position_;
   master_query<position> newest_;
   master_query<sql::defaults> new_defaults_;
   // By the number of the server, as the next two.
   std::vector<actors::address> addresses_;
   std::vector<sql::pool> pools_;
   std::vector<server_metrics> metrics_;
-  std::unordered_map<std::uint64_t, std::shared_ptr<client_connection>> connections_;
+  std::unordered_map<std::uint64_t, std::shared_ptr<server_connection>> connections_;
   std::uint64_t last_number_ = 0;
   std::vector<std::size_t> used_; // For `reader_for`.
-  std::deque<std::shared_ptr<seeker>> wait_for_master_;
-  std::deque<std::shared_ptr<seeker>> wait_for_slave_;
-  std::vector<std::shared_ptr<seeker>> later_; // Wait until the next `sweep`.
+  std::deque<std::shared_ptr<connection_waiter>> wait_for_master_;
+  std::deque<std::shared_ptr<connection_waiter>> wait_for_slave_;
+  std::vector<std::shared_ptr<connection_waiter>> later_; // Wait until the next `sweep`.
   bool will_serve_ = false;
   time_point next_kill_warning_{};
   std::optional<std::size_t> last_master_;

@@ -64,7 +64,7 @@ clients_query from_wire(const sql::v1::ClientsQuery& x) {
   auto result = clients_query{
     .servers = x.servers(), .master = x.master(), .only_locking = x.only_locking()};
   if (x.has_kill())
-    result.kill = sql_kill{x.kill().number(), x.kill().user(), x.kill().is_query()};
+    result.kill = kill_request{x.kill().number(), x.kill().user(), x.kill().is_query()};
   if (x.kill().has_only_of())
     result.only_of = x.kill().only_of();
   return result;
@@ -127,7 +127,7 @@ sql::v1::AwaitSqlJob query_for(const job_wait& x) {
   return result;
 }
 
-sql::v1::TakeSqlIds query_for(const id_wish& x) { return ids_to_wire(x); }
+sql::v1::TakeSqlIds query_for(const id_request& x) { return ids_to_wire(x); }
 
 keeper_reply reply_of(const sql::v1::OpenSqlJob::Reply& x) {
   return {.number = x.job(), .failure = sql_failure_in(x)};
@@ -215,7 +215,7 @@ void tell_map(
 /// Spawn function. `group` is `sql.group`. The map is told before the first decision, so that no
 /// client is served without it.
 /// @pre `context` outlives the actor.
-follower_actor::behavior_type make_sql_follower(
+follower_actor::behavior_type make_follower(
   follower_actor::stateful_pointer<follower_state> self,
   const actors::actor_context* context, const registry::registry_actor& registry,
   const std::string& group, follower_callbacks to) {
@@ -265,7 +265,7 @@ public:
   }
 
   /// None while it is not open. @pre called on the loop of the node.
-  [[nodiscard]] std::optional<sql::held_users> held_users(const id_wish& ids) const {
+  [[nodiscard]] std::optional<sql::held_users> held_users(const id_request& ids) const {
     const auto lock = std::lock_guard{mutex_};
     return port_ != nullptr ? std::optional{port_->held_users(ids)} : std::nullopt;
   }
@@ -384,7 +384,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
   return {in.child("sql-follower", [&in, &config] {
     const auto* open = in.get<open_sql*>();
     return in.engine->spawn(
-      make_sql_follower, &in.context, in.get<registry::registry_actor>(), config.group,
+      make_follower, &in.context, in.get<registry::registry_actor>(), config.group,
       follower_callbacks{
         [open](std::string group, published_roles x) {
           open->follow(std::move(group), std::move(x));

@@ -96,7 +96,7 @@ std::optional<sql_error> write_results::take(
   return std::nullopt;
 }
 
-query_result sum_sql_writes(
+query_result sum_writes(
   const std::vector<query_result>& parts, std::string_view text,
   const sql::syntax& syntax) {
   auto words = lexer{text, syntax};

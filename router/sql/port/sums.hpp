@@ -31,7 +31,7 @@ struct write_results {
 
 /// The answer to a write whose pieces have given these OKs, or these rows of RETURNING.
 /// @param text that of any piece.
-[[nodiscard]] query_result sum_sql_writes(
+[[nodiscard]] query_result sum_writes(
   const std::vector<query_result>& parts, std::string_view text,
   const sql::syntax& syntax);
 

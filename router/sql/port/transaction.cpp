@@ -20,7 +20,7 @@ constexpr std::size_t kept_text_max = 1'024;
 
 } // namespace
 
-sql_commit::sql_commit(
+commit_steps::commit_steps(
   const std::vector<std::string>& writers, const std::vector<std::string>& readers,
   const std::vector<std::string>& callers)
     : writer_count_{writers.size() + callers.size()} {
@@ -40,13 +40,13 @@ sql_commit::sql_commit(
 }
 
 std::optional<sql_error>
-sql_commit::take(std::size_t index, const std::optional<sql_error>& failure) {
+commit_steps::take(std::size_t index, const std::optional<sql_error>& failure) {
   const auto& x = steps_[index];
   if (failure && committed_.empty() && failed_.empty()) {
     if (failure->state != "08007" || (x.commits_writes && writer_count_ == 1))
       return failure;
     if (!x.commits_writes)
-      return sql_lost_transaction(fmt::format("in the group '{}'", x.group));
+      return transaction_lost(fmt::format("in the group '{}'", x.group));
   }
   // A writer may have committed. So the others must, and the loss of a reader is harmless.
   if (!x.commits_writes)
@@ -57,7 +57,7 @@ sql_commit::take(std::size_t index, const std::optional<sql_error>& failure) {
   return std::nullopt;
 }
 
-std::optional<sql_error> sql_commit::partial_failure() const {
+std::optional<sql_error> commit_steps::partial_failure() const {
   if (failed_.empty())
     return std::nullopt;
   return sql_error{
@@ -219,7 +219,7 @@ std::optional<sql_error> sql_transaction::check_guards() const {
   return std::nullopt;
 }
 
-sql_commit sql_transaction::commit() const {
+commit_steps sql_transaction::commit() const {
   using kind = sql_access::kind;
   auto writers = std::vector<std::string>{};
   auto readers = std::vector<std::string>{};

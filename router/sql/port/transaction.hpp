@@ -21,7 +21,7 @@
 
 namespace troupe::sql {
 
-class sql_commit {
+class commit_steps {
 public:
   struct step {
     std::string group;
@@ -32,7 +32,7 @@ public:
   /// The readers prove that they still have their locks, and keep them until the writers have
   /// committed, in the given order.
   /// @param callers readers in which a function may have written. They commit after the writers.
-  sql_commit(
+  commit_steps(
     const std::vector<std::string>& writers, const std::vector<std::string>& readers,
     const std::vector<std::string>& callers = {});
 
@@ -101,7 +101,7 @@ public:
   check(std::span<const sql_access> all, bool allows_several = false) const;
   void note(const sql_access& x);
 
-  [[nodiscard]] sql_commit commit() const;
+  [[nodiscard]] commit_steps commit() const;
 
   /// A statement has ended without a transaction.
   void forget_accesses();

@@ -24,8 +24,8 @@ constexpr auto mysql_greeting_charset = std::uint8_t{255};
 
 // The servers see nothing of these, so clients that differ in them can share connections.
 constexpr auto features_of_port = std::uint64_t{
-  sql_with_database | sql_compression | sql_attributes | sql_long_proof
-  | sql_session_tracking};
+  feature_with_database | feature_compression | feature_attributes | feature_long_proof
+  | feature_session_tracking};
 
 // Roles hand their rights on, and everybody has those of PUBLIC. The bits of `access` are
 // SUPER, which included the second one before MariaDB 10.11, and READ_ONLY ADMIN.
@@ -112,12 +112,12 @@ int rank_of_host(std::string_view host) {
 
 } // namespace
 
-std::string sql_account_query(std::string_view user) {
-  const auto name = sql_literal(user);
+std::string mariadb_account_query(std::string_view user) {
+  const auto name = utf8_literal(user);
   return std::string{query_begin} + name + std::string{query_middle} + name;
 }
 
-account read_sql_account(const std::vector<sql_row>& rows) {
+account read_mariadb_account(const std::vector<sql_row>& rows) {
   auto result = account{};
   for (const auto& row : rows) {
     const auto method = value_of(row, "plugin");
@@ -146,15 +146,15 @@ std::string credentials::text() const {
          + (is_encrypted ? 'e' : 'p');
 }
 
-credentials
-sql_credentials_of(const sql_login& login, std::string key, const sql::account& account) {
+credentials client_credentials(
+  const login_reply& login, std::string key, const sql::account& account) {
   return {
     login.user, std::move(key), login.features & ~features_of_port, login.charset,
     account.rights};
 }
 
 sql_error
-sql_access_denied(std::string_view user, std::string_view address, bool has_password) {
+login_denied(std::string_view user, std::string_view address, bool has_password) {
   return {
     access_denied, "28000",
     "Access denied for user '" + std::string{user} + "'@'" + std::string{address}
@@ -163,7 +163,7 @@ sql_access_denied(std::string_view user, std::string_view address, bool has_pass
 
 // Whoever has seen a challenge and its answer must not meet the same challenge again.
 // Zero bytes would end it early.
-std::string draw_sql_challenge(random_source& random) {
+std::string draw_challenge(random_source& random) {
   auto result = std::string{};
   while (result.size() < challenge_bytes)
     result += static_cast<char>(random.between(1, 127));
@@ -174,7 +174,7 @@ std::string client_login::greeting(
   std::string_view version, std::uint32_t client, bool offers_tls, std::uint16_t status,
   sql_dialect dialect) {
   dialect_ = dialect;
-  challenge_ = draw_sql_challenge(random_);
+  challenge_ = draw_challenge(random_);
   const auto is_mysql = dialect == sql_dialect::mysql;
   return sql_packet(
     0, greeting_payload(
@@ -184,7 +184,7 @@ std::string client_login::greeting(
 }
 
 std::string client_login::ask_again(std::uint8_t number) {
-  challenge_ = draw_sql_challenge(random_);
+  challenge_ = draw_challenge(random_);
   has_names_ = true;
   return sql_packet(
     static_cast<std::uint8_t>(number + 1), login_request_payload(challenge_));
@@ -227,7 +227,7 @@ client_login::check(const account& x, std::string_view address, bool may_need_tl
     if (!may_need_tls && has_element(x.tls_passwords, stored))
       continue;
     if (const auto key = proven_key(login_.proof, challenge_, stored))
-      return sql_credentials_of(login_, *key, x);
+      return client_credentials(login_, *key, x);
   }
   for (const auto& stored : x.locked_passwords)
     if (proven_key(login_.proof, challenge_, stored))
@@ -240,12 +240,12 @@ client_login::check(const account& x, std::string_view address, bool may_need_tl
       "The account '" + login_.user + "' logs in by " + x.other_method
         + ", and troupe supports mysql_native_password only. Use ALTER USER ... IDENTIFIED "
           "VIA mysql_native_password USING PASSWORD('...')"};
-  return sql_access_denied(login_.user, address, !login_.proof.empty());
+  return login_denied(login_.user, address, !login_.proof.empty());
 }
 
 // -- MySQL
 
-bool is_sql_user_name(std::string_view x) {
+bool is_user_name(std::string_view x) {
   constexpr auto bytes_max = std::size_t{128} * 3; // MariaDB's.
   if (x.size() > bytes_max)
     return false;
@@ -268,10 +268,10 @@ bool is_sql_user_name(std::string_view x) {
 }
 
 std::string mysql_account_query(std::string_view user) {
-  return fmt::format(mysql_account_text, sql_literal(user));
+  return fmt::format(mysql_account_text, utf8_literal(user));
 }
 
-account read_sql_mysql_account(const std::vector<sql_row>& rows) {
+account read_myaccount(const std::vector<sql_row>& rows) {
   auto result = account{};
   for (const auto& row : rows) {
     auto entry = account_host{

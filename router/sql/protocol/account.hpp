@@ -46,9 +46,9 @@ struct account {
   std::string stamp{}; ///< Changes with a password, a lock, an expiry or the hosts.
 };
 
-/// The query for an account. It has the columns that `read_sql_account` expects.
-[[nodiscard]] std::string sql_account_query(std::string_view user);
-[[nodiscard]] account read_sql_account(const std::vector<sql_row>& rows);
+/// The query for an account. It has the columns that `read_mariadb_account` expects.
+[[nodiscard]] std::string mariadb_account_query(std::string_view user);
+[[nodiscard]] account read_mariadb_account(const std::vector<sql_row>& rows);
 
 /// Enough to log in to any server as a client.
 struct credentials {
@@ -78,13 +78,13 @@ struct credentials {
 };
 
 /// For a client that has proved `key`.
-[[nodiscard]] credentials
-sql_credentials_of(const sql_login& login, std::string key, const sql::account& account);
+[[nodiscard]] credentials client_credentials(
+  const login_reply& login, std::string key, const sql::account& account);
 
 [[nodiscard]] sql_error
-sql_access_denied(std::string_view user, std::string_view address, bool has_password);
+login_denied(std::string_view user, std::string_view address, bool has_password);
 
-[[nodiscard]] std::string draw_sql_challenge(random_source& random);
+[[nodiscard]] std::string draw_challenge(random_source& random);
 
 /// The login of a client, from the greeting to the proof of its password. Before MySQL,
 /// `mysql_login` takes over after the first packet.
@@ -95,7 +95,7 @@ public:
   /// Returns the first packet of the connection. `client` is its number.
   [[nodiscard]] std::string greeting(
     std::string_view version, std::uint32_t client, bool offers_tls,
-    std::uint16_t status = sql_autocommit, sql_dialect dialect = sql_dialect::mariadb);
+    std::uint16_t status = status_autocommit, sql_dialect dialect = sql_dialect::mariadb);
 
   /// Takes a packet of the client. Returns an answer after which the client sends another
   /// packet. None: all is there, or it is malformed.
@@ -107,10 +107,10 @@ public:
   change_user(std::string_view payload, std::uint8_t number);
 
   /// A change of the user has failed.
-  void restore(sql_login former) { login_ = std::move(former); }
+  void restore(login_reply former) { login_ = std::move(former); }
 
   [[nodiscard]] bool is_malformed() const { return malformed_; }
-  [[nodiscard]] const sql_login& login() const { return login_; }
+  [[nodiscard]] const login_reply& login() const { return login_; }
   [[nodiscard]] sql_dialect dialect() const { return dialect_; }
   [[nodiscard]] const std::string& challenge() const { return challenge_; }
 
@@ -125,18 +125,18 @@ private:
   random_source& random_;
   sql_dialect dialect_ = sql_dialect::mariadb;
   std::string challenge_;
-  sql_login login_;
+  login_reply login_;
   bool has_names_ = false; // Only the proof is missing.
   bool malformed_ = false;
 };
 
 /// Whether MySQL or MariaDB could have an account of this name: it is short, and UTF-8 with
 /// at most three bytes for a character. A server may reject the query for another.
-[[nodiscard]] bool is_sql_user_name(std::string_view x);
+[[nodiscard]] bool is_user_name(std::string_view x);
 
-/// As `sql_account_query` and `read_sql_account`.
+/// As `mariadb_account_query` and `read_mariadb_account`.
 [[nodiscard]] std::string mysql_account_query(std::string_view user);
-[[nodiscard]] account read_sql_mysql_account(const std::vector<sql_row>& rows);
+[[nodiscard]] account read_myaccount(const std::vector<sql_row>& rows);
 
 /// Whether the host of an account includes this IP address. None: that depends on the name
 /// of the address.

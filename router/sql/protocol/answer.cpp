@@ -182,19 +182,19 @@ void sql_answer::take_eof(std::string_view payload) {
   outcome_.has_status = true;
   outcome_.warnings = warnings;
   outcome_.row_count = -1;
-  if ((outcome_.status & sql_session_changed) != 0) {
+  if ((outcome_.status & status_session_changed) != 0) {
     outcome_.has_hidden_changes = true;
     if (
       !reports_.is_understood || (reports_.wanted != nullptr && !reports_.wanted->state))
-      held_.back() &= static_cast<char>(~(sql_session_changed >> 8));
+      held_.back() &= static_cast<char>(~(status_session_changed >> 8));
   }
   const auto is_part = kind_ != answer_kind::result;
   // At the end of these rows, MySQL does not say that an OK follows.
   if (phase_ == phase::definitions)
-    awaits_ok_ = (outcome_.status & sql_out_parameters) != 0;
-  if (phase_ == phase::definitions && (outcome_.status & sql_has_cursor) == 0)
+    awaits_ok_ = (outcome_.status & status_out_parameters) != 0;
+  if (phase_ == phase::definitions && (outcome_.status & status_has_cursor) == 0)
     phase_ = phase::rows;
-  else if (!is_part && (awaits_ok_ || (outcome_.status & sql_more_results) != 0))
+  else if (!is_part && (awaits_ok_ || (outcome_.status & status_more_results) != 0))
     phase_ = phase::first;
   else
     phase_ = phase::end;
@@ -211,9 +211,9 @@ void sql_answer::take_ok(std::string_view payload, std::string& out) {
   outcome_.status = static_cast<std::uint16_t>(in.integer(2));
   outcome_.has_status = true;
   outcome_.warnings = static_cast<std::uint16_t>(in.integer(2));
-  phase_ = (outcome_.status & sql_more_results) != 0 ? phase::first : phase::end;
+  phase_ = (outcome_.status & status_more_results) != 0 ? phase::first : phase::end;
   malformed_ = malformed_ || in.failed();
-  if ((outcome_.status & sql_session_changed) == 0 || malformed_) {
+  if ((outcome_.status & status_session_changed) == 0 || malformed_) {
     out += held_;
     return;
   }
@@ -226,11 +226,11 @@ void sql_answer::take_ok(std::string_view payload, std::string& out) {
   const auto changes = take_changes(next_text());
   const auto has_details = reports_.is_understood && !changes.empty();
   if (!has_details)
-    kept[status_at + 1] &= static_cast<char>(~(sql_session_changed >> 8));
+    kept[status_at + 1] &= static_cast<char>(~(status_session_changed >> 8));
   if (has_details || !message.empty())
-    put_sql_text(kept, message);
+    put_text(kept, message);
   if (has_details)
-    put_sql_text(kept, changes);
+    put_text(kept, changes);
   malformed_ = malformed_ || in.failed();
   out += sql_packet(last_number_, kept);
 }

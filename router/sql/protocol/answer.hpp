@@ -32,7 +32,7 @@ enum class answer_kind : std::uint8_t {
 };
 
 /// What the end of an answer says.
-struct sql_outcome {
+struct answer_end {
   std::uint16_t status = 0;
   bool has_status = false;                                    ///< An error has none.
   std::uint16_t warnings = 0;                                 ///< Of the last statement.
@@ -75,7 +75,7 @@ public:
   /// The server has sent what the protocol does not allow.
   [[nodiscard]] bool is_malformed() const { return malformed_; }
 
-  [[nodiscard]] const sql_outcome& outcome() const { return outcome_; }
+  [[nodiscard]] const answer_end& outcome() const { return outcome_; }
 
   /// The number that the server has given to the prepared statement.
   [[nodiscard]] std::uint32_t statement() const { return statement_; }
@@ -109,7 +109,7 @@ private:
   bool wants_file_ = false;
   bool malformed_ = false;
   sql::reports reports_;
-  sql_outcome outcome_;
+  answer_end outcome_;
   std::uint32_t statement_ = 0;
   std::uint32_t client_statement_ = 0;
   std::uint16_t parameter_count_ = 0;

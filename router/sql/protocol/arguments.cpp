@@ -25,7 +25,7 @@ bool is_constant(const lexeme& x) {
       return true;
     default:
       return x.what == lexeme::kind::text || x.what == lexeme::kind::number
-             || x.what == lexeme::kind::sign;
+             || x.what == lexeme::kind::symbol;
   }
 }
 
@@ -43,7 +43,7 @@ std::string first_argument(
     if (is_unknown || !is_constant(x) || depth < 0 || result.size() > lock_name_bytes_max)
       return {};
     result += x.is("?") ? std::string_view{parameters[used++]} : x.raw;
-    if (x.what != lexeme::kind::name && x.what != lexeme::kind::sign)
+    if (x.what != lexeme::kind::name && x.what != lexeme::kind::symbol)
       result += ' ';
   }
   return result;
@@ -51,9 +51,9 @@ std::string first_argument(
 
 } // namespace
 
-std::optional<sql_kill>
-read_sql_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t own) {
-  auto result = sql_kill{};
+std::optional<kill_request>
+read_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t own) {
+  auto result = kill_request{};
   auto words = lexer{text, syntax};
   auto x = words.next();
   for (; x.is("kill") || (!syntax.is_mysql && (x.is("hard") || x.is("soft")))
@@ -75,7 +75,7 @@ read_sql_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t ow
   return result;
 }
 
-lock_calls read_sql_lock_calls(
+lock_calls read_lock_calls(
   std::string_view text, const sql::syntax& syntax,
   const std::vector<std::string>& parameters) {
   auto result = lock_calls{};
@@ -95,8 +95,7 @@ lock_calls read_sql_lock_calls(
   return result;
 }
 
-std::vector<std::string>
-read_sql_assigned(std::string_view text, const sql::syntax& syntax) {
+std::vector<std::string> read_assigned(std::string_view text, const sql::syntax& syntax) {
   auto result = std::vector<std::string>{};
   auto words = lexer{text, syntax};
   auto depth = 0;

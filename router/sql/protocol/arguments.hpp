@@ -12,17 +12,17 @@
 namespace troupe::sql {
 
 /// KILL [HARD | SOFT] [CONNECTION | QUERY] {N | USER name}
-struct sql_kill {
+struct kill_request {
   std::uint32_t number = 0; ///< 0: all clients of `user`.
   std::string user{};
   bool is_query = false; ///< Ends the statement only.
-  bool operator==(const sql_kill&) const = default;
+  bool operator==(const kill_request&) const = default;
 };
 
 /// None if it names neither a number nor a user without a host.
 /// @param own stands for CONNECTION_ID().
-[[nodiscard]] std::optional<sql_kill>
-read_sql_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t own);
+[[nodiscard]] std::optional<kill_request>
+read_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t own);
 
 /// What a statement does with named locks.
 struct lock_calls {
@@ -32,12 +32,12 @@ struct lock_calls {
 };
 
 /// @param parameters the values for `?` as literals. An empty one is unknown.
-[[nodiscard]] lock_calls read_sql_lock_calls(
+[[nodiscard]] lock_calls read_lock_calls(
   std::string_view text, const sql::syntax& syntax,
   const std::vector<std::string>& parameters);
 
 /// The system variables of the session that a `SET` assigns, in lower case.
 [[nodiscard]] std::vector<std::string>
-read_sql_assigned(std::string_view text, const sql::syntax& syntax);
+read_assigned(std::string_view text, const sql::syntax& syntax);
 
 } // namespace troupe::sql

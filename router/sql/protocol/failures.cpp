@@ -6,14 +6,14 @@
 
 namespace troupe::sql {
 
-sql_error sql_lost_transaction(std::string_view why) {
+sql_error transaction_lost(std::string_view why) {
   return {
     1213, "40001",
     "The connection to the master was lost (" + std::string{why}
       + "), and the transaction was rolled back. Repeat the transaction"};
 }
 
-sql_error sql_unknown_outcome(std::string_view why) {
+sql_error outcome_unknown(std::string_view why) {
   return {
     1105, "08007",
     "The connection to the master was lost (" + std::string{why}
@@ -21,7 +21,7 @@ sql_error sql_unknown_outcome(std::string_view why) {
         "repeat it"};
 }
 
-sql_error sql_lost_session(std::string_view why) {
+sql_error session_lost(std::string_view why) {
   return {
     1927, "70100",
     "The connection to the server was lost (" + std::string{why}
@@ -61,7 +61,7 @@ sql_error lost_last() {
     "Execute both in a transaction"};
 }
 
-sql_error sql_too_long() {
+sql_error statement_too_long() {
   return {
     1105, "HY000",
     "This command has more than 16 MiB, and troupe would have to add the types of its "
@@ -84,7 +84,7 @@ sql_error lost_two_servers() {
     "their error logs before you repeat it"};
 }
 
-bool is_sql_server_full(const sql_error& x) {
+bool is_server_full(const sql_error& x) {
   return x.code == 1040 || x.code == 1203 || x.code == 1226;
 }
 

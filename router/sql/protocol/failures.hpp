@@ -21,13 +21,13 @@ sql_refusal(std::string_view reason, std::string_view remedy) {
 
 /// The client can repeat its transaction. All drivers know the code as that of a deadlock.
 /// @param why how the connection to the master was lost, as for the next two.
-[[nodiscard]] sql_error sql_lost_transaction(std::string_view why);
+[[nodiscard]] sql_error transaction_lost(std::string_view why);
 
 /// A write or a commit may have been executed.
-[[nodiscard]] sql_error sql_unknown_outcome(std::string_view why);
+[[nodiscard]] sql_error outcome_unknown(std::string_view why);
 
 /// Variables, locks or temporary tables are lost. The client has to connect again.
-[[nodiscard]] sql_error sql_lost_session(std::string_view why);
+[[nodiscard]] sql_error session_lost(std::string_view why);
 
 /// The client uses a prepared statement that does not exist.
 [[nodiscard]] sql_error unknown_statement();
@@ -45,7 +45,7 @@ sql_refusal(std::string_view reason, std::string_view remedy) {
 [[nodiscard]] sql_error lost_last();
 
 /// The statement is too long for what the client does with it.
-[[nodiscard]] sql_error sql_too_long();
+[[nodiscard]] sql_error statement_too_long();
 
 /// The prepared statements of the client have reached their limit.
 [[nodiscard]] sql_error too_many_prepared(std::size_t bytes_max);
@@ -56,7 +56,7 @@ sql_refusal(std::string_view reason, std::string_view remedy) {
 [[nodiscard]] sql_error no_server_for_login();
 
 /// Whether a server has refused a login for a limit of its own or of the account.
-[[nodiscard]] bool is_sql_server_full(const sql_error& x);
+[[nodiscard]] bool is_server_full(const sql_error& x);
 
 /// The servers are not of the kind that the client was told in its greeting.
 [[nodiscard]] sql_error other_dialect(sql_dialect of_servers);

@@ -17,33 +17,33 @@ bool has_number(const std::vector<std::size_t>& all, std::size_t x) {
 
 } // namespace
 
-std::string_view to_string(sql_server_state x) {
+std::string_view to_string(server_health x) {
   switch (x) {
-    case sql_server_state::master:
+    case server_health::master:
       return "master";
-    case sql_server_state::slave:
+    case server_health::slave:
       return "slave";
-    case sql_server_state::late:
+    case server_health::late:
       return "late";
-    case sql_server_state::alone:
+    case server_health::alone:
       return "alone";
-    case sql_server_state::foreign:
+    case server_health::foreign:
       return "foreign";
-    case sql_server_state::writable:
+    case server_health::writable:
       return "writable";
-    case sql_server_state::second_master:
+    case server_health::second_master:
       return "second master";
-    case sql_server_state::duplicate:
+    case server_health::duplicate:
       return "duplicate";
-    case sql_server_state::different:
+    case server_health::different:
       return "different";
-    case sql_server_state::excluded:
+    case server_health::excluded:
       return "excluded";
-    case sql_server_state::unsupported:
+    case server_health::unsupported:
       return "unsupported";
-    case sql_server_state::down:
+    case server_health::down:
       return "down";
-    case sql_server_state::unknown:
+    case server_health::unknown:
       return "unknown";
   }
   return "?";
@@ -82,7 +82,7 @@ void replica_group::checked(std::size_t i, server_info info, time_point now) {
   auto& x = servers_[i];
   if (!info.unsupported.empty()) {
     failed(i, std::move(info.unsupported), now);
-    x.row.state = sql_server_state::unsupported;
+    x.row.state = server_health::unsupported;
     return;
   }
   if (!x.is_up || info.lag)
@@ -100,7 +100,7 @@ void replica_group::checked(std::size_t i, server_info info, time_point now) {
 void replica_group::failed(std::size_t i, std::string why, time_point now) {
   auto& x = servers_[i];
   x.is_up = false;
-  x.row = {sql_server_state::down, std::move(why), std::nullopt, x.info.position};
+  x.row = {server_health::down, std::move(why), std::nullopt, x.info.position};
   decide(now);
 }
 
@@ -117,7 +117,7 @@ void replica_group::decide(time_point now) {
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     if (servers_[i].is_up)
       judge(i, now);
-    if (servers_[i].row.state == sql_server_state::slave)
+    if (servers_[i].row.state == server_health::slave)
       roles_.readers.push_back(i);
   }
 }
@@ -136,7 +136,7 @@ bool replica_group::is_duplicate(std::size_t i) const {
 
 // Without a master, the source may be a master that has never answered this node.
 bool replica_group::is_foreign(const entry& x) const {
-  if (!roles_.master && x.row.state != sql_server_state::foreign)
+  if (!roles_.master && x.row.state != server_health::foreign)
     return false;
   const auto is_source
     = [&x](const entry& other) { return has_element(x.info.sources, other.info.id); };
@@ -169,7 +169,7 @@ void replica_group::choose_master() {
 
 void replica_group::judge(std::size_t i, time_point now) {
   auto& x = servers_[i];
-  const auto set = [&x](sql_server_state state, std::string remedy) {
+  const auto set = [&x](server_health state, std::string remedy) {
     x.row = {state, std::move(remedy), x.info.lag, x.info.position};
   };
   // Whom such a server replicates from does not matter: it may just get another master.
@@ -178,47 +178,47 @@ void replica_group::judge(std::size_t i, time_point now) {
   const auto* change = is_mysql ? "CHANGE REPLICATION SOURCE TO" : "CHANGE MASTER TO";
   const auto* slave = is_mysql ? "REPLICA" : "SLAVE";
   if (roles_.master == i)
-    set(sql_server_state::master, {});
+    set(server_health::master, {});
   else if (x.info.dialect != dialect_)
     set(
-      sql_server_state::different,
+      server_health::different,
       fmt::format(
         "it is {}, and the group is {}; all servers of a group must be of one kind, so replace "
         "or remove it",
         to_string(x.info.dialect), to_string(dialect_)));
   else if (is_duplicate(i))
     set(
-      sql_server_state::duplicate,
+      server_health::duplicate,
       "it has the server_id of another one; give each server its own");
   else if (is_set_aside(i))
     set(
-      sql_server_state::excluded,
+      server_health::excluded,
       "the supervisor of its group does not use it at the moment; see 'sql status'");
   else if (is_reader || (x.info.is_slave && x.info.is_read_only && !is_foreign(x)))
     judge_slave(x, now);
   else if (decision_) // The remedies below would work against the supervisor.
-    set(sql_server_state::excluded, "the supervisor of its group is changing its role");
+    set(server_health::excluded, "the supervisor of its group is changing its role");
   else if (!x.info.is_slave && x.info.is_read_only)
     set(
-      sql_server_state::alone, fmt::format(
-                                 "it replicates from nobody; use {} and START {}, or set "
-                                 "read_only=0 if it is the master",
-                                 change, slave));
+      server_health::alone, fmt::format(
+                              "it replicates from nobody; use {} and START {}, or set "
+                              "read_only=0 if it is the master",
+                              change, slave));
   else if (!x.info.is_slave)
     set(
-      sql_server_state::second_master,
+      server_health::second_master,
       "another server accepts writes, too; set read_only=1 on the one that is not the "
       "master");
   else if (!x.info.is_read_only)
     set(
-      sql_server_state::writable,
+      server_health::writable,
       fmt::format(
         "it is a slave and accepts writes; set read_only=1, or use RESET {} ALL if it is "
         "the new master",
         slave));
   else
     set(
-      sql_server_state::foreign,
+      server_health::foreign,
       fmt::format(
         "it replicates from a server that is not in sql.servers or has never answered; "
         "correct the list, or use {}",
@@ -228,19 +228,19 @@ void replica_group::judge(std::size_t i, time_point now) {
 // Without a master there is nothing newer than what the slaves have.
 void replica_group::judge_slave(entry& x, time_point now) const {
   const auto lag = x.info.lag.value_or(now - x.last_fresh);
-  const auto was_late = x.row.state == sql_server_state::late;
+  const auto was_late = x.row.state == server_health::late;
   const auto is_late = lag > (was_late ? lag_max_ / 2 : lag_max_);
-  x.row = {sql_server_state::slave, {}, x.info.lag, x.info.position};
+  x.row = {server_health::slave, {}, x.info.lag, x.info.position};
   const auto* master = roles_.master ? &servers_[*roles_.master].info : nullptr;
   if (master != nullptr && master->fixed_settings != x.info.fixed_settings) {
-    x.row.state = sql_server_state::different;
+    x.row.state = server_health::different;
     x.row.remedy = "it has " + x.info.fixed_settings + ", and the master has "
                    + master->fixed_settings + "; make them equal, and restart the server";
     return;
   }
   if (!is_late || !roles_.master)
     return;
-  x.row.state = sql_server_state::late;
+  x.row.state = server_health::late;
   x.row.remedy = x.info.lag ? "it is further behind than sql.lag_max; it answers reads "
                               "again when it has caught up"
                             : "it does not replicate: " + x.info.failure;
@@ -255,7 +255,7 @@ bool replica_group::stops_administrators() const {
 
 bool replica_group::may_read(std::size_t i, const sql::position& own) const {
   const auto& x = servers_[i];
-  return x.row.state == sql_server_state::slave
+  return x.row.state == server_health::slave
          && (!x.is_slow || x.info.position.covers(own));
 }
 

@@ -55,7 +55,7 @@ struct server_info {
 };
 
 /// Ordered by how bad it is.
-enum class sql_server_state : std::uint8_t {
+enum class server_health : std::uint8_t {
   master,
   slave,
   late,          ///< A slave that is too far behind.
@@ -71,10 +71,10 @@ enum class sql_server_state : std::uint8_t {
   unknown, ///< Not checked yet.
 };
 
-[[nodiscard]] std::string_view to_string(sql_server_state x);
+[[nodiscard]] std::string_view to_string(server_health x);
 
 struct server_row {
-  sql_server_state state = sql_server_state::unknown;
+  server_health state = server_health::unknown;
   std::string remedy; ///< Why it is not used, and what to do. Empty for a healthy server.
   std::optional<duration> lag;
   sql::position position;
@@ -136,7 +136,7 @@ public:
   [[nodiscard]] bool is_switching() const;
 
   /// What the supervisor says about the missing master. Empty if it is soon there.
-  [[nodiscard]] std::string_view trouble() const {
+  [[nodiscard]] std::string_view failure() const {
     return decision_ ? std::string_view{decision_->failure} : std::string_view{};
   }
 

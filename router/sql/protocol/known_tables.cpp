@@ -53,7 +53,7 @@ std::string known_tables::query_for(const table_name& x) {
     "SELECT table_type AS kind, engine AS engine, (SELECT CAST(view_definition AS BINARY) "
     "FROM information_schema.views WHERE table_schema={0} AND table_name={1}) AS definition "
     "FROM information_schema.tables WHERE table_schema={0} AND table_name={1} LIMIT 1",
-    sql_literal(x.database), sql_literal(x.name));
+    utf8_literal(x.database), utf8_literal(x.name));
 }
 
 void known_tables::learn(

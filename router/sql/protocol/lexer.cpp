@@ -53,7 +53,7 @@ std::size_t number_bytes(std::string_view text) {
 } // namespace
 
 // The ranges must be exactly the server's. Otherwise both disagree about where a text ends.
-std::size_t sql_character_bytes(std::string_view text, syntax::pairs charset) {
+std::size_t first_character_bytes(std::string_view text, syntax::pairs charset) {
   const auto is = [text](std::size_t at, int least, int most) {
     const auto byte = at < text.size() ? static_cast<unsigned char>(text[at]) : 0;
     return byte >= least && byte <= most;
@@ -150,14 +150,14 @@ void lexer::look_for_hint(std::string_view comment) {
     return;
   comment.remove_prefix(at + reads_name.size());
   comment.remove_prefix(std::min(comment.size(), comment.find_first_not_of(" ='")));
-  if (const auto level = read_sql_reads(comment.substr(0, 3)))
+  if (const auto level = parse_read_level(comment.substr(0, 3)))
     hint_ = level;
 }
 
 std::size_t lexer::character_bytes(std::size_t at) const {
   return syntax_.charset == sql::syntax::pairs::none
            ? 1
-           : sql_character_bytes(rest_.substr(at), syntax_.charset);
+           : first_character_bytes(rest_.substr(at), syntax_.charset);
 }
 
 std::string_view lexer::take_quoted(bool has_escapes) {
@@ -242,14 +242,14 @@ lexeme lexer::next() {
   return result;
 }
 
-std::optional<sql_reads> read_sql_reads(std::string_view word) {
+std::optional<sql_reads> parse_read_level(std::string_view word) {
   for (const auto x : {sql_reads::all, sql_reads::own, sql_reads::any})
     if (sql_id(word) == sql_id(to_string(x)))
       return x;
   return std::nullopt;
 }
 
-std::string sql_literal(std::string_view text) {
+std::string utf8_literal(std::string_view text) {
   return "_utf8mb4 X'" + to_hex(text) + "'";
 }
 
@@ -264,7 +264,7 @@ std::uint32_t version_number(std::string_view version) {
   return result;
 }
 
-bool is_sql_ascii(std::string_view text) {
+bool is_ascii(std::string_view text) {
   return std::ranges::all_of(
     text, [](char x) { return static_cast<unsigned char>(x) < 0x80; });
 }

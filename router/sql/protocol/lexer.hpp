@@ -43,7 +43,7 @@ struct syntax {
 /// The length of the first character: 2 for a valid one of `charset`, otherwise 1.
 /// @pre `text` is not empty.
 [[nodiscard]] std::size_t
-sql_character_bytes(std::string_view text, syntax::pairs charset);
+first_character_bytes(std::string_view text, syntax::pairs charset);
 
 /// Stands for a word in any letter case, so that it can be a label of a `switch`.
 /// Source: FNV-1a.
@@ -64,13 +64,13 @@ struct lexeme {
     text,     ///< In quotes.
     variable, ///< `@name`: a variable of the user.
     system,   ///< `@@name`, or `@@scope.name`.
-    sign,     ///< One character.
+    symbol,   ///< One character of an operator or of punctuation.
   };
 
   kind what = kind::end;
   std::string_view raw{};   ///< As it is written.
   std::string_view inner{}; ///< Without quotes, `@` and scope. Escapes remain.
-  std::uint64_t id = 0;     ///< `sql_id` of keywords and signs, otherwise 0.
+  std::uint64_t id = 0;     ///< `sql_id` of keywords and symbols, otherwise 0.
 
   [[nodiscard]] bool is(std::string_view word) const { return id == sql_id(word); }
   [[nodiscard]] bool is_name() const {
@@ -117,10 +117,10 @@ private:
 };
 
 /// Reads "all", "own" or "any", in any letter case.
-[[nodiscard]] std::optional<sql_reads> read_sql_reads(std::string_view word);
+[[nodiscard]] std::optional<sql_reads> parse_read_level(std::string_view word);
 
 /// A text in UTF-8 as a literal that means the same in every session.
-[[nodiscard]] std::string sql_literal(std::string_view text);
+[[nodiscard]] std::string utf8_literal(std::string_view text);
 
 /// "10.11.19-MariaDB", also after "5.5.5-", becomes 101119.
 [[nodiscard]] std::uint32_t version_number(std::string_view version);
@@ -130,7 +130,7 @@ private:
   return is_alnum(x) || x == '_' || x == '$' || static_cast<unsigned char>(x) >= 0x80;
 }
 
-[[nodiscard]] bool is_sql_ascii(std::string_view text);
+[[nodiscard]] bool is_ascii(std::string_view text);
 
 /// Whether two names of columns are equal.
 [[nodiscard]] bool is_same_sql_column(std::string_view a, std::string_view b);

@@ -15,22 +15,22 @@ namespace troupe::sql {
 /// Features that both sides can have. Those that are missing here are not offered to
 /// clients: forms of answers that only save bytes. The upper half is MariaDB's.
 enum feature : std::uint64_t {
-  sql_is_mysql = 1U << 0, ///< It has no upper half.
-  sql_found_rows = 1U << 1,
-  sql_with_database = 1U << 3,
-  sql_compression = 1U << 5,
-  sql_local_files = 1U << 7,
-  sql_protocol_41 = 1U << 9,
-  sql_with_tls = 1U << 11,
-  sql_secure_login = 1U << 15,
-  sql_many_statements = 1U << 16,
-  sql_plugin_login = 1U << 19,
-  sql_attributes = 1U << 20,
-  sql_long_proof = 1U << 21,
-  sql_session_tracking = 1U << 23,
-  sql_progress = 1ULL << 32,
-  sql_bulk = 1ULL << 34,
-  sql_extended_types = 1ULL << 35,
+  feature_is_mysql = 1U << 0, ///< It has no upper half.
+  feature_found_rows = 1U << 1,
+  feature_with_database = 1U << 3,
+  feature_compression = 1U << 5,
+  feature_local_files = 1U << 7,
+  feature_protocol_41 = 1U << 9,
+  feature_with_tls = 1U << 11,
+  feature_secure_login = 1U << 15,
+  feature_many_statements = 1U << 16,
+  feature_plugin_login = 1U << 19,
+  feature_attributes = 1U << 20,
+  feature_long_proof = 1U << 21,
+  feature_session_tracking = 1U << 23,
+  feature_progress = 1ULL << 32,
+  feature_bulk = 1ULL << 34,
+  feature_extended_types = 1ULL << 35,
 };
 
 /// The lower half.
@@ -62,28 +62,28 @@ inline constexpr std::size_t tls_request_bytes = 36;
 /// Whether the first input of a client is that packet. None: there is too little input.
 [[nodiscard]] std::optional<bool> wants_sql_tls(std::string_view input);
 
-struct sql_login {
+struct login_reply {
   std::uint64_t features = 0;
   std::uint8_t charset = 0;
   std::string user;
   std::string proof;
   std::string database;
   std::string method; ///< That the proof is made for. Empty: `login_method`.
-  bool operator==(const sql_login&) const = default;
+  bool operator==(const login_reply&) const = default;
 };
 
 /// Reads a client's reply to the greeting. None if it is malformed.
-[[nodiscard]] std::optional<sql_login> read_sql_login(std::string_view payload);
+[[nodiscard]] std::optional<login_reply> read_sql_login(std::string_view payload);
 
 /// Reads COM_CHANGE_USER. `former` is the login that it replaces.
-[[nodiscard]] std::optional<sql_login>
-read_sql_change_of_user(std::string_view payload, const sql_login& former);
+[[nodiscard]] std::optional<login_reply>
+read_sql_change_of_user(std::string_view payload, const login_reply& former);
 
 /// Returns the payload of troupe's reply to a server.
-[[nodiscard]] std::string login_payload(const sql_login& x);
+[[nodiscard]] std::string login_payload(const login_reply& x);
 
-/// Returns the payload with which troupe asks a server for TLS. `x` needs `sql_with_tls`.
-[[nodiscard]] std::string tls_request_payload(const sql_login& x);
+/// Returns the payload with which troupe asks a server for TLS. `x` needs `feature_with_tls`.
+[[nodiscard]] std::string tls_request_payload(const login_reply& x);
 
 /// A request for a proof by another method, or for another challenge.
 struct login_request {
@@ -95,6 +95,6 @@ struct login_request {
 login_request_payload(std::string_view challenge, std::string_view method = login_method);
 
 /// @pre the payload begins with 0xfe.
-[[nodiscard]] login_request read_sql_login_request(std::string_view payload);
+[[nodiscard]] login_request read_login_request(std::string_view payload);
 
 } // namespace troupe::sql

@@ -165,7 +165,7 @@ mysql_login::step mysql_login::take_proof(const info& x) {
 }
 
 mysql_login::step mysql_login::switch_to(std::string_view method) {
-  if ((client_.login.features & sql_plugin_login) == 0)
+  if ((client_.login.features & feature_plugin_login) == 0)
     return refused{sql_error{
       1251, "08004",
       fmt::format(
@@ -174,7 +174,7 @@ mysql_login::step mysql_login::switch_to(std::string_view method) {
     return refused{denial()};
   ++switches_;
   is_counted_ = false;
-  client_.challenge = draw_sql_challenge(random_);
+  client_.challenge = draw_challenge(random_);
   client_.login.method = method;
   return ask_client{login_request_payload(client_.challenge, method)};
 }
@@ -263,13 +263,13 @@ mysql_login::step mysql_login::deny(const info& x) const {
 }
 
 sql_error mysql_login::denial() const {
-  return sql_access_denied(
+  return login_denied(
     client_.login.user, client_.address, !is_empty_proof(client_.login.proof));
 }
 
 sql::credentials
 mysql_login::credentials_of(const sql::account& x, const known_password& secret) const {
-  auto result = sql_credentials_of(client_.login, secret.key, x);
+  auto result = client_credentials(client_.login, secret.key, x);
   result.features &= common_features;
   result.is_encrypted = client_.is_encrypted;
   result.password = secret.password;

@@ -61,7 +61,7 @@ private:
 class mysql_login {
 public:
   struct client {
-    sql_login login{};
+    login_reply login{};
     std::string challenge{}; ///< Of the proof in `login`. Empty: it needs a new one.
     std::string address{};
     bool is_encrypted = false;

@@ -64,7 +64,7 @@ std::string_view reader::text_to_zero() {
   return result;
 }
 
-void put_sql_length(std::string& to, std::uint64_t value) {
+void put_length(std::string& to, std::uint64_t value) {
   if (value < null_mark)
     return append_little_endian(to, value, 1);
   const auto mark = value <= 0xffff      ? two_bytes_mark
@@ -74,8 +74,8 @@ void put_sql_length(std::string& to, std::uint64_t value) {
   append_little_endian(to, value, mark == eight_bytes_mark ? 8 : mark - null_mark + 1);
 }
 
-void put_sql_text(std::string& to, std::string_view text) {
-  put_sql_length(to, text.size());
+void put_text(std::string& to, std::string_view text) {
+  put_length(to, text.size());
   to += text;
 }
 
@@ -114,8 +114,8 @@ ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes) {
   append_little_endian(payload, status, 2);
   append_little_endian(payload, 0, 2); // Warnings.
   if (!changes.empty()) {
-    put_sql_text(payload, {}); // A message.
-    put_sql_text(payload, changes);
+    put_text(payload, {}); // A message.
+    put_text(payload, changes);
   }
   return sql_packet(number, payload);
 }

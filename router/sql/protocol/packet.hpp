@@ -23,16 +23,16 @@ inline constexpr std::size_t sql_payload_max = 0xff'ffff;
 inline constexpr std::size_t eof_bytes_max = 8;
 
 /// Bits of the status that servers send with each answer.
-enum sql_status : std::uint16_t {
-  sql_in_transaction = 0x0001,
-  sql_autocommit = 0x0002,
-  sql_more_results = 0x0008,
-  sql_has_cursor = 0x0040,
-  sql_no_escapes = 0x0200,
-  sql_out_parameters = 0x1000, ///< The result has those of a procedure.
-  sql_in_read_only = 0x2000,   ///< The transaction is.
-  sql_session_changed = 0x4000,
-  sql_ansi_quotes = 0x8000,
+enum server_status : std::uint16_t {
+  status_in_transaction = 0x0001,
+  status_autocommit = 0x0002,
+  status_more_results = 0x0008,
+  status_has_cursor = 0x0040,
+  status_no_escapes = 0x0200,
+  status_out_parameters = 0x1000, ///< The result has those of a procedure.
+  status_in_read_only = 0x2000,   ///< The transaction is.
+  status_session_changed = 0x4000,
+  status_ansi_quotes = 0x8000,
 };
 
 /// An error as MySQL clients receive it. Its sentence names the remedy.
@@ -70,8 +70,8 @@ private:
   bool failed_ = false;
 };
 
-void put_sql_length(std::string& to, std::uint64_t value);
-void put_sql_text(std::string& to, std::string_view text);
+void put_length(std::string& to, std::uint64_t value);
+void put_text(std::string& to, std::string_view text);
 
 /// Returns the length in a header.
 /// @pre `header` has at least `sql_header_bytes` bytes.

@@ -86,7 +86,7 @@ std::string password_key(std::string_view password) {
   return password.empty() ? std::string{} : sha1(password);
 }
 
-std::string sql_proof(std::string_view key, std::string_view challenge) {
+std::string native_proof(std::string_view key, std::string_view challenge) {
   if (key.empty())
     return {};
   return exclusive_or(key, sha1(std::string{challenge} + sha1(key)));

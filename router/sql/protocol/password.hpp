@@ -30,7 +30,7 @@ inline constexpr std::size_t challenge_bytes = 20;
 [[nodiscard]] std::string password_key(std::string_view password);
 
 /// The client's answer to a challenge.
-[[nodiscard]] std::string sql_proof(std::string_view key, std::string_view challenge);
+[[nodiscard]] std::string native_proof(std::string_view key, std::string_view challenge);
 
 /// Returns the key of a client. None if the proof is wrong.
 /// @param stored what the server keeps, as in mysql.user: "*" and 40 hexadecimal digits,

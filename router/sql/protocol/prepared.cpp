@@ -53,7 +53,7 @@ std::uint32_t statement_number(std::string_view payload) {
   return static_cast<std::uint32_t>(in.integer(4));
 }
 
-bool wants_sql_cursor(std::string_view payload) {
+bool wants_cursor(std::string_view payload) {
   return payload.size() > flags_at && payload[flags_at] != '\0';
 }
 
@@ -74,13 +74,13 @@ text_parameters(std::string_view payload, const prepared& statement) {
     if (const auto size = bytes_of_type(type); size > 0)
       in.bytes(size);
     else if (const auto text = in.text(); text && type >= first_text_type && !in.failed())
-      literal = sql_literal(*text);
+      literal = utf8_literal(*text);
   }
   return result;
 }
 
 std::string
-sql_payload_there(std::string_view payload, prepared& statement, prepared_there& there) {
+payload_for_server(std::string_view payload, prepared& statement, prepared_there& there) {
   auto number = std::string{};
   append_little_endian(number, there.number, 4);
   auto result = std::string{payload};

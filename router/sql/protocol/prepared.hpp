@@ -19,7 +19,7 @@ namespace troupe::sql {
 
 struct prepared {
   std::string text; ///< Empty if it is too long to be kept.
-  sql_statement what;
+  statement_info what;
 
   /// What the client had when it prepared the statement. Names and literals keep that meaning.
   std::string database;
@@ -72,7 +72,7 @@ using statements_there = std::map<std::uint32_t, prepared_there>;
 [[nodiscard]] std::uint32_t statement_number(std::string_view payload);
 
 /// Whether COM_STMT_EXECUTE asks for a cursor.
-[[nodiscard]] bool wants_sql_cursor(std::string_view payload);
+[[nodiscard]] bool wants_cursor(std::string_view payload);
 
 /// The parameters of COM_STMT_EXECUTE as literals. Those that are no texts are empty.
 [[nodiscard]] std::vector<std::string>
@@ -82,6 +82,6 @@ text_parameters(std::string_view payload, const prepared& statement);
 /// the parameters if the connection does not know them. Remembers types that the client
 /// sends.
 [[nodiscard]] std::string
-sql_payload_there(std::string_view payload, prepared& statement, prepared_there& there);
+payload_for_server(std::string_view payload, prepared& statement, prepared_there& there);
 
 } // namespace troupe::sql

@@ -27,7 +27,7 @@ std::string listed(std::string_view text) {
     result += is_valid ? text.substr(0, size) : "?";
     text.remove_prefix(is_valid ? size : 1);
   }
-  return sql_literal(result);
+  return utf8_literal(result);
 }
 
 std::string listed_or_null(std::string_view text) {
@@ -76,7 +76,7 @@ std::uint32_t range_of(std::uint64_t own, std::vector<std::uint64_t> nodes) {
   return static_cast<std::uint32_t>(own % range_count);
 }
 
-rights read_sql_rights(const std::vector<sql_row>& rows) {
+rights read_rights(const std::vector<sql_row>& rows) {
   auto result = rights{};
   for (const auto& row : rows)
     for (const auto& column : row) {
@@ -138,11 +138,11 @@ owner_expression(const process_list& x, bool is_mysql) {
       "CAST(SUBSTRING_INDEX(REGEXP_SUBSTR(CONVERT(CONCAT(",
       fmt::format(
         ",';{}') USING utf8mb4),{}),'=',-1) AS UNSIGNED)", owners,
-        sql_literal(R"(^([0-9]+)(.*;\1=[0-9]+)?)"))};
+        utf8_literal(R"(^([0-9]+)(.*;\1=[0-9]+)?)"))};
   return {
     "CAST(REGEXP_SUBSTR(CONCAT(",
     fmt::format(
-      ",';{}'),{}) AS UNSIGNED)", owners, sql_literal(R"(^([0-9]+)(.*;\1=\K[0-9]+)?)"))};
+      ",';{}'),{}) AS UNSIGNED)", owners, utf8_literal(R"(^([0-9]+)(.*;\1=\K[0-9]+)?)"))};
 }
 
 } // namespace troupe::sql

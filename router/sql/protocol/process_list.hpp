@@ -49,7 +49,7 @@ struct process_list {
 struct clients_query {
   std::string servers{}; ///< Ports before other servers do not answer.
   std::string master{};
-  std::optional<sql_kill> kill{};       ///< Ends these clients, and lists only them.
+  std::optional<kill_request> kill{};   ///< Ends these clients, and lists only them.
   std::optional<std::string> only_of{}; ///< Clients of other users are not ended.
   bool only_locking = false;            ///< Lists only those that may have a named lock.
 };
@@ -61,7 +61,7 @@ struct rights {
 };
 
 /// Reads the result of SHOW GRANTS.
-[[nodiscard]] rights read_sql_rights(const std::vector<sql_row>& rows);
+[[nodiscard]] rights read_rights(const std::vector<sql_row>& rows);
 
 /// A query with the columns of `information_schema.processlist`, for the master.
 [[nodiscard]] std::string process_table(const process_list& x, bool is_mysql = false);

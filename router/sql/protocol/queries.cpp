@@ -69,7 +69,8 @@ std::string_view info_query(sql_dialect x) {
   return x == sql_dialect::mysql ? mysql_info_text : mariadb_info_text;
 }
 
-server_info read_sql_info(const sql_row& row, sql_dialect dialect, std::string version) {
+server_info
+read_server_info(const sql_row& row, sql_dialect dialect, std::string version) {
   const auto read_only = value_of(row, "read_only");
   auto result = server_info{
     .version = std::move(version),
@@ -91,7 +92,7 @@ std::string_view replication_query(sql_dialect x) {
   return x == sql_dialect::mysql ? "SHOW REPLICA STATUS" : "SHOW ALL SLAVES STATUS";
 }
 
-void read_sql_replication(const std::vector<sql_row>& rows, server_info& to) {
+void read_replication(const std::vector<sql_row>& rows, server_info& to) {
   const auto is_mysql = to.dialect == sql_dialect::mysql;
   const auto* source = is_mysql ? "Source_Server_Id" : "Master_Server_Id";
   const auto* behind = is_mysql ? "Seconds_Behind_Source" : "Seconds_Behind_Master";
@@ -159,7 +160,7 @@ bool has_nothing_hidden(const std::optional<std::vector<sql_row>>& rows) {
 
 // -- the position of the master
 
-const position* newest::read(std::string_view answer, time_point now) {
+const position* master_position::read(std::string_view answer, time_point now) {
   read_at_ = now;
   if (answer != answer_) {
     answer_ = answer;
@@ -171,7 +172,7 @@ const position* newest::read(std::string_view answer, time_point now) {
   return position_ ? &*position_ : nullptr;
 }
 
-const position* newest::steady(time_point now) const {
+const position* master_position::steady(time_point now) const {
   const auto is_steady
     = repeats_ >= steady_repeats_min && now - read_at_ <= steady_age_max;
   return position_ && is_steady ? &*position_ : nullptr;

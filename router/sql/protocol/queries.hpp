@@ -20,11 +20,11 @@ namespace troupe::sql {
 /// The first query of a check. Its result has one row.
 [[nodiscard]] std::string_view info_query(sql_dialect x);
 [[nodiscard]] server_info
-read_sql_info(const sql_row& row, sql_dialect dialect, std::string version);
+read_server_info(const sql_row& row, sql_dialect dialect, std::string version);
 
 /// The second one. There is one row for each master that the server follows.
 [[nodiscard]] std::string_view replication_query(sql_dialect x);
-void read_sql_replication(const std::vector<sql_row>& rows, server_info& to);
+void read_replication(const std::vector<sql_row>& rows, server_info& to);
 
 /// The right that it needs.
 [[nodiscard]] std::string_view replication_right(sql_dialect x);
@@ -48,7 +48,7 @@ wait_query(sql_dialect dialect, const position& x, duration within);
 /// Whether the result of that query proves that there are none.
 [[nodiscard]] bool has_nothing_hidden(const std::optional<std::vector<sql_row>>& rows);
 
-class newest {
+class master_position {
 public:
   /// A master that does not log what it had replicated has that in the second position only.
   static constexpr auto query = std::string_view{

@@ -60,18 +60,18 @@ std::optional<sql_values> read_result_row(std::string_view payload, std::size_t 
 
 std::string ok_payload_of(const query_result& x) {
   auto result = std::string(1, '\0');
-  put_sql_length(result, x.affected);
-  put_sql_length(result, x.insert_id);
+  put_length(result, x.affected);
+  put_length(result, x.insert_id);
   append_little_endian(result, x.status, 2);
   append_little_endian(result, x.warnings, 2);
   if (!x.info.empty())
-    put_sql_text(result, x.info);
+    put_text(result, x.info);
   return result;
 }
 
 } // namespace
 
-std::optional<column_definition> read_sql_column(std::string_view payload) {
+std::optional<column_definition> read_column(std::string_view payload) {
   auto in = reader{payload};
   auto result = column_definition{};
   static_cast<void>(in.text()); // Always "def".
@@ -91,12 +91,12 @@ std::optional<column_definition> read_sql_column(std::string_view payload) {
 
 std::string column_payload(const column_definition& x) {
   auto result = std::string{};
-  put_sql_text(result, "def");
+  put_text(result, "def");
   for (const auto* each : {&x.schema, &x.table, &x.own_table, &x.name, &x.own_name})
-    put_sql_text(result, *each);
+    put_text(result, *each);
   if (x.extended)
-    put_sql_text(result, *x.extended);
-  put_sql_length(result, fixed_column_bytes);
+    put_text(result, *x.extended);
+  put_length(result, fixed_column_bytes);
   append_little_endian(result, x.collation, 2);
   append_little_endian(result, x.length, 4);
   append_little_endian(result, x.type, 1);
@@ -116,7 +116,7 @@ std::optional<query_result> read_sql_result(std::string_view answer) {
     return query_result{.failure = read_sql_error(*payload)};
   auto result = query_result{};
   while ((payload = take_result_payload(answer)) && !ends_rows(*payload)) {
-    auto column = read_sql_column(*payload);
+    auto column = read_column(*payload);
     if (!column)
       return std::nullopt;
     result.columns.push_back(std::move(*column));
@@ -137,7 +137,7 @@ std::optional<query_result> read_sql_result(std::string_view answer) {
   return result;
 }
 
-std::string print_sql_result(const query_result& x) {
+std::string print_result(const query_result& x) {
   if (x.failure)
     return error_packet(1, *x.failure);
   if (x.columns.empty())
@@ -149,7 +149,7 @@ std::string print_sql_result(const query_result& x) {
     number = static_cast<std::uint8_t>(number + 1 + payload.size() / sql_payload_max);
   };
   auto payload = std::string{};
-  put_sql_length(payload, x.columns.size());
+  put_length(payload, x.columns.size());
   add(payload);
   for (const auto& column : x.columns)
     add(column_payload(column));
@@ -161,7 +161,7 @@ std::string print_sql_result(const query_result& x) {
     payload.clear();
     for (const auto& value : row)
       if (value)
-        put_sql_text(payload, *value);
+        put_text(payload, *value);
       else
         payload += '\xfb';
     add(payload);
@@ -186,12 +186,12 @@ std::optional<std::vector<sql_row>> read_sql_rows(std::string_view answer) {
   return result;
 }
 
-std::string filter_sql_rows(std::string_view answer, std::string_view value) {
+std::string filter_rows(std::string_view answer, std::string_view value) {
   auto all = read_sql_result(answer);
   if (!all)
     return std::string{answer};
   std::erase_if(all->rows, [value](const sql_values& x) { return x.front() != value; });
-  return print_sql_result(*all);
+  return print_result(*all);
 }
 
 std::string value_of(const sql_row& row, std::string_view column) {

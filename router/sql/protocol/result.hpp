@@ -20,7 +20,7 @@ struct column_definition {
   std::string own_table{};
   std::string name{}; ///< Its alias.
   std::string own_name{};
-  std::optional<std::string> extended{}; ///< For clients with `sql_extended_types`.
+  std::optional<std::string> extended{}; ///< For clients with `feature_extended_types`.
   std::uint16_t collation = 0;           ///< Of the values as they are sent. 63: bytes.
   std::uint32_t length = 0;
   std::uint8_t type = 0;
@@ -30,7 +30,7 @@ struct column_definition {
 };
 
 /// None if the payload is malformed.
-[[nodiscard]] std::optional<column_definition> read_sql_column(std::string_view payload);
+[[nodiscard]] std::optional<column_definition> read_column(std::string_view payload);
 [[nodiscard]] std::string column_payload(const column_definition& x);
 
 /// None stands for NULL.
@@ -52,7 +52,7 @@ struct query_result {
 [[nodiscard]] std::optional<query_result> read_sql_result(std::string_view answer);
 
 /// The packets of an answer, numbered from 1.
-[[nodiscard]] std::string print_sql_result(const query_result& x);
+[[nodiscard]] std::string print_result(const query_result& x);
 
 using sql_row = std::map<std::string, std::string, std::less<>>;
 
@@ -61,8 +61,7 @@ using sql_row = std::map<std::string, std::string, std::less<>>;
 [[nodiscard]] std::optional<std::vector<sql_row>> read_sql_rows(std::string_view answer);
 
 /// Such an answer with only the rows whose first column has this value.
-[[nodiscard]] std::string
-filter_sql_rows(std::string_view answer, std::string_view value);
+[[nodiscard]] std::string filter_rows(std::string_view answer, std::string_view value);
 
 /// The value of a column, or empty.
 [[nodiscard]] std::string value_of(const sql_row& row, std::string_view column);

@@ -40,7 +40,7 @@ std::string_view alias_part(std::string_view text, syntax::pairs charset) {
       --size;
   } else {
     for (auto next = size; next <= alias_bytes_max;
-         next += sql_character_bytes(text.substr(next), charset))
+         next += first_character_bytes(text.substr(next), charset))
       size = next;
   }
   return text.substr(0, size);
@@ -53,7 +53,7 @@ std::string quoted_alias(std::string_view text, const sql::syntax& syntax) {
   const auto has_escapes = quote == '\'' && syntax.has_escapes;
   auto result = std::string{quote};
   while (!text.empty()) {
-    const auto character = text.substr(0, sql_character_bytes(text, syntax.charset));
+    const auto character = text.substr(0, first_character_bytes(text, syntax.charset));
     text.remove_prefix(character.size());
     result += character;
     if (character.front() == quote || (character.front() == '\\' && has_escapes))

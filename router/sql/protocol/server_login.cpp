@@ -27,15 +27,15 @@ server_login::server_login(
 
 std::string server_login::proof() const {
   return uses_sha2_ ? sha2_proof(*credentials_->password, challenge_)
-                    : sql_proof(credentials_->key, challenge_);
+                    : native_proof(credentials_->key, challenge_);
 }
 
-sql_login server_login::login() const {
+login_reply server_login::login() const {
   auto features = credentials_->features;
   if (is_encrypted_)
-    features |= sql_with_tls;
+    features |= feature_with_tls;
   if (dialect_ == sql_dialect::mysql)
-    features = (features & common_features) | sql_is_mysql;
+    features = (features & common_features) | feature_is_mysql;
   return {
     .features = features,
     .charset = credentials_->charset,
@@ -62,7 +62,7 @@ server_login::output server_login::received(std::string_view payload) {
 }
 
 server_login::output server_login::switch_method(std::string_view payload) {
-  auto request = read_sql_login_request(payload);
+  auto request = read_login_request(payload);
   uses_sha2_ = request.method == sha2_method && credentials_->password;
   if (!uses_sha2_ && request.method != login_method)
     return login_refused(fmt::format(

@@ -28,7 +28,7 @@ public:
     bool is_encrypted);
 
   /// The reply to the greeting.
-  [[nodiscard]] sql_login login() const;
+  [[nodiscard]] login_reply login() const;
 
   [[nodiscard]] output received(std::string_view payload);
 

@@ -33,8 +33,8 @@ constexpr auto id_step = std::uint64_t{1} << 32;
 
 // The other bits are about one answer.
 constexpr auto lasting_status = std::uint16_t{
-  sql_in_transaction | sql_autocommit | sql_no_escapes | sql_in_read_only
-  | sql_ansi_quotes};
+  status_in_transaction | status_autocommit | status_no_escapes | status_in_read_only
+  | status_ansi_quotes};
 
 const auto reads_variable = "@" + std::string{reads_name};
 
@@ -69,29 +69,29 @@ bool is_boundary(verb x) {
 }
 
 /// Whether the reports of the server say all that it changes.
-bool is_transparent(const sql_statement& x) {
+bool is_transparent(const statement_info& x) {
   if (x.verb == sql::verb::set)
-    return !x.has(~std::uint32_t{sql_sets_collation});
+    return !x.has(~std::uint32_t{trait_sets_collation});
   return is_boundary(x.verb) || x.verb == sql::verb::use
-         || (x.verb == sql::verb::diagnostics && !x.has(sql_pins))
+         || (x.verb == sql::verb::diagnostics && !x.has(trait_pins))
          || (x.is_safe() && x.tables.empty());
 }
 
 /// Whether it may read rows, so that it belongs to the snapshot of its transaction.
-bool may_read_rows(const sql_statement& x) {
+bool may_read_rows(const statement_info& x) {
   if (x.verb == sql::verb::other)
     return true;
   const auto evaluates = x.verb == sql::verb::select || x.verb == sql::verb::set
                          || x.verb == sql::verb::evaluate;
   return evaluates
-         && (x.has(sql_calls_routine) || (!x.tables.empty() && !x.has(sql_locks_rows)));
+         && (x.has(trait_calls_routine) || (!x.tables.empty() && !x.has(trait_locks_rows)));
 }
 
 /// Whether a part of it may be committed although it fails: several statements, a compound
 /// one, CALL and EXECUTE.
-bool may_commit_parts(const sql_statement& x) {
-  return x.has(sql_many)
-         || ((x.verb == sql::verb::evaluate || x.verb == sql::verb::other) && x.has(sql_calls_routine | sql_pins));
+bool may_commit_parts(const statement_info& x) {
+  return x.has(trait_many)
+         || ((x.verb == sql::verb::evaluate || x.verb == sql::verb::other) && x.has(trait_calls_routine | trait_pins));
 }
 
 syntax::pairs pairs_of(std::string_view charset) {
@@ -135,7 +135,7 @@ request client_session::read(std::string_view payload, bool is_whole) const {
   if (result.command == sql::command::query || result.command == sql::command::prepare) {
     result.what = read_sql_statement(payload.substr(1), syntax_);
     if (!is_whole) // The rest may be anything.
-      result.what.traits |= sql_calls_routine | (start_.takes_many ? sql_pins : 0U);
+      result.what.traits |= trait_calls_routine | (start_.takes_many ? trait_pins : 0U);
   } else if (result.command == sql::command::use_database) {
     result.what.verb = sql::verb::use;
   } else if (is_about_prepared(result.command)) {
@@ -144,7 +144,7 @@ request client_session::read(std::string_view payload, bool is_whole) const {
       result.prepared = prepared_.numbers.last;
     if (const auto* found = prepared_.find(result.prepared))
       result.what = found->what;
-    result.is_bound = result.command != sql::command::execute || wants_sql_cursor(payload)
+    result.is_bound = result.command != sql::command::execute || wants_cursor(payload)
                       || writer_.unfinished.contains(result.prepared);
   }
   return result;
@@ -171,42 +171,43 @@ std::optional<sql_error> client_session::refusal(const request& x) {
   if (!x.executes())
     return std::nullopt;
   const auto& what = x.what;
-  if (what.has(sql_sets_reads) && !what.reads)
+  if (what.has(trait_sets_reads) && !what.reads)
     return wrong_reads();
   if (
-    what.has(sql_last_value) && !what.has(sql_next_value)
+    what.has(trait_last_value) && !what.has(trait_next_value)
     && sequence_ == sequence_value::lost) {
     sequence_ = sequence_value::none;
     pin();
     return lost_sequence();
   }
-  if (what.has(sql_asks_found_rows) && last_.of_found_rows == holder::nobody)
+  if (what.has(trait_asks_found_rows) && last_.of_found_rows == holder::nobody)
     return lost_last();
   // Saved warnings can be shown and counted. The rest needs a server that has them.
   const auto needs_list
     = what.verb == sql::verb::diagnostics && !last_.warnings.empty()
       && last_.cause.empty()
-      && !(what.has(sql_shows_warnings) && x.command == sql::command::query);
-  if (what.has(sql_asks_warnings) && (last_.of_warnings == holder::nobody || needs_list))
+      && !(what.has(trait_shows_warnings) && x.command == sql::command::query);
+  if (
+    what.has(trait_asks_warnings) && (last_.of_warnings == holder::nobody || needs_list))
     return lost_last();
   return std::nullopt;
 }
 
 std::optional<std::string> client_session::saved_answer(const request& x) {
   if (
-    x.command != sql::command::query || !x.what.has(sql_shows_warnings)
+    x.command != sql::command::query || !x.what.has(trait_shows_warnings)
     || last_.warnings.empty())
     return std::nullopt;
   answered_itself();
   last_.row_count = -1;
   auto result = last_.warnings.substr(0, last_.warnings.size() - 2);
   append_little_endian(result, status_, 2);
-  return x.what.has(sql_shows_errors) ? filter_sql_rows(result, "Error") : result;
+  return x.what.has(trait_shows_errors) ? filter_rows(result, "Error") : result;
 }
 
 bool client_session::needs_saved_reader(const request& x) const {
-  return (x.what.has(sql_asks_found_rows) && last_.of_found_rows == holder::reader)
-         || (x.what.has(sql_asks_warnings) && last_.of_warnings == holder::reader);
+  return (x.what.has(trait_asks_found_rows) && last_.of_found_rows == holder::reader)
+         || (x.what.has(trait_asks_warnings) && last_.of_warnings == holder::reader);
 }
 
 bool client_session::may_read_elsewhere() const {
@@ -215,29 +216,29 @@ bool client_session::may_read_elsewhere() const {
     || reads_.needs_master)
     return false;
   if (in_transaction())
-    return (status_ & sql_in_read_only) != 0 && transaction_at_ != sql::side::writer;
-  return (status_ & sql_autocommit) != 0 || reads_.is_read_only;
+    return (status_ & status_in_read_only) != 0 && transaction_at_ != sql::side::writer;
+  return (status_ & status_autocommit) != 0 || reads_.is_read_only;
 }
 
-sql_place client_session::place_of(const request& x) const {
+destination client_session::place_of(const request& x) const {
   if (transaction_at_ == sql::side::reader)
     return place_in_snapshot(x);
   if (!x.is_whole || x.is_bound || !may_read_elsewhere())
-    return sql_place::writer;
+    return destination::writer;
   if (x.executes() && x.what.is_safe() && !x.what.tables.empty())
-    return sql_place::reader;
+    return destination::reader;
   const auto is_neutral = x.what.is_safe() || x.command == sql::command::ping
                           || (!is_boundary(x.what.verb) && x.what.verb != sql::verb::diagnostics
-                              && is_transparent(x.what) && !x.what.has(sql_sets_collation));
-  return is_neutral && !in_transaction() ? sql_place::either : sql_place::writer;
+                              && is_transparent(x.what) && !x.what.has(trait_sets_collation));
+  return is_neutral && !in_transaction() ? destination::either : destination::writer;
 }
 
-sql_place client_session::place_in_snapshot(const request& x) const {
+destination client_session::place_in_snapshot(const request& x) const {
   if (!x.executes() || !may_read_rows(x.what))
-    return sql_place::writer;
+    return destination::writer;
   return x.what.is_safe() && x.is_whole && !x.is_bound && !reads_.needs_master
-           ? sql_place::snapshot
-           : sql_place::conflict;
+           ? destination::snapshot
+           : destination::conflict;
 }
 
 sql_reads client_session::reads_of(const request& x, sql_reads otherwise) const {
@@ -250,7 +251,7 @@ reports client_session::reports_for(const connection_state& there) const {
 
 // -- after a command
 
-bool client_session::is_final(const sql_outcome& x) {
+bool client_session::is_final(const answer_end& x) {
   constexpr auto interrupted = 1317;
   constexpr auto too_slow = 1969;
   constexpr auto too_slow_for_mysql = 3024;
@@ -282,13 +283,13 @@ void client_session::answered(
     return;
   // After SET STATEMENT the server reports temporary values, which must not be repeated. If the
   // text may also make lasting changes, the session is pinned, and so repeats nothing.
-  has_restored_ = x.what.has(sql_for_itself);
+  has_restored_ = x.what.has(trait_for_itself);
   if (start_.is_mysql && side == sql::side::writer)
     look_for_time_hint(x, payload);
-  if (!has_restored_ || x.what.has(sql_pins))
+  if (!has_restored_ || x.what.has(trait_pins))
     take_reports(out, there);
   if (
-    writer_.clock == sql_clock::set_by_client && x.command == sql::command::query
+    writer_.clock == session_clock::set_by_client && x.command == sql::command::query
     && x.what.verb == sql::verb::set && !out.failure)
     look_for_default_time(payload);
   take_transaction(x, out, there, side);
@@ -318,7 +319,7 @@ void client_session::refused(const request& x) {
     prepared_.numbers.has_last_failed = true;
 }
 
-void client_session::take_reports(const sql_outcome& out, connection_state& there) {
+void client_session::take_reports(const answer_end& out, connection_state& there) {
   if (out.database) {
     there.database = start_.database = *out.database;
     is_name_of_login_ = false;
@@ -334,7 +335,7 @@ void client_session::take_reports(const sql_outcome& out, connection_state& ther
       there.insert_id = insert_id_ = parse_number<std::uint64_t>(value).value_or(0);
     else if (
       name.starts_with("session_track")
-      || ((has_restored_ || writer_.clock == sql_clock::stopped_by_hint) && name == "timestamp"))
+      || ((has_restored_ || writer_.clock == session_clock::stopped_by_hint) && name == "timestamp"))
       continue;
     else if (is_first || is_repeatable_setting(name, value))
       settings_.set(name, value);
@@ -349,7 +350,7 @@ void client_session::take_settings() {
   const auto isolation
     = settings_.get(start_.is_mysql ? "transaction_isolation" : "tx_isolation");
   syntax_.charset = pairs_of(settings_.get("character_set_client"));
-  reads_.level = read_sql_reads(settings_.get(reads_variable));
+  reads_.level = parse_read_level(settings_.get(reads_variable));
   reads_.is_read_only
     = settings_.get(start_.is_mysql ? "transaction_read_only" : "tx_read_only") == "ON";
   if (start_.is_mysql) // It has no flag for this.
@@ -361,40 +362,40 @@ void client_session::take_settings() {
 }
 
 void client_session::take_status(std::uint16_t status, connection_state& there) {
-  if (in_transaction() && (status & sql_in_transaction) == 0)
+  if (in_transaction() && (status & status_in_transaction) == 0)
     abort_transaction();
   status_ = status & lasting_status;
   // If MySQL's global value is 0, its flag is wrong until the session changes the value.
   if (start_.is_mysql && settings_.get("autocommit") == "OFF")
-    status_ &= static_cast<std::uint16_t>(~sql_autocommit);
-  syntax_.has_escapes = (status & sql_no_escapes) == 0;
+    status_ &= static_cast<std::uint16_t>(~status_autocommit);
+  syntax_.has_escapes = (status & status_no_escapes) == 0;
   if (!start_.is_mysql)
-    syntax_.has_ansi_quotes = (status & sql_ansi_quotes) != 0;
+    syntax_.has_ansi_quotes = (status & status_ansi_quotes) != 0;
   there.transaction = in_transaction() ? transaction_ : 0;
 }
 
 void client_session::abort_transaction() {
-  status_ &= static_cast<std::uint16_t>(~(sql_in_transaction | sql_in_read_only));
+  status_ &= static_cast<std::uint16_t>(~(status_in_transaction | status_in_read_only));
   ++transaction_;
   transaction_at_.reset();
 }
 
 void client_session::take_transaction(
-  const request& x, const sql_outcome& out, connection_state& there, sql::side side) {
+  const request& x, const answer_end& out, connection_state& there, sql::side side) {
   const auto& what = x.what;
   const auto ends = x.executes() && is_boundary(what.verb) && !out.failure;
   // AND CHAIN keeps what SET TRANSACTION has chosen.
-  const auto is_special = writer_.keeps_next || what.has(sql_takes_snapshot)
+  const auto is_special = writer_.keeps_next || what.has(trait_takes_snapshot)
                           || (what.verb != sql::verb::begin && ends);
   if (ends)
     abort_transaction();
   if (out.has_status)
     take_status(out.status, there);
   // Until the chore has asked: a failed statement may have begun a transaction.
-  if (out.failure && (status_ & sql_autocommit) == 0 && side == sql::side::writer)
-    take_status(status_ | sql_in_transaction, there);
-  if (out.failure && (status_ & sql_autocommit) == 0 && side == sql::side::reader)
-    take_status(status_ | sql_in_transaction | sql_in_read_only, there);
+  if (out.failure && (status_ & status_autocommit) == 0 && side == sql::side::writer)
+    take_status(status_ | status_in_transaction, there);
+  if (out.failure && (status_ & status_autocommit) == 0 && side == sql::side::reader)
+    take_status(status_ | status_in_transaction | status_in_read_only, there);
   if (!x.executes())
     return;
   const auto decides = side == sql::side::reader
@@ -404,32 +405,34 @@ void client_session::take_transaction(
     transaction_at_ = side;
   // A statement without InnoDB tables does not use it up.
   writer_.keeps_next
-    = (what.has(sql_for_next) && !out.failure)
+    = (what.has(trait_for_next) && !out.failure)
       || (writer_.keeps_next && !ends && !in_transaction() && what.verb != sql::verb::write);
 }
 
 void client_session::take_state(
-  const request& x, std::string_view payload, const sql_outcome& out) {
+  const request& x, std::string_view payload, const answer_end& out) {
   const auto& what = x.what;
   if (out.insert_id != 0)
     insert_id_ = out.insert_id;
   writer_.chores.add(sql::chores::save, !is_transparent(what));
-  const auto is_explained = (what.verb == sql::verb::set && !what.has(sql_calls_routine))
-                            || what.verb == sql::verb::use || what.has(sql_for_itself);
-  if (what.has(sql_pins | sql_last_value) || (out.changed_session && !is_explained))
+  const auto is_explained
+    = (what.verb == sql::verb::set && !what.has(trait_calls_routine))
+      || what.verb == sql::verb::use || what.has(trait_for_itself);
+  if (what.has(trait_pins | trait_last_value) || (out.changed_session && !is_explained))
     pin();
-  if (what.has(sql_sets_role))
+  if (what.has(trait_sets_role))
     writer_.pinned = sql::pin::for_good;
   writer_.chores.add(
     sql::chores::audit,
-    out.has_hidden_changes || what.has(sql_for_itself)
-      || (what.has(sql_calls_routine) && (out.failure || what.has(sql_asks_tracking))));
-  writer_.chores.add(sql::chores::report, what.has(sql_for_itself | sql_sets_collation));
+    out.has_hidden_changes || what.has(trait_for_itself)
+      || (what.has(trait_calls_routine) && (out.failure || what.has(trait_asks_tracking))));
+  writer_.chores.add(
+    sql::chores::report, what.has(trait_for_itself | trait_sets_collation));
   writer_.chores.add(
     sql::chores::results,
-    what.has(sql_sets_collation)
-      || (what.has(sql_asks_tracking) && !what.is_within_transaction()));
-  if (what.has(sql_next_value))
+    what.has(trait_sets_collation)
+      || (what.has(trait_asks_tracking) && !what.is_within_transaction()));
+  if (what.has(trait_next_value))
     sequence_ = sequence_value::present;
   else if (
     sequence_ == sequence_value::none && !what.is_harmless() && !is_boundary(what.verb))
@@ -439,16 +442,17 @@ void client_session::take_state(
       routines_.push_back(each);
   // A duplicate key shows a row of another client, which the slaves may lack.
   if (
-    out.failure || (!what.is_harmless() && what.has(sql_for_itself | sql_asks_tracking)))
+    out.failure
+    || (!what.is_harmless() && what.has(trait_for_itself | trait_asks_tracking)))
     writes_.forget();
-  if (what.has(sql_sets_reads) && !out.failure) {
+  if (what.has(trait_sets_reads) && !out.failure) {
     settings_.set(reads_variable, what.reads.value_or(std::string{}));
     take_settings();
   }
-  if (what.has(sql_asks_tracking) && !what.is_within_transaction()) {
+  if (what.has(trait_asks_tracking) && !what.is_within_transaction()) {
     writer_.chores.add(sql::chores::tracking);
     if (!out.failure)
-      writer_.unreported = read_sql_assigned(text_of(x, payload), syntax_);
+      writer_.unreported = read_assigned(text_of(x, payload), syntax_);
     if (what.verb != sql::verb::set)
       pin();
   }
@@ -457,13 +461,13 @@ void client_session::take_state(
 
 void client_session::take_locks(
   const request& x, std::string_view payload, bool has_failed) {
-  if (x.what.has(sql_locks_tables) && (!has_failed || x.what.has(sql_many)))
+  if (x.what.has(trait_locks_tables) && (!has_failed || x.what.has(trait_many)))
     writer_.locks.has_tables = true;
-  else if (x.what.has(sql_unlocks_tables) && !has_failed)
+  else if (x.what.has(trait_unlocks_tables) && !has_failed)
     writer_.locks.has_tables = false;
-  if (x.what.has(sql_named_lock)) {
+  if (x.what.has(trait_named_lock)) {
     const auto* prepared = prepared_.find(x.prepared);
-    const auto calls = read_sql_lock_calls(
+    const auto calls = read_lock_calls(
       text_of(x, payload), prepared != nullptr ? prepared->syntax : syntax_,
       prepared != nullptr && !x.is_bound ? text_parameters(payload, *prepared)
                                          : std::vector<std::string>{});
@@ -480,11 +484,11 @@ void client_session::take_locks(
   writer_.chores.remove(sql::chores::locks);
   writer_.chores.add(
     sql::chores::locks,
-    !writer_.locks.names.empty() && x.what.has(sql_named_lock | sql_calls_routine));
+    !writer_.locks.names.empty() && x.what.has(trait_named_lock | trait_calls_routine));
 }
 
 void client_session::take_last(
-  const request& x, const sql_outcome& out, connection_state& there, sql::side side) {
+  const request& x, const answer_end& out, connection_state& there, sql::side side) {
   const auto& what = x.what;
   there.last_statement = ++last_.number;
   last_.row_count = out.row_count;
@@ -499,8 +503,8 @@ void client_session::take_last(
   const auto is_held_elsewhere = last_.of_warnings != holder_of(side);
   const auto may_clear = !start_.is_mysql && !is_transparent(what)
                          && what.verb != sql::verb::select && what.verb != sql::verb::set
-                         && is_held_elsewhere && !what.has(sql_asks_warnings)
-                         && (!what.has(sql_defines_database) || what.has(sql_many));
+                         && is_held_elsewhere && !what.has(trait_asks_warnings)
+                         && (!what.has(trait_defines_database) || what.has(trait_many));
   const auto had_warnings
     = last_.of_warnings != holder::session || !last_.warnings.empty();
   if (!is_list && (has_warnings || clears || may_clear)) {
@@ -514,12 +518,12 @@ void client_session::take_last(
   }
   if (
     !x.executes() || (start_.is_mysql && out.failure)
-    || !(what.has(sql_selects | sql_calls_routine) || what.verb == sql::verb::show))
+    || !(what.has(trait_selects | trait_calls_routine) || what.verb == sql::verb::show))
     return;
   there.last_select = last_.select = last_.number;
   last_.found_rows = out.rows;
   const auto is_counted = what.verb == sql::verb::select && !out.failure && !x.is_bound
-                          && !what.has(sql_counts_otherwise);
+                          && !what.has(trait_counts_otherwise);
   last_.of_found_rows = is_counted ? holder::session : holder_of(side);
 }
 
@@ -546,7 +550,7 @@ void client_session::answered_prepared(
   }
   constexpr auto last_row_sent = 0x80;
   const auto flags = answer.outcome().status;
-  const auto has_rows = (flags & sql_has_cursor) != 0 && (flags & last_row_sent) == 0;
+  const auto has_rows = (flags & status_has_cursor) != 0 && (flags & last_row_sent) == 0;
   if (x.command == sql::command::long_data || has_rows)
     writer_.unfinished.insert(x.prepared);
   else if (!text_of(x, payload).empty())
@@ -600,7 +604,7 @@ bool client_session::is_repeatable(const request& x) const {
     return false;
   // Without autocommit, what it has begun is rolled back.
   return !x.executes() || x.what.is_harmless() || is_boundary(x.what.verb)
-         || ((status_ & sql_autocommit) == 0 && x.what.is_within_transaction());
+         || ((status_ & status_autocommit) == 0 && x.what.is_within_transaction());
 }
 
 recovery client_session::after_loss(const request& x, bool sent, sql::side side) const {
@@ -613,7 +617,7 @@ recovery client_session::after_loss(const request& x, bool sent, sql::side side)
     return repeat; // It is rolled back already.
   if (in_transaction())
     return sent && x.executes() && !x.what.is_within_transaction()
-               && (status_ & sql_in_read_only) == 0
+               && (status_ & status_in_read_only) == 0
              ? unknown_outcome
              : lost_transaction;
   if (sent && !is_repeatable(x))
@@ -621,7 +625,7 @@ recovery client_session::after_loss(const request& x, bool sent, sql::side side)
   return writer_.keeps_next ? lost_transaction : repeat;
 }
 
-recovery client_session::after_read_only(const request& x, const sql_outcome& out) const {
+recovery client_session::after_read_only(const request& x, const answer_end& out) const {
   // Only a result before the error has a status.
   const auto may_have_effect
     = x.executes() && (out.has_status || may_commit_parts(x.what));
@@ -649,16 +653,16 @@ std::string client_session::welcome(std::uint8_t number) const {
     return ok_packet(number, status_);
   auto name = std::string{};
   auto changes = std::string{'\1'};
-  put_sql_text(name, start_.database);
-  put_sql_text(changes, name);
-  return ok_packet(number, status_ | sql_session_changed, changes);
+  put_text(name, start_.database);
+  put_text(changes, name);
+  return ok_packet(number, status_ | status_session_changed, changes);
 }
 
 // -- between the sessions that one client has in several groups
 
 void client_session::follow(const client_session& other) {
   constexpr auto of_settings
-    = std::uint16_t{sql_autocommit | sql_no_escapes | sql_ansi_quotes};
+    = std::uint16_t{status_autocommit | status_no_escapes | status_ansi_quotes};
   // The client may have written here before a reset.
   if (settings_.empty())
     writes_.forget();
@@ -709,7 +713,7 @@ void client_session::take_over(const sql::last_answer& x) {
 void client_session::take_local_setting(const std::string& name) {
   pin();
   if (name == "timestamp")
-    writer_.clock = sql_clock::set_by_client;
+    writer_.clock = session_clock::set_by_client;
   if (!name.ends_with("_database") && name != "max_join_size" && name != "profiling")
     local_setting_ = name;
 }

@@ -80,7 +80,7 @@ struct connection_state {
 /// A command of a client, and what is known about it.
 struct request {
   sql::command command = sql::command::ping;
-  sql_statement what{};
+  statement_info what{};
   answer_kind answer = answer_kind::result;
   std::uint32_t prepared = 0; ///< The client's number of the statement.
   bool is_whole = true;       ///< Otherwise it is too long to be repeated.
@@ -98,7 +98,7 @@ struct request {
 };
 
 /// Where a request belongs.
-enum class sql_place : std::uint8_t {
+enum class destination : std::uint8_t {
   writer,
   either,   ///< It reads no rows. A slave may execute it if the master cannot.
   reader,   ///< A slave that is new enough, if its tables are safe.
@@ -107,7 +107,7 @@ enum class sql_place : std::uint8_t {
 };
 
 /// A command of troupe on a connection of a session.
-struct sql_step {
+struct setup_step {
   enum class kind : std::uint8_t {
     reset,
     check_role,
@@ -181,7 +181,7 @@ public:
   /// The answer to SHOW WARNINGS or ERRORS, if no connection has them any more.
   [[nodiscard]] std::optional<std::string> saved_answer(const request& x);
 
-  [[nodiscard]] sql_place place_of(const request& x) const;
+  [[nodiscard]] destination place_of(const request& x) const;
 
   /// The level that the statement or the session has asked for.
   [[nodiscard]] sql_reads reads_of(const request& x, sql_reads otherwise) const;
@@ -191,12 +191,12 @@ public:
   void adopt(connection_state& there) const;
 
   /// Returns the next step on a connection; none if it is ready.
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   next_step(const request& x, connection_state& there, sql::side side) const;
 
   /// Returns what has to be done between two commands; none if nothing.
   /// @param saves the connection must keep nothing that the session may need.
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   next_chore(const connection_state& there, sql::side side, bool saves) const;
 
   /// Whether it asks about a statement that only the connection to a slave knows.
@@ -204,7 +204,7 @@ public:
 
   /// A step has succeeded, or a chore has ended. `bytes` is its answer.
   void stepped(
-    const sql_step& x, const sql_answer& answer, std::string_view bytes,
+    const setup_step& x, const sql_answer& answer, std::string_view bytes,
     connection_state& there, sql::side side);
 
   /// Makes the payload of a request fit for a connection that needs no further step. None:
@@ -216,7 +216,7 @@ public:
   [[nodiscard]] reports reports_for(const connection_state& there) const;
 
   /// Whether the client may get this outcome from a slave.
-  [[nodiscard]] static bool is_final(const sql_outcome& x);
+  [[nodiscard]] static bool is_final(const answer_end& x);
 
   /// The request has been answered. `is_small`: troupe could keep the answer.
   void answered(
@@ -245,7 +245,7 @@ public:
   [[nodiscard]] recovery after_loss(const request& x, bool sent, sql::side side) const;
 
   /// As `after_loss`, if the master has answered that it is read-only.
-  [[nodiscard]] recovery after_read_only(const request& x, const sql_outcome& out) const;
+  [[nodiscard]] recovery after_read_only(const request& x, const answer_end& out) const;
 
   /// The chores roll it back.
   void abort_transaction();
@@ -258,7 +258,7 @@ public:
   void has_seen(const sql::position& x) { writes_.recover(x); }
 
   [[nodiscard]] bool in_transaction() const {
-    return (status_ & sql_in_transaction) != 0;
+    return (status_ & status_in_transaction) != 0;
   }
   [[nodiscard]] bool keeps_writer() const {
     return in_transaction() || writer_.keeps_next || keeps_state();
@@ -387,68 +387,68 @@ private:
   // In session.cpp:
   [[nodiscard]] bool is_repeatable(const request& x) const;
   [[nodiscard]] bool may_read_elsewhere() const;
-  [[nodiscard]] sql_place place_in_snapshot(const request& x) const;
-  void take_reports(const sql_outcome& out, connection_state& there);
+  [[nodiscard]] destination place_in_snapshot(const request& x) const;
+  void take_reports(const answer_end& out, connection_state& there);
   void take_settings();
   void take_status(std::uint16_t status, connection_state& there);
   void take_transaction(
-    const request& x, const sql_outcome& out, connection_state& there, sql::side side);
-  void take_state(const request& x, std::string_view payload, const sql_outcome& out);
+    const request& x, const answer_end& out, connection_state& there, sql::side side);
+  void take_state(const request& x, std::string_view payload, const answer_end& out);
   void take_locks(const request& x, std::string_view payload, bool has_failed);
   void take_last(
-    const request& x, const sql_outcome& out, connection_state& there, sql::side side);
+    const request& x, const answer_end& out, connection_state& there, sql::side side);
   void answered_prepared(
     const request& x, std::string_view payload, const sql_answer& answer,
     connection_state& there);
   void take_local_setting(const std::string& name);
 
   // In session_steps.cpp:
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   first_step(const connection_state& there, sql::side side) const;
-  [[nodiscard]] std::optional<sql_step> context_step(
+  [[nodiscard]] std::optional<setup_step> context_step(
     const request& x, sql::settings wanted, const std::string& wanted_database,
     connection_state& there, sql::side side) const;
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   prepare_step(const request& x, connection_state& there, sql::side side) const;
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   last_step(const request& x, const connection_state& there, sql::side side) const;
-  [[nodiscard]] std::optional<sql_step> question(bool saves) const;
+  [[nodiscard]] std::optional<setup_step> next_query(bool saves) const;
   [[nodiscard]] std::optional<std::string>
   rewritten(const request& x, std::string_view text, const connection_state& there) const;
   [[nodiscard]] bool has_stale_transaction(const connection_state& there) const;
-  void
-  take_rows(const sql_step& x, const std::vector<sql_row>& rows, connection_state& there);
-  void take_results(const sql_step& x, const sql_row& row, connection_state& there);
+  void take_rows(
+    const setup_step& x, const std::vector<sql_row>& rows, connection_state& there);
+  void take_results(const setup_step& x, const sql_row& row, connection_state& there);
   /// For a step that asks for rows.
   void take_answer(
-    const sql_step& x, std::string_view bytes, connection_state& there, sql::side side);
+    const setup_step& x, std::string_view bytes, connection_state& there, sql::side side);
   void take_warnings(std::string_view bytes);
   void chore_failed(connection_state& there, sql::side side);
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   own_chore(const connection_state& there, sql::side side, bool saves) const;
-  [[nodiscard]] sql_step login_step(const connection_state& there) const;
+  [[nodiscard]] setup_step login_step(const connection_state& there) const;
   [[nodiscard]] std::string all_reports(const connection_state& there) const;
-  [[nodiscard]] static sql_step warnings_step();
-  void take_report(const sql_outcome& out, connection_state& there);
+  [[nodiscard]] static setup_step warnings_step();
+  void take_report(const answer_end& out, connection_state& there);
 
   // Also there, for MySQL. `next` is what would follow otherwise.
-  [[nodiscard]] std::optional<sql_step>
-  mysql_step(const request& x, std::optional<sql_step> next, sql::side side) const;
+  [[nodiscard]] std::optional<setup_step>
+  mysql_step(const request& x, std::optional<setup_step> next, sql::side side) const;
   void look_for_time_hint(const request& x, std::string_view payload);
   void look_for_default_time(std::string_view payload);
-  [[nodiscard]] std::optional<sql_step> mysql_chore(
-    const connection_state& there, std::optional<sql_step> next, sql::side side,
+  [[nodiscard]] std::optional<setup_step> mysql_chore(
+    const connection_state& there, std::optional<setup_step> next, sql::side side,
     bool saves) const;
   void take_mysql_ending(
-    const request& x, const sql_outcome& out, const connection_state& there);
-  void take_late_reports(const sql_outcome& out, connection_state& there);
+    const request& x, const answer_end& out, const connection_state& there);
+  void take_late_reports(const answer_end& out, connection_state& there);
 
   session_start start_; // With the present values.
   tracking first_tracking_;
   std::uint64_t id_;
   bool is_name_of_login_ = true; // The database is in the character set of the client.
   sql::settings settings_;       // Empty until a server has reported them.
-  std::uint16_t status_ = sql_autocommit;
+  std::uint16_t status_ = status_autocommit;
   prepared_registry prepared_;
   last_statements last_;
   std::uint64_t insert_id_ = 0; // A guess until the writer is saved.

@@ -19,7 +19,7 @@ namespace troupe::sql {
 
 namespace {
 
-using step_kind = sql_step::kind;
+using step_kind = setup_step::kind;
 
 constexpr auto report_all = std::string_view{
   ",@@session.session_track_system_variables='*',@@session.session_track_schema=1,"
@@ -52,24 +52,24 @@ constexpr auto mysql_audit
   = "SELECT LAST_INSERT_ID() AS id, 0 AS hidden, RELEASE_ALL_LOCKS() AS locks LIMIT 1";
 
 constexpr auto changing_traits = std::uint32_t{
-  sql_asks_found_rows | sql_asks_row_count | sql_asks_warnings | sql_asks_own_number
-  | sql_asks_clients | sql_asks_owner};
+  trait_asks_found_rows | trait_asks_row_count | trait_asks_warnings
+  | trait_asks_own_number | trait_asks_clients | trait_asks_owner};
 
 std::string payload_of(sql::command command, std::string_view rest = {}) {
   return std::string{static_cast<char>(command)}.append(rest);
 }
 
-sql_step query_step(step_kind what, std::string_view text) {
+setup_step query_step(step_kind what, std::string_view text) {
   return {what, payload_of(command::query, text)};
 }
 
 /// @param assignments each with a comma before it.
-sql_step set_step(step_kind what, std::string_view assignments) {
+setup_step set_step(step_kind what, std::string_view assignments) {
   return query_step(what, fmt::format("SET {}", assignments.substr(1)));
 }
 
 /// A server reports each variable that is assigned, even if it stays as it is.
-sql_step report_step(std::string_view before, const std::vector<std::string>& names) {
+setup_step report_step(std::string_view before, const std::vector<std::string>& names) {
   auto all = std::string{before};
   for (const auto& x : names)
     all += fmt::format(",@@session.{0}=@@session.{0}", x);
@@ -90,8 +90,8 @@ std::vector<std::string> names_after(const std::vector<std::string>& assigned) {
 }
 
 // A ping gets the reports, and keeps the warnings and FOUND_ROWS().
-sql_step late_reports_step() {
-  return {sql_step::kind::late_reports, std::string{static_cast<char>(command::ping)}};
+setup_step late_reports_step() {
+  return {setup_step::kind::late_reports, std::string{static_cast<char>(command::ping)}};
 }
 
 } // namespace
@@ -116,7 +116,7 @@ bool client_session::has_stale_transaction(const connection_state& there) const 
 
 // -- before a command
 
-std::optional<sql_step> client_session::next_step(
+std::optional<setup_step> client_session::next_step(
   const request& x, connection_state& there, sql::side side) const {
   auto step = first_step(there, side);
   if (!step)
@@ -136,7 +136,7 @@ std::string client_session::all_reports(const connection_state& there) const {
 }
 
 /// The next step of a session that does not know its settings yet.
-sql_step client_session::login_step(const connection_state& there) const {
+setup_step client_session::login_step(const connection_state& there) const {
   if (
     start_.is_mysql && id_ == start_.client && !there.has_login_names
     && !there.login_names->empty())
@@ -147,21 +147,21 @@ sql_step client_session::login_step(const connection_state& there) const {
   return report_step(all_reports(there), names);
 }
 
-std::optional<sql_step>
+std::optional<setup_step>
 client_session::first_step(const connection_state& there, sql::side side) const {
   if (start_.is_mysql && !there.login_names)
     return query_step(
       side == sql::side::writer ? step_kind::check_role : step_kind::read_login,
       results_query);
   if (there.needs_reset)
-    return sql_step{step_kind::reset, payload_of(command::reset)};
+    return setup_step{step_kind::reset, payload_of(command::reset)};
   // A former master accepts the writes of administrators.
   if (side == sql::side::writer && !there.is_writable)
     return query_step(step_kind::check_role, results_query);
   if (settings_.empty())
     return login_step(there);
   if (there.takes_many != start_.takes_many)
-    return sql_step{
+    return setup_step{
       step_kind::set_option,
       payload_of(command::set_option, {start_.takes_many ? "\0\0" : "\1\0", 2}),
       answer_kind::rows};
@@ -170,7 +170,7 @@ client_session::first_step(const connection_state& there, sql::side side) const 
   return std::nullopt;
 }
 
-std::optional<sql_step> client_session::context_step(
+std::optional<setup_step> client_session::context_step(
   const request& x, sql::settings wanted, const std::string& wanted_database,
   connection_state& there, sql::side side) const {
   const auto looks_again = there.has_old_rights && x.executes()
@@ -181,7 +181,7 @@ std::optional<sql_step> client_session::context_step(
     = !wanted_database.empty() && !x.lacks_database
       && (there.database != wanted_database || looks_again || is_login);
   // A server reports the name in UTF-8, and takes it in the character set of the client.
-  if (changes_database && !is_name_of_login_ && !is_sql_ascii(wanted_database))
+  if (changes_database && !is_name_of_login_ && !is_ascii(wanted_database))
     wanted.set("character_set_client", "utf8mb4");
   auto all = wanted.assignments(there.settings);
   if (all.empty())
@@ -190,7 +190,7 @@ std::optional<sql_step> client_session::context_step(
     all += all_reports(there);
   else if (
     start_.is_mysql && !there.reports_gtids && !there.reports_for_client
-    && there.transaction == 0 && !x.what.has(sql_asks_warnings))
+    && there.transaction == 0 && !x.what.has(trait_asks_warnings))
     all += report_gtids;
   if (
     side == sql::side::writer && !writer_.chores.has(sql::chores::save)
@@ -203,11 +203,11 @@ std::optional<sql_step> client_session::context_step(
   }
   if (!changes_database)
     return std::nullopt;
-  return sql_step{
+  return setup_step{
     step_kind::use_database, payload_of(command::use_database, wanted_database)};
 }
 
-std::optional<sql_step> client_session::prepare_step(
+std::optional<setup_step> client_session::prepare_step(
   const request& x, connection_state& there, sql::side side) const {
   const auto* prepared = prepared_.find(x.prepared);
   if (prepared == nullptr || writer_.unfinished.contains(x.prepared))
@@ -220,35 +220,35 @@ std::optional<sql_step> client_session::prepare_step(
       return std::nullopt;
     auto payload = payload_of(command::close_statement);
     append_little_endian(payload, found->second.number, 4);
-    return sql_step{step_kind::close_statement, payload, answer_kind::none, x.prepared};
+    return setup_step{step_kind::close_statement, payload, answer_kind::none, x.prepared};
   }
   if (
     auto step = context_step(
       x, settings_.for_reading_like(prepared->settings), prepared->database, there, side))
     return step;
-  return sql_step{
+  return setup_step{
     step_kind::prepare, payload_of(command::prepare, text ? *text : prepared->text),
     answer_kind::prepared, x.prepared, hash};
 }
 
-std::optional<sql_step> client_session::last_step(
+std::optional<setup_step> client_session::last_step(
   const request& x, const connection_state& there, sql::side side) const {
   // Both servers are in a read-only transaction, so that both give its status.
   if (in_transaction() && there.transaction == 0)
     return query_step(step_kind::begin, "START TRANSACTION READ ONLY");
   if (!x.executes())
     return std::nullopt;
-  if (x.what.has(sql_asks_warnings) && last_.of_warnings != holder_of(side)) {
+  if (x.what.has(trait_asks_warnings) && last_.of_warnings != holder_of(side)) {
     if (x.what.verb == sql::verb::diagnostics && !last_.cause.empty())
-      return sql_step{step_kind::warnings, last_.cause};
+      return setup_step{step_kind::warnings, last_.cause};
     if (there.has_warnings)
       return query_step(step_kind::warnings, "DO (SELECT 1 FROM (SELECT 1) t)");
   }
-  if (!x.what.has(sql_asks_tracking) || there.reports_for_client)
+  if (!x.what.has(trait_asks_tracking) || there.reports_for_client)
     return std::nullopt;
   auto all = ',' + start_.tracking.assignments();
   if (!start_.tracking.gtids.empty() && there.transaction == 0)
-    all += ",@@session.session_track_gtids=" + sql_literal(start_.tracking.gtids);
+    all += ",@@session.session_track_gtids=" + utf8_literal(start_.tracking.gtids);
   return set_step(step_kind::client_tracking, all);
 }
 
@@ -286,12 +286,12 @@ std::optional<std::string> client_session::payload_there(
   auto* at_server = find_or_null(there.statements, x.prepared);
   if (found == nullptr || at_server == nullptr)
     return std::nullopt;
-  return sql_payload_there(payload, *found, *at_server);
+  return payload_for_server(payload, *found, *at_server);
 }
 
 // -- between two commands
 
-std::optional<sql_step> client_session::next_chore(
+std::optional<setup_step> client_session::next_chore(
   const connection_state& there, sql::side side, bool saves) const {
   if (there.session != id_)
     return std::nullopt;
@@ -300,17 +300,18 @@ std::optional<sql_step> client_session::next_chore(
   return own_chore(there, side, saves);
 }
 
-sql_step client_session::warnings_step() {
+setup_step client_session::warnings_step() {
   return query_step(step_kind::read_warnings, "SHOW WARNINGS LIMIT 65535");
 }
 
-std::optional<sql_step> client_session::own_chore(
+std::optional<setup_step> client_session::own_chore(
   const connection_state& there, sql::side side, bool saves) const {
   if (has_stale_transaction(there))
     return query_step(step_kind::rollback, "ROLLBACK AND NO CHAIN NO RELEASE");
   const auto is_writer = side == sql::side::writer;
-  const auto* clock
-    = writer_.clock == sql_clock::stopped_by_hint ? ",@@session.timestamp=DEFAULT" : "";
+  const auto* clock = writer_.clock == session_clock::stopped_by_hint
+                        ? ",@@session.timestamp=DEFAULT"
+                        : "";
   if (is_writer && !writer_.chores.has(sql::chores::tracking) && there.reports_for_client)
     return report_step(clock + all_reports(there), names_after(writer_.unreported));
   if (
@@ -319,14 +320,14 @@ std::optional<sql_step> client_session::own_chore(
     return report_step(clock, {"collation_connection"});
   if (saves && last_.of_warnings == holder_of(side))
     return warnings_step();
-  auto result = is_writer ? question(saves) : std::nullopt;
+  auto result = is_writer ? next_query(saves) : std::nullopt;
   if ((saves || result) && last_.of_found_rows == holder_of(side))
     return query_step(step_kind::read_found_rows, "SELECT FOUND_ROWS() AS n LIMIT 1");
   return result;
 }
 
 /// The next query that the writer has to answer.
-std::optional<sql_step> client_session::question(bool saves) const {
+std::optional<setup_step> client_session::next_query(bool saves) const {
   if (writer_.chores.has(sql::chores::tracking))
     return query_step(
       step_kind::read_tracking,
@@ -364,7 +365,7 @@ std::optional<sql_step> client_session::question(bool saves) const {
 // -- their answers
 
 void client_session::stepped(
-  const sql_step& x, const sql_answer& answer, std::string_view bytes,
+  const setup_step& x, const sql_answer& answer, std::string_view bytes,
   connection_state& there, sql::side side) {
   const auto& out = answer.outcome();
   there.last_statement = 0;
@@ -432,7 +433,7 @@ void client_session::stepped(
   }
 }
 
-void client_session::take_report(const sql_outcome& out, connection_state& there) {
+void client_session::take_report(const answer_end& out, connection_state& there) {
   const auto is_first = settings_.empty();
   for (const auto& name : writer_.unreported)
     if (!is_repeatable_setting(name, {}))
@@ -443,8 +444,8 @@ void client_session::take_report(const sql_outcome& out, connection_state& there
   writer_.late_reports = sql::late_reports::none;
   writer_.unreported.clear();
   take_reports(out, there);
-  if (writer_.clock == sql_clock::stopped_by_hint)
-    writer_.clock = sql_clock::running;
+  if (writer_.clock == session_clock::stopped_by_hint)
+    writer_.clock = session_clock::running;
   if (is_first && start_.is_mysql && !there.has_login_names) {
     writer_.chores.add(sql::chores::results);
   } else if (is_first && (start_.is_mysql || !there.login_results.empty())) {
@@ -456,7 +457,7 @@ void client_session::take_report(const sql_outcome& out, connection_state& there
 }
 
 void client_session::take_answer(
-  const sql_step& x, std::string_view bytes, connection_state& there, sql::side side) {
+  const setup_step& x, std::string_view bytes, connection_state& there, sql::side side) {
   there.last_select = 0;
   const auto rows = read_sql_rows(bytes);
   if (!rows || rows->empty())
@@ -474,7 +475,7 @@ void client_session::take_answer(
 }
 
 void client_session::take_results(
-  const sql_step& x, const sql_row& row, connection_state& there) {
+  const setup_step& x, const sql_row& row, connection_state& there) {
   const auto value
     = results_setting(value_of(row, "results"), value_of(row, "connection"));
   const auto read_only = value_of(row, "read_only");
@@ -494,7 +495,7 @@ void client_session::take_results(
 }
 
 void client_session::take_rows(
-  const sql_step& x, const std::vector<sql_row>& rows, connection_state& there) {
+  const setup_step& x, const std::vector<sql_row>& rows, connection_state& there) {
   const auto& row = rows.front();
   const auto is_set
     = [&row](std::string_view column) { return value_of(row, column) == "1"; };
@@ -548,7 +549,7 @@ void client_session::chore_failed(connection_state& there, sql::side side) {
   if (side == sql::side::reader)
     return;
   pin();
-  if (writer_.clock == sql_clock::stopped_by_hint)
+  if (writer_.clock == session_clock::stopped_by_hint)
     take_local_setting("timestamp");
   writer_.chores.keep_only_audits();
   writer_.late_reports = sql::late_reports::none;
@@ -557,8 +558,8 @@ void client_session::chore_failed(connection_state& there, sql::side side) {
 // -- MySQL; docs/internals/sql-port.md explains the differences
 
 // The OK of a step, a SET or a USE would have the late reports, and explain them.
-std::optional<sql_step> client_session::mysql_step(
-  const request& x, std::optional<sql_step> next, sql::side side) const {
+std::optional<setup_step> client_session::mysql_step(
+  const request& x, std::optional<setup_step> next, sql::side side) const {
   if (!writer_.may_report_late() || side != sql::side::writer)
     return next;
   const auto takes_them
@@ -567,8 +568,8 @@ std::optional<sql_step> client_session::mysql_step(
   return next || !takes_them ? std::optional{late_reports_step()} : std::nullopt;
 }
 
-std::optional<sql_step> client_session::mysql_chore(
-  const connection_state& there, std::optional<sql_step> next, sql::side side,
+std::optional<setup_step> client_session::mysql_chore(
+  const connection_state& there, std::optional<setup_step> next, sql::side side,
   bool saves) const {
   if (
     writer_.may_report_late() && side == sql::side::writer && !there.reports_for_client
@@ -584,11 +585,11 @@ std::optional<sql_step> client_session::mysql_chore(
 /// stops the clock of the connection, so a chore starts it again, unless the client has stopped it.
 void client_session::look_for_time_hint(const request& x, std::string_view payload) {
   if (
-    x.command != sql::command::query || writer_.clock == sql_clock::set_by_client
+    x.command != sql::command::query || writer_.clock == session_clock::set_by_client
     || x.what.is_harmless())
     return;
   if (has_substring(payload, time_hint)) {
-    writer_.clock = sql_clock::stopped_by_hint;
+    writer_.clock = session_clock::stopped_by_hint;
     writer_.chores.add(sql::chores::report);
   }
 }
@@ -601,16 +602,17 @@ void client_session::look_for_default_time(std::string_view payload) {
       word.what != lexeme::kind::variable && sql_id(word.inner) == sql_id("timestamp")
       && words.next().is("=")) {
       const auto value = words.next();
-      writer_.clock = value.is("default") || value.raw == "0" ? sql_clock::running
-                                                              : sql_clock::set_by_client;
+      writer_.clock = value.is("default") || value.raw == "0"
+                        ? session_clock::running
+                        : session_clock::set_by_client;
     }
 }
 
 /// Only an OK has reports. The end of a result does not even say that there are some.
 void client_session::take_mysql_ending(
-  const request& x, const sql_outcome& out, const connection_state& there) {
+  const request& x, const answer_end& out, const connection_state& there) {
   const auto& what = x.what;
-  const auto may_call = what.has(sql_calls_routine | sql_many);
+  const auto may_call = what.has(trait_calls_routine | trait_many);
   const auto is_ok = !out.failure && out.row_count >= 0;
   if (!there.reports_gtids && !what.is_harmless())
     writes_.forget();
@@ -629,11 +631,11 @@ void client_session::take_mysql_ending(
   }
   // The server forgets the GTID at the end of the answer. Of several statements, a result
   // may have come before the last OK.
-  if (writer_.may_report_late() || what.has(sql_many))
+  if (writer_.may_report_late() || what.has(trait_many))
     writes_.forget();
 }
 
-void client_session::take_late_reports(const sql_outcome& out, connection_state& there) {
+void client_session::take_late_reports(const answer_end& out, connection_state& there) {
   writer_.late_reports = sql::late_reports::none;
   take_reports(out, there);
   take_status(out.status, there);

@@ -36,7 +36,7 @@ std::string value_for(std::string_view name, std::string_view value) {
     = value.empty()
       && (name.starts_with('@') || name == "character_set_results"
           || name.ends_with("storage_engine") || name.starts_with("innodb_"));
-  return is_null ? "NULL" : sql_literal(value);
+  return is_null ? "NULL" : utf8_literal(value);
 }
 
 std::string assignment(std::string_view name, std::string_view value) {
@@ -181,7 +181,7 @@ std::string tracking::assignments() const {
   return fmt::format(
     "@@session.session_track_system_variables={},@@session.session_track_schema={:d},"
     "@@session.session_track_state_change={:d},@@session.session_track_transaction_info={}",
-    sql_literal(variables), database, state, sql_literal(transactions));
+    utf8_literal(variables), database, state, utf8_literal(transactions));
 }
 
 } // namespace troupe::sql

@@ -73,18 +73,18 @@ std::uint32_t traits_of_first(const lexeme& first) {
     case sql_id("handler"):
     case sql_id("prepare"):
     case sql_id("xa"):
-      return sql_pins;
+      return trait_pins;
     case sql_id("lock"):
-      return sql_locks_tables;
+      return trait_locks_tables;
     case sql_id("unlock"):
-      return sql_unlocks_tables;
+      return trait_unlocks_tables;
     case sql_id("get"):
-      return sql_asks_warnings | sql_asks_row_count;
+      return trait_asks_warnings | trait_asks_row_count;
     case sql_id("alter"):
     case sql_id("create"):
     case sql_id("drop"):
     case sql_id("rename"):
-      return sql_defines;
+      return trait_defines;
     default:
       return 0;
   }
@@ -96,26 +96,26 @@ std::optional<std::uint32_t> traits_of_call(std::uint64_t id) {
     case sql_id("get_lock"):
     case sql_id("release_all_locks"):
     case sql_id("release_lock"):
-      return sql_named_lock;
+      return trait_named_lock;
     case sql_id("is_used_lock"):
-      return sql_asks_owner;
+      return trait_asks_owner;
     case sql_id("connection_id"):
-      return sql_asks_own_number;
+      return trait_asks_own_number;
     case sql_id("found_rows"):
-      return sql_asks_found_rows;
+      return trait_asks_found_rows;
     case sql_id("row_count"):
-      return sql_asks_row_count;
+      return trait_asks_row_count;
     case sql_id("nextval"):
     case sql_id("setval"):
-      return sql_next_value;
+      return trait_next_value;
     case sql_id("lastval"):
-      return sql_last_value;
+      return trait_last_value;
     case sql_id("current_role"):
     case sql_id("is_free_lock"):
     case sql_id("last_insert_id"):
     case sql_id("user"):
     case sql_id("version"):
-      return sql_of_master;
+      return trait_of_master;
     default:
       return std::nullopt;
   }
@@ -125,14 +125,14 @@ std::optional<std::uint32_t> traits_of_call(std::uint64_t id) {
 class table_reader {
 public:
   /// `next` is the word after `x`.
-  void add(const lexeme& x, const lexeme& next, sql_statement& result) {
+  void add(const lexeme& x, const lexeme& next, statement_info& result) {
     if (expects_table_ && x.is_name() && !begins_query(x))
       return take_name(x, next, result);
     const auto expected = std::exchange(expects_table_, false);
     switch (x.id) {
       case sql_id("("):
         if (depth_ == depth_max)
-          result.traits |= sql_of_master;
+          result.traits |= trait_of_master;
         depth_ = std::min(depth_ + 1, depth_max);
         set(queries_, false);
         set(lists_, expected);
@@ -176,7 +176,7 @@ private:
       set(lists_, false);
   }
 
-  void take_name(const lexeme& x, const lexeme& next, sql_statement& result) {
+  void take_name(const lexeme& x, const lexeme& next, statement_info& result) {
     if (next.is(".")) {
       database_ = x.inner;
       return;
@@ -185,9 +185,9 @@ private:
     const auto database = std::exchange(database_, {});
     if (x.is("dual") || (x.is("json_table") && next.is("(")))
       return;
-    result.traits |= sql_has_from;
+    result.traits |= trait_has_from;
     if (is_about_server(database) || result.tables.size() >= names_max)
-      result.traits |= sql_of_master;
+      result.traits |= trait_of_master;
     else
       result.tables.push_back({std::string{database}, std::string{x.inner}});
   }
@@ -212,7 +212,7 @@ public:
       : text_{text}, is_mysql_{syntax.is_mysql}, words_{text, syntax}, next_{
                                                                          words_.next()} {}
 
-  sql_statement read() {
+  statement_info read() {
     while (next_.what != word_kind::end) {
       last_ = std::exchange(word_, std::exchange(next_, words_.next()));
       if (word_.is(";"))
@@ -220,13 +220,13 @@ public:
       else
         look();
     }
-    if (result_.has(sql_many)) { // Nothing is known about the order of their effects.
+    if (result_.has(trait_many)) { // Nothing is known about the order of their effects.
       result_.verb = sql::verb::other;
-      result_.traits &= ~std::uint32_t{sql_unlocks_tables | sql_shows_warnings};
+      result_.traits &= ~std::uint32_t{trait_unlocks_tables | trait_shows_warnings};
     }
     // The reports of lasting changes cannot be told from those of the temporary values.
-    if (result_.has(sql_for_itself) && result_.has(sql_many | sql_calls_routine))
-      mark(sql_pins);
+    if (result_.has(trait_for_itself) && result_.has(trait_many | trait_calls_routine))
+      mark(trait_pins);
     result_.hint = words_.hint();
     return std::move(result_);
   }
@@ -241,7 +241,7 @@ private:
       begin();
     else if (count_ == 2)
       look_at_second();
-    if (traits_of_first(first_) == sql_defines && is_kind_next_)
+    if (traits_of_first(first_) == trait_defines && is_kind_next_)
       look_at_kind();
     tables_.add(word_, next_, result_);
     if (word_.what == word_kind::variable)
@@ -251,41 +251,41 @@ private:
     else if (word_.is_name())
       look_at_name();
     else if (word_.is("[") || word_.is("{")) // Other dialects quote and call so.
-      mark(sql_of_master);
+      mark(trait_of_master);
     else if (word_.is(",") && is_after_limit_)
-      mark(sql_counts_otherwise);
+      mark(trait_counts_otherwise);
   }
 
   void begin() {
     if (std::exchange(has_begun_, true))
-      mark(sql_many);
+      mark(trait_many);
     first_ = word_;
     result_.verb = verb_of(word_);
     mark(traits_of_first(word_));
     if (word_.is("call"))
-      mark(sql_calls_routine);
+      mark(trait_calls_routine);
     if (is_mysql_ && (word_.is("do") || word_.is("update")))
-      mark(sql_selects);
+      mark(trait_selects);
   }
 
   void look_at_second() {
     if (is_mysql_ && word_.is("instance") && (first_.is("lock") || first_.is("unlock"))) {
-      result_.traits &= ~std::uint32_t{sql_locks_tables | sql_unlocks_tables};
-      mark(sql_pins);
+      result_.traits &= ~std::uint32_t{trait_locks_tables | trait_unlocks_tables};
+      mark(trait_pins);
     } else if (is_mysql_ && first_.is("set") && word_.is("resource")) {
-      mark(sql_pins);
+      mark(trait_pins);
     } else if (first_.is("start") && word_.is("transaction")) {
       result_.verb = sql::verb::begin;
     } else if (first_.is("begin") && !word_.is("work")) { // A compound statement.
       result_.verb = sql::verb::other;
-      mark(sql_calls_routine);
+      mark(trait_calls_routine);
     } else if (first_.is("show")) {
       look_at_subject();
     } else if (first_.is("set")) {
       if (word_.is("transaction"))
-        mark(sql_for_next);
+        mark(trait_for_next);
       if (word_.is("statement") && !is_mysql_)
-        mark(sql_for_itself);
+        mark(trait_for_itself);
       if (word_.is("statement") || word_.is("password") || word_.is("default"))
         result_.verb = sql::verb::other;
     }
@@ -298,11 +298,11 @@ private:
       case sql_id("sequence"):
       case sql_id("table"):
       case sql_id("view"):
-        mark(sql_defines_table);
+        mark(trait_defines_table);
         break;
       case sql_id("database"):
       case sql_id("schema"):
-        mark(sql_defines_database);
+        mark(trait_defines_database);
         break;
       case sql_id("or"):
       case sql_id("replace"):
@@ -319,11 +319,11 @@ private:
     if (!word_.is("warnings") && !word_.is("errors") && !word_.is("count"))
       return;
     result_.verb = sql::verb::diagnostics;
-    mark(sql_asks_warnings);
+    mark(trait_asks_warnings);
     if (word_.is("errors"))
-      mark(sql_shows_errors);
+      mark(trait_shows_errors);
     if (!word_.is("count") && (next_.what == word_kind::end || next_.is(";")))
-      mark(sql_shows_warnings);
+      mark(trait_shows_warnings);
   }
 
   void look_at_variable() {
@@ -331,17 +331,17 @@ private:
     const auto is_host = (last_.is_name() || last_.what == word_kind::text)
                          && last_.raw.end() == word_.raw.begin()
                          && (result_.verb == sql::verb::show || first_.is("grant")
-                             || first_.is("revoke") || result_.has(sql_defines));
+                             || first_.is("revoke") || result_.has(trait_defines));
     if (sql_id(word_.inner) != sql_id(reads_name))
-      return mark(is_host ? 0U : sql_pins);
-    mark(sql_of_master);
+      return mark(is_host ? 0U : trait_pins);
+    mark(trait_of_master);
     const auto is_target = first_.is("set") && (last_.is("set") || last_.is(","));
     if (is_target || next_.is(":") || last_.is("into"))
       take_reads(is_target);
   }
 
   void take_reads(bool is_target) {
-    mark(sql_sets_reads);
+    mark(trait_sets_reads);
     result_.reads.reset();
     auto ahead = words_;
     auto value = ahead.next();
@@ -352,28 +352,28 @@ private:
       return;
     if (value.is("null"))
       result_.reads = std::string{};
-    else if (value.what == word_kind::text && read_sql_reads(value.inner))
+    else if (value.what == word_kind::text && parse_read_level(value.inner))
       result_.reads = std::string{value.inner};
   }
 
   void look_at_system_variable() {
-    mark(sql_of_master);
+    mark(trait_of_master);
     const auto id = sql_id(word_.inner);
     if (id == sql_id("warning_count") || id == sql_id("error_count"))
-      mark(sql_asks_warnings);
+      mark(trait_asks_warnings);
     const auto has_scope = word_.raw.size() > word_.inner.size() + 2;
     const auto is_of_transaction
       = id == sql_id("tx_isolation") || id == sql_id("tx_read_only")
         || id == sql_id("transaction_isolation") || id == sql_id("transaction_read_only");
     if (first_.is("set") && is_of_transaction && !has_scope)
-      mark(sql_for_next);
+      mark(trait_for_next);
     look_for_tracking();
   }
 
   void look_for_tracking() {
     constexpr auto prefix = std::string_view{"session_track"};
     if (sql_id(word_.inner.substr(0, prefix.size())) == sql_id(prefix))
-      mark(sql_asks_tracking);
+      mark(trait_asks_tracking);
   }
 
   void look_at_name() {
@@ -382,14 +382,14 @@ private:
     if (next_.is("(") || (first_.is("call") && count_ > 1 && !next_.is(".")))
       look_at_call();
     if (sql_id(word_.inner) == sql_id("processlist"))
-      mark(sql_asks_clients);
+      mark(trait_asks_clients);
     // The reports of their changes cannot be told from those of the temporary values.
     if (
-      result_.has(sql_for_itself) && last_.is("for")
+      result_.has(trait_for_itself) && last_.is("for")
       && (word_.is("set") || word_.is("use") || word_.is("call") || word_.is("execute")))
-      mark(sql_pins);
+      mark(trait_pins);
     if (
-      result_.has(sql_for_itself) && last_.is("for")
+      result_.has(trait_for_itself) && last_.is("for")
       && verb_of(word_) == sql::verb::write) {
       writes_for_itself_ = true;
       has_values_ = false;
@@ -400,18 +400,18 @@ private:
   void look_at_call() {
     // These name a table or an index, and its columns.
     if (
-      traits_of_first(first_) == sql_defines
+      traits_of_first(first_) == trait_defines
       || ((result_.verb == sql::verb::write || writes_for_itself_) && !has_values_))
       return;
     const auto is_own = last_.is(".") || first_.is("call");
     const auto traits = traits_of_call(word_.id);
     const auto is_of_sequence
-      = (traits.value_or(0) & (sql_next_value | sql_last_value)) != 0;
+      = (traits.value_or(0) & (trait_next_value | trait_last_value)) != 0;
     if (traits && !last_.is(".") && !(is_mysql_ && is_of_sequence))
       return mark(*traits);
-    if (!is_own && is_plain_sql_call(word_.id, is_mysql_))
+    if (!is_own && is_plain_call(word_.id, is_mysql_))
       return;
-    mark(sql_calls_routine);
+    mark(trait_calls_routine);
     if (result_.routines.size() < names_max)
       result_.routines.push_back(sql_id(word_.inner));
   }
@@ -419,7 +419,7 @@ private:
   void look_at_keyword() {
     switch (word_.id) {
       case sql_id("select"):
-        mark(sql_selects);
+        mark(trait_selects);
         [[fallthrough]];
       case sql_id("set"):
       case sql_id("where"):
@@ -431,29 +431,29 @@ private:
       case sql_id("value"):
         has_values_ = true;
         if (next_.is("for") && !is_mysql_)
-          mark(last_.is("previous") ? sql_last_value : sql_next_value);
+          mark(last_.is("previous") ? trait_last_value : trait_next_value);
         break;
       case sql_id("currval"):
       case sql_id("nextval"):
         if (last_.is(".") && !is_mysql_)
-          mark(word_.is("currval") ? sql_last_value : sql_next_value);
+          mark(word_.is("currval") ? trait_last_value : trait_next_value);
         break;
       case sql_id("limit"):
         is_after_limit_ = true;
         break;
       case sql_id("into"):
       case sql_id("procedure"):
-        mark(sql_of_master | sql_counts_otherwise);
+        mark(trait_of_master | trait_counts_otherwise);
         break;
       case sql_id("except"):
       case sql_id("intersect"):
       case sql_id("offset"):
       case sql_id("sql_calc_found_rows"):
       case sql_id("union"):
-        mark(sql_counts_otherwise);
+        mark(trait_counts_otherwise);
         break;
       case sql_id("current_role"):
-        mark(sql_of_master);
+        mark(trait_of_master);
         break;
       default:
         look_at_effect();
@@ -466,42 +466,42 @@ private:
       case sql_id("update"):
       case sql_id("share"):
         if (!word_.is("share") || last_.is("in") || last_.is("for"))
-          mark(sql_locks_rows);
+          mark(trait_locks_rows);
         if (first_.is("with") && last_.is(")") && !word_.is("share"))
           result_.verb = sql::verb::write;
         break;
       case sql_id("export"):
       case sql_id("lock"):
         if (first_.is("flush") || next_.is("table") || next_.is("tables"))
-          mark(sql_locks_tables);
+          mark(trait_locks_tables);
         break;
       case sql_id("temporary"):
         if (last_.is("create") || last_.is("replace"))
-          mark(sql_pins);
+          mark(trait_pins);
         break;
       case sql_id("role"):
         if (last_.is("set") && !next_.is("="))
-          mark(sql_pins | sql_sets_role);
+          mark(trait_pins | trait_sets_role);
         break;
       case sql_id("character"):
       case sql_id("charset"):
       case sql_id("collate"):
         if (first_.is("set"))
-          mark(sql_sets_collation);
+          mark(trait_sets_collation);
         break;
       case sql_id("table"): // A query of MySQL.
         if (is_mysql_ && result_.verb == sql::verb::select)
-          mark(sql_calls_routine);
+          mark(trait_calls_routine);
         break;
       case sql_id("global"):
       case sql_id("persist"):
       case sql_id("persist_only"):
         if (first_.is("set"))
-          mark(sql_of_master);
+          mark(trait_of_master);
         break;
       case sql_id("snapshot"):
         if (last_.is("consistent"))
-          mark(sql_takes_snapshot);
+          mark(trait_takes_snapshot);
         break;
       case sql_id("to"):
         if (first_.is("rollback"))
@@ -509,7 +509,7 @@ private:
         break;
       case sql_id("variables"):
         if (first_.is("show") && may_show_tracking())
-          mark(sql_asks_tracking);
+          mark(trait_asks_tracking);
         break;
       default:
         break;
@@ -530,7 +530,7 @@ private:
   lexeme first_;          // Of the present statement.
   std::size_t count_ = 0; // Of its words.
   table_reader tables_;
-  sql_statement result_;
+  statement_info result_;
   bool is_kind_next_ = true;
   bool has_begun_ = false;
   bool writes_for_itself_ = false; // SET STATEMENT ... FOR is followed by a write.
@@ -540,27 +540,27 @@ private:
 
 } // namespace
 
-bool sql_statement::is_harmless() const {
-  if (has(sql_calls_routine | sql_next_value | sql_named_lock))
+bool statement_info::is_harmless() const {
+  if (has(trait_calls_routine | trait_next_value | trait_named_lock))
     return false;
   // INTO OUTFILE writes.
   if (verb == sql::verb::select)
-    return !has(sql_of_master) || !has(sql_counts_otherwise);
+    return !has(trait_of_master) || !has(trait_counts_otherwise);
   return verb == sql::verb::show || verb == sql::verb::set || verb == sql::verb::use
          || verb == sql::verb::diagnostics;
 }
 
-bool sql_statement::is_within_transaction() const {
+bool statement_info::is_within_transaction() const {
   return verb == sql::verb::select || verb == sql::verb::show || verb == sql::verb::write
          || verb == sql::verb::savepoint || verb == sql::verb::diagnostics;
 }
 
-bool sql_statement::clears_warnings() const {
-  return has(sql_has_from | sql_defines_table) || verb == sql::verb::write
+bool statement_info::clears_warnings() const {
+  return has(trait_has_from | trait_defines_table) || verb == sql::verb::write
          || verb == sql::verb::show;
 }
 
-sql_statement read_sql_statement(std::string_view text, const sql::syntax& syntax) {
+statement_info read_sql_statement(std::string_view text, const sql::syntax& syntax) {
   return statement_reader{text, syntax}.read();
 }
 

@@ -33,37 +33,37 @@ enum class verb : std::uint8_t {
 
 /// What else it contains. These are bits.
 enum trait : std::uint32_t {
-  sql_of_master = 1U << 0,     ///< A question about the server, for example.
-  sql_calls_routine = 1U << 1, ///< Or a function that troupe does not know.
-  sql_pins = 1U << 2,          ///< It leaves state that no other connection can get.
-  sql_sets_role = 1U << 3,     ///< Not even a reset ends a role.
-  sql_locks_tables = 1U << 4,
-  sql_unlocks_tables = 1U << 5,
-  sql_locks_rows = 1U << 6,      ///< So it reads the newest rows, and no snapshot.
-  sql_named_lock = 1U << 7,      ///< It takes or releases one.
-  sql_for_next = 1U << 8,        ///< SET TRANSACTION
-  sql_for_itself = 1U << 9,      ///< SET STATEMENT ... FOR
-  sql_sets_collation = 1U << 10, ///< Servers do not report that.
-  sql_asks_tracking = 1U << 11,  ///< It reads or sets `session_track_*`.
-  sql_asks_found_rows = 1U << 12,
-  sql_asks_row_count = 1U << 13,
-  sql_asks_warnings = 1U << 14,
-  sql_shows_warnings = 1U << 15, ///< SHOW WARNINGS or ERRORS, and nothing else.
-  sql_asks_own_number = 1U << 16,
-  sql_asks_clients = 1U << 17,     ///< The process list.
-  sql_selects = 1U << 18,          ///< It changes FOUND_ROWS().
-  sql_counts_otherwise = 1U << 19, ///< FOUND_ROWS() is not the number of its rows.
-  sql_next_value = 1U << 20,       ///< Of a sequence.
-  sql_last_value = 1U << 21,
-  sql_many = 1U << 22,    ///< Several statements.
-  sql_defines = 1U << 23, ///< CREATE, ALTER, DROP or RENAME.
-  sql_takes_snapshot = 1U << 24,
-  sql_has_from = 1U << 25,   ///< It reads tables, perhaps derived ones.
-  sql_sets_reads = 1U << 26, ///< It assigns `@troupe_reads`.
-  sql_asks_owner = 1U << 27, ///< Of a named lock.
-  sql_shows_errors = 1U << 28,
-  sql_defines_table = 1U << 29, ///< Or a view, an index or a sequence.
-  sql_defines_database = 1U << 30,
+  trait_of_master = 1U << 0,     ///< A question about the server, for example.
+  trait_calls_routine = 1U << 1, ///< Or a function that troupe does not know.
+  trait_pins = 1U << 2,          ///< It leaves state that no other connection can get.
+  trait_sets_role = 1U << 3,     ///< Not even a reset ends a role.
+  trait_locks_tables = 1U << 4,
+  trait_unlocks_tables = 1U << 5,
+  trait_locks_rows = 1U << 6,      ///< So it reads the newest rows, and no snapshot.
+  trait_named_lock = 1U << 7,      ///< It takes or releases one.
+  trait_for_next = 1U << 8,        ///< SET TRANSACTION
+  trait_for_itself = 1U << 9,      ///< SET STATEMENT ... FOR
+  trait_sets_collation = 1U << 10, ///< Servers do not report that.
+  trait_asks_tracking = 1U << 11,  ///< It reads or sets `session_track_*`.
+  trait_asks_found_rows = 1U << 12,
+  trait_asks_row_count = 1U << 13,
+  trait_asks_warnings = 1U << 14,
+  trait_shows_warnings = 1U << 15, ///< SHOW WARNINGS or ERRORS, and nothing else.
+  trait_asks_own_number = 1U << 16,
+  trait_asks_clients = 1U << 17,     ///< The process list.
+  trait_selects = 1U << 18,          ///< It changes FOUND_ROWS().
+  trait_counts_otherwise = 1U << 19, ///< FOUND_ROWS() is not the number of its rows.
+  trait_next_value = 1U << 20,       ///< Of a sequence.
+  trait_last_value = 1U << 21,
+  trait_many = 1U << 22,    ///< Several statements.
+  trait_defines = 1U << 23, ///< CREATE, ALTER, DROP or RENAME.
+  trait_takes_snapshot = 1U << 24,
+  trait_has_from = 1U << 25,   ///< It reads tables, perhaps derived ones.
+  trait_sets_reads = 1U << 26, ///< It assigns `@troupe_reads`.
+  trait_asks_owner = 1U << 27, ///< Of a named lock.
+  trait_shows_errors = 1U << 28,
+  trait_defines_table = 1U << 29, ///< Or a view, an index or a sequence.
+  trait_defines_database = 1U << 30,
 };
 
 struct table_name {
@@ -72,7 +72,7 @@ struct table_name {
   bool operator==(const table_name&) const = default;
 };
 
-struct sql_statement {
+struct statement_info {
   sql::verb verb = sql::verb::other;
   std::uint32_t traits = 0;
 
@@ -81,7 +81,7 @@ struct sql_statement {
   std::vector<std::uint64_t> routines{}; ///< The `sql_id` of their names.
   std::optional<sql_reads> hint{};       ///< From a comment.
 
-  /// For `sql_sets_reads`: the new text, empty for NULL. None if it is not a level.
+  /// For `trait_sets_reads`: the new text, empty for NULL. None if it is not a level.
   std::optional<std::string> reads{};
 
   /// Whether it has one of these traits.
@@ -90,7 +90,8 @@ struct sql_statement {
   /// Whether a slave gives the same answer, if no table is a view that is not safe.
   [[nodiscard]] bool is_safe() const {
     return verb == sql::verb::select
-           && !has(~std::uint32_t{sql_selects | sql_counts_otherwise | sql_has_from});
+           && !has(
+             ~std::uint32_t{trait_selects | trait_counts_otherwise | trait_has_from});
   }
 
   /// Whether it certainly changes nothing, even at the master.
@@ -103,7 +104,7 @@ struct sql_statement {
   [[nodiscard]] bool clears_warnings() const;
 };
 
-[[nodiscard]] sql_statement
+[[nodiscard]] statement_info
 read_sql_statement(std::string_view text, const sql::syntax& syntax = {});
 
 } // namespace troupe::sql

@@ -155,22 +155,22 @@ constexpr auto more_pure_functions = word_table<256>{
 
 } // namespace
 
-bool is_reserved_sql_lexeme(std::uint64_t id, bool is_mysql) {
+bool is_reserved_word(std::uint64_t id, bool is_mysql) {
   constexpr auto offset = sql_id("offset");
   constexpr auto returning = sql_id("returning");
   return reserved_words.contains(id) || (!is_mysql && (id == offset || id == returning));
 }
 
-bool is_sql_time_unit(std::uint64_t id) { return time_units.contains(id); }
+bool is_time_unit(std::uint64_t id) { return time_units.contains(id); }
 
-bool is_sql_aggregate(std::uint64_t id) {
+bool is_aggregate(std::uint64_t id) {
   return aggregate_functions.contains(id) || ordered_functions.contains(id);
 }
 
-bool is_plain_sql_call(std::uint64_t id, bool is_mysql) {
+bool is_plain_call(std::uint64_t id, bool is_mysql) {
   if (mysql_calls.contains(id))
     return is_mysql;
-  return plain_calls.contains(id) || is_sql_aggregate(id)
+  return plain_calls.contains(id) || is_aggregate(id)
          || (!is_mysql && mariadb_calls.contains(id));
 }
 
@@ -183,7 +183,7 @@ function function_of(std::uint64_t id) {
     return function::varying;
   if (session_functions.contains(id))
     return function::of_session;
-  const auto is_pure = reserved_words.contains(id) || is_plain_sql_call(id, false)
+  const auto is_pure = reserved_words.contains(id) || is_plain_call(id, false)
                        || mysql_calls.contains(id) || more_pure_functions.contains(id);
   return is_pure ? function::pure : function::unknown;
 }

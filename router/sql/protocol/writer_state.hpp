@@ -13,7 +13,7 @@ namespace troupe::sql {
 /// For how long no other connection can take its place.
 enum class pin : std::uint8_t { none, until_reset, for_good };
 
-enum class sql_clock : std::uint8_t {
+enum class session_clock : std::uint8_t {
   running,
   stopped_by_hint, ///< A chore starts it again.
   set_by_client,
@@ -56,7 +56,7 @@ struct held_locks {
 struct writer_state {
   sql::pin pinned = sql::pin::none;
   held_locks locks{};
-  sql_clock clock = sql_clock::running;
+  session_clock clock = session_clock::running;
   bool keeps_next = false; ///< Since SET TRANSACTION.
 
   /// Prepared statements whose parameters, rows or only text the server has.

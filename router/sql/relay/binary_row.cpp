@@ -133,7 +133,7 @@ bool put_binary_value(std::string& to, std::string_view text, wire_type type) {
     case wire_type::null:
       return false;
     default:
-      put_sql_text(to, text);
+      put_text(to, text);
       return true;
   }
 }
@@ -157,7 +157,7 @@ std::size_t integer_bytes(wire_type x) {
   }
 }
 
-bool put_sql_binary_row(
+bool put_binary_row(
   std::string& to, std::string_view text_row, std::span<const wire_type> types) {
   const auto nulls_at = to.size() + 1;
   to.append(1 + (first_null_bit + types.size() + 7) / 8, '\0');

@@ -44,7 +44,7 @@ enum class wire_type : std::uint8_t {
 [[nodiscard]] std::size_t integer_bytes(wire_type x);
 
 /// Appends the payload of the binary row. False if a value does not fit its type.
-[[nodiscard]] bool put_sql_binary_row(
+[[nodiscard]] bool put_binary_row(
   std::string& to, std::string_view text_row, std::span<const wire_type> types);
 
 } // namespace troupe::sql

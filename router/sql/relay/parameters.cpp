@@ -131,7 +131,7 @@ void put_text_literal(std::string& to, std::string_view text, const sql::syntax&
       to += text.substr(done, i + 1 - done);
       done = i;
     } else if (syntax.charset != sql::syntax::pairs::none) {
-      i += sql_character_bytes(text.substr(i), syntax.charset) - 1;
+      i += first_character_bytes(text.substr(i), syntax.charset) - 1;
     }
   }
   to += text.substr(done);
@@ -200,13 +200,13 @@ literal_outcome put_time_literal(std::string& to, std::string_view bytes) {
 }
 
 /// Whether COM_STMT_SEND_LONG_DATA may give a value of this type.
-bool is_sql_string_type(wire_type x) {
+bool is_string_type(wire_type x) {
   return x >= wire_type::enumeration || x == wire_type::varchar || x == wire_type::bit
          || x == wire_type::json || x == wire_type::vector;
 }
 
 /// Removes the bytes of a value from `in`.
-std::string_view take_sql_parameter(reader& in, wire_type type) {
+std::string_view take_parameter(reader& in, wire_type type) {
   if (const auto bytes = integer_bytes(type); bytes > 0)
     return in.bytes(bytes);
   if (is_real_type(type))
@@ -217,7 +217,7 @@ std::string_view take_sql_parameter(reader& in, wire_type type) {
 
 /// Appends at most 100 bytes, or 12 more than twice the value has.
 literal_outcome
-put_sql_parameter(std::string& to, const parameter_value& x, const sql::syntax& syntax) {
+put_parameter(std::string& to, const parameter_value& x, const sql::syntax& syntax) {
   if (is_real_type(x.type))
     return put_real_literal(to, real_of(x));
   if (is_decimal_type(x.type))
@@ -234,7 +234,7 @@ put_sql_parameter(std::string& to, const parameter_value& x, const sql::syntax& 
     put_integer_literal(to, x);
   else if (is_blob_type(x.type))
     put_blob_literal(to, x.bytes);
-  else if (is_sql_string_type(x.type))
+  else if (is_string_type(x.type))
     put_text_literal(to, x.bytes, syntax);
   else
     return literal_fault::malformed;
@@ -242,14 +242,14 @@ put_sql_parameter(std::string& to, const parameter_value& x, const sql::syntax& 
 }
 
 /// The same behind LIMIT, where only digits may stand. Drivers also send texts and doubles.
-literal_outcome put_sql_row_count(std::string& to, const parameter_value& x) {
+literal_outcome put_row_count(std::string& to, const parameter_value& x) {
   constexpr std::size_t digits_max = 20;
   auto digits = std::string{};
   if (integer_bytes(x.type) > 0)
     put_integer_literal(digits, x);
   else if (is_real_type(x.type))
     digits = fmt::format("{}", real_of(x));
-  else if (is_decimal_type(x.type) || is_sql_string_type(x.type))
+  else if (is_decimal_type(x.type) || is_string_type(x.type))
     digits = x.bytes.substr(0, digits_max + 1);
   if (digits.empty() || digits.size() > digits_max || !has_only_digits(digits))
     return literal_fault::inexpressible;
@@ -302,7 +302,7 @@ bool is_operator_word(const lexeme& x) {
     case sql_id("xor"):
       return true;
     default:
-      return x.what == lexeme::kind::sign && !x.is(",") && !x.is(")") && !x.is(";");
+      return x.what == lexeme::kind::symbol && !x.is(",") && !x.is(")") && !x.is(";");
   }
 }
 
@@ -421,9 +421,9 @@ private:
     if (!keyword.empty())
       to += keyword;
     else if (place.is_row_count)
-      result = put_sql_row_count(to, value);
+      result = put_row_count(to, value);
     else
-      result = put_sql_parameter(to, value, syntax_);
+      result = put_parameter(to, value, syntax_);
     if (place.is_before_text)
       to += ')';
     if (
@@ -469,7 +469,7 @@ optional_value typed_value(const parameter_state& state, std::size_t index) {
 optional_value take_value(reader& in, const parameter_state& state, std::size_t index) {
   auto result = typed_value(state, index);
   if (result)
-    result->bytes = take_sql_parameter(in, result->type);
+    result->bytes = take_parameter(in, result->type);
   return in.failed() ? std::nullopt : result;
 }
 
@@ -548,7 +548,7 @@ std::variant<sql_error, std::vector<std::string>> with_parameters(
       return (head.nulls[i / 8] >> i % 8 & 1) != 0 ? parameter_value{}
                                                    : take_value(in, state, i);
     const auto typed = typed_value(state, i);
-    if (!typed || !is_sql_string_type(typed->type))
+    if (!typed || !is_string_type(typed->type))
       return std::nullopt;
     return parameter_value{typed->type, false, sent->second};
   };
@@ -563,7 +563,7 @@ check_sql_parameters(std::string_view text, const sql::syntax& syntax) {
                                          : std::optional{sorts_by_parameter()};
 }
 
-prepared_columns read_sql_prepared_columns(std::string_view answer) {
+prepared_columns read_prepared_columns(std::string_view answer) {
   auto packets = reader{answer};
   const auto next_payload = [&packets] {
     const auto size = packets.integer(3);
@@ -581,7 +581,7 @@ prepared_columns read_sql_prepared_columns(std::string_view answer) {
     next_payload();
   auto result = prepared_columns{};
   while (result.names.size() < columns) {
-    auto column = read_sql_column(next_payload());
+    auto column = read_column(next_payload());
     if (!column)
       return {.is_exact_as_text = false};
     const auto type = static_cast<wire_type>(column->type);

@@ -43,6 +43,6 @@ struct prepared_columns {
 };
 
 /// @param answer all its packets.
-[[nodiscard]] prepared_columns read_sql_prepared_columns(std::string_view answer);
+[[nodiscard]] prepared_columns read_prepared_columns(std::string_view answer);
 
 } // namespace troupe::sql

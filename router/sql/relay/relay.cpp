@@ -68,7 +68,7 @@ public:
     begin_part({});
   }
 
-  void begin_part(const sql_relay_part& x) {
+  void begin_part(const relay_options& x) {
     part_ = x;
     phase_ = phase::first;
     head_.clear();
@@ -297,12 +297,12 @@ private:
     const auto schema = next();
     const auto at = begin_packet(out);
     out += payload.substr(0, schema_at);
-    put_sql_text(out, is_schema_of(schema, part_.database) ? part_.database : schema);
+    put_text(out, is_schema_of(schema, part_.database) ? part_.database : schema);
     if (part_.names != nullptr && part_.names->size() == columns_) {
-      put_sql_text(out, next()); // The table's alias, and its name.
-      put_sql_text(out, next());
+      put_text(out, next()); // The table's alias, and its name.
+      put_text(out, next());
       next();
-      put_sql_text(out, (*part_.names)[index]);
+      put_text(out, (*part_.names)[index]);
     }
     if (in.failed()) {
       out.resize(at);
@@ -318,7 +318,7 @@ private:
       return send(payload, out);
     }
     const auto at = begin_packet(out);
-    if (!put_sql_binary_row(out, payload, types_)) {
+    if (!put_binary_row(out, payload, types_)) {
       out.resize(at);
       return fail(
         sql_refusal(
@@ -336,7 +336,7 @@ private:
     const auto status = static_cast<std::uint16_t>(in.integer(2));
     if (in.failed() || column_ != columns_)
       return fail(unreadable_answer(), out);
-    if (phase_ == phase::definitions && (status & sql_has_cursor) == 0) {
+    if (phase_ == phase::definitions && (status & status_has_cursor) == 0) {
       phase_ = phase::values;
       if (!repeats_definitions_)
         send_eof(count, status, out);
@@ -368,8 +368,8 @@ private:
       return send_eof(*total, status, out);
     const auto at = begin_packet(out);
     out += '\0';
-    put_sql_length(out, affected);
-    put_sql_length(out, affected > 0 && part_.insert_id != 0 ? part_.insert_id : id);
+    put_length(out, affected);
+    put_length(out, affected > 0 && part_.insert_id != 0 ? part_.insert_id : id);
     append_little_endian(out, status_for_client(status), 2);
     append_little_endian(out, *total, 2);
     out += in.rest();
@@ -379,7 +379,7 @@ private:
   /// Returns the warnings that the end of a result reports. None if the end is left out.
   std::optional<std::uint16_t> end_result(std::uint16_t count, std::uint16_t status) {
     warnings = count;
-    if ((status & sql_more_results) != 0) {
+    if ((status & status_more_results) != 0) {
       phase_ = phase::first;
       is_open_ = false;
       return count;
@@ -394,12 +394,12 @@ private:
   }
 
   [[nodiscard]] std::uint16_t status_for_client(std::uint16_t status) const {
-    const auto more = part_.has_more ? sql_more_results : status & sql_more_results;
+    const auto more = part_.has_more ? status_more_results : status & status_more_results;
     return static_cast<std::uint16_t>(
       (status & ~part_.status_mask) | (part_.status & part_.status_mask) | more);
   }
 
-  sql_relay_part part_;
+  relay_options part_;
   phase phase_ = phase::end;
   std::uint8_t number_ = 1;                  // Of the next packet for the client.
   std::uint8_t incoming_ = 0;                // Of the server's present packet.
@@ -423,7 +423,7 @@ relay::relay() : state_{std::make_unique<state>()} {}
 relay::~relay() = default;
 
 void relay::begin_command(std::uint8_t command) { state_->begin_command(command); }
-void relay::begin_part(const sql_relay_part& x) { state_->begin_part(x); }
+void relay::begin_part(const relay_options& x) { state_->begin_part(x); }
 void relay::read(std::string_view bytes, std::string& out) { state_->read(bytes, out); }
 void relay::fail(const sql_error& why, std::string& out) { state_->fail(why, out); }
 const std::optional<sql_error>& relay::failure() const { return state_->failure; }

@@ -17,7 +17,7 @@
 namespace troupe::sql {
 
 /// What happens to the answer of one statement. All that is pointed to outlives that answer.
-struct sql_relay_part {
+struct relay_options {
   /// Schemas of this sharded database get its name. Empty: no name changes.
   std::string_view database{};
 
@@ -50,7 +50,7 @@ public:
   void begin_command(std::uint8_t command = 0);
 
   /// The answer to a statement follows. It may have several results, as that of CALL.
-  void begin_part(const sql_relay_part& x);
+  void begin_part(const relay_options& x);
 
   /// Takes a part of that answer, and appends to `out` what the client gets.
   void read(std::string_view bytes, std::string& out);

@@ -275,7 +275,7 @@ private:
       }
       if (depth == 0 && x.id != 0 && ends_expression())
         break;
-      if (x.what == lexeme::kind::sign)
+      if (x.what == lexeme::kind::symbol)
         depth = sees({"(", "{"}) ? depth + 1 : sees({")", "}"}) ? depth - 1 : depth;
       else if (words_.is_word(at_))
         look_at_name(scope.block);
@@ -335,9 +335,9 @@ private:
       result_.qualifiers.push_back(at_);
     else if (sees("for") && words_.is(at_ - 2, {"next", "previous"}))
       take_sequence(at_ + 1);
-    else if (block != sql_nowhere && sees("over"))
+    else if (block != no_index && sees("over"))
       result_.blocks[block].has_window = true;
-    else if (block != sql_nowhere && sees("rollup"))
+    else if (block != no_index && sees("rollup"))
       result_.blocks[block].has_rollup = true;
   }
 
@@ -347,9 +347,9 @@ private:
       result_.calls.push_back({at_, block});
     if (sees({"nextval", "lastval", "setval"}))
       take_sequence(at_ + 2);
-    if (block == sql_nowhere)
+    if (block == no_index)
       return;
-    if (is_sql_aggregate(words_[at_].id))
+    if (is_aggregate(words_[at_].id))
       result_.blocks[block].has_aggregate = true;
     if (sees("rownum"))
       result_.blocks[block].has_window = true;
@@ -386,7 +386,7 @@ private:
     if (!sees({"join", "inner", "cross", "straight_join", "left", "right", "natural"}))
       return false;
     const auto is_natural = take("natural");
-    auto x = sql_condition{.middle = result_.sources.size(), .is_right = sees("right")};
+    auto x = row_condition{.middle = result_.sources.size(), .is_right = sees("right")};
     const auto is_outer = take({"left", "right"});
     take({"outer", "inner", "cross"});
     if (!take("straight_join"))
@@ -400,9 +400,9 @@ private:
       if (result_.sources[i].block == block)
         result_.sources[i].is_nullable = true;
     if (is_natural) {
-      x.what = sql_condition::kind::natural;
+      x.what = row_condition::kind::natural;
     } else if (take("using")) {
-      x.what = sql_condition::kind::using_columns;
+      x.what = row_condition::kind::using_columns;
       x.words = words_.inside(take_names().first);
     } else if (
       sees("on") && !(words_.is(at_ + 1, "duplicate") && words_.is(at_ + 2, "key"))) {
@@ -432,7 +432,7 @@ private:
       const auto end = std::exchange(end_, std::min(end_, words_.after(++at_)));
       read_expression({});
       end_ = has_failed_ ? end_ : end;
-      auto x = sql_source{.block = block};
+      auto x = table_source{.block = block};
       read_alias(x);
       add_source(x);
     } else {
@@ -445,13 +445,13 @@ private:
     const auto was_in_expression = std::exchange(is_in_expression_, false);
     read_bracketed_query({});
     is_in_expression_ = was_in_expression;
-    auto x = sql_source{.block = block};
+    auto x = table_source{.block = block};
     read_alias(x);
     if (sees("("))
       take_names();
     else
       x.inner = result_.block_of(words_.inside(open));
-    if (x.inner != sql_nowhere)
+    if (x.inner != no_index)
       result_.blocks[x.inner].owner = result_.sources.size();
     add_source(x);
   }
@@ -461,7 +461,7 @@ private:
     if (!name)
       return fail();
     at_ = name->words.end;
-    auto x = sql_source{.alias = name->name, .block = block};
+    auto x = table_source{.alias = name->name, .block = block};
     if (name->words.size() > 1 || std::ranges::count(common_tables_, name->name) == 0)
       x.table = *name;
     if (take("partition"))
@@ -476,13 +476,13 @@ private:
     add_source(x);
   }
 
-  void add_source(const sql_source& x) {
+  void add_source(const table_source& x) {
     result_.sources.push_back(x);
     if (++result_.blocks[x.block].source_count > joined_max)
       fail();
   }
 
-  void read_alias(sql_source& x) {
+  void read_alias(table_source& x) {
     const auto is_announced = take({"as", "="});
     x.has_alias = at_ < end_ && words_.is_name(at_) && !sees("window");
     if (x.has_alias)
@@ -589,7 +589,7 @@ private:
     read_from(block);
     for (const auto x : result_.removed)
       if (
-        std::ranges::count(result_.sources, words_.name(x.end - 1), &sql_source::alias)
+        std::ranges::count(result_.sources, words_.name(x.end - 1), &table_source::alias)
         == 0)
         fail();
     read_where(block);
@@ -619,7 +619,7 @@ private:
 
 } // namespace
 
-const table_layout* find_sql_table_in_lower_case(
+const table_layout* find_table_in_lower_case(
   const sharding_map& map, std::string_view database, std::string_view table) {
   const auto has_capital = [](std::string_view name) {
     return std::ranges::any_of(name, [](char x) { return x >= 'A' && x <= 'Z'; });
@@ -639,7 +639,7 @@ std::optional<named_table> table_names::at(std::size_t i) const {
     .database = has_database ? words.name(i) : database,
     .name = words.name(last)};
   result.layout = map.find(result.database, result.name);
-  if (!result.layout && find_sql_table_in_lower_case(map, result.database, result.name))
+  if (!result.layout && find_table_in_lower_case(map, result.database, result.name))
     return std::nullopt;
   return result;
 }
@@ -649,14 +649,14 @@ std::size_t query::block_of(range words) const {
     blocks, words.first, {}, [](const block& x) { return x.words.first; });
   return found != blocks.end() && found->words == words
            ? static_cast<std::size_t>(found - blocks.begin())
-           : sql_nowhere;
+           : no_index;
 }
 
-std::optional<query> read_sql_query(const table_names& in, range words) {
+std::optional<query> parse_query(const table_names& in, range words) {
   return query_reader{in, words}.read_statement();
 }
 
-std::optional<query> read_sql_expressions(const table_names& in, range words) {
+std::optional<query> parse_expressions(const table_names& in, range words) {
   return query_reader{in, words}.read_expressions();
 }
 

@@ -47,15 +47,15 @@ struct table_names {
 };
 
 /// Null also if the names have no capital letter.
-[[nodiscard]] const table_layout* find_sql_table_in_lower_case(
+[[nodiscard]] const table_layout* find_table_in_lower_case(
   const sharding_map& map, std::string_view database, std::string_view table);
 
 /// What a FROM names.
-struct sql_source {
+struct table_source {
   named_table table{};      ///< No words for a derived table, a CTE or JSON_TABLE.
   std::string_view alias{}; ///< Or its name.
   std::size_t block = 0;
-  std::size_t inner = sql_nowhere; ///< The block of a derived table that has only one.
+  std::size_t inner = no_index; ///< The block of a derived table that has only one.
   bool has_alias = false;
   bool is_nullable = false; ///< It is on the inner side of an outer join.
 
@@ -64,19 +64,19 @@ struct sql_source {
 
 /// Where an expression stands, which decides what its names mean.
 struct scope {
-  std::size_t block = sql_nowhere;
-  range sources{0, sql_nowhere}; ///< An ON sees only the tables that it joins.
-  bool has_aliases = false;      ///< A name may be that of an item of the select list.
+  std::size_t block = no_index;
+  range sources{0, no_index}; ///< An ON sees only the tables that it joins.
+  bool has_aliases = false;   ///< A name may be that of an item of the select list.
 };
 
 /// One SELECT without its UNION, or the outermost part of a write.
 struct block {
   range words{};
   scope outer{};
-  std::size_t owner = sql_nowhere; ///< The derived table whose `inner` it is.
-  range sources{};                 ///< With those of the blocks within its FROM.
-  std::size_t source_count = 0;    ///< Without those.
-  range list{};                    ///< Of SELECT or RETURNING.
+  std::size_t owner = no_index; ///< The derived table whose `inner` it is.
+  range sources{};              ///< With those of the blocks within its FROM.
+  std::size_t source_count = 0; ///< Without those.
+  range list{};                 ///< Of SELECT or RETURNING.
   range from{};
   range where{};
   range group{};
@@ -93,7 +93,7 @@ struct block {
 };
 
 /// A WHERE, or what joins two lists of sources.
-struct sql_condition {
+struct row_condition {
   enum class kind : std::uint8_t { expression, using_columns, natural };
 
   kind what = kind::expression;
@@ -103,12 +103,12 @@ struct sql_condition {
   std::size_t middle = 0; ///< The first source of the right side.
   bool is_right = false;  ///< RIGHT JOIN
 
-  [[nodiscard]] bool is_where() const { return scope.sources.end == sql_nowhere; }
+  [[nodiscard]] bool is_where() const { return scope.sources.end == no_index; }
 };
 
 struct call {
   std::size_t word = 0; ///< The name of the function.
-  std::size_t block = sql_nowhere;
+  std::size_t block = no_index;
 };
 
 struct insertion {
@@ -127,9 +127,9 @@ struct query {
   enum class kind : std::uint8_t { select, insert, update, remove, other };
 
   kind what = kind::select;
-  std::vector<sql_source> sources; ///< The table of an INSERT is the first one.
-  std::vector<block> blocks;       ///< In the order of their first words.
-  std::vector<sql_condition> conditions;
+  std::vector<table_source> sources; ///< The table of an INSERT is the first one.
+  std::vector<block> blocks;         ///< In the order of their first words.
+  std::vector<row_condition> conditions;
   std::vector<call> calls; ///< Of functions that are not pure, and of DATABASE().
   std::vector<std::size_t> qualifiers; ///< The databases in names of columns.
   std::vector<named_table> sequences;
@@ -140,15 +140,14 @@ struct query {
   bool has_into = false; ///< Or PROCEDURE.
   bool has_lock = false;
 
-  /// The block that has exactly these words, or `sql_nowhere`.
+  /// The block that has exactly these words, or `no_index`.
   [[nodiscard]] std::size_t block_of(range words) const;
 };
 
 /// Reads a statement that begins with SELECT, INSERT or the like.
-[[nodiscard]] std::optional<query> read_sql_query(const table_names& in, range words);
+[[nodiscard]] std::optional<query> parse_query(const table_names& in, range words);
 
 /// Finds the subqueries and calls in a part of another statement.
-[[nodiscard]] std::optional<query>
-read_sql_expressions(const table_names& in, range words);
+[[nodiscard]] std::optional<query> parse_expressions(const table_names& in, range words);
 
 } // namespace troupe::sql::planning

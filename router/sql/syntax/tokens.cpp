@@ -48,11 +48,11 @@ token_list::token_list(std::string_view text, const sql::syntax& syntax, bool sp
     }
     add(x, words.is_in_code());
   }
-  is_sound_ = is_sound_ && open_ == sql_nowhere && !words.is_cut();
+  is_sound_ = is_sound_ && open_ == no_index && !words.is_cut();
   const auto count = static_cast<std::uint32_t>(all_.size());
-  while (open_ != sql_nowhere) {
+  while (open_ != no_index) {
     const auto outer = std::exchange(all_[open_].partner, count);
-    open_ = outer == no_bracket ? sql_nowhere : outer;
+    open_ = outer == no_bracket ? no_index : outer;
   }
   const auto end = static_cast<std::uint32_t>(text_.size());
   all_.push_back({.begin = end, .end = end, .partner = count});
@@ -88,14 +88,14 @@ void token_list::add(const lexeme& x, bool is_in_code) {
 }
 
 void token_list::close_bracket() {
-  if (open_ == sql_nowhere) {
+  if (open_ == no_index) {
     is_sound_ = false;
     return;
   }
   const auto i = open_;
   is_sound_ = is_sound_ && is(i, "(") == is(size(), ")");
   const auto outer = std::exchange(all_[i].partner, static_cast<std::uint32_t>(size()));
-  open_ = outer == no_bracket ? sql_nowhere : outer;
+  open_ = outer == no_bracket ? no_index : outer;
   all_[i].opens_query
     = is(i, "(")
       && (is(i + 1, {"select", "with", "table"}) || (all_[i + 1].opens_query && is(after(i + 1), {"union", "except", "intersect", "order", "limit", ")"})));
@@ -140,15 +140,15 @@ bool token_list::is_compound() const {
 
 bool token_list::is_reserved(std::size_t i) const {
   const auto& x = (*this)[i];
-  return x.what == lexeme::kind::name && is_reserved_sql_lexeme(x.id, syntax_.is_mysql);
+  return x.what == lexeme::kind::name && is_reserved_word(x.id, syntax_.is_mysql);
 }
 
 bool token_list::ends_operand(std::size_t i) const {
-  if ((*this)[i].what == lexeme::kind::sign)
+  if ((*this)[i].what == lexeme::kind::symbol)
     return is(i, {")", "}", "?"});
   if (!is_reserved(i))
     return !is(i, "escape");
-  return is_sql_time_unit((*this)[i].id)
+  return is_time_unit((*this)[i].id)
          || is(
            i, {"null", "true", "false", "current_date", "current_time",
                "current_timestamp", "current_user", "localtime", "localtimestamp",
@@ -189,7 +189,7 @@ std::string token_list::unescaped(std::size_t i) const {
       result += escaped_character(all[at + 1]);
       at += 2;
     } else {
-      const auto bytes = sql_character_bytes(all.substr(at), syntax_.charset);
+      const auto bytes = first_character_bytes(all.substr(at), syntax_.charset);
       result.append(all.substr(at, bytes));
       at += all[at] == all.front() ? 2 : bytes;
     }
@@ -208,7 +208,7 @@ std::size_t token_list::after_operand(std::size_t i, std::size_t end) const {
   do {
     if (opens(i))
       ++depth;
-    else if (depth > 0 && (is(i, "end") || is_sql_time_unit((*this)[i].id)))
+    else if (depth > 0 && (is(i, "end") || is_time_unit((*this)[i].id)))
       depth -= ends_operand(i - 1) ? 1 : 0; // Otherwise it is the name of a column.
     i = after(i);
   } while (depth > 0 && i < end);
@@ -237,24 +237,24 @@ range token_list::without_brackets(range x) const {
 
 std::size_t token_list::alias_of(range item) const {
   if (item.size() < 2 || is(item.first, "as"))
-    return sql_nowhere;
+    return no_index;
   const auto last = item.end - 1;
   auto i = item.first;
   while (i < last)
     i = after_operand(i, item.end);
   if (i != last || !(is(last - 1, "as") || ends_operand(last - 1)))
-    return sql_nowhere;
+    return no_index;
   if (!is_text(last))
-    return is_name(last) ? last : sql_nowhere;
+    return is_name(last) ? last : no_index;
   const auto continues = is_text(last - 1) || raw(last - 1).starts_with('_')
                          || is(last - 1, {"date", "time", "timestamp"})
                          || (is(last - 1, {"x", "b", "n"}) && touches(last - 1));
-  return continues ? sql_nowhere : last;
+  return continues ? no_index : last;
 }
 
 range token_list::without_alias(range item) const {
   const auto alias = alias_of(item);
-  if (alias == sql_nowhere)
+  if (alias == no_index)
     return item;
   return {item.first, is(alias - 1, "as") ? alias - 1 : alias};
 }
@@ -271,7 +271,7 @@ bool token_list::is_column(range x) const {
 // A server drops the marks in the same way from the names of columns.
 std::string token_list::text_without_marks() const {
   auto result = std::string{};
-  auto before = sql_token{};
+  auto before = matched_token{};
   for (const auto& x : all_) {
     const auto gap = text_.substr(before.end, x.begin - before.end);
     const auto has_mark = before.is_in_code != x.is_in_code || has_substring(gap, "/*!")

@@ -14,7 +14,7 @@
 
 namespace troupe::sql::planning {
 
-inline constexpr auto sql_nowhere = ~std::size_t{0};
+inline constexpr auto no_index = ~std::size_t{0};
 
 /// Indexes from `first` to before `end`.
 struct range {
@@ -32,7 +32,7 @@ struct keyword {
   std::uint64_t id;
 };
 
-struct sql_token {
+struct matched_token {
   std::uint64_t id = 0; ///< As in `lexeme`, but 0 for the parts of a name with dots.
   std::uint32_t begin = 0;
   std::uint32_t end = 0;
@@ -53,7 +53,7 @@ public:
   token_list(std::string_view text, const sql::syntax& syntax, bool splits);
 
   [[nodiscard]] std::size_t size() const { return all_.size() - 1; }
-  [[nodiscard]] const sql_token& operator[](std::size_t i) const {
+  [[nodiscard]] const matched_token& operator[](std::size_t i) const {
     return all_[std::min(i, size())];
   }
 
@@ -109,7 +109,7 @@ public:
   }
   [[nodiscard]] range without_brackets(range x) const;
 
-  /// The alias at the end of an item of a select list, or `sql_nowhere`.
+  /// The alias at the end of an item of a select list, or `no_index`.
   [[nodiscard]] std::size_t alias_of(range item) const;
   [[nodiscard]] range without_alias(range item) const;
 
@@ -142,9 +142,9 @@ private:
 
   std::string_view text_;
   sql::syntax syntax_;
-  std::vector<sql_token> all_;                       // The last one is the end.
+  std::vector<matched_token> all_;                   // The last one is the end.
   mutable std::map<std::size_t, std::string> names_; // Those with a quote in them.
-  std::size_t open_ = sql_nowhere;                   // The innermost open bracket.
+  std::size_t open_ = no_index;                      // The innermost open bracket.
   std::size_t length_ = 0;
   bool has_code_ = false;
   bool is_sound_ = true;

@@ -37,12 +37,12 @@ sharding_map shop_map() {
 
 TEST_CASE("sql map: the slot of a key is what a server computes") {
   // From SELECT CRC32(key) % slots at MariaDB 10.11.
-  CHECK(sql_slot_of("42", 32) == 8);
-  CHECK(sql_slot_of("-7", 32) == 31);
-  CHECK(sql_slot_of("18446744073709551615", 256) == 26);
-  CHECK(sql_slot_of({}, 32) == 0);
-  CHECK(sql_slot_of("Zoë", 100) == 78);
-  CHECK(sql_slot_of("\0\xff"sv, 7) == 6);
+  CHECK(slot_of_key("42", 32) == 8);
+  CHECK(slot_of_key("-7", 32) == 31);
+  CHECK(slot_of_key("18446744073709551615", 256) == 26);
+  CHECK(slot_of_key({}, 32) == 0);
+  CHECK(slot_of_key("Zoë", 100) == 78);
+  CHECK(slot_of_key("\0\xff"sv, 7) == 6);
 }
 
 TEST_CASE("sql map: names of schemas") {

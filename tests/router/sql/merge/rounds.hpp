@@ -45,7 +45,7 @@ inline auto plan_merge(std::string_view text, const merge_session& session = {})
   query.settings.set("sql_mode", session.mode);
   query.settings.set("sql_select_limit", session.select_limit);
   query.settings.set("character_set_results", session.results);
-  return plan_sql_merge(query);
+  return make_merge(query);
 }
 
 /// The lines of the outline, "append", or the text of the refusal.

@@ -218,7 +218,7 @@ TEST_CASE("sql plan: each row of a long INSERT is in exactly one piece") {
   for (const auto& x : plan.pieces)
     brackets += std::ranges::count(x.text, '(');
   CHECK(brackets == count + 4);
-  CHECK(plan.pieces[sql_slot_of("99999", 4)].text.ends_with(",(99999,100000)"));
+  CHECK(plan.pieces[slot_of_key("99999", 4)].text.ends_with(",(99999,100000)"));
 }
 
 } // namespace

@@ -127,7 +127,7 @@ TEST_CASE("sql plan: a literal binds a text key if its bytes are certain") {
         return plan.pieces.size() == 1 ? plan.pieces[0].schema : "all";
       };
   const auto slot_of
-    = [](std::string_view key) { return slot_schema("shop", sql_slot_of(key, 4), 4); };
+    = [](std::string_view key) { return slot_schema("shop", slot_of_key(key, 4), 4); };
   CHECK(slot(R"(tags where tag = 'a''\n\%\\')") == slot_of("a'\n\\%\\"));
   CHECK(slot("tags where tag = '\xc3\xa9'") == slot_of("\xc3\xa9"));
   CHECK(slot("blobs where k = '\xff'") == slot_of("\xff"));

@@ -13,7 +13,7 @@ const auto rolled_back = sql_error{1213, "40001", "lost"};
 const auto unknown_outcome = sql_error{1105, "08007", "silent"};
 
 /// The groups that are asked if one step fails, and the SQLSTATE for the client.
-std::string course_of(sql_commit x, std::size_t failing, const sql_error& why) {
+std::string course_of(commit_steps x, std::size_t failing, const sql_error& why) {
   auto result = std::string{};
   for (std::size_t i = 0; i < x.steps().size(); ++i) {
     result += x.steps()[i].group + (x.steps()[i].text.starts_with("COMMIT") ? " " : "? ");
@@ -25,7 +25,7 @@ std::string course_of(sql_commit x, std::size_t failing, const sql_error& why) {
 }
 
 TEST_CASE("sql commit: a reader counts only until the writer has committed") {
-  const auto x = sql_commit{{"w"}, {"r"}};
+  const auto x = commit_steps{{"w"}, {"r"}};
   CHECK(course_of(x, 0, unknown_outcome) == "r? 40001");
   CHECK(course_of(x, 1, rolled_back) == "r? w 40001");
   CHECK(course_of(x, 1, unknown_outcome) == "r? w 08007");
@@ -33,13 +33,13 @@ TEST_CASE("sql commit: a reader counts only until the writer has committed") {
 }
 
 TEST_CASE("sql commit: a group that has called a function proves its locks, too") {
-  const auto x = sql_commit{{"w"}, {}, {"c"}};
+  const auto x = commit_steps{{"w"}, {}, {"c"}};
   CHECK(course_of(x, 0, unknown_outcome) == "c? 40001");
   CHECK(course_of(x, 2, rolled_back) == "c? w c partly 08007");
 }
 
 TEST_CASE("sql commit: once a writer may have committed, all others do") {
-  const auto x = sql_commit{{"a", "b", "c"}, {}};
+  const auto x = commit_steps{{"a", "b", "c"}, {}};
   CHECK(course_of(x, 0, rolled_back) == "a 40001");
   CHECK(course_of(x, 0, unknown_outcome) == "a b c partly 08007");
   CHECK(course_of(x, 1, rolled_back) == "a b c partly 08007");

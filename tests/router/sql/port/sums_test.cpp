@@ -8,7 +8,7 @@ using namespace troupe::sql;
 namespace {
 
 TEST_CASE("sql sums: the counts of an update are added, in the words of the server") {
-  const auto sum = sum_sql_writes(
+  const auto sum = sum_writes(
     {{.affected = 2, .info = "Gefunden: 13  Geändert: 2  Warnungen: 0"},
      {.affected = 9, .info = "Gefunden: 9  Geändert: 9  Warnungen: 1", .warnings = 1}},
     "UPDATE t SET a = 1", {});
@@ -18,18 +18,17 @@ TEST_CASE("sql sums: the counts of an update are added, in the words of the serv
 }
 
 TEST_CASE("sql sums: a delete has no text") {
-  const auto sum
-    = sum_sql_writes({{.affected = 1}, {.affected = 2}}, "DELETE FROM t", {});
+  const auto sum = sum_writes({{.affected = 1}, {.affected = 2}}, "DELETE FROM t", {});
   CHECK(sum.affected == 3);
   CHECK(sum.info.empty());
 }
 
 TEST_CASE("sql sums: pieces with a single row count as records") {
   CHECK(
-    sum_sql_writes({{.affected = 1}, {.affected = 2}}, "REPLACE t VALUES (1)", {}).info
+    sum_writes({{.affected = 1}, {.affected = 2}}, "REPLACE t VALUES (1)", {}).info
     == "Records: 2  Duplicates: 1  Warnings: 0");
   CHECK(
-    sum_sql_writes(
+    sum_writes(
       {{.affected = 0, .warnings = 1},
        {.affected = 3, .info = "Records: 3  Duplicates: 0  Warnings: 0"}},
       "insert low_priority ignore t VALUES (1)", {})

@@ -23,14 +23,14 @@ const auto plain_ok = sql_packet(1, "\0\1\7\2\0\0\0\2hi"s);
 
 std::string text_column(std::string_view name) {
   auto result = "\3def\0\0\0"s;
-  put_sql_text(result, name);
+  put_text(result, name);
   return result + "\0\x0c"s + std::string(12, '\1');
 }
 
 std::string
 one_value(std::string_view name, std::string_view value, std::uint16_t status) {
   auto row = std::string{};
-  put_sql_text(row, value);
+  put_text(row, value);
   return sql_packet(1, "\1") + sql_packet(2, text_column(name)) + eof_packet(3, 2)
          + sql_packet(4, row) + eof_packet(5, status);
 }
@@ -53,7 +53,7 @@ TEST_CASE("sql answer: reports of the server do not reach the client") {
     CHECK(answer.ended());
     CHECK(answer.outcome().position == "0-1-11");
     CHECK(answer.outcome().insert_id == 7);
-    CHECK(answer.outcome().status == (sql_autocommit | sql_session_changed));
+    CHECK(answer.outcome().status == (status_autocommit | status_session_changed));
   }
 }
 
@@ -78,7 +78,7 @@ TEST_CASE("sql answer: a report of progress does not end it") {
 
 TEST_CASE("sql answer: the rows pass unchanged, up to the last result") {
   const auto bytes
-    = one_value("a", "\xfe", sql_more_results) + one_value("b", "", 3) + std::string{};
+    = one_value("a", "\xfe", status_more_results) + one_value("b", "", 3) + std::string{};
   for (const auto step : {1, 7, 1'000}) {
     auto answer = sql_answer{};
     answer.begin(answer_kind::result);
@@ -163,11 +163,11 @@ TEST_CASE("sql answer: the GTIDs of MySQL add up over the statements of a text")
   const auto server = "3e11fa47-71ca-11e1-9e33-c80aa9429562:"s;
   const auto ok = [](std::uint8_t number, char status, const std::string& gtid) {
     auto content = "\0"s;
-    put_sql_text(content, gtid);
+    put_text(content, gtid);
     auto change = "\3"s;
-    put_sql_text(change, content);
+    put_text(change, content);
     auto payload = "\0\1\0"s + status + "\x40\0\0\0"s;
-    put_sql_text(payload, change);
+    put_text(payload, change);
     return sql_packet(number, payload);
   };
   auto x = sql_answer{};

@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(three_servers, "sql group: a former master that returns is not
   group.checked(1, master(2), now);
   group.checked(0, master(1), now);
   CHECK(group.roles() == sql::roles{2, 1, {2}});
-  CHECK(group.row(0).state == sql_server_state::second_master);
+  CHECK(group.row(0).state == server_health::second_master);
 }
 
 TEST_CASE_FIXTURE(
@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(
   other.fixed_settings = "lower_case_table_names=1";
   group.checked(1, other, now);
   CHECK(group.roles().readers == numbers{2});
-  CHECK(group.row(1).state == sql_server_state::different);
+  CHECK(group.row(1).state == server_health::different);
   CHECK(group.row(1).remedy.find(other.fixed_settings) != std::string::npos);
 }
 
@@ -102,12 +102,12 @@ TEST_CASE_FIXTURE(three_servers, "sql group: a supervisor decides who is the mas
   group.checked(1, master(2), now);
   group.follow({.epoch = 4, .master = 0, .readers = {2}, .members = all}, now);
   CHECK(group.roles() == sql::roles{5, 1, {2}});
-  CHECK(group.row(0).state == sql_server_state::excluded);
+  CHECK(group.row(0).state == server_health::excluded);
 
   group.follow({.epoch = 6, .master = 1, .members = {1}, .failure = "why"}, now);
   CHECK(group.roles() == sql::roles{6, 1, {}});
   CHECK_FALSE(group.is_member(2));
-  CHECK(group.trouble() == "why");
+  CHECK(group.failure() == "why");
 }
 
 TEST_CASE_FIXTURE(
@@ -135,7 +135,7 @@ TEST_CASE("sql group: the master of a restored record has to pass a check") {
 TEST_CASE_FIXTURE(three_servers, "sql group: a planned switch shows no second master") {
   group.follow({.epoch = 5, .readers = {0, 1}, .members = {0, 1, 2}}, now);
   CHECK(group.is_switching());
-  CHECK(group.row(0).state == sql_server_state::excluded);
+  CHECK(group.row(0).state == server_health::excluded);
   CHECK_FALSE(group.is_set_aside(0));
   CHECK(group.is_set_aside(2));
   group.follow({.epoch = 5, .members = {0, 1, 2}, .failure = "lost"}, now);
@@ -167,16 +167,16 @@ TEST_CASE_FIXTURE(three_servers, "sql group: slaves that accept writes are not u
   info.is_read_only = false;
   group.checked(1, info, now);
   CHECK(group.roles() == sql::roles{1, 0, {2}});
-  CHECK(group.row(1).state == sql_server_state::writable);
+  CHECK(group.row(1).state == server_health::writable);
   group.checked(2, slave(1), now);
-  CHECK(group.row(2).state == sql_server_state::duplicate);
+  CHECK(group.row(2).state == server_health::duplicate);
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql group: a slave of another group is not used") {
   auto info = slave(2);
   info.sources = {9};
   group.checked(1, info, now);
-  CHECK(group.row(1).state == sql_server_state::foreign);
+  CHECK(group.row(1).state == server_health::foreign);
   group.failed(0, "refused", now);
   CHECK(group.roles().readers == numbers{2});
   info.sources = {3}; // A slave of a slave.

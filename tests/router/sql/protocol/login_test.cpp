@@ -24,17 +24,17 @@ const auto second_challenge = std::string(challenge_bytes, 'y');
 
 TEST_CASE("sql login: a proof for one server gives the proof for another") {
   const auto key = password_key("a");
-  const auto proof = sql_proof(key, first_challenge);
+  const auto proof = native_proof(key, first_challenge);
   const auto found = proven_key(proof, first_challenge, stored);
   REQUIRE(found);
-  CHECK(sql_proof(*found, second_challenge) == sql_proof(key, second_challenge));
+  CHECK(native_proof(*found, second_challenge) == native_proof(key, second_challenge));
 }
 
 TEST_CASE("sql login: a wrong proof gives nothing") {
-  const auto proof = sql_proof(password_key("b"), first_challenge);
+  const auto proof = native_proof(password_key("b"), first_challenge);
   CHECK_FALSE(proven_key(proof, first_challenge, stored));
-  CHECK_FALSE(
-    proven_key(sql_proof(password_key("a"), first_challenge), second_challenge, stored));
+  CHECK_FALSE(proven_key(
+    native_proof(password_key("a"), first_challenge), second_challenge, stored));
   CHECK_FALSE(proven_key("", first_challenge, stored));
   CHECK_FALSE(proven_key("", first_challenge, "invalid"));
   CHECK_FALSE(proven_key(proof, first_challenge, ""));
@@ -55,14 +55,14 @@ TEST_CASE("sql login: a greeting is read as it is written") {
 
 TEST_CASE("sql login: a client asks for TLS before it logs in") {
   auto request = std::string{};
-  append_little_endian(request, sql_protocol_41 | sql_with_tls, 4);
+  append_little_endian(request, feature_protocol_41 | feature_with_tls, 4);
   request.resize(32);
   request = sql_packet(1, request);
   REQUIRE(request.size() == tls_request_bytes);
   CHECK(wants_sql_tls(request + "TLS") == true);
   CHECK(wants_sql_tls(std::string_view{request}.substr(0, 35)) == std::nullopt);
   CHECK(wants_sql_tls(std::string_view{request}.substr(0, 7)) == std::nullopt);
-  const auto login = sql_login{
+  const auto login = login_reply{
     .features = 0,
     .charset = 45,
     .user = "app",
@@ -73,8 +73,8 @@ TEST_CASE("sql login: a client asks for TLS before it logs in") {
 }
 
 TEST_CASE("sql login: a reply is read as it is written") {
-  const auto login = sql_login{
-    .features = sql_found_rows,
+  const auto login = login_reply{
+    .features = feature_found_rows,
     .charset = 45,
     .user = "app",
     .proof = "0123",
@@ -86,13 +86,13 @@ TEST_CASE("sql login: a reply is read as it is written") {
   CHECK(read->proof == "0123");
   CHECK(read->database == "shop");
   CHECK(read->method == login_method);
-  CHECK((read->features & sql_found_rows) != 0);
+  CHECK((read->features & feature_found_rows) != 0);
   CHECK_FALSE(read_sql_login("abc"));
 }
 
 TEST_CASE("sql login: another user keeps the features of the connection") {
-  const auto former = sql_login{
-    .features = sql_found_rows | sql_plugin_login,
+  const auto former = login_reply{
+    .features = feature_found_rows | feature_plugin_login,
     .charset = 45,
     .user = "a",
     .proof = {},
@@ -117,7 +117,7 @@ TEST_CASE("sql account: nobody logs in to a locked one") {
   const auto login = client_login{random}; // With the empty password.
   const auto check = [&login](const std::string& password, const std::string& is_locked) {
     const auto account
-      = read_sql_account({sql_row{{"password", password}, {"is_locked", is_locked}}});
+      = read_mariadb_account({sql_row{{"password", password}, {"is_locked", is_locked}}});
     const auto result = login.check(account, "10.0.0.9");
     const auto* why = std::get_if<sql_error>(&result);
     return why != nullptr ? why->code : 0;
@@ -132,7 +132,7 @@ TEST_CASE("sql account: after a change of rights, connections cannot be exchange
   const auto login = client_login{random};
   const auto text = [&login](const std::string& rights) {
     const auto account
-      = read_sql_account({sql_row{{"password", ""}, {"rights", rights}}});
+      = read_mariadb_account({sql_row{{"password", ""}, {"rights", rights}}});
     return std::get<sql::credentials>(login.check(account, "10.0.0.9")).text();
   };
   CHECK(text("1") == text("1"));
@@ -142,7 +142,7 @@ TEST_CASE("sql account: after a change of rights, connections cannot be exchange
 TEST_CASE("sql packet: a length takes as many bytes as it needs") {
   for (const auto x : {0ULL, 250ULL, 251ULL, 65'535ULL, 65'536ULL, 16'777'216ULL}) {
     auto bytes = std::string{};
-    put_sql_length(bytes, x);
+    put_length(bytes, x);
     CHECK(sql::reader{bytes}.length() == x);
   }
 }

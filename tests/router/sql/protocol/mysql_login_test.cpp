@@ -31,7 +31,7 @@ int replay_login(
   const auto greeting = read_sql_greeting(server.from_server());
   REQUIRE(greeting);
   CHECK(greeting->dialect == sql_dialect::mysql);
-  auto credentials = sql::credentials{.user = user, .key = {}, .features = sql_bulk};
+  auto credentials = sql::credentials{.user = user, .key = {}, .features = feature_bulk};
   credentials.set_password(password);
   auto login = server_login{credentials, *greeting, has_tls};
   const auto first = read_sql_login(server.from_client());
@@ -95,7 +95,7 @@ mysql_accounts recorded_accounts(const char* version = "8.4") {
   for (const auto* user :
        {"app", "app ", "admin", "by_role", "old", "empty_one", "safe", "two",
         "by_socket"})
-    result[user] = read_sql_mysql_account(server.rows(mysql_account_query(user)));
+    result[user] = read_myaccount(server.rows(mysql_account_query(user)));
   return result;
 }
 
@@ -134,10 +134,10 @@ struct mysql_door {
     auto challenge = std::string(challenge_bytes, 'x');
     const auto proof = [&](std::string_view method) {
       return method == sha2_method ? sha2_proof(password, challenge)
-                                   : sql_proof(password_key(password), challenge);
+                                   : native_proof(password_key(password), challenge);
     };
     auto login = mysql_login{
-      {{sql_plugin_login, 255, user, proof(first_method), {}, first_method},
+      {{feature_plugin_login, 255, user, proof(first_method), {}, first_method},
        challenge,
        "10.0.0.9",
        has_tls},
@@ -173,7 +173,7 @@ struct mysql_door {
       if (question == nullptr) {
         REQUIRE_FALSE(std::exchange(is_new, true));
       } else if (question->payload.starts_with('\xfe')) {
-        const auto request = read_sql_login_request(question->payload);
+        const auto request = read_login_request(question->payload);
         challenge = request.challenge;
         login.received(proof(request.method));
         result += "switch ";
@@ -261,13 +261,13 @@ TEST_CASE("sql mysql: an excluded host does not learn whether a password is righ
 
 TEST_CASE("sql mysql: the name of a user is short and well-formed") {
   for (const auto* name : {"", "app", "o'\\", "\xc3\xbc", "\xe2\x82\xac"})
-    CHECK(is_sql_user_name(name));
+    CHECK(is_user_name(name));
   for (const auto* name :
        {"\xfc", "\x80", "\xc3", "\xc3x", "\xc0\x80", "\xe0\x80\x80", "\xed\xa0\x80",
         "\xf0\x9f\x98\x80"})
-    CHECK_FALSE(is_sql_user_name(name));
-  CHECK(is_sql_user_name(std::string(384, 'a')));
-  CHECK_FALSE(is_sql_user_name(std::string(385, 'a')));
+    CHECK_FALSE(is_user_name(name));
+  CHECK(is_user_name(std::string(384, 'a')));
+  CHECK_FALSE(is_user_name(std::string(385, 'a')));
 }
 
 TEST_CASE("sql mysql: after ten wrong passwords, one is checked each second") {

@@ -22,8 +22,8 @@ constexpr auto mysql_syntax = sql::syntax{.version = 80'402, .is_mysql = true};
 
 server_info recorded_check(recorded_mysql& server) {
   constexpr auto mysql = sql_dialect::mysql;
-  auto result = read_sql_info(server.rows(info_query(mysql)).at(0), mysql, "8.4.2");
-  read_sql_replication(server.rows(replication_query(mysql)), result);
+  auto result = read_server_info(server.rows(info_query(mysql)).at(0), mysql, "8.4.2");
+  read_replication(server.rows(replication_query(mysql)), result);
   return result;
 }
 
@@ -33,9 +33,9 @@ TEST_CASE("sql mysql: checks find the master and its slave") {
     auto group = replica_group{2, std::chrono::hours{1}};
     server.log_in("0 troupe t");
     group.checked(0, recorded_check(server), {});
-    auto newest = sql::newest{};
-    const auto* position
-      = newest.read(server.ask(fmt::format("\3{}", sql::newest::mysql_query)), {});
+    auto newest = sql::master_position{};
+    const auto* position = newest.read(
+      server.ask(fmt::format("\3{}", sql::master_position::mysql_query)), {});
     REQUIRE(position != nullptr);
     CHECK_FALSE(position->empty());
     CHECK(*position == group.position(0));
@@ -58,7 +58,7 @@ TEST_CASE("sql mysql: checks find the master and its slave") {
 
 TEST_CASE("sql mysql: a server of the other kind, or without GTIDs, is not used") {
   const auto info = [](std::uint32_t id, sql_dialect dialect, const char* mode) {
-    auto result = read_sql_info(
+    auto result = read_server_info(
       {{"id", std::to_string(id)},
        {"read_only", id == 1 ? "0" : "1"},
        {"gtid_mode", mode}},
@@ -73,9 +73,9 @@ TEST_CASE("sql mysql: a server of the other kind, or without GTIDs, is not used"
   group.checked(2, info(3, sql_dialect::mysql, "OFF"), {});
   CHECK(group.version() == "MySQL");
   CHECK(group.roles().readers.empty());
-  CHECK(group.row(1).state == sql_server_state::different);
+  CHECK(group.row(1).state == server_health::different);
   CHECK(group.row(1).remedy.starts_with("it is MariaDB, and the group is MySQL"));
-  CHECK(group.row(2).state == sql_server_state::unsupported);
+  CHECK(group.row(2).state == server_health::unsupported);
 }
 
 TEST_CASE("sql mysql: troupe's account sees the variables and locks of a connection") {
@@ -105,8 +105,8 @@ TEST_CASE("sql mysql: slaves get its own functions, and not those of MariaDB") {
   CHECK(is_safe("select any_value(a), regexp_like(b, 'x') from t"));
   CHECK_FALSE(is_safe("select nvl(a, 1) from t"));
   CHECK_FALSE(is_safe("select a from t where a in (table v)"));
-  CHECK(read_sql_statement("select nextval('a')", mysql_syntax).has(sql_calls_routine));
-  CHECK(read_sql_statement("lock instance for backup", mysql_syntax).has(sql_pins));
+  CHECK(read_sql_statement("select nextval('a')", mysql_syntax).has(trait_calls_routine));
+  CHECK(read_sql_statement("lock instance for backup", mysql_syntax).has(trait_pins));
 }
 
 TEST_CASE("sql mysql: views are judged by their definitions") {
@@ -143,22 +143,22 @@ TEST_CASE("sql mysql: the process list has the numbers of clients") {
     const auto owners = server.rows(fmt::format(
       "SELECT {0}99999{1} AS a, {0}9999{1} AS b, {0}NULL{1} AS c", before, after));
     CHECK(owners.at(0) == sql_row{{"a", "1073741824"}, {"b", "9999"}});
-    CHECK_FALSE(read_sql_rights(server.rows("SHOW GRANTS")).kills_all);
+    CHECK_FALSE(read_rights(server.rows("SHOW GRANTS")).kills_all);
     server.log_in("0 admin b");
-    CHECK(read_sql_rights(server.rows("SHOW GRANTS")).kills_all);
+    CHECK(read_rights(server.rows("SHOW GRANTS")).kills_all);
   }
 }
 
 TEST_CASE("sql mysql: an OK follows the parameters of a procedure unannounced") {
   const auto rows = sql_packet(1, "\1") + sql_packet(2, "\3def")
-                    + eof_packet(3, sql_out_parameters | sql_more_results)
-                    + sql_packet(4, "\1a") + eof_packet(5, sql_autocommit);
+                    + eof_packet(3, status_out_parameters | status_more_results)
+                    + sql_packet(4, "\1a") + eof_packet(5, status_autocommit);
   auto answer = sql_answer{};
   auto out = std::string{};
   answer.begin(answer_kind::result);
   answer.read(rows, out);
   CHECK_FALSE(answer.ended());
-  answer.read(ok_packet(6, sql_autocommit), out);
+  answer.read(ok_packet(6, status_autocommit), out);
   CHECK(answer.ended());
   CHECK_FALSE(answer.is_malformed());
 }
@@ -185,7 +185,7 @@ struct mysql_connection {
        .is_mysql = true}};
   }
 
-  void perform(const sql_step& step) {
+  void perform(const setup_step& step) {
     const auto bytes = server.ask(step.payload);
     auto answer = sql_answer{};
     auto out = std::string{};

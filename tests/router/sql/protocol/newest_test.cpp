@@ -19,7 +19,7 @@ std::string newest_after(sql::newest& x, std::string_view value) {
   const auto eof = std::string_view{"\xfe\0\0\2\0", 5};
   const auto column = column_payload({.name = "p"});
   auto row = std::string{};
-  put_sql_text(row, value);
+  put_text(row, value);
   const auto* found = x.read(
     sql_packet(1, "\1") + sql_packet(2, column) + sql_packet(3, eof) + sql_packet(4, row)
       + sql_packet(5, eof),
@@ -30,7 +30,7 @@ std::string newest_after(sql::newest& x, std::string_view value) {
 } // namespace
 
 TEST_CASE("sql_newest: has what the master has logged, and what it had replicated") {
-  auto x = sql::newest{};
+  auto x = sql::master_position{};
   CHECK(newest_after(x, "0;;").empty());
   CHECK(newest_after(x, "0;0-1-7;") == "0-1-7");
   CHECK(newest_after(x, "0;0-1-7;") == "0-1-7");
@@ -38,7 +38,7 @@ TEST_CASE("sql_newest: has what the master has logged, and what it had replicate
 }
 
 TEST_CASE("sql_newest: a position is steady after many equal answers, until another") {
-  auto x = sql::newest{};
+  auto x = sql::master_position{};
   for (const auto* value : {"0;0-1-7;", "0;0-1-8;", "1;0-1-8;"}) {
     const auto position = newest_after(x, value);
     CHECK(x.steady({}) == nullptr);
@@ -50,7 +50,7 @@ TEST_CASE("sql_newest: a position is steady after many equal answers, until anot
 }
 
 TEST_CASE("sql_newest: a server that is read-only or silent has no position") {
-  auto x = sql::newest{};
+  auto x = sql::master_position{};
   CHECK(x.read({}, {}) == nullptr);
   CHECK(newest_after(x, "0;0-1-7;") == "0-1-7");
   CHECK(newest_after(x, "1;0-1-7;") == "none");

@@ -84,7 +84,7 @@ TEST_CASE("sql process list: a client sees others only with the right") {
 
 TEST_CASE("sql process list: only global rights count") {
   const auto rights = [](const char* grant) {
-    return read_sql_rights({sql_row{{"g", grant}}});
+    return read_rights({sql_row{{"g", grant}}});
   };
   CHECK(rights("GRANT ALL PRIVILEGES ON *.* TO `a`@`%`").kills_all);
   CHECK(rights("GRANT SELECT, CONNECTION ADMIN ON *.* TO `a`@`%`").kills_all);

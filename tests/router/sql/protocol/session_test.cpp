@@ -18,28 +18,29 @@ using namespace std::string_literals;
 using enum sql::side;
 using payloads = std::vector<std::string>;
 
-constexpr auto begun = std::uint16_t{sql_in_transaction | sql_autocommit};
-constexpr auto begun_read_only = std::uint16_t{begun | sql_in_read_only};
+constexpr auto begun = std::uint16_t{status_in_transaction | status_autocommit};
+constexpr auto begun_read_only = std::uint16_t{begun | status_in_read_only};
 
-std::string ok(std::uint16_t status = sql_autocommit, std::string_view changes = {}) {
-  return ok_packet(1, changes.empty() ? status : status | sql_session_changed, changes);
+std::string ok(std::uint16_t status = status_autocommit, std::string_view changes = {}) {
+  return ok_packet(
+    1, changes.empty() ? status : status | status_session_changed, changes);
 }
 
 std::string changed(std::string_view name, std::string_view value) {
   auto content = std::string{};
   auto result = "\0"s;
-  put_sql_text(content, name);
-  put_sql_text(content, value);
-  put_sql_text(result, content);
+  put_text(content, name);
+  put_text(content, value);
+  put_text(result, content);
   return result;
 }
 
-std::string result_of(const sql_row& row, std::uint16_t status = sql_autocommit) {
+std::string result_of(const sql_row& row, std::uint16_t status = status_autocommit) {
   auto result = sql_packet(1, std::string{static_cast<char>(row.size())});
   auto values = std::string{};
   for (const auto& [name, value] : row) {
     result += sql_packet(2, column_payload({.name = name}));
-    put_sql_text(values, value);
+    put_text(values, value);
   }
   return result + eof_packet(3, status) + sql_packet(4, values) + eof_packet(5, status);
 }
@@ -75,7 +76,7 @@ struct client {
   [[nodiscard]] sql::request request(std::string_view text) const {
     return session.read("\3"s.append(text));
   }
-  [[nodiscard]] sql_place place(std::string_view text) const {
+  [[nodiscard]] destination place(std::string_view text) const {
     return session.place_of(request(text));
   }
 
@@ -87,11 +88,11 @@ struct client {
       result.push_back(step->payload);
       REQUIRE(result.size() < 20);
       const auto bytes
-        = step->what == sql_step::kind::check_role ? result_of({{"read_only", "0"}})
-          : step->what == sql_step::kind::report   ? ok(
-                sql_autocommit,
+        = step->what == setup_step::kind::check_role ? result_of({{"read_only", "0"}})
+          : step->what == setup_step::kind::report   ? ok(
+                status_autocommit,
                 changed("sql_mode", "") + changed("tx_isolation", "REPEATABLE-READ"))
-                                                 : ok();
+                                                   : ok();
       session.stepped(*step, parsed(bytes), bytes, at(side), side);
     }
     return result;
@@ -118,40 +119,40 @@ constexpr auto plain_read = "select a from t";
 
 TEST_CASE("sql session: within a transaction everything goes to the master") {
   auto x = client{};
-  CHECK(x.place(plain_read) == sql_place::reader);
+  CHECK(x.place(plain_read) == destination::reader);
   x.run("begin", writer, ok(begun));
-  CHECK(x.place(plain_read) == sql_place::writer);
+  CHECK(x.place(plain_read) == destination::writer);
   CHECK(x.session.keeps_writer());
   x.run("commit", writer);
-  CHECK(x.place(plain_read) == sql_place::reader);
+  CHECK(x.place(plain_read) == destination::reader);
   CHECK_FALSE(x.session.keeps_writer());
   x.run("set autocommit=0", writer, ok(0));
-  CHECK(x.place(plain_read) == sql_place::writer);
+  CHECK(x.place(plain_read) == destination::writer);
   CHECK_FALSE(x.session.keeps_writer());
 }
 
 TEST_CASE("sql session: a read-only transaction stays with its snapshot") {
   auto x = client{};
   x.run("start transaction read only", writer, ok(begun_read_only));
-  CHECK(x.place(plain_read) == sql_place::reader);
+  CHECK(x.place(plain_read) == destination::reader);
   CHECK(
     x.run(plain_read, reader, result_of({{"a", "1"}}, begun_read_only)).back()
     == "\3START TRANSACTION READ ONLY");
-  CHECK(x.place(plain_read) == sql_place::snapshot);
-  CHECK(x.place("select @@version") == sql_place::writer);
-  CHECK(x.place("select f(a) from t") == sql_place::conflict);
+  CHECK(x.place(plain_read) == destination::snapshot);
+  CHECK(x.place("select @@version") == destination::writer);
+  CHECK(x.place("select f(a) from t") == destination::conflict);
   x.run("commit", writer);
   CHECK(x.chore(ok(), false, reader).starts_with("\3ROLLBACK"));
 
   x.run("start transaction read only", writer, ok(begun_read_only));
   x.run("select f()", writer, result_of({{"a", "1"}}, begun_read_only));
-  CHECK(x.place(plain_read) == sql_place::writer);
+  CHECK(x.place(plain_read) == destination::writer);
 }
 
 TEST_CASE("sql session: the reported value of a setting is repeated, and not its text") {
   auto x = client{};
-  x.run("set a=@@a+1", writer, ok(sql_autocommit, changed("a", "5") + state_changed));
-  x.run("set statement a=9 for do 1", writer, ok(sql_autocommit, changed("a", "9")));
+  x.run("set a=@@a+1", writer, ok(status_autocommit, changed("a", "5") + state_changed));
+  x.run("set statement a=9 for do 1", writer, ok(status_autocommit, changed("a", "9")));
   CHECK_FALSE(x.session.keeps_writer());
   CHECK(contains(x.run(plain_read, reader), "@@session.a=5,"));
   CHECK(x.run(plain_read, reader).empty());
@@ -169,7 +170,7 @@ TEST_CASE("sql settings: NAMES repeats the collation of results, before the othe
   CHECK(
     to.assignments(from)
     == ",NAMES utf8mb4 COLLATE utf8mb4_bin,@@session.character_set_client="
-         + sql_literal("latin1"));
+         + utf8_literal("latin1"));
 }
 
 TEST_CASE(
@@ -186,10 +187,11 @@ TEST_CASE(
 TEST_CASE("sql session: what an error may have changed is asked for") {
   auto x = client{};
   x.run(
-    "begin; insert into t values (1)", writer, ok(begun | sql_more_results) + duplicate);
+    "begin; insert into t values (1)", writer,
+    ok(begun | status_more_results) + duplicate);
   CHECK(x.session.keeps_writer());
   CHECK(x.session.position() == nullptr);
-  x.chore(ok(sql_autocommit, changed("last_gtid", "0-1-5")));
+  x.chore(ok(status_autocommit, changed("last_gtid", "0-1-5")));
   CHECK_FALSE(x.session.keeps_writer());
   CHECK(*x.session.position() == sql::position{"0-1-5"});
 }
@@ -197,14 +199,15 @@ TEST_CASE("sql session: what an error may have changed is asked for") {
 TEST_CASE("sql session: hidden changes of the session tie it to the master") {
   auto x = client{};
   x.run(
-    "select f()", writer, result_of({{"a", "1"}}, sql_autocommit | sql_session_changed));
-  CHECK(x.place(plain_read) == sql_place::writer);
+    "select f()", writer,
+    result_of({{"a", "1"}}, status_autocommit | status_session_changed));
+  CHECK(x.place(plain_read) == destination::writer);
   x.chore(ok());
   x.chore(result_of({{"id", "0"}, {"hidden", "0"}, {"locks", "0"}}));
-  CHECK(x.place(plain_read) == sql_place::reader);
-  x.run("call p()", writer, ok(sql_autocommit, state_changed));
+  CHECK(x.place(plain_read) == destination::reader);
+  x.run("call p()", writer, ok(status_autocommit, state_changed));
   CHECK(x.session.keeps_writer());
-  CHECK(x.place(plain_read) == sql_place::writer);
+  CHECK(x.place(plain_read) == destination::writer);
 }
 
 TEST_CASE("sql session: a lock keeps the connection until it is released") {
@@ -232,7 +235,7 @@ TEST_CASE("sql session: SET TRANSACTION keeps the connection for one transaction
     x.session.after_loss(x.request("begin"), false, writer)
     == recovery::lost_transaction);
   x.run("begin", writer, ok(begun_read_only));
-  CHECK(x.place(plain_read) == sql_place::writer);
+  CHECK(x.place(plain_read) == destination::writer);
   x.run("commit", writer);
   CHECK_FALSE(x.session.keeps_writer());
 }
@@ -279,12 +282,12 @@ TEST_CASE("sql session: a statement is prepared again in its own database") {
   const auto prepared = sql_packet(1, "\0\x09\0\0\0\0\0\1\0\0\0\0"s) + eof_packet(2, 2);
   x.session.answered(
     request, prepare, parsed(prepared, answer_kind::prepared), x.at_master, writer);
-  x.run("use other", writer, ok(sql_autocommit, "\1\6\5other"));
+  x.run("use other", writer, ok(status_autocommit, "\1\6\5other"));
 
   // Number 1, no flags, one iteration, no NULL, and a parameter with its type.
   const auto first = "\x17\1\0\0\0\0\1\0\0\0\0\1\3\0abcd"s;
   request = x.session.read(first);
-  CHECK(x.session.place_of(request) == sql_place::reader);
+  CHECK(x.session.place_of(request) == destination::reader);
   CHECK(x.steps(request, writer).empty());
   CHECK(
     x.session.payload_there(request, first, x.at_master)
@@ -355,7 +358,7 @@ TEST_CASE(
     CHECK(after(text) == repeat);
   const auto large = x.session.read("\3insert into t values (1", false);
   CHECK(x.session.after_read_only(large, {}) == lost_transaction);
-  auto with_result = sql_outcome{};
+  auto with_result = answer_end{};
   with_result.has_status = true;
   CHECK(x.session.after_read_only(large, with_result) == unknown_outcome);
   x.run("begin", writer, ok(begun));
@@ -367,7 +370,7 @@ TEST_CASE("sql session: SET STATEMENT does not hide lasting changes") {
   for (const auto* text :
        {"use b; set statement a=5 for select 1", "set statement a=5 for use b"}) {
     auto x = client{};
-    x.run(text, writer, ok(sql_autocommit, "\1\2\1b" + state_changed));
+    x.run(text, writer, ok(status_autocommit, "\1\2\1b" + state_changed));
     CHECK(x.session.database() == "b");
     CHECK(x.at_master.database == "b");
     CHECK(x.session.keeps_state());
@@ -381,10 +384,10 @@ TEST_CASE("sql session: SET STATEMENT does not hide lasting changes") {
 TEST_CASE("sql session: a timestamp for one statement is no setting of the session") {
   auto x = client{};
   x.run("set statement timestamp=5 for delete from t", writer);
-  x.chore(ok(sql_autocommit, changed("timestamp", "1798447661.5")));
+  x.chore(ok(status_autocommit, changed("timestamp", "1798447661.5")));
   CHECK(x.session.local_setting().empty());
   CHECK_FALSE(x.session.keeps_state());
-  x.run("set timestamp=5", writer, ok(sql_autocommit, changed("timestamp", "5")));
+  x.run("set timestamp=5", writer, ok(status_autocommit, changed("timestamp", "5")));
   CHECK(x.session.local_setting() == "timestamp");
 }
 

@@ -99,24 +99,24 @@ TEST_CASE("sql statement: all tables are found") {
 TEST_CASE("sql statement: what no server reports is known by its words") {
   const auto has
     = [](const char* text, std::uint32_t x) { return read_sql_statement(text).has(x); };
-  CHECK(has("do 1; lock tables t write", sql_locks_tables));
-  CHECK(has("flush tables with read lock", sql_locks_tables));
-  CHECK_FALSE(has("flush tables", sql_locks_tables));
-  CHECK_FALSE(has("unlock tables; lock tables t read", sql_unlocks_tables));
-  CHECK(has("set statement a=5 for select own_function()", sql_pins));
-  CHECK(has("set statement a=5 for insert d.t (a) values (own_function())", sql_pins));
-  CHECK_FALSE(has("set statement a=5 for insert d.t (a) values (1)", sql_pins));
-  CHECK(has("set statement a=5 for create temporary table o(a int)", sql_pins));
-  CHECK(has("select 1 into @a", sql_pins));
-  CHECK(has("set role r", sql_sets_role));
-  CHECK_FALSE(has("update t set role = 1", sql_pins));
-  CHECK_FALSE(has("grant all on a.* to b@'%'", sql_pins));
-  CHECK(has("set transaction read only", sql_for_next));
-  CHECK(has("set @@tx_isolation = 'serializable'", sql_for_next));
-  CHECK_FALSE(has("set session transaction read only", sql_for_next));
-  CHECK(has("set names utf8 collate utf8_bin", sql_sets_collation));
-  CHECK(has("insert into t(a) values (f(1))", sql_calls_routine));
-  CHECK_FALSE(has("insert into t(a) values (now())", sql_calls_routine));
+  CHECK(has("do 1; lock tables t write", trait_locks_tables));
+  CHECK(has("flush tables with read lock", trait_locks_tables));
+  CHECK_FALSE(has("flush tables", trait_locks_tables));
+  CHECK_FALSE(has("unlock tables; lock tables t read", trait_unlocks_tables));
+  CHECK(has("set statement a=5 for select own_function()", trait_pins));
+  CHECK(has("set statement a=5 for insert d.t (a) values (own_function())", trait_pins));
+  CHECK_FALSE(has("set statement a=5 for insert d.t (a) values (1)", trait_pins));
+  CHECK(has("set statement a=5 for create temporary table o(a int)", trait_pins));
+  CHECK(has("select 1 into @a", trait_pins));
+  CHECK(has("set role r", trait_sets_role));
+  CHECK_FALSE(has("update t set role = 1", trait_pins));
+  CHECK_FALSE(has("grant all on a.* to b@'%'", trait_pins));
+  CHECK(has("set transaction read only", trait_for_next));
+  CHECK(has("set @@tx_isolation = 'serializable'", trait_for_next));
+  CHECK_FALSE(has("set session transaction read only", trait_for_next));
+  CHECK(has("set names utf8 collate utf8_bin", trait_sets_collation));
+  CHECK(has("insert into t(a) values (f(1))", trait_calls_routine));
+  CHECK_FALSE(has("insert into t(a) values (now())", trait_calls_routine));
 }
 
 TEST_CASE("sql statement: what a transaction begins and ends with") {
@@ -134,31 +134,31 @@ TEST_CASE("sql statement: a comment or a variable chooses what reads see") {
   CHECK_FALSE(read_sql_statement("select '/* troupe_reads=any */'").hint);
   const auto set = read_sql_statement("set names utf8, @troupe_reads := 'own'");
   CHECK(set.reads == "own");
-  CHECK_FALSE(set.has(sql_pins));
+  CHECK_FALSE(set.has(trait_pins));
   CHECK_FALSE(read_sql_statement("set @troupe_reads = 'some'").reads);
 }
 
 TEST_CASE("sql statement: KILL names a client") {
-  const auto kill = [](const char* text) { return read_sql_kill(text, {}, 5); };
-  CHECK(kill("/* job 7 */ KILL 12") == sql_kill{12});
-  CHECK(kill("kill hard query 12;") == sql_kill{12, "", true});
-  CHECK(kill("kill connection_id()") == sql_kill{5});
-  CHECK(kill("kill user 'app'") == sql_kill{0, "app"});
+  const auto kill = [](const char* text) { return read_kill(text, {}, 5); };
+  CHECK(kill("/* job 7 */ KILL 12") == kill_request{12});
+  CHECK(kill("kill hard query 12;") == kill_request{12, "", true});
+  CHECK(kill("kill connection_id()") == kill_request{5});
+  CHECK(kill("kill user 'app'") == kill_request{0, "app"});
   CHECK_FALSE(kill("kill query id 12"));
   CHECK_FALSE(kill("kill 12 + 1"));
 }
 
 TEST_CASE("sql statement: the name of a lock is known if it is constant") {
-  const auto calls = read_sql_lock_calls(
+  const auto calls = read_lock_calls(
     "select ?, get_lock(concat(database(), 'a'), 0), get_lock(?, 1)", {}, {"", "'b'"});
   CHECK(calls.names == texts{"concat(database(),'a' )", "'b'"});
   CHECK_FALSE(calls.has_unknown_name);
-  CHECK(read_sql_lock_calls("select get_lock(name, 0) from t", {}, {}).has_unknown_name);
+  CHECK(read_lock_calls("select get_lock(name, 0) from t", {}, {}).has_unknown_name);
 }
 
 TEST_CASE("sql statement: SET assigns variables of the session") {
   CHECK(
-    read_sql_assigned(
+    read_assigned(
       "set A=1, @b=(1=2), @@session.c=if(d=1,2,3), @@global.e=1, global f=1", {})
     == texts{"a", "c"});
 }

@@ -30,7 +30,7 @@ struct parameter {
 
 parameter counted(wire_type type, std::string_view bytes) {
   auto result = parameter{type, {}};
-  put_sql_text(result.bytes, bytes);
+  put_text(result.bytes, bytes);
   return result;
 }
 
@@ -233,13 +233,13 @@ TEST_CASE("sql parameters: the columns of a prepared statement") {
            + sql_packet(4, column_payload({.name = "a"}))
            + sql_packet(5, column_payload(last)) + eof_packet(6, 0);
   };
-  const auto columns = read_sql_prepared_columns(answer(float64, 31));
+  const auto columns = read_prepared_columns(answer(float64, 31));
   CHECK(columns.names == std::vector<std::string>{"a", "b"});
   CHECK(columns.is_exact_as_text);
-  CHECK(read_sql_prepared_columns(answer(decimal, 2)).is_exact_as_text);
-  CHECK(!read_sql_prepared_columns(answer(float32, 31)).is_exact_as_text);
-  CHECK(!read_sql_prepared_columns(answer(float64, 2)).is_exact_as_text);
-  CHECK(!read_sql_prepared_columns(answer(int8, 0).substr(0, 70)).is_exact_as_text);
+  CHECK(read_prepared_columns(answer(decimal, 2)).is_exact_as_text);
+  CHECK(!read_prepared_columns(answer(float32, 31)).is_exact_as_text);
+  CHECK(!read_prepared_columns(answer(float64, 2)).is_exact_as_text);
+  CHECK(!read_prepared_columns(answer(int8, 0).substr(0, 70)).is_exact_as_text);
 }
 
 } // namespace

@@ -41,7 +41,7 @@ column(std::string schema = "shop", wire_type type = var_string, std::string nam
      .type = static_cast<std::uint8_t>(type)});
 }
 
-std::string eof(std::uint16_t warnings = 0, std::uint16_t status = sql_autocommit) {
+std::string eof(std::uint16_t warnings = 0, std::uint16_t status = status_autocommit) {
   auto result = "\xfe"s;
   append_little_endian(result, warnings, 2);
   append_little_endian(result, status, 2);
@@ -50,10 +50,10 @@ std::string eof(std::uint16_t warnings = 0, std::uint16_t status = sql_autocommi
 
 std::string ok(
   std::uint64_t affected, std::uint64_t id, std::uint16_t warnings = 0,
-  std::uint16_t status = sql_autocommit) {
+  std::uint16_t status = status_autocommit) {
   auto result = "\0"s;
-  put_sql_length(result, affected);
-  put_sql_length(result, id);
+  put_length(result, affected);
+  put_length(result, id);
   append_little_endian(result, status, 2);
   append_little_endian(result, warnings, 2);
   return result;
@@ -65,12 +65,12 @@ std::string failed(std::string text) {
 
 std::string row(std::string_view value) {
   auto result = std::string{};
-  put_sql_text(result, value);
+  put_text(result, value);
   return result;
 }
 
 struct part {
-  sql_relay_part how;
+  relay_options how;
   payloads answer;
 };
 
@@ -101,13 +101,13 @@ std::string relayed(const std::vector<part>& parts) {
   return result;
 }
 
-constexpr auto only = sql_relay_part{.database = "shop"};
-constexpr auto opening = sql_relay_part{.database = "shop", .is_last = false};
+constexpr auto only = relay_options{.database = "shop"};
+constexpr auto opening = relay_options{.database = "shop", .is_last = false};
 constexpr auto middle
-  = sql_relay_part{.database = "shop", .continues = true, .is_last = false};
-constexpr auto closing = sql_relay_part{.database = "shop", .continues = true};
-constexpr auto converting = sql_relay_part{.database = "shop", .to_binary = true};
-constexpr auto more = std::uint16_t{sql_autocommit | sql_more_results};
+  = relay_options{.database = "shop", .continues = true, .is_last = false};
+constexpr auto closing = relay_options{.database = "shop", .continues = true};
+constexpr auto converting = relay_options{.database = "shop", .to_binary = true};
+constexpr auto more = std::uint16_t{status_autocommit | status_more_results};
 
 TEST_CASE("sql relay: the rows of several slots become one result") {
   CHECK(
@@ -239,14 +239,16 @@ TEST_CASE("sql relay: the packets of a client's file count") {
 
 TEST_CASE("sql relay: an OK gets the id and the status, and keeps its reports") {
   const auto reports = "\2hi\7\1\5\4shop"s;
-  const auto how = sql_relay_part{
+  const auto how = relay_options{
     .insert_id = 70'000,
-    .status = sql_in_transaction | sql_no_escapes,
-    .status_mask = sql_in_transaction | sql_autocommit};
+    .status = status_in_transaction | status_no_escapes,
+    .status_mask = status_in_transaction | status_autocommit};
   CHECK(
-    relayed({{how, {ok(300, 1, 2, sql_autocommit | sql_session_changed) + reports}}})
-    == packets({ok(300, 70'000, 2, sql_in_transaction | sql_session_changed) + reports}));
-  CHECK(relayed({{how, {ok(0, 4)}}}) == packets({ok(0, 4, 0, sql_in_transaction)}));
+    relayed(
+      {{how, {ok(300, 1, 2, status_autocommit | status_session_changed) + reports}}})
+    == packets(
+      {ok(300, 70'000, 2, status_in_transaction | status_session_changed) + reports}));
+  CHECK(relayed({{how, {ok(0, 4)}}}) == packets({ok(0, 4, 0, status_in_transaction)}));
 }
 
 TEST_CASE("sql relay: several results follow each other") {
@@ -264,12 +266,12 @@ TEST_CASE("sql relay: binary rows and the opening of a cursor pass unchanged") {
   const auto rows
     = payloads{"\1", column("shop", int32), eof(), "\0\0\xfe\xff\0\0"s, eof()};
   CHECK(relayed({{only, rows}}) == packets(rows));
-  const auto cursor = payloads{"\1", column(), eof(0, sql_has_cursor)};
+  const auto cursor = payloads{"\1", column(), eof(0, status_has_cursor)};
   CHECK(relayed({{only, cursor}}) == packets(cursor));
 }
 
 TEST_CASE("sql relay: definitions get their names, and keep extended types") {
-  auto json = *read_sql_column(column("shop__try"));
+  auto json = *read_column(column("shop__try"));
   json.extended = "\1\4json";
   const auto answer
     = payloads{"\2", column_payload(json), column("shop__x"), eof(), eof()};
@@ -286,7 +288,7 @@ TEST_CASE("sql relay: definitions get their names, and keep extended types") {
 
 std::string binary(wire_type type, std::string_view text) {
   auto result = std::string{};
-  return put_sql_binary_row(result, row(text), {&type, 1}) ? result.substr(2) : "wrong";
+  return put_binary_row(result, row(text), {&type, 1}) ? result.substr(2) : "wrong";
 }
 
 TEST_CASE("sql relay: values become what a server sends for a prepared statement") {
@@ -312,7 +314,7 @@ TEST_CASE("sql relay: values become what a server sends for a prepared statement
   CHECK(binary(date, "today") == "wrong");
 
   auto out = std::string{};
-  CHECK(put_sql_binary_row(out, "\xfb\1a\xfb\xfb\xfb\xfb\xfb", std::vector(7, blob)));
+  CHECK(put_binary_row(out, "\xfb\1a\xfb\xfb\xfb\xfb\xfb", std::vector(7, blob)));
   CHECK(out == "\0\xf4\1\1a"s);
   CHECK(
     relayed({{converting, {"\1", column("", int8), eof(), row("x"), row("1"), eof()}}})
