@@ -12,9 +12,8 @@
 namespace troupe::sql {
 
 const table_column* table_layout::column(std::string_view name) const {
-  const auto found = std::ranges::find_if(columns, [name](const table_column& x) {
-    return x.name.size() == name.size() && sql_id(x.name) == sql_id(name);
-  });
+  const auto found = std::ranges::find_if(
+    columns, [name](const table_column& x) { return is_same_sql_column(x.name, name); });
   return found == columns.end() ? nullptr : &*found;
 }
 

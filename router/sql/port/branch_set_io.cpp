@@ -134,12 +134,10 @@ void branch_set::ask_to_prepare(branch& x, std::string_view text, outcome_step d
             + bytes->substr(sql_header_bytes + 1, 4),
           0, [done](const auto&) { done(std::nullopt); });
       };
-  enter(
-    x,
-    [this, &x, close, payload = static_cast<char>(command::prepare) + std::string{text}] {
-      last_at = nullptr;
-      x.ask(payload, own_answer_max, close);
-    });
+  enter(x, [this, &x, close, payload = command_payload(command::prepare, text)] {
+    last_at = nullptr;
+    x.ask(payload, own_answer_max, close);
+  });
 }
 
 std::optional<sql_error> branch_set::reason_to_stop() const {

@@ -169,24 +169,24 @@ void checker::ask(std::string_view query, rows_callback done) {
 }
 
 void checker::send(std::string_view query, answer_callback done) {
-  if (!connection_ || questions_.size() >= queries_max)
+  if (!connection_ || waiting_.size() >= queries_max)
     return done({});
-  questions_.emplace_back(query_payload(query), std::move(done));
+  waiting_.emplace_back(query_payload(query), std::move(done));
   run_next();
 }
 
 void checker::run_next() {
-  if (busy_ || questions_.empty() || !connection_)
+  if (busy_ || waiting_.empty() || !connection_)
     return;
   busy_ = true;
   connection_->ask(
-    questions_.front().first, answer_kind::result,
+    waiting_.front().first, answer_kind::result,
     [this](const sql_answer& answer, const std::string& bytes) {
       busy_ = false;
       // Many logins may be ahead of a check, and each answer shows that the server works.
       deadline_ = all_.now() + all_.config().check_deadline;
-      const auto done = std::move(questions_.front().second);
-      questions_.pop_front();
+      const auto done = std::move(waiting_.front().second);
+      waiting_.pop_front();
       last_error_ = answer.outcome().failure.value_or(sql_error{}).text;
       done(bytes);
       run_next();
@@ -207,7 +207,7 @@ void checker::fail(const std::string& why, bool is_lost) {
        {std::exchange(connection_, nullptr), std::exchange(connecting_, nullptr)})
     if (x)
       x->close();
-  for (const auto& [_, done] : std::exchange(questions_, {}))
+  for (const auto& [_, done] : std::exchange(waiting_, {}))
     done({});
   if (!closed_)
     all_.failed(server_, why, is_lost);

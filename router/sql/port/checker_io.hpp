@@ -77,7 +77,7 @@ private:
   server_info info_;
   std::string definitions_; // Changes when the server defines a view or a routine.
   std::string last_error_;  // Of the server, about the last query.
-  std::deque<std::pair<std::string, answer_callback>> questions_; // With payloads.
+  std::deque<std::pair<std::string, answer_callback>> waiting_; // With payloads.
   time_point hidden_due_;
   bool hides_sessions_ = false;
   bool busy_ = false; // The connection executes something.

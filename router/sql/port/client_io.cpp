@@ -274,46 +274,42 @@ void port_client::take_login(std::string_view payload) {
     look_up_database();
 }
 
+std::function<bool()> port_client::has_left_login() {
+  return [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    return !self || self->phase_ != phase::checking;
+  };
+}
+
 void port_client::look_up_database() {
   phase_ = phase::checking;
   all_.groups().find_for_login(
     login_.login().database,
-    [weak = weak_from_this()](std::vector<servers*> groups, const sql_error& why) {
-      const auto self = weak.lock();
-      if (!self || self->phase_ != phase::checking)
-        return;
+    while_checking([this](std::vector<servers*> groups, const sql_error& why) {
       const auto best = groups.empty() ? sql_dialect{} : groups.back()->group().dialect();
-      const auto others = std::erase_if(groups, [&self](servers* x) {
-        return !x->group().version().empty()
-               && x->group().dialect() != self->login_.dialect();
+      const auto others = std::erase_if(groups, [this](servers* x) {
+        return !x->group().version().empty() && x->group().dialect() != login_.dialect();
       });
-      self->groups_ = std::move(groups);
-      if (self->groups_.empty())
-        self->refuse_login(others > 0 ? other_dialect(best) : why);
+      groups_ = std::move(groups);
+      if (groups_.empty())
+        refuse_login(others > 0 ? other_dialect(best) : why);
       else
-        self->look_up_account(false);
-    });
+        look_up_account(false);
+    }));
 }
 
 void port_client::look_up_account(bool must_be_new) {
   all_.find_account(
-    *groups_.back(), login_.login().user, must_be_new,
-    [weak = weak_from_this()] {
-      const auto self = weak.lock();
-      return !self || self->phase_ != phase::checking;
-    },
-    [weak = weak_from_this(), must_be_new](const std::optional<sql::account>& found) {
-      const auto self = weak.lock();
-      if (!self || self->phase_ != phase::checking)
-        return;
+    *groups_.back(), login_.login().user, must_be_new, has_left_login(),
+    while_checking([this, must_be_new](const std::optional<sql::account>& found) {
       const auto why = no_server_for_login();
-      if (found && self->mysql_login_)
-        self->take_mysql_account(*found, must_be_new);
+      if (found && mysql_login_)
+        take_mysql_account(*found, must_be_new);
       else if (found)
-        self->take_account(*found, must_be_new);
+        take_account(*found, must_be_new);
       else
-        self->end(&why);
-    });
+        end(&why);
+    }));
 }
 
 std::string port_client::host() const { return host_of(address_); }
@@ -400,7 +396,7 @@ void port_client::take_command(std::string_view payload, std::size_t size) {
     return close();
   const auto command = static_cast<sql::command>(payload.front());
   const auto execute = [this](const std::string& text) {
-    dispatcher_->execute(static_cast<char>(sql::command::query) + text, text.size() + 1);
+    dispatcher_->execute(query_payload(text), text.size() + 1);
   };
   phase_ = phase::executing;
   if (needs_server(command))
@@ -604,16 +600,12 @@ void port_client::perform(mysql_login::step next, const sql::account& account) {
     perform(mysql_login_->next(mysql_info(account)), account);
   } else if (std::holds_alternative<login::wait_for_turn>(next)) {
     groups_.back()->passwords().wait_for_turn(
-      {login_.login().user, host(), [weak = weak_from_this(), account](bool has_turn) {
-         const auto self = weak.lock();
-         if (!self || self->phase_ != phase::checking)
-           return;
+      {login_.login().user, host(), while_checking([this, account](bool has_turn) {
          if (has_turn)
-           self->perform(self->mysql_login_->next(self->mysql_info(account)), account);
+           perform(mysql_login_->next(mysql_info(account)), account);
          else
-           self->refuse_mysql_login(
-             too_many_guesses(self->login_.login().user, self->host()));
-       }});
+           refuse_mysql_login(too_many_guesses(login_.login().user, host()));
+       })});
   } else {
     look_up_account(true);
   }
@@ -621,21 +613,15 @@ void port_client::perform(mysql_login::step next, const sql::account& account) {
 
 void port_client::check_password(
   sql::credentials credentials, const sql::account& account) {
-  const auto has_left = [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    return !self || self->phase_ != phase::checking;
-  };
+
   groups_.back()->passwords().check(
-    {std::move(credentials), account.stamp, host(), has_left,
-     [this, has_left, account](const password_checks::verdict& x) {
-       if (has_left())
-         return;
-       const auto self = shared_from_this();
+    {std::move(credentials), account.stamp, host(), has_left_login(),
+     while_checking([this, account](const password_checks::verdict& x) {
        if (const auto* password = std::get_if<known_password>(&x))
          perform(mysql_login_->admit(mysql_info(account), *password), account);
        else
          refuse_mysql_login(std::get<sql_error>(x));
-     }});
+     })});
 }
 
 void port_client::refuse_mysql_login(const sql_error& why) {

@@ -17,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <boost/asio/ip/tcp.hpp>
@@ -80,6 +81,15 @@ private:
   void list_clients(bool only_locking, std::function<void(process_list)> done) override;
   void end(const sql_error* why) override;
 
+  /// Wraps a callback of the login, which is dropped if the client has left.
+  [[nodiscard]] auto while_checking(auto what) {
+    return [weak = weak_from_this(), what = std::move(what)](const auto&... arguments) {
+      if (const auto self = weak.lock(); self && self->phase_ == phase::checking)
+        what(arguments...);
+    };
+  }
+  [[nodiscard]] std::function<bool()> has_left_login();
+
   [[nodiscard]] bool look_for_tls();
   void process();
   void process_soon();
@@ -100,7 +110,7 @@ private:
   [[nodiscard]] duration timeout(bool is_idle) const;
   [[nodiscard]] std::string host() const;
 
-  // In client_mysql_io.cpp:
+  // The login in front of MySQL servers:
   void begin_mysql_login();
   [[nodiscard]] mysql_login::info mysql_info(const sql::account& x) const;
   void take_mysql_account(const sql::account& x, bool is_new);

@@ -182,9 +182,9 @@ bool server_chooser::knows_needed_writes(bool may_guess) {
     return true;
   const auto level = session_.reads_of(request_, servers_.config().reads);
   if (
-    level == sql_reads::any
-    || (level == sql_reads::own && session_.position() != nullptr)) {
-    needs_.own = level == sql_reads::any ? sql::position{} : *session_.position();
+    level == read_freshness::any
+    || (level == read_freshness::own && session_.position() != nullptr)) {
+    needs_.own = level == read_freshness::any ? sql::position{} : *session_.position();
     return true;
   }
   if (may_guess && guesses_needed_writes())

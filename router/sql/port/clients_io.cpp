@@ -31,11 +31,11 @@ boost::asio::ip::tcp::endpoint address_of(const boost::asio::ip::tcp::socket& so
 void find_rights(
   sql::servers& servers, const credentials& by,
   std::function<void(std::optional<rights>, const std::string&)> done) {
-  const auto& roles = servers.group().roles();
-  if (!roles.master && roles.readers.empty())
+  const auto server = servers.group().roles().any_server();
+  if (!server)
     return done(std::nullopt, "none is available");
   servers.log_in_once(
-    roles.master ? *roles.master : roles.readers.front(), by, "SHOW GRANTS",
+    *server, by, "SHOW GRANTS",
     [done = std::move(done)](const auto& rows, const sql_error& why) {
       done(rows ? std::optional{read_rights(*rows)} : std::nullopt, why.text);
     });
@@ -193,7 +193,8 @@ void clients::ask(account_query x) {
       return unanswered_.push_back(x);
     if (!rows)
       return x.done(std::nullopt);
-    const auto account = is_mysql ? read_myaccount(*rows) : read_mariadb_account(*rows);
+    const auto account
+      = is_mysql ? read_mysql_account(*rows) : read_mariadb_account(*rows);
     if (accounts_.size() >= accounts_max)
       accounts_.clear();
     accounts_.insert_or_assign({x.group, x.user}, known_account{account, servers_.now()});

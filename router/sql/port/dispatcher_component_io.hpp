@@ -58,6 +58,11 @@ struct current_statement {
   query_result warnings{};
   /// The server's counters of writes before the call of a stored function.
   std::optional<std::vector<sql_values>> write_counts{};
+
+  /// Returns the answer to SHOW WARNINGS, or an empty text if there are none.
+  [[nodiscard]] std::string saved_warnings() const {
+    return warnings.rows.empty() ? std::string{} : print_result(warnings);
+  }
 };
 
 class dispatcher_component {

@@ -441,8 +441,7 @@ void dispatcher::answer(query_result x) {
   if (
     !targets_.empty()
     || !current_.warnings.rows.empty()) // Otherwise a server keeps them, too.
-    branches_.last.warnings
-      = current_.warnings.rows.empty() ? std::string{} : print_result(current_.warnings);
+    branches_.last.warnings = current_.saved_warnings();
   branches_.last_at = nullptr;
   current_.is_payload = false;
   current_.uses_relay = true;

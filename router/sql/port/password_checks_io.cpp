@@ -61,13 +61,11 @@ void password_checks::go_on(const std::string& user) {
       waiting.pop_front();
       done(*result);
     } else {
-      const auto& roles = servers_.group().roles();
-      if (!roles.master && roles.readers.empty())
+      const auto server = servers_.group().roles().any_server();
+      if (!server)
         return;
       at->second.is_busy = true;
-      return ask_server(
-        roles.master ? *roles.master : roles.readers.front(),
-        waiting.front().credentials);
+      return ask_server(*server, waiting.front().credentials);
     }
   }
 }
@@ -111,7 +109,7 @@ void password_checks::accepted(
   std::size_t server, const std::string& user, const known_password& x) {
   servers_.ask_at(server, mysql_account_query(user), [this, user, x](const auto& rows) {
     if (rows)
-      answered(user, x, read_myaccount(*rows).stamp);
+      answered(user, x, read_mysql_account(*rows).stamp);
     else
       answered(user, sql_error{sql_unreachable, {}, {}});
   });

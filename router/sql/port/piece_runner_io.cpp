@@ -132,9 +132,7 @@ void piece_runner::append_from(std::size_t i) {
   const auto go_on_from = [this, i, is_last] {
     if (!is_last)
       return owner_.with_room([this, i] { append_from(i + 1); });
-    branches_.last = {
-      -1, owner_.relay().rows(),
-      current_.warnings.rows.empty() ? std::string{} : print_result(current_.warnings)};
+    branches_.last = {-1, owner_.relay().rows(), current_.saved_warnings()};
     branches_.last_at = nullptr;
     owner_.passed();
   };

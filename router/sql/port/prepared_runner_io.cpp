@@ -104,7 +104,7 @@ void prepared_runner::close_prepared(std::size_t from) {
     statements_.close(number_);
     return owner_.conclude(false);
   }
-  auto payload = std::string{static_cast<char>(command::close_statement)};
+  auto payload = command_payload(command::close_statement);
   append_little_endian(payload, number_, 4);
   branches_.all()[from]->ask(
     payload, 0, [this, from](const auto&) { close_prepared(from + 1); });

@@ -379,8 +379,7 @@ void statement_router::judge_function() {
   };
   // The query would replace what the client can still ask about its statement.
   branches_.gather_warnings(*branches_.leader(), [this, judge] {
-    branches_.last.warnings
-      = current_.warnings.rows.empty() ? std::string{} : print_result(current_.warnings);
+    branches_.last.warnings = current_.saved_warnings();
     if (branches_.last.found_rows)
       return branches_.ask(*branches_.leader(), write_counts_query, judge);
     branches_.ask(

@@ -350,7 +350,7 @@ void servers::clean(const std::shared_ptr<server_connection>& x) {
   busy(*x);
   x->idle_since = now();
   x->ask(
-    std::string{static_cast<char>(command::reset)}, answer_kind::result,
+    command_payload(command::reset), answer_kind::result,
     [this, x](const sql_answer& answer, const std::string&) {
       if (answer.outcome().failure)
         return x->close();
@@ -430,11 +430,8 @@ sql_error servers::explain(const connection_needs& x) {
 // -- checks
 
 void servers::ask(const std::string& query, const rows_callback& done) {
-  const auto& roles = group_.roles();
-  if (roles.master)
-    return checkers_[*roles.master]->ask(query, done);
-  if (!roles.readers.empty())
-    return checkers_[roles.readers.front()]->ask(query, done);
+  if (const auto server = group_.roles().any_server())
+    return checkers_[*server]->ask(query, done);
   done(std::nullopt);
 }
 

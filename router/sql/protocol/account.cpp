@@ -249,20 +249,11 @@ bool is_user_name(std::string_view x) {
   constexpr auto bytes_max = std::size_t{128} * 3; // MariaDB's.
   if (x.size() > bytes_max)
     return false;
-  for (auto i = std::size_t{0}; i < x.size();) {
-    const auto first = static_cast<unsigned char>(x[i++]);
-    if (first < 0x80)
-      continue;
-    if (first < 0xc2 || first > 0xef)
+  while (!x.empty()) {
+    const auto size = utf8_size(x);
+    if (size == 0 || size > 3)
       return false;
-    auto code = first & 0x1fU;
-    for (const auto end = i + (first < 0xe0 ? 1U : 2U); i < end; ++i) {
-      if (i == x.size() || (static_cast<unsigned char>(x[i]) & 0xc0U) != 0x80)
-        return false;
-      code = code << 6 | (static_cast<unsigned char>(x[i]) & 0x3fU);
-    }
-    if (first >= 0xe0 && (code < 0x800 || (code >= 0xd800 && code <= 0xdfff)))
-      return false;
+    x.remove_prefix(size);
   }
   return true;
 }
@@ -271,7 +262,7 @@ std::string mysql_account_query(std::string_view user) {
   return fmt::format(mysql_account_text, utf8_literal(user));
 }
 
-account read_myaccount(const std::vector<sql_row>& rows) {
+account read_mysql_account(const std::vector<sql_row>& rows) {
   auto result = account{};
   for (const auto& row : rows) {
     auto entry = account_host{

@@ -136,7 +136,7 @@ private:
 
 /// As `mariadb_account_query` and `read_mariadb_account`.
 [[nodiscard]] std::string mysql_account_query(std::string_view user);
-[[nodiscard]] account read_myaccount(const std::vector<sql_row>& rows);
+[[nodiscard]] account read_mysql_account(const std::vector<sql_row>& rows);
 
 /// Whether the host of an account includes this IP address. None: that depends on the name
 /// of the address.

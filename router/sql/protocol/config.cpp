@@ -62,7 +62,7 @@ std::vector<config_key> keys_of_rules() {
     = std::vector{sql_switch::automatic, sql_switch::on, sql_switch::off};
   return {
     key.choice(
-      "reads", &c::reads, {sql_reads::all, sql_reads::own, sql_reads::any},
+      "reads", &c::reads, {read_freshness::all, read_freshness::own, read_freshness::any},
       "The writes that a read sees: all that are acknowledged, those of its own connection, "
       "or any that a slave has. Weaker levels save a question to the master, and need no "
       "master. A session or a statement can choose another level."),

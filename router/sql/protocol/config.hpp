@@ -43,7 +43,7 @@ struct config {
   sql_switch server_tls = sql_switch::automatic;
   std::string server_ca{};
   sql_switch check_hosts = sql_switch::automatic;
-  sql_reads reads = sql_reads::all;
+  read_freshness reads = read_freshness::all;
   std::size_t clients_max = 10'000;
   std::size_t connections_max = 100;
   std::chrono::milliseconds connect_deadline{3'000};

@@ -11,7 +11,7 @@ std::string_view to_string(sql_dialect x) {
 }
 
 sql_dialect sql_dialect_of(std::string_view version) {
-  return !has_substring(version, "MariaDB") ? sql_dialect::mysql : sql_dialect::mariadb;
+  return has_substring(version, "MariaDB") ? sql_dialect::mariadb : sql_dialect::mysql;
 }
 
 std::string version_failure(sql_dialect x, std::string_view version) {

@@ -23,6 +23,10 @@ struct roles {
   std::uint64_t epoch = 0; ///< Increases with each new master.
   std::optional<std::size_t> master;
   std::vector<std::size_t> readers; ///< Slaves that answer reads.
+  /// Returns the master, or else a slave.
+  [[nodiscard]] std::optional<std::size_t> any_server() const {
+    return master || readers.empty() ? master : readers.front();
+  }
   bool operator==(const roles&) const = default;
 };
 

@@ -30,11 +30,9 @@ constexpr std::size_t gtid_tag_bytes_max = 32;
 
 /// Removes the text up to the next `mark`, and returns it without white space.
 std::string_view take_gtid_field(std::string_view& text, char mark) {
-  constexpr auto space = std::string_view{" \t\r\n"};
-  auto result = text.substr(0, text.find(mark));
+  const auto result = text.substr(0, text.find(mark));
   text.remove_prefix(std::min(text.size(), result.size() + 1));
-  result.remove_prefix(std::min(result.size(), result.find_first_not_of(space)));
-  return result.substr(0, result.find_last_not_of(space) + 1);
+  return trimmed(result, " \t\r\n");
 }
 
 std::optional<std::array<std::uint64_t, 2>> server_uuid_in(std::string_view text) {
@@ -54,16 +52,11 @@ std::optional<std::array<std::uint64_t, 2>> server_uuid_in(std::string_view text
 
 /// In lower case, as servers write it.
 std::optional<std::string> gtid_tag_in(std::string_view text) {
-  auto result = std::string{};
-  for (const auto x : text) {
-    const auto lower = x >= 'A' && x <= 'Z' ? static_cast<char>(x - 'A' + 'a') : x;
-    if (lower != '_' && (lower < 'a' || lower > 'z') && (lower < '0' || lower > '9'))
-      return std::nullopt;
-    result += lower;
-  }
-  if (result.empty() || result.size() > gtid_tag_bytes_max)
+  const auto is_name
+    = std::ranges::all_of(text, [](char x) { return x == '_' || is_alnum(x); });
+  if (!is_name || text.empty() || text.size() > gtid_tag_bytes_max)
     return std::nullopt;
-  return result;
+  return lower_case(text);
 }
 
 } // namespace
@@ -86,7 +79,7 @@ bool gtid_set::read_part(std::string_view text) {
   auto from = source{*uuid, {}};
   while (!text.empty()) {
     auto field = take_gtid_field(text, ':');
-    if (field.empty() || field.front() < '0' || field.front() > '9') {
+    if (field.empty() || !is_digit(field.front())) {
       auto tag = gtid_tag_in(field);
       if (!tag)
         return false;

@@ -33,8 +33,7 @@ std::size_t number_bytes(std::string_view text) {
   const auto at = [text](std::size_t i) { return i < text.size() ? text[i] : ' '; };
   if (text.starts_with("0x") || text.starts_with("0b")) {
     const auto end = end_of_run(text, 2, [is_hex = text[1] == 'x'](char x) {
-      return is_hex ? is_digit(x) || ((x | 0x20) >= 'a' && (x | 0x20) <= 'f')
-                    : x == '0' || x == '1';
+      return is_hex ? hex_digit(x) >= 0 : x == '0' || x == '1';
     });
     return end > 2 && !is_sql_name_byte(at(end)) ? end : 0;
   }
@@ -229,7 +228,7 @@ lexeme lexer::take_word() {
   if (first == '@')
     return take_variable();
   const auto character = take(1);
-  return {.what = sign, .inner = character, .id = sql_id(character)};
+  return {.what = symbol, .inner = character, .id = sql_id(character)};
 }
 
 lexeme lexer::next() {
@@ -242,8 +241,8 @@ lexeme lexer::next() {
   return result;
 }
 
-std::optional<sql_reads> parse_read_level(std::string_view word) {
-  for (const auto x : {sql_reads::all, sql_reads::own, sql_reads::any})
+std::optional<read_freshness> parse_read_level(std::string_view word) {
+  for (const auto x : {read_freshness::all, read_freshness::own, read_freshness::any})
     if (sql_id(word) == sql_id(to_string(x)))
       return x;
   return std::nullopt;

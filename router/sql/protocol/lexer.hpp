@@ -15,14 +15,14 @@
 namespace troupe::sql {
 
 /// The writes that a read sees.
-enum class sql_reads : std::uint8_t {
+enum class read_freshness : std::uint8_t {
   all, ///< Each that the master has acknowledged.
   own, ///< Those of the same connection.
   any, ///< Whatever a slave has.
 };
 
-[[nodiscard]] constexpr std::string_view to_string(sql_reads x) {
-  return x == sql_reads::all ? "all" : x == sql_reads::own ? "own" : "any";
+[[nodiscard]] constexpr std::string_view to_string(read_freshness x) {
+  return x == read_freshness::all ? "all" : x == read_freshness::own ? "own" : "any";
 }
 
 /// The name of the user variable, and the word in a comment, that choose the level.
@@ -87,7 +87,7 @@ public:
   [[nodiscard]] lexeme next();
 
   /// The level that a comment has asked for so far: `/* troupe_reads=any */`.
-  [[nodiscard]] std::optional<sql_reads> hint() const { return hint_; }
+  [[nodiscard]] std::optional<read_freshness> hint() const { return hint_; }
 
   /// Whether the last word is within `/*! ... */`.
   [[nodiscard]] bool is_in_code() const { return is_in_code_; }
@@ -113,11 +113,11 @@ private:
   bool is_in_code_ = false;
   bool is_cut_ = false;
   const char* next_part_ = nullptr; // Behind `name.`, where digits are a name, too.
-  std::optional<sql_reads> hint_;
+  std::optional<read_freshness> hint_;
 };
 
 /// Reads "all", "own" or "any", in any letter case.
-[[nodiscard]] std::optional<sql_reads> parse_read_level(std::string_view word);
+[[nodiscard]] std::optional<read_freshness> parse_read_level(std::string_view word);
 
 /// A text in UTF-8 as a literal that means the same in every session.
 [[nodiscard]] std::string utf8_literal(std::string_view text);

@@ -118,8 +118,12 @@ enum class command : std::uint8_t {
   execute_bulk = 0xfa,
 };
 
+[[nodiscard]] inline std::string command_payload(command x, std::string_view rest = {}) {
+  return std::string{static_cast<char>(x)}.append(rest);
+}
+
 [[nodiscard]] inline std::string query_payload(std::string_view text) {
-  return std::string{static_cast<char>(command::query)}.append(text);
+  return command_payload(command::query, text);
 }
 
 } // namespace troupe::sql

@@ -15,41 +15,29 @@ namespace troupe::sql {
 
 namespace {
 
-std::string sha1(std::string_view bytes) {
-  auto result = std::string(challenge_bytes, '\0');
+std::string digest_by(const EVP_MD* method, std::size_t size, std::string_view bytes) {
+  auto result = std::string(size, '\0');
   EVP_Digest(
     bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(result.data()), nullptr,
-    EVP_sha1(), nullptr);
+    method, nullptr);
   return result;
 }
 
-std::string exclusive_or(std::string_view left, std::string right) {
-  std::ranges::transform(
-    left, right, right.begin(), [](char x, char y) { return static_cast<char>(x ^ y); });
-  return right;
-}
+std::string sha1(std::string_view x) { return digest_by(EVP_sha1(), 20, x); }
+std::string sha256_of(std::string_view x) { return digest_by(EVP_sha256(), 32, x); }
 
 /// Returns nothing if `text` is not a stored password.
-std::string from_hex(std::string_view text) {
+std::string stored_hash(std::string_view text) {
   const auto is_hash = text.size() == 1 + 2 * challenge_bytes && text.front() == '*';
   return is_hash ? from_hex(text.substr(1)).value_or("") : "";
 }
 
-constexpr std::size_t sha256_bytes = 32;
 constexpr std::size_t login_key_bits = 2048;
 
 // A key of 16,384 bits has 2,880.
 constexpr std::size_t public_key_bytes_max = 4096;
 
 using owned_bio = std::unique_ptr<BIO, decltype(&BIO_free)>;
-
-std::string sha256_of(std::string_view bytes) {
-  auto result = std::string(sha256_bytes, '\0');
-  EVP_Digest(
-    bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(result.data()), nullptr,
-    EVP_sha256(), nullptr);
-  return result;
-}
 
 /// XOR with `mask`, repeated.
 std::string masked(std::string bytes, std::string_view mask) {
@@ -89,17 +77,17 @@ std::string password_key(std::string_view password) {
 std::string native_proof(std::string_view key, std::string_view challenge) {
   if (key.empty())
     return {};
-  return exclusive_or(key, sha1(std::string{challenge} + sha1(key)));
+  return masked(sha1(std::string{challenge} + sha1(key)), key);
 }
 
 std::optional<std::string>
 proven_key(std::string_view proof, std::string_view challenge, std::string_view stored) {
   if (proof.empty() && stored.empty())
     return std::string{};
-  const auto expected = from_hex(stored);
+  const auto expected = stored_hash(stored);
   if (expected.empty() || proof.size() != challenge_bytes)
     return std::nullopt;
-  auto key = exclusive_or(proof, sha1(std::string{challenge} + expected));
+  auto key = masked(sha1(std::string{challenge} + expected), proof);
   return sha1(key) == expected ? std::optional{std::move(key)} : std::nullopt;
 }
 

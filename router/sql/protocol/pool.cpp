@@ -1,5 +1,7 @@
 #include "router/sql/protocol/pool.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <utility>
 
 namespace troupe::sql {
@@ -25,29 +27,29 @@ void pool::set_client(entry& x, bool has_client) {
 }
 
 void pool::busy(std::uint64_t connection) {
-  if (const auto found = all_.find(connection); found != all_.end()) {
-    if (found->second.idle_since != 0)
+  if (auto* found = find_or_null(all_, connection)) {
+    if (found->idle_since != 0)
       --idle_;
-    found->second.idle_since = 0;
-    set_client(found->second, true);
+    found->idle_since = 0;
+    set_client(*found, true);
   }
 }
 
 void pool::idle(
   std::uint64_t connection, bool has_client, bool has_database, bool is_precious) {
   constexpr auto much_later = std::uint64_t{1} << 62;
-  if (const auto found = all_.find(connection); found != all_.end()) {
-    if (found->second.idle_since == 0)
+  if (auto* found = find_or_null(all_, connection)) {
+    if (found->idle_since == 0)
       ++idle_;
-    found->second.idle_since = ++now_ + (is_precious ? much_later : 0);
-    set_client(found->second, has_client);
-    found->second.has_database = has_database;
+    found->idle_since = ++now_ + (is_precious ? much_later : 0);
+    set_client(*found, has_client);
+    found->has_database = has_database;
   }
 }
 
 bool pool::is_busy(std::uint64_t connection) const {
-  const auto found = all_.find(connection);
-  return found != all_.end() && found->second.idle_since == 0;
+  const auto* found = find_or_null(all_, connection);
+  return found != nullptr && found->idle_since == 0;
 }
 
 pool::choice pool::choose(std::string_view login, bool has_database) const {

@@ -241,7 +241,8 @@ destination client_session::place_in_snapshot(const request& x) const {
            : destination::conflict;
 }
 
-sql_reads client_session::reads_of(const request& x, sql_reads otherwise) const {
+read_freshness
+client_session::reads_of(const request& x, read_freshness otherwise) const {
   return x.what.hint.value_or(reads_.level.value_or(otherwise));
 }
 

@@ -184,7 +184,7 @@ public:
   [[nodiscard]] destination place_of(const request& x) const;
 
   /// The level that the statement or the session has asked for.
-  [[nodiscard]] sql_reads reads_of(const request& x, sql_reads otherwise) const;
+  [[nodiscard]] read_freshness reads_of(const request& x, read_freshness otherwise) const;
 
   /// Takes over a connection that may have the state of another session. Call it before
   /// `next_step`.
@@ -354,7 +354,7 @@ private:
   enum class sequence_value : std::uint8_t { none, possible, present, lost };
 
   struct read_rules {
-    std::optional<sql_reads> level{};
+    std::optional<read_freshness> level{};
     bool is_read_only = false;
     bool has_snapshots = true; ///< REPEATABLE READ
     bool needs_master = false;

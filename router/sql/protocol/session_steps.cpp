@@ -55,12 +55,8 @@ constexpr auto changing_traits = std::uint32_t{
   trait_asks_found_rows | trait_asks_row_count | trait_asks_warnings
   | trait_asks_own_number | trait_asks_clients | trait_asks_owner};
 
-std::string payload_of(sql::command command, std::string_view rest = {}) {
-  return std::string{static_cast<char>(command)}.append(rest);
-}
-
 setup_step query_step(step_kind what, std::string_view text) {
-  return {what, payload_of(command::query, text)};
+  return {what, command_payload(command::query, text)};
 }
 
 /// @param assignments each with a comma before it.
@@ -91,7 +87,7 @@ std::vector<std::string> names_after(const std::vector<std::string>& assigned) {
 
 // A ping gets the reports, and keeps the warnings and FOUND_ROWS().
 setup_step late_reports_step() {
-  return {setup_step::kind::late_reports, std::string{static_cast<char>(command::ping)}};
+  return {setup_step::kind::late_reports, command_payload(command::ping)};
 }
 
 } // namespace
@@ -154,7 +150,7 @@ client_session::first_step(const connection_state& there, sql::side side) const 
       side == sql::side::writer ? step_kind::check_role : step_kind::read_login,
       results_query);
   if (there.needs_reset)
-    return setup_step{step_kind::reset, payload_of(command::reset)};
+    return setup_step{step_kind::reset, command_payload(command::reset)};
   // A former master accepts the writes of administrators.
   if (side == sql::side::writer && !there.is_writable)
     return query_step(step_kind::check_role, results_query);
@@ -163,7 +159,7 @@ client_session::first_step(const connection_state& there, sql::side side) const 
   if (there.takes_many != start_.takes_many)
     return setup_step{
       step_kind::set_option,
-      payload_of(command::set_option, {start_.takes_many ? "\0\0" : "\1\0", 2}),
+      command_payload(command::set_option, {start_.takes_many ? "\0\0" : "\1\0", 2}),
       answer_kind::rows};
   if (has_stale_transaction(there))
     return query_step(step_kind::rollback, "ROLLBACK AND NO CHAIN NO RELEASE");
@@ -204,7 +200,7 @@ std::optional<setup_step> client_session::context_step(
   if (!changes_database)
     return std::nullopt;
   return setup_step{
-    step_kind::use_database, payload_of(command::use_database, wanted_database)};
+    step_kind::use_database, command_payload(command::use_database, wanted_database)};
 }
 
 std::optional<setup_step> client_session::prepare_step(
@@ -218,7 +214,7 @@ std::optional<setup_step> client_session::prepare_step(
       found != there.statements.end()) {
     if (found->second.rewritten == hash || !x.executes())
       return std::nullopt;
-    auto payload = payload_of(command::close_statement);
+    auto payload = command_payload(command::close_statement);
     append_little_endian(payload, found->second.number, 4);
     return setup_step{step_kind::close_statement, payload, answer_kind::none, x.prepared};
   }
@@ -227,7 +223,7 @@ std::optional<setup_step> client_session::prepare_step(
       x, settings_.for_reading_like(prepared->settings), prepared->database, there, side))
     return step;
   return setup_step{
-    step_kind::prepare, payload_of(command::prepare, text ? *text : prepared->text),
+    step_kind::prepare, command_payload(command::prepare, text ? *text : prepared->text),
     answer_kind::prepared, x.prepared, hash};
 }
 
@@ -280,7 +276,7 @@ std::optional<std::string> client_session::payload_there(
   there.is_new = false;
   if (x.command == sql::command::query) {
     const auto text = rewritten(x, payload.substr(1), there);
-    return text ? std::optional{payload_of(x.command, *text)} : std::nullopt;
+    return text ? std::optional{command_payload(x.command, *text)} : std::nullopt;
   }
   auto* found = prepared_.find(x.prepared);
   auto* at_server = find_or_null(there.statements, x.prepared);

@@ -79,7 +79,7 @@ struct statement_info {
   /// What a `SELECT` reads, except the tables that describe the server.
   std::vector<table_name> tables{};
   std::vector<std::uint64_t> routines{}; ///< The `sql_id` of their names.
-  std::optional<sql_reads> hint{};       ///< From a comment.
+  std::optional<read_freshness> hint{};  ///< From a comment.
 
   /// For `trait_sets_reads`: the new text, empty for NULL. None if it is not a level.
   std::optional<std::string> reads{};

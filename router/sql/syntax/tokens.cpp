@@ -10,7 +10,6 @@ namespace troupe::sql::planning {
 namespace {
 
 constexpr auto no_bracket = ~std::uint32_t{0};
-constexpr auto blank_characters = std::string_view{" \t\n\v\f\r"};
 
 bool has_only_semicolons(lexer words) {
   auto x = words.next();
@@ -276,11 +275,11 @@ std::string token_list::text_without_marks() const {
     const auto gap = text_.substr(before.end, x.begin - before.end);
     const auto has_mark = before.is_in_code != x.is_in_code || has_substring(gap, "/*!")
                           || has_substring(gap, "/*M!");
-    if (const auto first = gap.find_first_not_of(blank_characters);
+    if (const auto first = gap.find_first_not_of(white_space);
         has_mark && first != gap.npos) {
       if (result.ends_with("--")) // With a blank, it would begin a comment.
         result += "/**/";
-      const auto rest = gap.substr(gap.find_last_not_of(blank_characters) + 1);
+      const auto rest = gap.substr(gap.find_last_not_of(white_space) + 1);
       result.append(gap.substr(0, first)).append(first == 0 && rest.empty() ? " " : rest);
     } else {
       result.append(gap);

@@ -95,7 +95,7 @@ mysql_accounts recorded_accounts(const char* version = "8.4") {
   for (const auto* user :
        {"app", "app ", "admin", "by_role", "old", "empty_one", "safe", "two",
         "by_socket"})
-    result[user] = read_myaccount(server.rows(mysql_account_query(user)));
+    result[user] = read_mysql_account(server.rows(mysql_account_query(user)));
   return result;
 }
 

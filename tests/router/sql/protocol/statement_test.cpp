@@ -130,7 +130,8 @@ TEST_CASE("sql statement: what a transaction begins and ends with") {
 }
 
 TEST_CASE("sql statement: a comment or a variable chooses what reads see") {
-  CHECK(read_sql_statement("select /* troupe_reads=any */ 1").hint == sql_reads::any);
+  CHECK(
+    read_sql_statement("select /* troupe_reads=any */ 1").hint == read_freshness::any);
   CHECK_FALSE(read_sql_statement("select '/* troupe_reads=any */'").hint);
   const auto set = read_sql_statement("set names utf8, @troupe_reads := 'own'");
   CHECK(set.reads == "own");
