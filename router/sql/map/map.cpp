@@ -1,7 +1,6 @@
 #include "router/sql/map/map.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <utility>

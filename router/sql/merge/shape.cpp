@@ -4,7 +4,6 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include <fmt/format.h>

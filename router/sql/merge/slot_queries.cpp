@@ -1,7 +1,6 @@
 #include "router/sql/merge/slot_queries.hpp"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 

@@ -4,7 +4,6 @@
 #include "router/sql/plan/keys.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::sql::planning {
 

@@ -4,7 +4,6 @@
 #include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
-#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>

@@ -4,7 +4,6 @@
 #include "router/sql/plan/rows.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <unordered_map>
 #include <utility>

@@ -6,7 +6,6 @@
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include <fmt/format.h>

@@ -2,7 +2,6 @@
 #include "router/sql/plan/rows.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
-#include <algorithm>
 #include <utility>
 #include <variant>
 

@@ -6,8 +6,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <optional>
-#include <utility>
 #include <variant>
 
 #include <boost/asio/post.hpp>

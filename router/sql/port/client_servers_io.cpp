@@ -4,8 +4,6 @@
 #include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/queries.hpp"
 
-#include <utility>
-
 namespace troupe::sql {
 
 bool connection_pair::must_save(const server_connection& x) const {

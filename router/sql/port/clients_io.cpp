@@ -1,13 +1,11 @@
 #include "router/sql/port/clients_io.hpp"
 
 #include "router/sql/port/errors.hpp"
-#include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/certificate.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <set>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -6,7 +6,6 @@
 #include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::sql {
 

@@ -4,7 +4,6 @@
 #include "actors/base/text.hpp"
 #include "router/sql/protocol/failures.hpp"
 
-#include <algorithm>
 #include <array>
 
 #include <fmt/format.h>

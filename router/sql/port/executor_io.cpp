@@ -5,8 +5,6 @@
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/failures.hpp"
 
-#include <utility>
-
 namespace troupe::sql {
 
 namespace {

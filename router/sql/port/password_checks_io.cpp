@@ -1,12 +1,9 @@
 #include "router/sql/port/password_checks_io.hpp"
 
 #include "router/sql/port/servers_io.hpp"
-#include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/failures.hpp"
-#include "router/sql/protocol/mysql_login.hpp"
 
 #include <utility>
-#include <vector>
 
 namespace troupe::sql {
 

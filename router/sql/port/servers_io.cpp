@@ -4,7 +4,6 @@
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/packet.hpp"
-#include "router/sql/protocol/queries.hpp"
 
 #include <algorithm>
 #include <chrono>

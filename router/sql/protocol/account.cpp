@@ -6,8 +6,6 @@
 #include "router/sql/protocol/password.hpp"
 
 #include <algorithm>
-#include <cstdint>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -4,7 +4,6 @@
 #include "router/sql/protocol/gtid.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::sql {
 

@@ -2,7 +2,6 @@
 
 #include "actors/base/text.hpp"
 
-#include <charconv>
 #include <system_error>
 #include <utility>
 

@@ -1,7 +1,5 @@
 #include "router/sql/protocol/failures.hpp"
 
-#include <string>
-
 #include <fmt/format.h>
 
 namespace troupe::sql {

@@ -3,12 +3,9 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <limits>
-#include <optional>
 #include <system_error>
-#include <utility>
 
 #include <fmt/format.h>
 

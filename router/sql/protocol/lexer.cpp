@@ -1,7 +1,6 @@
 #include "router/sql/protocol/lexer.hpp"
 
 #include "actors/base/encoding.hpp"
-#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <utility>

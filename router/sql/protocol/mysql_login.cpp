@@ -1,12 +1,8 @@
 #include "router/sql/protocol/mysql_login.hpp"
 
-#include "router/sql/protocol/account.hpp"
-#include "router/sql/protocol/password.hpp"
-
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <utility>
 
 #include <fmt/format.h>
 

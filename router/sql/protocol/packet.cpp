@@ -1,7 +1,5 @@
 #include "router/sql/protocol/packet.hpp"
 
-#include "actors/base/bytes.hpp"
-
 #include <algorithm>
 
 namespace troupe::sql {

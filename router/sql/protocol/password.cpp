@@ -2,7 +2,6 @@
 
 #include "actors/base/encoding.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include <openssl/bio.h>

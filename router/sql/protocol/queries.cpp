@@ -1,10 +1,7 @@
 #include "router/sql/protocol/queries.hpp"
 
-#include "router/sql/protocol/result.hpp"
-
 #include <algorithm>
 #include <chrono>
-#include <cstddef>
 #include <utility>
 
 #include <fmt/format.h>

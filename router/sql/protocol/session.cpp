@@ -5,10 +5,8 @@
 #include "actors/base/text.hpp"
 #include "router/sql/protocol/arguments.hpp"
 #include "router/sql/protocol/failures.hpp"
-#include "router/sql/protocol/packet.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::sql {
 

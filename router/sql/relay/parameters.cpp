@@ -3,8 +3,6 @@
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/protocol/failures.hpp"
-#include "router/sql/protocol/lexer.hpp"
-#include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/result.hpp"
 #include "router/sql/relay/binary_row.hpp"
 
@@ -14,11 +12,7 @@
 #include <charconv>
 #include <chrono>
 #include <cmath>
-#include <cstdint>
 #include <iterator>
-#include <optional>
-#include <string>
-#include <string_view>
 #include <system_error>
 #include <utility>
 
