@@ -1,5 +1,5 @@
-/// Which group of servers has which schema, and how the tables of sharded databases are
-/// divided. The catalog has it under one key. Decision 28 explains the terms.
+/// The sharding map of SQL, which the catalog stores: which server group has which schema. A
+/// sharded database has a *home* schema of its own name, and one schema for each *slot* (shard).
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
@@ -28,7 +28,7 @@ struct table_column {
     other,
     integer,
     bytes, ///< VARBINARY.
-    text,  ///< In utf8mb4, with a binary collation that does not pad.
+    text,  ///< A text in utf8mb4, with a binary collation that does not pad.
   };
 
   std::string name{};
@@ -54,7 +54,7 @@ struct table_layout {
 
   kind what = kind::split;
   std::string key{};    ///< The name of a column, which the table may lack so far.
-  std::string schema{}; ///< For `apart`.
+  std::string schema{}; ///< Only `apart` uses it.
   std::vector<table_column> columns{}; ///< Empty: the table does not exist.
 
   /// Names of columns have no letter case. Null if there is none.
@@ -82,7 +82,7 @@ struct sharding_map {
   /// moved. Any other database belongs to the one group that has it.
   std::map<std::string, std::string, std::less<>> groups{};
 
-  /// By their names, which are ASCII, as those of their tables and keys.
+  /// The names of sharded databases, and of their tables and keys, are ASCII.
   std::map<std::string, sharded_database, std::less<>> sharded{};
 
   /// Schemas whose move is about to be decided. New statements for them wait.
@@ -104,7 +104,7 @@ struct sharding_map {
   /// The slots of a sharded database in their order, and then the schemas of tables apart.
   [[nodiscard]] std::vector<std::string> schemas_of(std::string_view database) const;
 
-  /// Those that are sharded, placed or moved.
+  /// Returns the databases that are sharded, placed or moved.
   [[nodiscard]] std::vector<std::string> databases() const;
 
   /// Whether the group has a schema of the database.

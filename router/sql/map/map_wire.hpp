@@ -1,4 +1,4 @@
-/// Reads and writes the entry of the catalog with the map.
+/// Reads and writes the catalog entry with the sharding map of SQL.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,4 @@
-/// What a merge takes from the syntax tree of its SELECT.
+/// The tokens and clauses of a SELECT whose rows are merged from several slots (shards).
 #pragma once
 
 #include "router/sql/merge/merge.hpp"
@@ -24,7 +24,7 @@ struct token : lexeme {
     column,    ///< Begins a name such as `t.a`.
     call,      ///< The name of a function.
     aggregate, ///< The name of an aggregate function.
-    subquery,  ///< Its opening bracket.
+    subquery,  ///< The opening bracket of a subquery.
     separator, ///< A comma, or a word such as OR. It binds less than any operator.
   };
 
@@ -45,7 +45,7 @@ using tokens = std::span<const token>;
 /// @pre its brackets are balanced.
 void mark_roles(std::span<token> xs);
 
-/// Without comments.
+/// Writes the tokens without comments.
 [[nodiscard]] std::string print(tokens xs);
 
 /// Divides a list at its own commas.
@@ -70,15 +70,15 @@ inline constexpr auto all_rows = std::numeric_limits<std::uint64_t>::max();
 
 /// A table in FROM.
 struct source {
-  std::string alias{};                ///< This and the next two are in lower case.
+  std::string alias{};                ///< All three members are in lower case.
   std::string key{};                  ///< Empty if the table is not split.
   std::vector<std::string> columns{}; ///< Empty if they are unknown.
 };
 
 struct select_item {
-  tokens written{};   ///< With its alias.
-  tokens value{};     ///< Without it.
-  std::string name{}; ///< Of its column, in lower case.
+  tokens written{};   ///< The item with its alias.
+  tokens value{};     ///< The item without its alias.
+  std::string name{}; ///< The name of its column, in lower case.
   bool is_star = false;
 };
 
@@ -102,7 +102,7 @@ struct row_limit {
   }
 };
 
-/// Its members point into each other, so it stays in its place.
+/// The clauses of a SELECT. The members point into each other, so it cannot be moved.
 struct clauses {
   explicit clauses(const merge_query& x) : text{x.text}, words{text, x.syntax, false} {}
   clauses(const clauses&) = delete;

@@ -1,4 +1,5 @@
-/// Carries values from the rows of the slots into a JSON_TABLE without a change.
+/// Encodes the partial rows of a cross-shard SELECT as a JSON_TABLE, without changing any value, so
+/// that one server can sort and aggregate them.
 #pragma once
 
 #include "router/sql/protocol/result.hpp"
@@ -26,14 +27,14 @@ struct value_type {
     timestamp,
     bit,
     listed,  ///< ENUM or SET.
-    text,    ///< Or bytes.
+    text,    ///< Characters or bytes.
     address, ///< UUID, INET4 or INET6 of MariaDB.
     other,   ///< Geometry, and JSON of MySQL.
   };
 
   kind what = kind::integer;
   std::size_t scale = 0;
-  bool has_fixed_scale = false; ///< As DOUBLE(10,2).
+  bool has_fixed_scale = false; ///< The type is like DOUBLE(10,2).
   bool is_float = false;
   bool is_year = false;
   bool is_unsigned = false;
@@ -63,17 +64,17 @@ struct field {
     address,
   };
 
-  std::size_t column = 0; ///< In the rows of the slots.
+  std::size_t column = 0; ///< The index in the rows of the slots.
   form how = form::number;
   std::string type{};      ///< Empty: the least one that has room for the values.
-  std::string collation{}; ///< For `hex`.
+  std::string collation{}; ///< Only `hex` uses it.
   std::optional<std::size_t>
     scale{}; ///< The least one of a DECIMAL. None: integers will do.
 
   // What `write_rows` has seen.
   std::size_t length = 0; ///< The most digits before the point, or the most characters.
   std::size_t fraction = 0;
-  std::string example{}; ///< Of an address.
+  std::string example{}; ///< One of the values, if they are addresses.
 
   /// The expression for its value, if it is the field with this index.
   [[nodiscard]] std::string expression(std::size_t index) const;

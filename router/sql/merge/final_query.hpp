@@ -1,4 +1,4 @@
-/// The query with which one server merges the rows of the slots.
+/// The last step of a cross-shard SELECT: one server merges the rows of the slots (shards).
 ///
 /// It gets only what it has to compare or compute. It names the other values by the number of
 /// their row, or by their key, so the client gets the bytes that a slot has sent.
@@ -33,7 +33,7 @@ struct final_query {
   const merge_task& task, const final_query& query, std::vector<sql_values> rows,
   query_result result, const std::vector<column_definition>& columns);
 
-/// For a result that does not fit its query, as after a concurrent ALTER TABLE.
+/// The error for a result that does not fit its query, as after a concurrent ALTER TABLE.
 [[nodiscard]] sql_error unexpected_result();
 
 } // namespace troupe::sql::merging

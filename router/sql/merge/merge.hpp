@@ -1,4 +1,4 @@
-/// Answers a SELECT on several slots whose rows have to be compared, counted or summed.
+/// Answers a SELECT on several slots (shards) whose rows have to be compared, counted or summed.
 ///
 /// troupe compares no values. Each slot executes a partial query, and a server executes the
 /// final one over their rows. The caller executes the rounds that `next` returns, in the
@@ -36,9 +36,9 @@ struct merge_query {
   std::string_view schema; ///< One of the slots.
   const sharded_database& database;
   sql::syntax syntax{};
-  sql::settings settings{};    ///< Of the session. May be empty.
-  std::size_t bytes_max = 0;   ///< Of the partial results together.
-  bool needs_all_bits = false; ///< Of FLOAT and DOUBLE(M, D), whose texts are rounded.
+  sql::settings settings{};    ///< The session's variables. May be empty.
+  std::size_t bytes_max = 0;   ///< Limits the partial results together.
+  bool needs_all_bits = false; ///< FLOAT and DOUBLE(M, D) must not be rounded as texts.
   std::optional<outer_query> outer{};
 };
 
@@ -49,7 +49,8 @@ struct merge_round {
   };
   where at = where::slots;
   slot_text text;
-  std::size_t bytes_max = 0; ///< Of the answers together. Beyond it: `merge_too_large`.
+  std::size_t bytes_max
+    = 0; ///< Limits the answers together. Beyond it: `merge_too_large`.
 };
 
 class merge {

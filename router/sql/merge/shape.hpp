@@ -1,5 +1,5 @@
-/// Divides the work of a SELECT: slots compute operands, and the final query has formulas of
-/// them. This needs no types.
+/// Divides the work of a cross-shard SELECT: the slots (shards) compute *operands*, and the final
+/// query combines them in *formulas*. This needs no types.
 #pragma once
 
 #include "router/sql/merge/clauses.hpp"
@@ -82,13 +82,13 @@ struct operand {
   kind what = kind::plain;
   std::optional<std::size_t>
     item{};               ///< The column of the answer that has this expression.
-  bool is_column = false; ///< Or MIN or MAX of one.
+  bool is_column = false; ///< It is a column, or MIN or MAX of one.
   bool has_aggregate = false;
   bool is_grouped = false; ///< The slots group by it.
 
   /// A quotient has more digits than it shows, and they count in sums and products.
   bool may_hide_digits = false;
-  std::string with_all_digits{}; ///< The same aggregate of an argument with 30 decimals.
+  std::string with_all_digits{}; ///< The aggregate of an argument with 30 decimals.
 
   bool needs_key = false;   ///< The final query only sorts or groups by it.
   bool needs_value = false; ///< The final query computes with it.
@@ -103,7 +103,7 @@ struct piece {
     bits,    ///< `text` is the function.
     count,
     sum,
-    average, ///< Of a sum and a count.
+    average, ///< Divides a sum by a count.
     distinct_count,
     distinct_sum, ///< `text` is SUM or AVG.
   };
@@ -139,8 +139,9 @@ struct shape {
   bool has_groups = false; ///< It has GROUP BY or aggregates.
 
   std::vector<operand> operands{};
-  std::vector<std::optional<formula>> outputs{}; ///< For each item. None: as in its slot.
-  std::vector<std::size_t> groups{};             ///< Operands, if it regroups.
+  std::vector<std::optional<formula>>
+    outputs{};                       ///< One for each item. None: as in its slot.
+  std::vector<std::size_t> groups{}; ///< Operands, if it regroups.
   std::optional<formula> having{};
   std::vector<formula> distinct{};
   std::vector<sort_formula> order{};

@@ -1,4 +1,4 @@
-/// The queries that slots execute for a merge.
+/// Builds the queries that each slot (shard) executes for a cross-shard SELECT.
 #pragma once
 
 #include "router/sql/merge/clauses.hpp"
@@ -18,7 +18,7 @@ namespace troupe::sql::merging {
 struct dialect {
   bool is_mysql = false;
   bool checks_groups = true;       ///< ONLY_FULL_GROUP_BY is on, or may be.
-  bool checks_zero_dates = true;   ///< The same for NO_ZERO_DATE or NO_ZERO_IN_DATE.
+  bool checks_zero_dates = true;   ///< NO_ZERO_DATE or NO_ZERO_IN_DATE may be on.
   std::size_t quotient_digits = 4; ///< `div_precision_increment`
 
   std::size_t sort_bytes = 1024; ///< `max_sort_length`
@@ -35,7 +35,7 @@ struct merge_task {
   dialect session{};
   row_limit limit{};
   shape form{};
-  std::vector<value_type> types{};          ///< For each operand.
+  std::vector<value_type> types{};          ///< The type of each operand.
   std::vector<std::size_t> rounded_items{}; ///< See `find_rounded_items`.
 };
 
@@ -44,14 +44,14 @@ struct operand_columns {
   std::size_t key = 0;
   std::size_t value = 0;
 
-  /// For a TIMESTAMP: 1 if its local time also stands for another time.
+  /// This column is 1 if the local time of a TIMESTAMP also stands for another time.
   std::optional<std::size_t> is_ambiguous{};
 };
 
 struct partial_query {
   std::string text{};
   std::size_t width = 0;        ///< The items come first.
-  std::vector<bool> has_item{}; ///< For each item. Otherwise NULL is in its place.
+  std::vector<bool> has_item{}; ///< False: the slots send NULL for this item.
   std::vector<operand_columns> columns{};
   std::map<std::size_t, std::size_t> exact_items{}; ///< The column of each rounded item.
   bool is_limited = false; ///< A slot may have more rows than it sends.

@@ -1,4 +1,4 @@
-/// Finds the values that a text or a JSON_TABLE would change because of their types.
+/// Finds the values of a cross-shard SELECT that merging would change because of their types.
 #pragma once
 
 #include "router/sql/merge/shape.hpp"

@@ -1,4 +1,4 @@
-/// Finds out which slots have the rows that a query needs from each split table.
+/// Shard pruning: finds the slots that have the rows which a query needs from each split table.
 ///
 /// A table is *bound* to some slots if the result stays the same without its other rows. A
 /// condition that filters the table binds it if it compares the key with literals, or with
@@ -22,9 +22,9 @@ namespace troupe::sql::planning {
 
 struct column_use {
   std::size_t source = 0; ///< The table.
-  std::size_t via = 0;    ///< The same, or the outermost derived table that passes it on.
+  std::size_t via = 0;    ///< `source`, or the outermost derived table that passes it on.
   const table_column* column = nullptr;
-  bool is_key = false;    ///< Of a split table.
+  bool is_key = false;    ///< It is the key of a split table.
   bool can_filter = true; ///< A condition on it means the same in the table's own block.
   bool is_nullable = false; ///< A key is so only after an outer join or an aggregate.
 };
@@ -39,7 +39,7 @@ public:
   [[nodiscard]] std::optional<column_use>
   find(std::string_view table, std::string_view name, const planning::scope& scope);
 
-  /// The same for a column that the block passes on as an item of its select list.
+  /// Like `find`, for a column that the block passes on as an item of its select list.
   [[nodiscard]] std::optional<column_use> find_item(range item, std::size_t block);
 
   /// The names of keys that USING or NATURAL may compare.
@@ -94,7 +94,7 @@ public:
     return tables_[source].slots;
   }
 
-  /// Those of all split tables.
+  /// Returns the slots of all split tables.
   [[nodiscard]] slot_set all_slots() const;
 
   /// The key that `key = literal` gives to all rows of this table that count.
@@ -130,8 +130,7 @@ private:
   /// A part of a condition.
   struct term {
     const row_condition& condition;
-    std::vector<fact>* facts
-      = nullptr; ///< Of a branch of an OR. Otherwise it always holds.
+    std::vector<fact>* facts = nullptr; ///< Null outside of an OR.
     std::size_t depth = 0;
   };
 

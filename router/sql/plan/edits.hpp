@@ -1,4 +1,4 @@
-/// Writes a statement again with some words changed, for any schema.
+/// Rewrites a SQL statement for a slot (shard): replaces tokens, and qualifies tables by a schema.
 #pragma once
 
 #include "router/sql/plan/input.hpp"

@@ -1,4 +1,4 @@
-/// What all parts of the planner share: the statement, the session, and names of tables.
+/// The input of the planner for sharded SQL: the statement, the session and the sharding map.
 #pragma once
 
 #include "router/sql/plan/plan.hpp"

@@ -1,4 +1,4 @@
-/// Which key a literal stands for, exactly as a server compares or stores it.
+/// Converts a SQL literal to a sharding key, exactly as a server compares or stores it.
 #pragma once
 
 #include "router/sql/plan/input.hpp"
@@ -18,7 +18,7 @@ struct key {
   };
 
   kind what = kind::unclear;
-  std::string value{}; ///< As for `slot_of_key`.
+  std::string value{}; ///< The argument for `slot_of_key`.
 };
 
 /// The only value of the column that is equal to these words.

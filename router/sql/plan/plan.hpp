@@ -1,4 +1,4 @@
-/// Decides from the text of a statement and the map which schemas execute what.
+/// The planner for sharded SQL: decides from a statement and the map which schemas execute what.
 ///
 /// A statement that is not understood is refused if it may name a table of the map, and passed
 /// on otherwise. Plans name schemas, not groups: the port looks those up.
@@ -25,16 +25,16 @@ struct plan_context {
   const sharding_map* map = nullptr;
   std::string_view database{}; ///< The current one. May be empty.
   sql::syntax syntax{};
-  sql::settings settings{}; ///< Of the session, such as `sql_mode`. May be empty.
+  sql::settings settings{}; ///< The session's variables. May be empty.
   std::size_t merge_bytes_max = std::size_t{8} << 20;
 
   /// The client gets binary rows, with columns that a text would round.
   bool needs_all_bits = false;
 
   bool takes_many = false; ///< The client may send several statements in one text.
-  bool is_whole = true;    ///< Otherwise the text is only the beginning of a long one.
+  bool is_whole = true;    ///< False: the text is only the beginning of a long one.
 
-  /// For a statement that is being prepared, or one from a log: `?` stands for some value.
+  /// `?` stands for some value, as in a statement that is prepared or comes from a log.
   bool has_parameters = false;
   bool has_set_insert_id = false; ///< See `plan::sets_insert_id`.
 
@@ -57,12 +57,12 @@ struct plan {
     use,             ///< `name` is the database.
     create_database, ///< `name`
     drop_database,   ///< `name`
-    show_databases,  ///< With LIKE or WHERE, too.
+    show_databases,  ///< May have LIKE or WHERE.
     accounts, ///< Users, roles, rights. `name`: the one database whose rights change.
-    set_role, ///< Of the session.
+    set_role, ///< SET ROLE
     begin,    ///< See `takes_snapshot` and `is_read_only`.
     commit,   ///< See `chains`. Not with RELEASE.
-    rollback, ///< The same.
+    rollback, ///< Like `commit`.
     next_transaction, ///< SET TRANSACTION, without SESSION or GLOBAL.
     savepoint,        ///< `name`, in lower case. So for the next two.
     release_savepoint,
@@ -75,8 +75,8 @@ struct plan {
     append, ///< Reads. The rows of the pieces follow each other.
     merge,  ///< `merge` reads the schemas of the pieces, which have no texts.
     write,  ///< All pieces take effect or none, and their counts are added.
-    copies, ///< The same for a global table. The first piece, at home, gives the answer.
-    each, ///< Such as ANALYZE TABLE. Executed without a transaction; answered as `append`.
+    copies, ///< A `write` to a global table. The first piece, at home, gives the answer.
+    each, ///< ANALYZE TABLE or the like. Executed without a transaction; answered as `append`.
     lock_tables, ///< Each text is a part of the list behind LOCK TABLES.
     define, ///< A job changes `tables`. The text of the only piece names no database.
 
@@ -93,7 +93,7 @@ struct plan {
   sql_error why{};
   std::string name{};
 
-  /// Those whose tables or routines a plain statement uses, each once. A name without a
+  /// The databases whose tables or routines a plain statement uses, each once. A name without a
   /// database, and DATABASE(), count for the current one. Those of the server, such as `mysql`
   /// and `information_schema`, are left out.
   std::vector<std::string> databases{};
@@ -113,11 +113,12 @@ struct plan {
   /// `only_schema`, too, so it cannot become a part of a bulk write.
   bool assigns_insert_id = false;
 
-  /// For a read of global tables only, which has no other reason to prefer a schema.
+  /// The statement for a slot, if it reads only global tables and any schema will do.
   std::optional<slot_text> in_any_slot{};
 
-  std::uint64_t id_count = 0;   ///< That troupe has filled in, or has to.
-  std::uint64_t highest_id = 0; ///< That the client has given to a row of `tables[0]`.
+  std::uint64_t id_count = 0; ///< Counts the ids that troupe generates.
+  std::uint64_t highest_id
+    = 0; ///< The highest id that the client has given to a row of `tables[0]`.
   slots_by_id given_ids{};
 
   bool writes = false;         ///< It may change rows.
@@ -138,13 +139,13 @@ struct plan {
   bool needs_one_slot = false;  ///< It has LIMIT or RETURNING, too.
   bool needs_gap_locks = false; ///< `copies` that depend on rows which they do not write.
   bool skips_errors = false;    ///< `copies` that change or delete rows with IGNORE.
-  std::chrono::duration<double> time_max{}; ///< For all pieces together. 0: no limit.
+  std::chrono::duration<double> time_max{}; ///< Limits all pieces together. 0: no limit.
 };
 
 /// Undoes the pieces of a write within the client's transaction.
 inline constexpr auto own_savepoint = std::string_view{"troupe_statement"};
 
-/// Of the pieces of one statement together, because each slot may get all of its text.
+/// Limits the pieces of one statement together, because each slot may get all of its text.
 inline constexpr std::size_t pieces_bytes_max = std::size_t{64} << 20;
 [[nodiscard]] sql_error pieces_too_long();
 

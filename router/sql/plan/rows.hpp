@@ -1,4 +1,4 @@
-/// Plans the statements that read or write rows.
+/// Plans SELECT, INSERT, UPDATE and DELETE on sharded tables.
 #pragma once
 
 #include "router/sql/plan/binding.hpp"
@@ -23,19 +23,19 @@ struct routing {
   planning::binding& binding;
   planning::edits& edits;
 
-  /// With `name`, `tables` and `writes`, but without pieces.
+  /// Returns a plan with `name`, `tables` and `writes`, but without pieces.
   [[nodiscard]] sql::plan plan(sql::plan::kind what) const;
 
   /// The whole statement in each of these slots. In the first of all, if there is none.
   [[nodiscard]] sql::plan in_slots(sql::plan::kind what, const slot_set& which) const;
 
-  /// For a write to global tables.
+  /// Plans a write to global tables.
   [[nodiscard]] sql::plan in_copies() const;
 
-  /// For an assigned column that the map lacks. None: the statement may go on.
+  /// Checks an assigned column that the map lacks. None: the statement may go on.
   [[nodiscard]] std::optional<sql::plan> check_unknown_target(range target) const;
 
-  /// Those before the `=` of an assignment, and those behind it.
+  /// These return the tokens before and behind the `=` of an assignment.
   [[nodiscard]] range target_of(range assignment) const;
   [[nodiscard]] range value_of(range assignment) const;
 };

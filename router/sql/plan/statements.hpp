@@ -1,4 +1,4 @@
-/// The planners of the kinds of statements. Each begins at the word `plan_input::first`.
+/// The planner for sharded SQL by kind of statement. Each function begins at `plan_input::first`.
 #pragma once
 
 #include "router/sql/plan/input.hpp"
@@ -14,29 +14,29 @@ namespace troupe::sql::planning {
 
 // others.cpp
 
-/// For a statement that is not understood.
+/// Plans a statement that is not understood.
 [[nodiscard]] plan plan_unread(const plan_input& in);
 
-/// For one that uses tables only in the subqueries from `first` on.
+/// Plans a statement that uses tables only in the subqueries from `first` on.
 [[nodiscard]] plan plan_expressions(const plan_input& in, std::size_t first);
 
-/// For stored or compound code, which can only run in the home schema.
+/// Checks stored or compound code, which can only run in the home schema.
 /// @param body the word from which on it may write.
 [[nodiscard]] std::optional<plan> check_program(const plan_input& in, std::size_t body);
 
 [[nodiscard]] plan plan_compound(const plan_input& in);
 
-/// For all that have no planner of their own.
+/// Plans the statements that have no planner of their own.
 [[nodiscard]] plan plan_other(const plan_input& in);
 
-/// For a text of which only the beginning is known.
+/// Plans a text of which only the beginning is known.
 [[nodiscard]] plan plan_beginning(const plan_input& in);
 
 // shows.cpp
 
 [[nodiscard]] plan plan_show(const plan_input& in);
 
-/// Also DESCRIBE, and ANALYZE of a statement.
+/// Plans EXPLAIN, DESCRIBE, and ANALYZE of a statement.
 [[nodiscard]] plan plan_explain(const plan_input& in);
 
 // sessions.cpp

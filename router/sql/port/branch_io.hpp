@@ -47,7 +47,7 @@ public:
     std::string_view payload, std::size_t bytes_max, answer_callback done,
     bool is_of_client = false);
 
-  /// As `executor::interrupt`.
+  /// Serves KILL: ends the client's current statement with an error.
   void interrupt(bool with_connection);
 
   /// The session's number of its transaction. 0: it has none.

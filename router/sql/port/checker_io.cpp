@@ -162,7 +162,7 @@ void checker::refuse(std::string why) {
   all_.checked(server_, {.unsupported = std::move(why)});
 }
 
-// -- questions
+// -- queries
 
 void checker::ask(std::string_view query, rows_callback done) {
   send(query, [done = std::move(done)](std::string_view x) { done(read_sql_rows(x)); });

@@ -1,4 +1,4 @@
-/// Checks one database server again and again, with troupe's own account.
+/// The SQL port's periodic health check of one database server, with troupe's own account.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -41,7 +41,7 @@ public:
   /// Asks the server something else. No rows: it has not answered.
   void ask(std::string_view query, rows_callback done);
 
-  /// The same, for the bytes of the answer. Empty: it has not answered.
+  /// Like `ask`, for the bytes of the answer. Empty: it has not answered.
   void send(std::string_view query, answer_callback done);
 
   void close();
@@ -76,8 +76,8 @@ private:
   time_point deadline_ = time_point::max();
   server_info info_;
   std::string definitions_; // Changes when the server defines a view or a routine.
-  std::string last_error_;  // Of the server, about the last query.
-  std::deque<std::pair<std::string, answer_callback>> waiting_; // With payloads.
+  std::string last_error_;  // The server's error for the last query.
+  std::deque<std::pair<std::string, answer_callback>> waiting_; // Payloads and callbacks.
   time_point hidden_due_;
   bool hides_sessions_ = false;
   bool busy_ = false; // The connection executes something.

@@ -128,7 +128,7 @@ private:
   std::unique_ptr<mysql_login> mysql_login_; // Only during such a login.
   bool has_new_account_ = false;             // It was read for that login.
   std::shared_ptr<sql::dispatcher> dispatcher_;
-  std::vector<servers*> groups_; // That may have the account. The last one is asked.
+  std::vector<servers*> groups_; // These may have the account. The last one is asked.
 
   /// What the client goes on with if its change of the user fails.
   struct former_user {
@@ -138,11 +138,11 @@ private:
     servers* group = nullptr;
   };
   std::optional<former_user> former_;
-  std::optional<sql_error> refusal_; // Of that change, until the former user is back.
+  std::optional<sql_error> refusal_; // Why that change has failed.
   std::size_t refusals_ = 0;
   bool uses_slaves_ = false;
   std::unique_ptr<compressor> compressor_; // Null without compression.
-  std::uint8_t last_number_ = 0;           // Of the client's packets.
+  std::uint8_t last_number_ = 0;           // The number of the client's last packet.
   std::shared_ptr<const actors::tls_certificates> certificates_; // Null without TLS.
   bool may_ask_for_tls_ = false;
   bool needs_tls_ = false;

@@ -24,7 +24,7 @@ boost::asio::ip::tcp::endpoint address_of(const boost::asio::ip::tcp::socket& so
 }
 
 // Only a server knows which account the client has. The connection is not of the pool, because
-// the statements that are to be ended may occupy all of those. If the question fails, `done`
+// the statements that are to be ended may occupy all of those. If the query fails, `done`
 // gets the cause instead of the rights.
 void find_rights(
   sql::servers& servers, const credentials& by,

@@ -28,6 +28,7 @@
 
 namespace troupe::sql {
 
+/// Finds the clients of all nodes, for the process list and KILL.
 class directory {
 public:
   /// Asks the ports of all nodes, and calls its second argument once, on the loop.
@@ -48,7 +49,7 @@ public:
     sql::servers& servers, const credentials& by, const kill_request& x,
     std::function<void(const std::optional<sql_error>&)> done);
 
-  /// Equal for ports before the same servers.
+  /// Equal for ports in front of the same servers.
   [[nodiscard]] std::string servers_name() const;
 
 private:
@@ -58,6 +59,7 @@ private:
   asker ask_;
 };
 
+/// The keys that protect passwords in MySQL logins. The node makes them, and keeps them in memory.
 class login_keys {
 public:
   /// Begins to make the RSA key on another thread, unless that has been done.
@@ -139,7 +141,7 @@ public:
 
   [[nodiscard]] port_groups& groups() { return groups_; }
 
-  /// As `port_groups::base`.
+  /// Returns the group that has the settings, the clock and the poller for clients.
   [[nodiscard]] sql::servers& servers() { return servers_; }
   [[nodiscard]] sql::directory& directory() { return directory_; }
   [[nodiscard]] sql::login_keys& login_keys() { return login_keys_; }
@@ -173,12 +175,12 @@ private:
   sql::login_keys login_keys_;
   std::unordered_map<std::uint32_t, std::shared_ptr<port_client>> all_;
   sql::directory directory_;
-  std::uint32_t last_number_; // Within the range.
+  std::uint32_t last_number_; // The last connection id within the range.
   std::uint32_t range_;
   std::function<void()> on_sweep_;
   std::map<std::pair<const sql::servers*, std::string>, known_account> accounts_;
   std::vector<account_query> unanswered_;            // Asked again by `sweep`.
-  std::map<const sql::servers*, std::size_t> asked_; // Questions that a server has.
+  std::map<const sql::servers*, std::size_t> asked_; // Queries that a server has.
 };
 
 } // namespace troupe::sql

@@ -140,7 +140,7 @@ public:
   /// The node's address on this connection.
   [[nodiscard]] std::string own_address() const { return own_address_.to_string(); }
 
-  connection_state state;  ///< Of the session that it serves.
+  connection_state state;  ///< What it has of the session that it serves.
   time_point idle_since;   ///< Set by its owner.
   time_point rights_since; ///< When the server has looked at the client's rights.
 
@@ -168,7 +168,7 @@ private:
   std::size_t server_;
   std::uint64_t number_;
   closed_callback closed_;
-  boost::asio::ip::tcp::socket socket_; // Until it is connected.
+  boost::asio::ip::tcp::socket socket_; // Moves into `stream_` when connected.
   actors::socket_stream stream_;
   phase phase_ = phase::connecting;
   time_point deadline_ = time_point::max();

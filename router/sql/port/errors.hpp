@@ -1,4 +1,4 @@
-/// Errors of statements that concern several groups.
+/// The SQL port's errors for statements that concern several server groups.
 #pragma once
 
 #include "router/sql/protocol/result.hpp"

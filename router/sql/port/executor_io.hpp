@@ -1,4 +1,4 @@
-/// Executes the commands of one client on the servers, one after the other.
+/// Executes the commands of one SQL client in one server group, one after the other.
 ///
 /// For each command it chooses the connection, sets up what the connection lacks, and
 /// passes the answer on. The rules are in `router/sql/protocol/session.hpp`. Runs on the loop
@@ -69,7 +69,7 @@ protected:
 
 /// How the last command has ended.
 struct command_ending {
-  std::uint16_t error = 0; ///< Its code. 0: it has succeeded.
+  std::uint16_t error = 0; ///< The error code, or 0.
   std::uint64_t insert_id = 0;
   bool may_have_written = false;
 };
@@ -87,7 +87,7 @@ public:
   /// @param omits_init_connect as after a reset or a change of the user.
   void open(bool omits_init_connect);
 
-  /// As `client_session::reset`, followed by `open`.
+  /// Serves COM_RESET_CONNECTION: forgets the session's state, and calls `open`.
   void reset();
 
   /// Executes a command. `payload` is its beginning if `size` is larger; then the rest
@@ -193,7 +193,7 @@ private:
   client_session session_;
   connection_needs needs_;
   connection_pair pair_{*this, servers_, session_};
-  std::optional<sql_error> pending_; // For the next command.
+  std::optional<sql_error> pending_; // The next command gets this error.
   std::uint64_t commands_ = 0;
   command_ending ending_;
 

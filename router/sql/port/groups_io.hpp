@@ -67,10 +67,10 @@ public:
   void later(std::function<void()> what) { waiting_.push_back(std::move(what)); }
   void wake();
 
-  /// Repeats the question until the keeper answers, or `deadline` has passed.
+  /// Repeats the query until the keeper answers, or `deadline` has passed.
   void ask_keeper(const keeper_query& x, time_point deadline, reply_callback done);
 
-  /// As `TakeSqlIds`, from this node's block if possible.
+  /// Reserves AUTO_INCREMENT ids, from this node's block if possible.
   /// @param claim that of the statement. It gets the ids, and is made if it is null.
   /// @pre `x` has either a count or given ids.
   void take_ids(
@@ -83,7 +83,7 @@ public:
     return random_.between(1, ~std::uint64_t{1});
   }
 
-  /// As `servers::threads_at`.
+  /// Returns the ids that a server has given to this node's connections for clients.
   [[nodiscard]] std::vector<std::uint32_t> threads_at(std::string_view server) const;
 
   void sweep();

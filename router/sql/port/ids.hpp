@@ -1,4 +1,4 @@
-/// The values of AUTO_INCREMENT columns in split and global tables, and LAST_INSERT_ID().
+/// Cluster-wide AUTO_INCREMENT values for sharded SQL tables, and LAST_INSERT_ID().
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -32,8 +32,8 @@ public:
   /// How many to ask for.
   [[nodiscard]] std::uint64_t wanted(std::uint64_t count, time_point now) const;
 
-  /// The keeper has reserved `count` from `first` on. The asker keeps the first `used`.
-  /// `now` is the time of the question.
+  /// The keeper has reserved `count` from `first` on. The caller keeps the first `used`.
+  /// `now` is the time of the query.
   void
   granted(std::uint64_t first, std::uint64_t count, std::uint64_t used, time_point now);
 
@@ -59,7 +59,7 @@ struct table_ids {
   id_block block;
   std::uint64_t floor
     = 0; ///< Programs may give ids up to this one, so none of them is generated.
-  std::uint64_t settled = 0; ///< This and the next are as in `TakeSqlIds`.
+  std::uint64_t settled = 0; ///< Given ids up to this one need no check at `map_version`.
   std::uint64_t map_version = 0;
   std::vector<std::weak_ptr<const id_claim>> claims;
 
@@ -84,7 +84,7 @@ public:
   /// @param stamp counts the statements of the client in all groups.
   void add(std::uint64_t id, std::uint64_t stamp);
 
-  /// For a statement that may have changed the value without telling, such as CALL.
+  /// Records a statement that may have changed the value without telling, such as CALL.
   void add_unknown(std::uint64_t stamp) { unknown_ = newest_ = stamp; }
 
   /// The statement that has given the server's LAST_INSERT_ID() this value. 0: none.

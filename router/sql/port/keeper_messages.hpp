@@ -1,5 +1,5 @@
-/// What the port asks the keeper of sharded databases. router/sql/map/admin.proto explains the
-/// fields.
+/// The SQL port's requests to the keeper, the cluster's coordinator of sharded databases: DDL jobs
+/// and AUTO_INCREMENT ids. router/sql/map/admin.proto explains the fields.
 #pragma once
 
 #include "router/sql/map/map.hpp"

@@ -1,4 +1,4 @@
-/// Converts what ports and the keeper both send and receive.
+/// Protobuf conversions that the SQL port shares with the keeper of sharded databases.
 #pragma once
 
 #include "router/sql/map/admin.pb.h"

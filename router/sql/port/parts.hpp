@@ -1,4 +1,4 @@
-/// The part of a node that this folder describes.
+/// The SQL port as a part of a node.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -44,7 +44,7 @@ void password_checks::sweep() {
     go_on(user);
 }
 
-// `done` may add a question, so the line is looked up anew each time.
+// `done` may add an attempt, so the queue is looked up anew each time.
 void password_checks::go_on(const std::string& user) {
   for (auto at = users_.find(user); at != users_.end() && !at->second.is_busy;
        at = users_.find(user)) {
@@ -100,7 +100,7 @@ void password_checks::ask_server(
     });
 }
 
-// The verdict is about the account as this server has it now. The question may have another
+// The verdict is about the account as this server has it now. The attempt may have another
 // stamp: one from before the account was unlocked, or one that a slave has not reached yet.
 void password_checks::accepted(
   std::size_t server, const std::string& user, const known_password& x) {

@@ -28,17 +28,17 @@ public:
 
   struct attempt {
     sql::credentials credentials;
-    std::string stamp;   ///< Of the account.
-    std::string address; ///< Of the client.
+    std::string stamp;   ///< Changes when the account changes.
+    std::string address; ///< The client's IP address.
     std::function<bool()> has_left;
-    std::function<void(const verdict&)> done; ///< Within about `sql.wait_max`.
+    std::function<void(const verdict&)> done; ///< Called within about `sql.wait_max`.
     time_point deadline{};
   };
 
   struct guesser {
     std::string user;
     std::string address;
-    std::function<void(bool has_turn)> done; ///< Within about `sql.wait_max`.
+    std::function<void(bool has_turn)> done; ///< Called within about `sql.wait_max`.
     time_point deadline{};
   };
 

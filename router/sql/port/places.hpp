@@ -1,4 +1,5 @@
-/// Which group has a schema: the one that the map names, or else the only one that lists it.
+/// Finds the server group of a SQL schema: the one in the sharding map, or else the only one that
+/// lists the schema.
 #pragma once
 
 #include "router/sql/map/map.hpp"
@@ -16,7 +17,7 @@
 
 namespace troupe::sql {
 
-/// With neither: no group has it, as far as they have told.
+/// If both members are empty, no group has listed the schema.
 struct place_of_schema {
   std::optional<std::string_view> group{}; ///< Valid until the places change.
   std::optional<sql_error> why{};

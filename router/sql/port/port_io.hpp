@@ -40,7 +40,7 @@ struct environment {
   const actors::node_clock* clock = nullptr;
   metrics_registry* metrics = nullptr;
   logger log;
-  std::string password; ///< Of `sql.user`.
+  std::string password; ///< The password of `sql.user`.
 
   /// Gives the certificates for a new connection. Empty: no TLS.
   std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
@@ -53,10 +53,10 @@ struct environment {
     const clients_query&, std::function<void(std::optional<process_list>)>)>
     ask_all{};
 
-  /// The same for the range of this node's numbers.
+  /// Asks in the same way for the range of this node's numbers.
   std::function<void(std::function<void(std::optional<std::uint32_t>)>)> ask_range{};
 
-  /// The same for the keeper of sharded databases.
+  /// Asks the keeper of sharded databases in the same way.
   keeper_caller ask_keeper{};
 
   actors::workers* workers = nullptr; ///< Null: the loop does all work.
@@ -65,7 +65,7 @@ struct environment {
 /// A database server, for operators.
 struct status_row {
   std::string server;
-  std::string state;  ///< As `server_health`.
+  std::string state;  ///< The name of a `server_health`.
   std::string remedy; ///< Why it is not used, and what to do.
   std::string position;
   std::optional<duration> lag;
@@ -76,7 +76,7 @@ struct status_row {
   std::string group{}; ///< Empty: it is not supervised.
 };
 
-/// As `SqlUsersQuery` in router/sql/map/admin.proto.
+/// Counts the clients that still use schemas which a move holds.
 struct held_users {
   std::uint64_t map_version = 0;
   std::uint32_t count = 0;

@@ -1,5 +1,5 @@
-/// The servers behind the SQL port: checks, roles, connections, and clients that wait for
-/// one. Runs on the loop of the port.
+/// One group of servers behind the SQL port: health checks, roles, metrics, connection pools, and
+/// the clients that wait for a connection. Runs on the loop of the port.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -56,7 +56,7 @@ class checker;
 /// What a client needs.
 struct connection_needs {
   sql::credentials credentials{};
-  bool of_master = false; ///< Otherwise of a slave, if there is one.
+  bool of_master = false; ///< False: a slave is preferred.
   position own{};         ///< Transactions that the slave should have.
   bool has_database = false;
   time_point deadline{};
@@ -120,7 +120,7 @@ public:
   /// Finds a position that has each write that the master has acknowledged until now.
   void ask_newest(master_query<position>::callback done) { newest_.ask(std::move(done)); }
 
-  /// As `master_position::steady`.
+  /// Returns the master's last position if it is unlikely to have changed, or null.
   [[nodiscard]] const position* steady_position() const {
     return position_.steady(now());
   }
@@ -172,7 +172,7 @@ public:
   /// The master has refused a write, because it is read-only now.
   void master_refuses(std::size_t server);
 
-  /// As `replica_group::reader_for`. `present` may be null.
+  /// Chooses the slave for a read that must see `own`. `present` may be null.
   [[nodiscard]] std::optional<std::size_t>
   reader_for(const position& own, const server_connection* present);
 
@@ -249,13 +249,13 @@ private:
   master_position position_;
   master_query<position> newest_;
   master_query<sql::defaults> new_defaults_;
-  // By the number of the server, as the next two.
+  // These three have an element for each server.
   std::vector<actors::address> addresses_;
   std::vector<sql::pool> pools_;
   std::vector<server_metrics> metrics_;
   std::unordered_map<std::uint64_t, std::shared_ptr<server_connection>> connections_;
   std::uint64_t last_number_ = 0;
-  std::vector<std::size_t> used_; // For `reader_for`.
+  std::vector<std::size_t> used_; // A buffer for `reader_for`.
   std::deque<std::shared_ptr<connection_waiter>> wait_for_master_;
   std::deque<std::shared_ptr<connection_waiter>> wait_for_slave_;
   std::vector<std::shared_ptr<connection_waiter>> later_; // Wait until the next `sweep`.

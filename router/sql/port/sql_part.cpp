@@ -407,7 +407,7 @@ void list_clients(
   cluster::ask_all<sql::v1::ClientsQuery>(
     in, local, peer_deadline,
     [all](const std::string&, expected<reply> part) {
-      if (part) // Older nodes do not know the question.
+      if (part) // Older nodes do not know the rpc.
         all->MergeFrom(*part);
     },
     [all, to](const error& why) {

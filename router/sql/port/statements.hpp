@@ -1,5 +1,5 @@
-/// What the port knows of a client's prepared statements, besides what its sessions know. One on
-/// tables of the map is executed as a text with its values.
+/// Keeps the parameters of a SQL client's prepared statements across server groups. A statement on
+/// sharded tables is executed as a text with its values.
 #pragma once
 
 #include "router/sql/plan/plan.hpp"
@@ -21,7 +21,7 @@ namespace troupe::sql {
 class prepared_statements {
 public:
   struct entry {
-    std::string group; ///< That has used it last.
+    std::string group; ///< The group that has used it last.
     std::string database{};
     parameter_state parameters{};
     prepared_columns columns{{}, false};

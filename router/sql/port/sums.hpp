@@ -1,4 +1,4 @@
-/// Makes one answer of those of several slots or groups, where no value has to be compared.
+/// Checks and adds up the results of a SQL write whose *pieces* run in several slots (shards).
 #pragma once
 
 #include "router/sql/plan/plan.hpp"
@@ -16,9 +16,9 @@ namespace troupe::sql {
 
 /// Collects and checks the answers to the pieces of a write, in their order.
 struct write_results {
-  bool locks_gaps = true;    ///< Otherwise a copy may meet rows that its home has not.
-  bool has_diverged = false; ///< That has happened. The write can be repeated.
-  std::vector<query_result> answers{}; ///< Without those of copies.
+  bool locks_gaps = true;    ///< False: a copy may meet rows that its home has not.
+  bool has_diverged = false; ///< A copy has met such rows. The write can be repeated.
+  std::vector<query_result> answers{}; ///< Omits the answers of copies.
   std::set<std::string> changed{};     ///< The schemas of those that have changed rows.
 
   /// Whether the piece is the copy of a write that has changed nothing.

@@ -21,6 +21,7 @@
 
 namespace troupe::sql {
 
+/// The statements that commit a transaction in its groups, and what their answers mean.
 class commit_steps {
 public:
   struct step {
@@ -59,11 +60,11 @@ struct sql_access {
   enum class kind : std::uint8_t {
     read,
     lock,
-    search, ///< By a write without the key, which may change nothing there.
-    call,   ///< Of a function that may write.
+    search, ///< A write without the key, which may change nothing there.
+    call,   ///< A call of a function that may write.
     write,
     original, ///< A write to a global table in its home schema.
-    copy,     ///< The same in a slot.
+    copy,     ///< A write to a global table in a slot.
   };
 
   kind what = kind::read;

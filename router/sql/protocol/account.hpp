@@ -1,4 +1,5 @@
-/// An account of the servers, and the login of a client that uses it.
+/// The user accounts of MariaDB and MySQL servers, and how the SQL port checks a client's login
+/// against them.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -29,9 +30,9 @@ struct account_host {
 
 /// What the servers know about a user name. There may be one account for each host.
 struct account {
-  std::vector<std::string> passwords;        ///< As the servers store them.
-  std::vector<std::string> locked_passwords; ///< Of accounts that nobody may use now.
-  std::string other_method; ///< Of an account that has no password of this kind.
+  std::vector<std::string> passwords;        ///< The hashes that the servers store.
+  std::vector<std::string> locked_passwords; ///< The hashes of locked accounts.
+  std::string other_method; ///< The login method of an account without such a hash.
 
   /// Changes with the global rights and roles. See `credentials`.
   std::string rights;
@@ -39,7 +40,7 @@ struct account {
   /// Slaves would accept its writes, so it must not use them.
   bool ignores_read_only = false;
 
-  std::vector<std::string> tls_passwords{}; ///< Those of accounts with REQUIRE SSL.
+  std::vector<std::string> tls_passwords{}; ///< The hashes of accounts with REQUIRE SSL.
 
   // Only for MySQL:
   std::vector<account_host> hosts{};
@@ -77,7 +78,7 @@ struct credentials {
   [[nodiscard]] std::string text() const;
 };
 
-/// For a client that has proved `key`.
+/// Returns the credentials of a client that has proved `key`.
 [[nodiscard]] credentials client_credentials(
   const login_reply& login, std::string key, const sql::account& account);
 
@@ -86,7 +87,7 @@ login_denied(std::string_view user, std::string_view address, bool has_password)
 
 [[nodiscard]] std::string draw_challenge(random_source& random);
 
-/// The login of a client, from the greeting to the proof of its password. Before MySQL,
+/// The login of a client, from the greeting to the proof of its password. In front of MySQL,
 /// `mysql_login` takes over after the first packet.
 class client_login {
 public:
@@ -102,7 +103,7 @@ public:
   [[nodiscard]] std::optional<std::string>
   received(std::string_view payload, std::uint8_t number);
 
-  /// The same for the packet that changes the user.
+  /// Like `received`, for COM_CHANGE_USER.
   [[nodiscard]] std::optional<std::string>
   change_user(std::string_view payload, std::uint8_t number);
 
@@ -134,7 +135,7 @@ private:
 /// at most three bytes for a character. A server may reject the query for another.
 [[nodiscard]] bool is_user_name(std::string_view x);
 
-/// As `mariadb_account_query` and `read_mariadb_account`.
+/// Builds the query for a MySQL account, whose result the next function reads.
 [[nodiscard]] std::string mysql_account_query(std::string_view user);
 [[nodiscard]] account read_mysql_account(const std::vector<sql_row>& rows);
 

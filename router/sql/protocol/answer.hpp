@@ -24,7 +24,7 @@ namespace troupe::sql {
 
 enum class answer_kind : std::uint8_t {
   none,     ///< The server does not answer.
-  result,   ///< Of a statement: any number of results.
+  result,   ///< A statement has any number of results.
   rows,     ///< Further rows of a cursor.
   prepared, ///< The number of a prepared statement, and its parameters and columns.
   fields,   ///< Definitions of columns.
@@ -34,11 +34,11 @@ enum class answer_kind : std::uint8_t {
 /// What the end of an answer says.
 struct answer_end {
   std::uint16_t status = 0;
-  bool has_status = false;                                    ///< An error has none.
-  std::uint16_t warnings = 0;                                 ///< Of the last statement.
-  std::int64_t row_count = -1;                                ///< As ROW_COUNT().
-  std::uint64_t rows = 0;                                     ///< Of the last result.
-  std::vector<std::pair<std::string, std::string>> variables; ///< That have changed.
+  bool has_status = false;     ///< An error has none.
+  std::uint16_t warnings = 0;  ///< Counts those of the last statement.
+  std::int64_t row_count = -1; ///< The value of ROW_COUNT().
+  std::uint64_t rows = 0;      ///< Counts the rows of the last result.
+  std::vector<std::pair<std::string, std::string>> variables; ///< The changed variables.
   std::uint64_t insert_id = 0; ///< 0 if none was generated.
   std::string position;        ///< GTID of the transaction that has been committed.
   std::optional<std::string> database; ///< If it has changed.
@@ -50,7 +50,7 @@ struct answer_end {
 /// The reports about its session that a client gets.
 struct reports {
   const tracking* wanted = nullptr; ///< Null: all that the server sends.
-  bool is_understood = false;       ///< Otherwise it gets none.
+  bool is_understood = false;       ///< False: the client gets no reports.
 };
 
 class sql_answer {

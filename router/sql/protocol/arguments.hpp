@@ -1,4 +1,4 @@
-/// Reads the arguments of the few statements whose values matter to troupe.
+/// Reads the arguments of KILL, GET_LOCK and SET, whose values the SQL port must know.
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
@@ -26,9 +26,10 @@ read_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t own);
 
 /// What a statement does with named locks.
 struct lock_calls {
-  std::vector<std::string> names; ///< Of GET_LOCK, as expressions that can be repeated.
-  bool has_unknown_name = false;  ///< It depends on a row, for example.
-  bool releases_all = false;      ///< After the last GET_LOCK.
+  std::vector<std::string>
+    names; ///< The arguments of GET_LOCK, as repeatable expressions.
+  bool has_unknown_name = false; ///< It depends on a row, for example.
+  bool releases_all = false;     ///< After the last GET_LOCK.
 };
 
 /// @param parameters the values for `?` as literals. An empty one is unknown.

@@ -29,7 +29,7 @@ public:
 
 private:
   std::string input_;
-  std::uint8_t number_ = 0; // Of the last frame, in either direction.
+  std::uint8_t number_ = 0; // The number of the last frame, in either direction.
   bool malformed_ = false;
 };
 

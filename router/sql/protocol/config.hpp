@@ -30,7 +30,7 @@ enum class transactions : std::uint8_t { one, several };
   return x == transactions::one ? "one" : "several";
 }
 
-/// As `sql.group`: all supervised groups.
+/// The value of `sql.group` that selects all supervised groups.
 inline constexpr auto all_groups = std::string_view{"*"};
 
 struct config {

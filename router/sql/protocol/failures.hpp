@@ -1,4 +1,4 @@
-/// The errors with which troupe itself answers MySQL clients. Each names the remedy.
+/// The errors with which the SQL port itself answers MySQL clients. Each names the remedy.
 #pragma once
 
 #include "router/sql/protocol/dialect.hpp"
@@ -13,6 +13,7 @@ namespace troupe::sql {
 
 inline constexpr auto not_supported = std::uint16_t{1235};
 
+/// Refuses a statement that troupe cannot answer as a single server would.
 /// Both parts are sentences without a full stop.
 [[nodiscard]] inline sql_error
 sql_refusal(std::string_view reason, std::string_view remedy) {

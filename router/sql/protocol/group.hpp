@@ -1,4 +1,4 @@
-/// The servers of a group: which one is the master, and which slaves may answer reads.
+/// Tracks the health of one master and its slaves for the SQL port, and chooses slaves for reads.
 ///
 /// In a supervised group, the supervisor decides who is the master. Otherwise this follows
 /// from what the servers say about themselves. Who uses the servers needs `roles` only.
@@ -34,7 +34,7 @@ struct roles {
 struct decision {
   std::uint64_t epoch = 0;
   std::optional<std::size_t> master{}; ///< None while it changes, or if it is lost.
-  std::vector<std::size_t> readers{};  ///< Those that are not late may answer reads.
+  std::vector<std::size_t> readers{};  ///< These may answer reads, unless they lag.
   std::vector<std::size_t> members{};  ///< Others have left the group.
   std::string failure{};               ///< Why there is no master, and what to do.
 };
@@ -46,7 +46,7 @@ struct server_info {
   bool is_read_only = false;
   bool is_slave = false;
   std::optional<duration> lag{}; ///< None: it does not replicate now.
-  std::string failure{};         ///< Why not.
+  std::string failure{};         ///< Why it does not replicate.
   sql::position position{};
   std::vector<std::uint32_t> sources{}; ///< The server_id of its masters, if known.
 
@@ -144,7 +144,7 @@ public:
     return decision_ ? std::string_view{decision_->failure} : std::string_view{};
   }
 
-  /// That of the master, or of the last one. Servers with the other one are not used.
+  /// Returns the dialect of the master, or of the last one. Servers with the other one are not used.
   [[nodiscard]] sql_dialect dialect() const { return dialect_; }
 
   /// Whether slaves answer reads, and all of them refuse the writes of administrators, too.

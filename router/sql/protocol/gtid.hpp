@@ -1,4 +1,4 @@
-/// How far a server has replicated.
+/// Replication positions of database servers, as global transaction ids (GTIDs).
 ///
 /// MariaDB names the last transaction of each replication domain: `DOMAIN-SERVER-NUMBER`,
 /// and several of them with commas. MySQL names all transactions, as a set.
@@ -77,7 +77,7 @@ public:
   /// Adds the transactions of `other`.
   void add(const position& other);
 
-  /// The same for transactions that a server *must* have, such as a session's own writes.
+  /// Like `add`, for transactions that a server *must* have, such as a session's own writes.
   /// It includes those in between, so that the position stays small.
   void demand(const position& other);
 

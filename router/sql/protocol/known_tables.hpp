@@ -1,5 +1,4 @@
-/// What troupe has learned about the names in statements: which tables a slave may read, and
-/// which routines keep a lock.
+/// Caches for read/write splitting which tables a slave may read, and which routines keep a lock.
 ///
 /// A view looks like a table, but may call any function. So each name is looked up once, with
 /// the rights of the client. All is forgotten when a server has changed a definition.
@@ -51,7 +50,7 @@ public:
 private:
   struct entry {
     bool is_safe = false;
-    std::vector<table_name> tables{}; ///< Of a view.
+    std::vector<table_name> tables{}; ///< The tables that a view reads.
   };
 
   /// Valid until the next call.

@@ -1,4 +1,4 @@
-/// Splits a statement into words as a server does, without a grammar.
+/// Splits a SQL statement into tokens ("words") as a server does, and reads troupe's hints in it.
 ///
 /// Comments are skipped, but code in `/*! ... */` is read if the server executes it.
 /// Optimizer hints are comments. A prefix, as in `X'1f'` or `_utf8'a'`, is a word of its own.
@@ -17,7 +17,7 @@ namespace troupe::sql {
 /// The writes that a read sees.
 enum class read_freshness : std::uint8_t {
   all, ///< Each that the master has acknowledged.
-  own, ///< Those of the same connection.
+  own, ///< The writes of the same connection.
   any, ///< Whatever a slave has.
 };
 
@@ -33,11 +33,11 @@ struct syntax {
   /// Character sets in which a backslash or a backtick can be the second byte of a character.
   enum class pairs : std::uint8_t { none, big5, gbk, sjis };
 
-  bool has_escapes = true;      ///< Not NO_BACKSLASH_ESCAPES.
+  bool has_escapes = true;      ///< NO_BACKSLASH_ESCAPES is off.
   bool has_ansi_quotes = false; ///< Double quotes enclose a name.
   pairs charset = pairs::none;
-  std::uint32_t version = 101'100; ///< Of the server, as in comments.
-  bool is_mysql = false;           ///< Otherwise MariaDB. They execute other comments.
+  std::uint32_t version = 101'100; ///< The server's version, as `version_number`.
+  bool is_mysql = false;           ///< MySQL and MariaDB execute different comments.
 };
 
 /// The length of the first character: 2 for a valid one of `charset`, otherwise 1.
@@ -60,16 +60,16 @@ struct lexeme {
     end,
     name,     ///< A keyword, or a name without quotes.
     quoted,   ///< A name in quotes.
-    number,   ///< Without its sign: 7, 1.5, .5, 1e-5, 0x1f or 0b1.
-    text,     ///< In quotes.
+    number,   ///< An unsigned number: 7, 1.5, .5, 1e-5, 0x1f or 0b1.
+    text,     ///< A string literal.
     variable, ///< `@name`: a variable of the user.
     system,   ///< `@@name`, or `@@scope.name`.
     symbol,   ///< One character of an operator or of punctuation.
   };
 
   kind what = kind::end;
-  std::string_view raw{};   ///< As it is written.
-  std::string_view inner{}; ///< Without quotes, `@` and scope. Escapes remain.
+  std::string_view raw{};   ///< The token as it is written.
+  std::string_view inner{}; ///< The token without quotes, `@` and scope. Escapes remain.
   std::uint64_t id = 0;     ///< `sql_id` of keywords and symbols, otherwise 0.
 
   [[nodiscard]] bool is(std::string_view word) const { return id == sql_id(word); }
@@ -112,7 +112,8 @@ private:
   sql::syntax syntax_;
   bool is_in_code_ = false;
   bool is_cut_ = false;
-  const char* next_part_ = nullptr; // Behind `name.`, where digits are a name, too.
+  const char* next_part_
+    = nullptr; // Points behind `name.`, where digits are a name, too.
   std::optional<read_freshness> hint_;
 };
 

@@ -1,5 +1,5 @@
-/// The beginning of a connection: the server's greeting, and the client's reply. troupe
-/// is a server to its clients, and a client of the servers.
+/// The handshake of the MySQL protocol: the server's greeting, and the client's reply. The SQL port
+/// is a server to its clients, and a client of the database servers.
 #pragma once
 
 #include "router/sql/protocol/dialect.hpp"
@@ -36,18 +36,18 @@ enum feature : std::uint64_t {
 /// The lower half.
 inline constexpr auto common_features = std::uint64_t{0xffff'ffff};
 
-/// MariaDB's method of logins. `sha2_password.hpp` has MySQL's.
+/// MariaDB's method of logins. `password.hpp` has MySQL's.
 inline constexpr auto login_method = std::string_view{"mysql_native_password"};
 
 struct greeting {
   std::string version;
-  std::uint32_t connection = 0; ///< Its number, which KILL takes.
+  std::uint32_t connection = 0; ///< The connection id, which KILL takes.
   std::string challenge;
   std::uint8_t charset = 0;
   bool offers_tls = false;
   std::uint16_t status = 0;
   sql_dialect dialect = sql_dialect::mariadb;
-  std::string method{}; ///< Of the first proof. Empty: `login_method`.
+  std::string method{}; ///< The method of the first proof. Empty: `login_method`.
 };
 
 /// Returns the payload of troupe's greeting.
@@ -68,7 +68,7 @@ struct login_reply {
   std::string user;
   std::string proof;
   std::string database;
-  std::string method; ///< That the proof is made for. Empty: `login_method`.
+  std::string method; ///< The method of `proof`. Empty: `login_method`.
   bool operator==(const login_reply&) const = default;
 };
 

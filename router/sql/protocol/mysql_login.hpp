@@ -1,4 +1,4 @@
-/// The login of a client before MySQL servers, after its first packet.
+/// Authenticates a client of a SQL port in front of MySQL servers, after its first packet.
 ///
 /// A stored `caching_sha2_password` hash does not let troupe check a proof, and each server
 /// needs the password once. So the first login of a user at a node is a full one, and a
@@ -25,11 +25,12 @@
 namespace troupe::sql {
 
 struct known_password {
-  std::string key{};                     ///< As in `credentials`.
-  std::optional<std::string> password{}; ///< The same.
-  std::string host{};                    ///< Of the account that the server has chosen.
+  std::string key{};                     ///< The `password_key`.
+  std::optional<std::string> password{}; ///< Only caching_sha2_password needs it.
+  std::string host{}; ///< The host of the account that the server has chosen.
 };
 
+/// Remembers, in memory only, the passwords that a server has accepted, and limits wrong ones.
 class known_passwords {
 public:
   /// Forgets the user's passwords if `stamp` has changed. Valid until the next call.
@@ -62,7 +63,8 @@ class mysql_login {
 public:
   struct client {
     login_reply login{};
-    std::string challenge{}; ///< Of the proof in `login`. Empty: it needs a new one.
+    std::string
+      challenge{}; ///< The proof in `login` answers it. Empty: a new one is needed.
     std::string address{};
     bool is_encrypted = false;
   };
@@ -72,7 +74,7 @@ public:
     const sql::account& account;
     bool is_new = false; ///< The account was read for this login.
     std::span<const known_password> known{};
-    bool may_guess = true; ///< As in `known_passwords`.
+    bool may_guess = true; ///< The rate limit for wrong passwords is not reached.
     bool checks_hosts = false;
   };
 

@@ -1,4 +1,4 @@
-/// Packets of the MySQL protocol, and the values in them.
+/// Packets and commands of the MySQL protocol, and the values in them.
 ///
 /// `[u24 length LE][u8 number][payload]`. A payload of 2^24 - 1 bytes continues in the
 /// next packet. Source: mariadb.com/kb/en/clientserver-protocol.
@@ -30,7 +30,7 @@ enum server_status : std::uint16_t {
   status_has_cursor = 0x0040,
   status_no_escapes = 0x0200,
   status_out_parameters = 0x1000, ///< The result has those of a procedure.
-  status_in_read_only = 0x2000,   ///< The transaction is.
+  status_in_read_only = 0x2000,   ///< The transaction is read-only.
   status_session_changed = 0x4000,
   status_ansi_quotes = 0x8000,
 };
@@ -82,7 +82,7 @@ void put_text(std::string& to, std::string_view text);
 
 [[nodiscard]] std::string error_packet(std::uint8_t number, const sql_error& x);
 
-/// In place of the greeting. The client does not expect an SQLSTATE yet.
+/// Returns an error to send in place of the greeting. The client does not expect an SQLSTATE yet.
 [[nodiscard]] std::string refusal_packet(const sql_error& x);
 
 /// `changes`: reports about the session, for a client that has asked for them.
@@ -94,6 +94,7 @@ ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes = 
 /// @pre the payload begins with 0xff.
 [[nodiscard]] sql_error read_sql_error(std::string_view payload);
 
+/// The first byte of what a client sends.
 enum class command : std::uint8_t {
   quit = 0x01,
   use_database = 0x02,

@@ -61,7 +61,7 @@ public:
   /// Makes a new key of 2,048 bits, which takes about 0.2 s. None if OpenSSL cannot.
   [[nodiscard]] static std::optional<rsa_key> make();
 
-  /// In PEM.
+  /// Returns the key in PEM.
   [[nodiscard]] const std::string& public_key() const { return public_key_; }
 
   /// Undoes `encrypted_password`, which takes about 1 ms.

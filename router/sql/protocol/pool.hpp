@@ -1,4 +1,4 @@
-/// Decides which connection to a server a client gets.
+/// The policy of the SQL port's connection pool: which connection to a server a client gets.
 ///
 /// An idle client leaves its connections here, and takes them back with its next command.
 /// Another client gets them only when the server has no room for more.

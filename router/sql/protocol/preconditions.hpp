@@ -14,9 +14,9 @@ namespace troupe::sql {
 
 /// How a server gets the right value.
 enum class remedy : std::uint8_t {
-  set,       ///< From troupe's options, or from `SET GLOBAL`.
-  restart,   ///< Only from troupe's options.
-  essential, ///< The same, and it cannot be a member without.
+  set,       ///< troupe's options or `SET GLOBAL` set it.
+  restart,   ///< Only troupe's options set it.
+  essential, ///< Like `restart`, and a server without it cannot be a member.
   remove,    ///< No later option undoes a filter, so an operator has to remove it.
 };
 
@@ -52,7 +52,7 @@ wrong_settings_in(sql_dialect x, const std::vector<sql_row>& answers);
 [[nodiscard]] sql_wrong_settings
 wrong_arguments_in(sql_dialect x, const std::vector<std::string>& command);
 
-/// Such as "sync_binlog = 0 (needs 1), binlog_do_db = app (needs none)".
+/// Formats them as "sync_binlog = 0 (needs 1), binlog_do_db = app (needs none)".
 [[nodiscard]] std::string to_string(const sql_wrong_settings& all);
 
 } // namespace troupe::sql

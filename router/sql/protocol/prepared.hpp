@@ -1,4 +1,4 @@
-/// The prepared statements of a client.
+/// The prepared statements of a client of the SQL port.
 ///
 /// A client sees its own numbers. A statement is prepared on a connection to a server
 /// when that connection executes it for the first time, and has another number there.
@@ -61,11 +61,11 @@ private:
 /// A prepared statement on a connection to a server.
 struct prepared_there {
   std::uint32_t number = 0;
-  std::string types{};       ///< That the server knows.
+  std::string types{};       ///< The parameter types that the server knows.
   std::size_t rewritten = 0; ///< The hash of its text, if `rewrite_sql` may change it.
 };
 
-/// By the client's number.
+/// The key is the client's number of the statement.
 using statements_there = std::map<std::uint32_t, prepared_there>;
 
 /// Returns the number in a command about a prepared statement.

@@ -100,7 +100,7 @@ rights read_rights(const std::vector<sql_row>& rows) {
 std::string process_table(const process_list& x, bool is_mysql) {
   if (is_mysql)
     return mysql_process_table(x);
-  // The asker's connection may be newer than the list.
+  // The caller's connection may be newer than the list.
   return fmt::format(
     "SELECT ID, USER, HOST, DB, COMMAND, TIME, STATE, INFO, TIME_MS, STAGE, MAX_STAGE, "
     "PROGRESS, MEMORY_USED, MAX_MEMORY_USED, EXAMINED_ROWS, QUERY_ID, INFO_BINARY, TID "

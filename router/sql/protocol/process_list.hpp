@@ -1,4 +1,4 @@
-/// The clients of all nodes: their numbers, and how a client sees them.
+/// SHOW PROCESSLIST and connection ids ("numbers") for the SQL clients of all nodes.
 ///
 /// Each node has a range of numbers. All of them are above those that a server gives its own
 /// connections, which are in the same list.
@@ -20,7 +20,7 @@ inline constexpr std::uint32_t first_number = 1U << 30;
 inline constexpr std::uint32_t range_size = 1U << 20;  ///< More than `sql.clients_max`.
 inline constexpr std::uint32_t range_count = 1U << 10; ///< All numbers are below 2^31.
 
-/// So much of a statement is in the list.
+/// The process list cuts statements to this length.
 inline constexpr std::size_t listed_bytes_max = 1'024;
 
 /// The range of a node. It depends on other nodes only if their hashes collide.
@@ -33,21 +33,21 @@ struct client_row {
   std::string host{};
   std::string database{};
   bool is_executing = false;
-  std::uint64_t milliseconds = 0; ///< Since its last command has begun or ended.
+  std::uint64_t milliseconds = 0; ///< The time since its last command has begun or ended.
   std::string statement{};
   std::uint32_t thread = 0; ///< Its connection at the master. 0: none.
-  std::string slave{};      ///< That executes its statement.
+  std::string slave{};      ///< The slave that executes its statement.
 };
 
 struct process_list {
   std::vector<client_row> clients{};
   std::vector<std::uint32_t> threads{}; ///< The ports' connections at the master.
-  std::optional<std::string> only_of{}; ///< The asker may not see other users.
+  std::optional<std::string> only_of{}; ///< The caller may not see other users.
 };
 
 /// Asks ports for their clients.
 struct clients_query {
-  std::string servers{}; ///< Ports before other servers do not answer.
+  std::string servers{}; ///< Ports in front of other servers do not answer.
   std::string master{};
   std::optional<kill_request> kill{};   ///< Ends these clients, and lists only them.
   std::optional<std::string> only_of{}; ///< Clients of other users are not ended.
@@ -66,7 +66,7 @@ struct rights {
 /// A query with the columns of `information_schema.processlist`, for the master.
 [[nodiscard]] std::string process_table(const process_list& x, bool is_mysql = false);
 
-/// The same for SHOW PROCESSLIST.
+/// Returns the query that replaces SHOW PROCESSLIST.
 [[nodiscard]] std::string
 show_process_list(const process_list& x, bool is_full, bool is_mysql = false);
 

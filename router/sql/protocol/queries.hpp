@@ -1,5 +1,5 @@
-/// The queries with which the port looks at servers, in both dialects. Their columns have
-/// the same names in both.
+/// The queries with which the SQL port checks the health and the position of servers. Their columns
+/// have the same names for MariaDB and MySQL.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -22,14 +22,14 @@ namespace troupe::sql {
 [[nodiscard]] server_info
 read_server_info(const sql_row& row, sql_dialect dialect, std::string version);
 
-/// The second one. There is one row for each master that the server follows.
+/// The second query of a check. There is one row for each master that the server follows.
 [[nodiscard]] std::string_view replication_query(sql_dialect x);
 void read_replication(const std::vector<sql_row>& rows, server_info& to);
 
 /// The right that it needs.
 [[nodiscard]] std::string_view replication_right(sql_dialect x);
 
-/// Its result changes when a MySQL server defines a table or a view. MariaDB has such a
+/// The result of this query changes when a MySQL server defines a table or a view. MariaDB has such a
 /// column in the first query.
 [[nodiscard]] std::string_view mysql_definitions_query();
 
@@ -48,6 +48,7 @@ wait_query(sql_dialect dialect, const position& x, duration within);
 /// Whether the result of that query proves that there are none.
 [[nodiscard]] bool has_nothing_hidden(const std::optional<std::vector<sql_row>>& rows);
 
+/// Queries the position of the master, before reads that must see all writes.
 class master_position {
 public:
   /// A master that does not log what it had replicated has that in the second position only.

@@ -1,5 +1,5 @@
-/// The whole answer to one statement, with the definitions of its columns. `table.hpp` is
-/// simpler, if the names of the columns suffice.
+/// Reads and writes complete results of the MySQL text protocol: as `query_result` with the
+/// definitions of the columns, or as `sql_row`s by column name.
 #pragma once
 
 #include "actors/base/text.hpp"
@@ -16,12 +16,12 @@ namespace troupe::sql {
 
 struct column_definition {
   std::string schema{};
-  std::string table{}; ///< Its alias.
+  std::string table{}; ///< The alias of `own_table`.
   std::string own_table{};
-  std::string name{}; ///< Its alias.
+  std::string name{}; ///< The alias of `own_name`.
   std::string own_name{};
-  std::optional<std::string> extended{}; ///< For clients with `feature_extended_types`.
-  std::uint16_t collation = 0;           ///< Of the values as they are sent. 63: bytes.
+  std::optional<std::string> extended{}; ///< Needs `feature_extended_types`.
+  std::uint16_t collation = 0; ///< Applies to the values as they are sent. 63: bytes.
   std::uint32_t length = 0;
   std::uint8_t type = 0;
   std::uint16_t flags = 0;
@@ -60,13 +60,13 @@ using sql_row = std::map<std::string, std::string, std::less<>>;
 /// row. Returns none if the answer is an error or malformed; no rows if it has no result.
 [[nodiscard]] std::optional<std::vector<sql_row>> read_sql_rows(std::string_view answer);
 
-/// Such an answer with only the rows whose first column has this value.
+/// Returns the answer with only the rows whose first column has this value.
 [[nodiscard]] std::string filter_rows(std::string_view answer, std::string_view value);
 
 /// The value of a column, or empty.
 [[nodiscard]] std::string value_of(const sql_row& row, std::string_view column);
 
-/// The same as a number. None if it is something else.
+/// Returns the value of a column as a number, or nothing if it is no number.
 template <class Number>
 [[nodiscard]] std::optional<Number>
 number_of(const sql_row& row, std::string_view column) {

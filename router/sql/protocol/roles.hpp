@@ -1,5 +1,5 @@
-/// The roles of the servers in a supervised group, as the catalog publishes them under the
-/// key `sql/<group>/roles`. `roles_wire.hpp` reads and writes them.
+/// Which servers of a supervised SQL group are master and slaves, as the catalog publishes it under
+/// the key `sql/<group>/roles`. roles_wire.cpp has the functions.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -17,16 +17,16 @@ struct published_roles {
   enum class state : std::uint8_t {
     serving,
     switching, ///< Another server becomes the master. New statements wait.
-    lost,      ///< As `switching`, until somebody acts: see `failure`.
+    lost,      ///< There is no master until an operator acts: see `failure`.
   };
 
   std::uint64_t epoch = 0; ///< Increases with each switch of the master.
   state what = state::serving;
   std::vector<actors::address> servers{};  ///< All members of the group.
   std::optional<actors::address> master{}; ///< None unless `serving`.
-  /// Those that are, or will be, slaves of the master. Some of them may be late or down.
+  /// The servers that are, or will be, slaves of the master. Some of them may be late or down.
   std::vector<actors::address> readers{};
-  std::string failure{};     ///< For people, if `lost`.
+  std::string failure{};     ///< Explains `lost` to operators.
   bool checks_hosts = false; ///< The default of `sql.check_hosts` for this group.
   bool operator==(const published_roles&) const = default;
 };

@@ -16,7 +16,7 @@ class server_login {
 public:
   /// What follows a packet of the server. If all is empty, another packet does.
   struct output {
-    std::optional<std::string> payload{}; ///< For the server.
+    std::optional<std::string> payload{}; ///< The packet to send to the server.
     std::optional<sql_error> failure{};
     bool is_done = false;
   };

@@ -1,4 +1,5 @@
-/// What a client's connection has set up, and which server may execute its next command.
+/// The session state of a SQL client, and which server may execute its next command. The *writer*
+/// is its connection to the master, and the *reader* that to a slave.
 ///
 /// A client has one session. It uses up to two connections to servers, one to the master
 /// and one to a slave, which may change between two commands. The session knows its state
@@ -49,10 +50,10 @@ struct connection_state {
   std::uint64_t insert_id = 0;      ///< The value of LAST_INSERT_ID().
   std::uint64_t transaction = 0;    ///< The session's number of it. 0: none is open.
   std::uint64_t last_statement = 0; ///< The session's number of it. 0: one of troupe.
-  std::uint64_t last_select = 0;    ///< The same for the one that has set FOUND_ROWS().
+  std::uint64_t last_select = 0;    ///< The statement that has set FOUND_ROWS().
   std::string login_results{}; ///< `character_set_results` after the login, if known.
   std::optional<std::string>
-    login_names{}; ///< The same for MySQL, as `SET NAMES` takes it.
+    login_names{}; ///< MySQL's character set of the login, as `SET NAMES` takes it.
   statements_there statements{};
   bool is_new = true;              ///< It has the present global settings.
   bool is_writable = false;        ///< It has seen that its server is not read-only.
@@ -83,7 +84,7 @@ struct request {
   statement_info what{};
   answer_kind answer = answer_kind::result;
   std::uint32_t prepared = 0; ///< The client's number of the statement.
-  bool is_whole = true;       ///< Otherwise it is too long to be repeated.
+  bool is_whole = true;       ///< False: the command is too long to be repeated.
   bool is_bound = false;      ///< The server keeps rows or parameters of it.
 
   /// Filled in by the caller:
@@ -122,22 +123,22 @@ struct setup_step {
     warnings, ///< Gives the connection those of the session.
     client_tracking,
     read_tracking,
-    read_results, ///< Their collation.
+    read_results, ///< Reads the collation of results.
     read_warnings,
     read_found_rows,
     read_locks,
     read_login,   ///< The character set that MySQL has taken from the login.
     login_names,  ///< Sets it again.
-    late_reports, ///< Those that MySQL has held back.
+    late_reports, ///< Gets the reports that MySQL has held back.
     audit,        ///< Looks for what the server has not reported.
   };
   kind what{};
   std::string payload;
   answer_kind answer = answer_kind::result;
   std::uint32_t statement = 0; ///< The client's number.
-  std::size_t rewritten = 0;   ///< As in `prepared_there`.
-  sql::settings settings{};    ///< That the connection has afterwards.
-  bool saves = false;          ///< As for `next_chore`.
+  std::size_t rewritten = 0;   ///< The hash of the rewritten text.
+  sql::settings settings{};    ///< The connection has these afterwards.
+  bool saves = false;          ///< Another client is about to get the connection.
 };
 
 /// What follows when the connection of a request is lost.
@@ -150,7 +151,7 @@ enum class recovery : std::uint8_t {
 
 /// What a session begins with.
 struct session_start {
-  std::uint32_t client = 0; ///< Its number, which is not 0.
+  std::uint32_t client = 0; ///< The connection id, which is not 0.
   std::string database{};
   bool takes_many = false;
   bool reads_reports = false; ///< The client has CLIENT_SESSION_TRACK.
@@ -244,7 +245,7 @@ public:
   /// @param sent the server may have executed the request.
   [[nodiscard]] recovery after_loss(const request& x, bool sent, sql::side side) const;
 
-  /// As `after_loss`, if the master has answered that it is read-only.
+  /// Like `after_loss`, if the master has answered that it is read-only.
   [[nodiscard]] recovery after_read_only(const request& x, const answer_end& out) const;
 
   /// The chores roll it back.
@@ -419,7 +420,7 @@ private:
   void take_rows(
     const setup_step& x, const std::vector<sql_row>& rows, connection_state& there);
   void take_results(const setup_step& x, const sql_row& row, connection_state& there);
-  /// For a step that asks for rows.
+  /// Takes the answer to a step that asks for rows.
   void take_answer(
     const setup_step& x, std::string_view bytes, connection_state& there, sql::side side);
   void take_warnings(std::string_view bytes);
@@ -443,7 +444,7 @@ private:
     const request& x, const answer_end& out, const connection_state& there);
   void take_late_reports(const answer_end& out, connection_state& there);
 
-  session_start start_; // With the present values.
+  session_start start_; // Is updated with the current values.
   tracking first_tracking_;
   std::uint64_t id_;
   bool is_name_of_login_ = true; // The database is in the character set of the client.

@@ -51,15 +51,15 @@ results_setting(std::string_view charset, std::string_view collation);
 
 /// What a client has asked its server to report (`session_track_*`).
 struct tracking {
-  std::string variables; ///< With commas, or "*".
+  std::string variables; ///< A list with commas, or "*".
   bool database = false;
   bool state = false;
   std::string transactions = "OFF";
-  std::string gtids{}; ///< Empty before MariaDB. `assignments` leaves it out.
+  std::string gtids{}; ///< Empty for MariaDB. `assignments` leaves it out.
 
   [[nodiscard]] bool reports(std::string_view variable) const;
 
-  /// For `SET`, without a comma before it.
+  /// Returns the assignments for `SET`, without a leading comma.
   [[nodiscard]] std::string assignments() const;
   bool operator==(const tracking&) const = default;
 };

@@ -1,4 +1,4 @@
-/// Finds out from the words of a statement what it may need and change.
+/// Classifies a SQL statement for read/write splitting: what it may need and change.
 ///
 /// There is no parser. Only a `SELECT` without anything unknown in it is safe for a slave,
 /// so a word that is misunderstood sends the statement to the master.
@@ -18,7 +18,7 @@ namespace troupe::sql {
 enum class verb : std::uint8_t {
   other,
   select,
-  show, ///< Also DESCRIBE and EXPLAIN.
+  show, ///< SHOW, DESCRIBE and EXPLAIN.
   write,
   set,
   use,
@@ -26,20 +26,20 @@ enum class verb : std::uint8_t {
   begin,
   commit,
   rollback,
-  savepoint,   ///< Also its release, and a rollback to it.
+  savepoint,   ///< SAVEPOINT, RELEASE and ROLLBACK TO.
   diagnostics, ///< SHOW WARNINGS, GET DIAGNOSTICS and the like.
   kill,
 };
 
 /// What else it contains. These are bits.
 enum trait : std::uint32_t {
-  trait_of_master = 1U << 0,     ///< A question about the server, for example.
-  trait_calls_routine = 1U << 1, ///< Or a function that troupe does not know.
+  trait_of_master = 1U << 0,     ///< A query about the server, for example.
+  trait_calls_routine = 1U << 1, ///< An unknown function counts, too.
   trait_pins = 1U << 2,          ///< It leaves state that no other connection can get.
   trait_sets_role = 1U << 3,     ///< Not even a reset ends a role.
   trait_locks_tables = 1U << 4,
   trait_unlocks_tables = 1U << 5,
-  trait_locks_rows = 1U << 6,      ///< So it reads the newest rows, and no snapshot.
+  trait_locks_rows = 1U << 6,      ///< It reads the newest rows, and no snapshot.
   trait_named_lock = 1U << 7,      ///< It takes or releases one.
   trait_for_next = 1U << 8,        ///< SET TRANSACTION
   trait_for_itself = 1U << 9,      ///< SET STATEMENT ... FOR
@@ -53,16 +53,16 @@ enum trait : std::uint32_t {
   trait_asks_clients = 1U << 17,     ///< The process list.
   trait_selects = 1U << 18,          ///< It changes FOUND_ROWS().
   trait_counts_otherwise = 1U << 19, ///< FOUND_ROWS() is not the number of its rows.
-  trait_next_value = 1U << 20,       ///< Of a sequence.
+  trait_next_value = 1U << 20,       ///< It advances a sequence.
   trait_last_value = 1U << 21,
   trait_many = 1U << 22,    ///< Several statements.
   trait_defines = 1U << 23, ///< CREATE, ALTER, DROP or RENAME.
   trait_takes_snapshot = 1U << 24,
   trait_has_from = 1U << 25,   ///< It reads tables, perhaps derived ones.
   trait_sets_reads = 1U << 26, ///< It assigns `@troupe_reads`.
-  trait_asks_owner = 1U << 27, ///< Of a named lock.
+  trait_asks_owner = 1U << 27, ///< It asks who has a named lock.
   trait_shows_errors = 1U << 28,
-  trait_defines_table = 1U << 29, ///< Or a view, an index or a sequence.
+  trait_defines_table = 1U << 29, ///< Views, indexes and sequences count, too.
   trait_defines_database = 1U << 30,
 };
 
@@ -79,7 +79,7 @@ struct statement_info {
   /// What a `SELECT` reads, except the tables that describe the server.
   std::vector<table_name> tables{};
   std::vector<std::uint64_t> routines{}; ///< The `sql_id` of their names.
-  std::optional<read_freshness> hint{};  ///< From a comment.
+  std::optional<read_freshness> hint{};  ///< A comment has asked for this level.
 
   /// For `trait_sets_reads`: the new text, empty for NULL. None if it is not a level.
   std::optional<std::string> reads{};

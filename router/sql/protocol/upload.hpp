@@ -1,4 +1,4 @@
-/// Finds commands in what a client sends, and the end of what is too large to be kept.
+/// Buffers the input of a MySQL client, and finds the end of a command or file that is streamed.
 #pragma once
 
 #include <cstddef>
@@ -37,8 +37,8 @@ private:
 class upload {
 public:
   enum class ending : std::uint8_t {
-    short_packet, ///< Of a command: the first packet that is not full.
-    empty_packet, ///< Of a file.
+    short_packet, ///< A command ends with the first packet that is not full.
+    empty_packet, ///< A file ends with an empty packet.
   };
 
   /// `first`: the number that the server expects of the first packet.
@@ -62,8 +62,8 @@ private:
   ending how_ = ending::short_packet;
   bool ended_ = true;
   std::string header_;
-  std::size_t rest_ = 0; // Of the present packet.
-  bool is_last_ = false; // The present packet is.
+  std::size_t rest_ = 0; // The missing bytes of the current packet.
+  bool is_last_ = false; // The current packet is the last one.
   std::uint8_t last_number_ = 0;
 };
 

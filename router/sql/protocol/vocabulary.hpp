@@ -1,4 +1,4 @@
-/// The keywords and functions of the servers. Each `id` is an `sql_id`.
+/// The keywords and built-in functions of MariaDB and MySQL. An `id` is a word's hash, `sql_id`.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace troupe::sql {
 
 enum class function : std::uint8_t {
   unknown,   ///< It may be a stored one.
-  pure,      ///< Or a type or a keyword. The present time counts as constant.
+  pure,      ///< Includes types and keywords. The current time counts as constant.
   varying,   ///< Two calls, or two servers, may give different results.
   aggregate, ///< Its result does not depend on the order of the rows.
   ordered_aggregate,

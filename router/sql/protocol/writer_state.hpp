@@ -1,5 +1,5 @@
-/// What only a session's connection to the master has, and what has to be read from it. All of
-/// this ends with that connection.
+/// The state of a SQL session that only its connection to the master (the *writer*) has, and that
+/// ends with it. A *chore* is a query between two commands that reads such state.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 
 namespace troupe::sql {
 
-/// For how long no other connection can take its place.
+/// Says for how long the session is pinned to its connection.
 enum class pin : std::uint8_t { none, until_reset, for_good };
 
 enum class session_clock : std::uint8_t {
@@ -28,9 +28,9 @@ public:
   enum kind : std::uint8_t {
     report = 1,   ///< The status and the settings.
     tracking = 2, ///< The client's `session_track_*`.
-    results = 4,  ///< Their collation.
+    results = 4,  ///< The collation of results.
     locks = 8,
-    audit = 16, ///< Before a slave may read.
+    audit = 16, ///< A search for hidden state, before a slave may read.
     save = 32,  ///< An audit before another client may have the connection.
   };
 
@@ -57,7 +57,7 @@ struct writer_state {
   sql::pin pinned = sql::pin::none;
   held_locks locks{};
   session_clock clock = session_clock::running;
-  bool keeps_next = false; ///< Since SET TRANSACTION.
+  bool keeps_next = false; ///< SET TRANSACTION waits for its transaction.
 
   /// Prepared statements whose parameters, rows or only text the server has.
   std::set<std::uint32_t> unfinished{};

@@ -1,4 +1,4 @@
-/// Converts rows in text to the rows of a prepared statement.
+/// Converts rows of the MySQL text protocol to the binary rows of a prepared statement.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-/// Turns the execution of a prepared statement into a text, so that its key can be found.
+/// Turns the execution of a prepared statement into SQL text, to find its sharding key.
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
@@ -18,7 +18,7 @@ namespace troupe::sql {
 struct parameter_state {
   std::uint16_t count = 0;
   std::string types{}; ///< Two bytes each. Clients send them only when they change.
-  std::map<std::uint16_t, std::string> long_data{}; ///< By the number of the parameter.
+  std::map<std::uint16_t, std::string> long_data{}; ///< The key is the parameter's index.
 };
 
 /// Returns the statement with a literal in place of each `?`: one text for COM_STMT_EXECUTE,

@@ -1,4 +1,4 @@
-/// Makes one answer for the client of the answers of several statements, while they pass.
+/// Streams the answers of several slots (shards) to a SQL client as one answer.
 ///
 /// It numbers the packets, and hides the schemas of slots in definitions of columns and in
 /// errors. It keeps no more than one packet, and passes long rows on in parts unless it has to
@@ -25,12 +25,13 @@ struct relay_options {
   /// answer has no rows, it is left out as a whole, unless it is the last part or an error.
   bool continues = false;
 
-  /// Otherwise the end is left out, and its warnings are added to that of the last part.
+  /// False: the end is left out, and its warnings are added to that of the last part.
   bool is_last = true;
 
   bool has_more = false;  ///< The end says that the result of another statement follows.
   bool to_binary = false; ///< Rows in text become those of a prepared statement.
-  const std::vector<std::string>* names = nullptr; ///< For a result with as many columns.
+  const std::vector<std::string>* names
+    = nullptr;                 ///< Rename the columns, if the counts match.
   std::uint64_t insert_id = 0; ///< Replaces that of an OK which has affected rows. 0: no.
 
   /// Replace those bits of each status that `status_mask` has.
@@ -61,10 +62,10 @@ public:
   /// The error that has ended the present part. The client has got it.
   [[nodiscard]] const std::optional<sql_error>& failure() const;
 
-  /// Of the present result, over all its parts.
+  /// Counts the rows of the present result, over all its parts.
   [[nodiscard]] std::uint64_t rows() const;
 
-  /// Of the present part alone.
+  /// Counts the warnings of the present part alone.
   [[nodiscard]] std::uint16_t warnings() const;
 
   /// Whether the client has got anything of the present part.

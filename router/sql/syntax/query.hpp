@@ -16,7 +16,7 @@ namespace troupe::sql::planning {
 
 struct named_table {
   range words{};
-  std::string_view database{}; ///< Also if it is not written.
+  std::string_view database{}; ///< The current database, if none is written.
   std::string_view name{};
   const table_layout* layout = nullptr; ///< Null for an ordinary table.
 
@@ -53,7 +53,7 @@ struct table_names {
 /// What a FROM names.
 struct table_source {
   named_table table{};      ///< No words for a derived table, a CTE or JSON_TABLE.
-  std::string_view alias{}; ///< Or its name.
+  std::string_view alias{}; ///< The table's name, if it has no alias.
   std::size_t block = 0;
   std::size_t inner = no_index; ///< The block of a derived table that has only one.
   bool has_alias = false;
@@ -74,9 +74,9 @@ struct block {
   range words{};
   scope outer{};
   std::size_t owner = no_index; ///< The derived table whose `inner` it is.
-  range sources{};              ///< With those of the blocks within its FROM.
-  std::size_t source_count = 0; ///< Without those.
-  range list{};                 ///< Of SELECT or RETURNING.
+  range sources{};              ///< Includes the sources of the blocks within its FROM.
+  std::size_t source_count = 0; ///< Counts only its own sources.
+  range list{};                 ///< The items of SELECT or RETURNING.
   range from{};
   range where{};
   range group{};
@@ -88,7 +88,7 @@ struct block {
   bool is_distinct = false;
   bool has_aggregate = false;
   bool has_rollup = false;
-  bool has_window = false; ///< Or ROWNUM().
+  bool has_window = false; ///< ROWNUM() counts, too.
   bool has_limit = false;
 };
 
@@ -112,9 +112,9 @@ struct call {
 };
 
 struct insertion {
-  std::size_t head_end = 0; ///< Behind the table and its partitions.
-  range columns{};          ///< With the brackets.
-  std::vector<range> rows;  ///< With ROW and the brackets.
+  std::size_t head_end = 0; ///< The token behind the table and its partitions.
+  range columns{};          ///< Includes the brackets.
+  std::vector<range> rows;  ///< Each includes ROW and the brackets.
   range set{};
   range select{};
   std::string_view row_alias{};
@@ -128,16 +128,16 @@ struct query {
 
   kind what = kind::select;
   std::vector<table_source> sources; ///< The table of an INSERT is the first one.
-  std::vector<block> blocks;         ///< In the order of their first words.
+  std::vector<block> blocks;         ///< Sorted by their first tokens.
   std::vector<row_condition> conditions;
-  std::vector<call> calls; ///< Of functions that are not pure, and of DATABASE().
+  std::vector<call> calls; ///< The calls of impure functions and of DATABASE().
   std::vector<std::size_t> qualifiers; ///< The databases in names of columns.
   std::vector<named_table> sequences;
   std::vector<range> removed; ///< The tables before the FROM or USING of a DELETE.
-  range assignments{};        ///< Of UPDATE, or ON DUPLICATE KEY UPDATE.
+  range assignments{};        ///< The list of UPDATE, or ON DUPLICATE KEY UPDATE.
   planning::insertion insertion{};
   std::size_t main = 0;  ///< The block of a write.
-  bool has_into = false; ///< Or PROCEDURE.
+  bool has_into = false; ///< PROCEDURE counts, too.
   bool has_lock = false;
 
   /// The block that has exactly these words, or `no_index`.

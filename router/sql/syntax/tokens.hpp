@@ -1,4 +1,4 @@
-/// The words of one statement, with their brackets matched.
+/// The tokens ("words") of one SQL statement with matched brackets, for the parser and planner.
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
@@ -33,13 +33,13 @@ struct keyword {
 };
 
 struct matched_token {
-  std::uint64_t id = 0; ///< As in `lexeme`, but 0 for the parts of a name with dots.
+  std::uint64_t id = 0; ///< `lexeme::id`, but 0 for the parts of a name with dots.
   std::uint32_t begin = 0;
   std::uint32_t end = 0;
-  std::uint32_t partner = 0; ///< Of an opening bracket. Otherwise its own index.
+  std::uint32_t partner = 0; ///< The index of its closing bracket, or else its own.
   lexeme::kind what = lexeme::kind::end;
   bool opens_query = false; ///< A bracket around a query.
-  bool is_in_code = false;  ///< Within `/*! ... */`.
+  bool is_in_code = false;  ///< The token is within `/*! ... */`.
 };
 
 /// An index beyond the words, also `0 - 1`, stands for the end.
@@ -84,7 +84,7 @@ public:
   [[nodiscard]] std::string_view raw(std::size_t i) const { return raw({i, i + 1}); }
   [[nodiscard]] std::string_view raw(range x) const;
 
-  /// Without quotes. For a variable, also without `@` and scope.
+  /// Returns the token without quotes, and a variable without `@` and scope.
   [[nodiscard]] std::string_view name(std::size_t i) const;
 
   /// The bytes that a text in quotes stands for.
@@ -95,7 +95,7 @@ public:
     return i < size() ? all_[i].partner + std::size_t{1} : i + 1;
   }
 
-  /// The same, but it also passes `CASE ... END` and `INTERVAL ... DAY`.
+  /// Like `after`, but also passes `CASE ... END` and `INTERVAL ... DAY`.
   [[nodiscard]] std::size_t after_operand(std::size_t i, std::size_t end) const;
 
   /// The first such word outside of brackets, or `x.end`.
@@ -119,11 +119,11 @@ public:
   /// The statement without its `;`.
   [[nodiscard]] std::string_view text() const { return text_; }
 
-  /// The same without the marks of `/*! ... */`, and without the code that is skipped.
+  /// Returns the statement without the marks of `/*! ... */`, and without the code that is skipped.
   [[nodiscard]] std::string text_without_marks() const;
 
   [[nodiscard]] const sql::syntax& syntax() const { return syntax_; }
-  [[nodiscard]] std::size_t length() const { return length_; } ///< As in `plan`.
+  [[nodiscard]] std::size_t length() const { return length_; } ///< Includes the `;`.
   [[nodiscard]] bool has_code() const { return has_code_; }
 
   /// Quotes, comments and brackets are closed, and there is no `;` within it.
@@ -143,7 +143,7 @@ private:
   std::string_view text_;
   sql::syntax syntax_;
   std::vector<matched_token> all_;                   // The last one is the end.
-  mutable std::map<std::size_t, std::string> names_; // Those with a quote in them.
+  mutable std::map<std::size_t, std::string> names_; // Caches unescaped names.
   std::size_t open_ = no_index;                      // The innermost open bracket.
   std::size_t length_ = 0;
   bool has_code_ = false;
