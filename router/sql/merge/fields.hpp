@@ -68,8 +68,8 @@ struct field {
   form how = form::number;
   std::string type{};      ///< Empty: the least one that has room for the values.
   std::string collation{}; ///< Only `hex` uses it.
-  std::optional<std::size_t>
-    scale{}; ///< The least one of a DECIMAL. None: integers will do.
+  /// The least one of a DECIMAL. None: integers will do.
+  std::optional<std::size_t> scale{};
 
   // What `write_rows` has seen.
   std::size_t length = 0; ///< The most digits before the point, or the most characters.

@@ -49,8 +49,8 @@ struct merge_round {
   };
   where at = where::slots;
   slot_text text;
-  std::size_t bytes_max
-    = 0; ///< Limits the answers together. Beyond it: `merge_too_large`.
+  /// Limits the answers together. Beyond it: `merge_too_large`.
+  std::size_t bytes_max = 0;
 };
 
 class merge {

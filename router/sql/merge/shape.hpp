@@ -60,8 +60,8 @@ private:
   const std::vector<select_item>& items_;
   const known_columns& columns_;
   std::map<std::string, tokens> by_name_;
-  std::map<std::string, tokens>
-    by_column_; // Items that are columns, whatever their alias.
+  // Items that are columns, whatever their alias.
+  std::map<std::string, tokens> by_column_;
   std::map<std::string, tokens> grouped_;
   std::set<std::string> united_; // The columns of USING.
   bool is_natural_ = false;
@@ -80,8 +80,8 @@ struct operand {
 
   std::string text{};
   kind what = kind::plain;
-  std::optional<std::size_t>
-    item{};               ///< The column of the answer that has this expression.
+  /// The column of the answer that has this expression.
+  std::optional<std::size_t> item{};
   bool is_column = false; ///< It is a column, or MIN or MAX of one.
   bool has_aggregate = false;
   bool is_grouped = false; ///< The slots group by it.
@@ -133,14 +133,14 @@ struct shape {
   /// a slot is a row of the answer.
   bool regroups = false;
   bool is_one_group = false; ///< It regroups without GROUP BY.
-  bool groups_finer
-    = false; ///< The slots also group by the arguments of DISTINCT aggregates.
+  /// The slots also group by the arguments of DISTINCT aggregates.
+  bool groups_finer = false;
   bool has_join = false;
   bool has_groups = false; ///< It has GROUP BY or aggregates.
 
   std::vector<operand> operands{};
-  std::vector<std::optional<formula>>
-    outputs{};                       ///< One for each item. None: as in its slot.
+  /// One for each item. None: as in its slot.
+  std::vector<std::optional<formula>> outputs{};
   std::vector<std::size_t> groups{}; ///< Operands, if it regroups.
   std::optional<formula> having{};
   std::vector<formula> distinct{};

@@ -117,8 +117,8 @@ struct plan {
   std::optional<slot_text> in_any_slot{};
 
   std::uint64_t id_count = 0; ///< Counts the ids that troupe generates.
-  std::uint64_t highest_id
-    = 0; ///< The highest id that the client has given to a row of `tables[0]`.
+  /// The highest id that the client has given to a row of `tables[0]`.
+  std::uint64_t highest_id = 0;
   slots_by_id given_ids{};
 
   bool writes = false;         ///< It may change rows.

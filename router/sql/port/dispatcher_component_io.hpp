@@ -31,8 +31,8 @@ struct current_command {
   command kind = command::ping;
   std::string payload; ///< Only the beginning of a long command.
   std::size_t size = 0;
-  prepared_statements::entry* prepared
-    = nullptr; ///< The statement that it names, if any.
+  /// The statement that it names, if any.
+  prepared_statements::entry* prepared = nullptr;
   bool is_interrupted = false;
 
   [[nodiscard]] bool is_whole() const { return size == payload.size(); }
@@ -42,8 +42,8 @@ struct current_statement {
   std::string_view text{}; ///< Includes the statements that follow.
   bool is_payload = false; ///< The command can be forwarded as it is.
   time_point since{};
-  std::size_t touched_before
-    = 0; ///< Counts the schemas that the transaction had used before.
+  /// Counts the schemas that the transaction had used before.
+  std::size_t touched_before = 0;
   std::optional<std::uint64_t> first_id{};
   std::optional<std::uint64_t> insert_id{};
   std::shared_ptr<id_claim> claim{};
@@ -51,8 +51,8 @@ struct current_statement {
   bool has_listed = false; ///< The groups have been asked for their schemas.
   bool has_sent = false;   ///< The client has a part of the answer.
   bool uses_relay = false;
-  bool holds_answer
-    = false; ///< The answer waits until the steps after it have succeeded.
+  /// The answer waits until the steps after it have succeeded.
+  bool holds_answer = false;
   std::optional<sql_error> swallowed{}; ///< An error that the client has not got yet.
   command_ending ending{};
   query_result warnings{};

@@ -47,8 +47,8 @@ private:
 /// The ids that a statement is about to write. No look-up finds their rows yet.
 struct id_claim {
   slots_by_id given;
-  std::map<std::uint64_t, std::uint64_t>
-    generated; ///< The first id of each range, by its last.
+  /// The first id of each range, by its last.
+  std::map<std::uint64_t, std::uint64_t> generated;
 
   /// Whether the statement may write one of these ids to another slot.
   [[nodiscard]] bool contests(const slots_by_id& ids) const;
@@ -57,8 +57,8 @@ struct id_claim {
 /// What a node knows about the ids of one table.
 struct table_ids {
   id_block block;
-  std::uint64_t floor
-    = 0; ///< Programs may give ids up to this one, so none of them is generated.
+  /// Programs may give ids up to this one, so none of them is generated.
+  std::uint64_t floor = 0;
   std::uint64_t settled = 0; ///< Given ids up to this one need no check at `map_version`.
   std::uint64_t map_version = 0;
   std::vector<std::weak_ptr<const id_claim>> claims;

@@ -43,8 +43,8 @@ private:
   void judge_function();
 
   branch* variables_at_ = nullptr; // The session's user variables are there.
-  bool has_listed_locks_
-    = false; // Any table locks come from LOCK TABLES, not from FLUSH.
+  // Any table locks come from LOCK TABLES, not from FLUSH.
+  bool has_listed_locks_ = false;
 };
 
 } // namespace troupe::sql

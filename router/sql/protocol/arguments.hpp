@@ -26,8 +26,8 @@ read_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t own);
 
 /// What a statement does with named locks.
 struct lock_calls {
-  std::vector<std::string>
-    names; ///< The arguments of GET_LOCK, as repeatable expressions.
+  /// The arguments of GET_LOCK, as repeatable expressions.
+  std::vector<std::string> names;
   bool has_unknown_name = false; ///< It depends on a row, for example.
   bool releases_all = false;     ///< After the last GET_LOCK.
 };

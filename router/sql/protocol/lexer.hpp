@@ -112,8 +112,8 @@ private:
   sql::syntax syntax_;
   bool is_in_code_ = false;
   bool is_cut_ = false;
-  const char* next_part_
-    = nullptr; // Points behind `name.`, where digits are a name, too.
+  // Points behind `name.`, where digits are a name, too.
+  const char* next_part_ = nullptr;
   std::optional<read_freshness> hint_;
 };
 

@@ -63,8 +63,8 @@ class mysql_login {
 public:
   struct client {
     login_reply login{};
-    std::string
-      challenge{}; ///< The proof in `login` answers it. Empty: a new one is needed.
+    /// The proof in `login` answers it. Empty: a new one is needed.
+    std::string challenge{};
     std::string address{};
     bool is_encrypted = false;
   };

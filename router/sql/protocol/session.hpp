@@ -52,8 +52,8 @@ struct connection_state {
   std::uint64_t last_statement = 0; ///< The session's number of it. 0: one of troupe.
   std::uint64_t last_select = 0;    ///< The statement that has set FOUND_ROWS().
   std::string login_results{}; ///< `character_set_results` after the login, if known.
-  std::optional<std::string>
-    login_names{}; ///< MySQL's character set of the login, as `SET NAMES` takes it.
+  /// MySQL's character set of the login, as `SET NAMES` takes it.
+  std::optional<std::string> login_names{};
   statements_there statements{};
   bool is_new = true;              ///< It has the present global settings.
   bool is_writable = false;        ///< It has seen that its server is not read-only.

@@ -30,8 +30,8 @@ struct relay_options {
 
   bool has_more = false;  ///< The end says that the result of another statement follows.
   bool to_binary = false; ///< Rows in text become those of a prepared statement.
-  const std::vector<std::string>* names
-    = nullptr;                 ///< Rename the columns, if the counts match.
+  /// Rename the columns, if the counts match.
+  const std::vector<std::string>* names = nullptr;
   std::uint64_t insert_id = 0; ///< Replaces that of an OK which has affected rows. 0: no.
 
   /// Replace those bits of each status that `status_mask` has.
