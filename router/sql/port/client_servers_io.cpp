@@ -118,9 +118,8 @@ server_chooser::server_chooser(
   executor& owner, servers& group, connection_pair& pair, request& current,
   connection_needs& wanted, bool uses_slaves)
     : owner_{owner}, servers_{group}, session_{owner.session()}, pair_{pair},
-      request_{current}, needs_{wanted}, uses_slaves_{
-                                           uses_slaves
-                                           || group.group().stops_administrators()} {}
+      request_{current}, needs_{wanted},
+      uses_slaves_(uses_slaves || group.group().stops_administrators()) {}
 
 server_chooser::slot* server_chooser::choose() {
   if (

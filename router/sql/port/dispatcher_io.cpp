@@ -33,8 +33,8 @@ void shrink_buffer(std::string& x) {
 dispatcher_component::dispatcher_component(dispatcher& owner)
     : owner_{owner}, groups_{owner.groups_}, command_{owner.command_},
       current_{owner.current_}, plan_{owner.plan_}, targets_{owner.targets_},
-      branches_{owner.branches_}, coordinator_{owner.coordinator_}, router_{
-                                                                      owner.router_} {}
+      branches_{owner.branches_}, coordinator_{owner.coordinator_},
+      router_(owner.router_) {}
 
 void dispatcher_component::route() { owner_.route(); }
 void dispatcher_component::answer(query_result x) { owner_.answer(std::move(x)); }
@@ -44,9 +44,8 @@ bool dispatcher_component::in_transaction() const { return owner_.in_transaction
 
 dispatcher::dispatcher(
   port_groups& groups, sql::servers& servers, executor_owner& client, login_info login)
-    : groups_{groups}, login_servers_{&servers}, client_{&client}, branches_{
-                                                                     *this, servers,
-                                                                     std::move(login)} {}
+    : groups_{groups}, login_servers_{&servers}, client_{&client},
+      branches_(*this, servers, std::move(login)) {}
 
 // -- for the client
 
@@ -125,8 +124,8 @@ void dispatcher::interrupt(bool with_connection) {
 
 void dispatcher::leave() {
   client_ = nullptr;
-  if (coordinator_
-        .is_committing()) // Otherwise locks would end early, or only some groups commit.
+  // Otherwise locks would end early, or only some groups commit.
+  if (coordinator_.is_committing())
     return;
   for (const auto& x : branches_.all())
     x->executor().leave();
@@ -308,6 +307,9 @@ void dispatcher::follow_plan() {
 }
 
 void dispatcher::execute_plan() {
+  const auto after_commit = [this](step then) {
+    coordinator_.commit_implicitly(branches_.home(), std::move(then));
+  };
   switch (plan_.what) {
     case kind::refused:
       return fail(plan_.why);
@@ -329,18 +331,15 @@ void dispatcher::execute_plan() {
     case kind::set_transactions:
       return coordinator_.set_write_scope();
     case kind::create_database:
-      return coordinator_.commit_implicitly(
-        branches_.home(), [this] { ddl_.create_database({}); });
+      return after_commit([this] { ddl_.create_database({}); });
     case kind::drop_database:
-      return coordinator_.commit_implicitly(
-        branches_.home(), [this] { ddl_.drop_database(); });
+      return after_commit([this] { ddl_.drop_database(); });
     case kind::show_databases:
       return ddl_.show_databases();
     case kind::accounts:
-      return coordinator_.commit_implicitly(
-        branches_.home(), [this] { ddl_.change_accounts(); });
+      return after_commit([this] { ddl_.change_accounts(); });
     case kind::define:
-      return coordinator_.commit_implicitly(branches_.home(), [this] { ddl_.define(); });
+      return after_commit([this] { ddl_.define(); });
     case kind::plain:
     case kind::use:
     case kind::set_role:
@@ -374,8 +373,8 @@ void dispatcher::pass(branch& to, std::string_view payload, step then) {
     [this] {
       uploaded_ = command_.size - command_.payload.size();
       current_.ending = active_->executor().ending();
-      if (
-        current_.uses_relay && relay_.failure()) // The relay may have refused the answer.
+      // The relay may have refused the answer.
+      if (current_.uses_relay && relay_.failure())
         current_.ending.error = relay_.failure()->code;
       branches_.last = std::exchange(active_, nullptr)->session().last_answer();
       std::exchange(after_pass_, {})();
@@ -437,9 +436,8 @@ void dispatcher::answer(query_result x) {
   const auto has_rows = !x.columns.empty();
   x.status = status();
   branches_.last.row_count = has_rows ? -1 : static_cast<std::int64_t>(x.affected);
-  if (
-    !targets_.empty()
-    || !current_.warnings.rows.empty()) // Otherwise a server keeps them, too.
+  // Otherwise a server keeps them, too.
+  if (!targets_.empty() || !current_.warnings.rows.empty())
     branches_.last.warnings = current_.saved_warnings();
   branches_.last_at = nullptr;
   current_.is_payload = false;

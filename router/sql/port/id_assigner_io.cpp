@@ -60,9 +60,8 @@ bool id_assigner::has_values(const plan& x, const step& again) {
   if (wanted.given.empty() && x.what != kind::needs_ids)
     return true;
   wanted.count = wanted.given.empty() ? x.id_count : 0;
-  if (
-    current_.claim
-    && current_.claim->contests(wanted.given)) // An earlier row of a bulk has it.
+  // An earlier row of a bulk has it.
+  if (current_.claim && current_.claim->contests(wanted.given))
     fail(sql_refusal(
       "This could write an id to two slots", "Give each row an id of its own"));
   else

@@ -209,9 +209,8 @@ branch* statement_router::choose_for_plain() {
   }
   if (first != nullptr)
     return first->branch;
-  if (
-    command_.prepared != nullptr
-    && current_.text.empty()) // Only its server has the long text.
+  // Only its server has the long text.
+  if (command_.prepared != nullptr && current_.text.empty())
     return branches_.branch_of(command_.prepared->group);
   if (plan_.uses_variables && variables_at_ != nullptr)
     return variables_at_;
