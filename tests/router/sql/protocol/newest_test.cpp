@@ -15,7 +15,7 @@ using namespace troupe::sql;
 namespace {
 
 /// What `x` makes of a result with this value.
-std::string newest_after(sql::newest& x, std::string_view value) {
+std::string newest_after(master_position& x, std::string_view value) {
   const auto eof = std::string_view{"\xfe\0\0\2\0", 5};
   const auto column = column_payload({.name = "p"});
   auto row = std::string{};
