@@ -1,8 +1,9 @@
 #include "router/sql/map/map.hpp"
 
-#include "router/sql/protocol/lexer.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <zlib.h>
@@ -10,9 +11,8 @@
 namespace troupe::sql {
 
 const table_column* table_layout::column(std::string_view name) const {
-  const auto found = std::ranges::find_if(columns, [name](const table_column& x) {
-    return x.name.size() == name.size() && sql_id(x.name) == sql_id(name);
-  });
+  const auto found = std::ranges::find_if(
+    columns, [name](const table_column& x) { return is_same_sql_column(x.name, name); });
   return found == columns.end() ? nullptr : &*found;
 }
 
@@ -22,17 +22,13 @@ const table_column* table_layout::id_column() const {
 }
 
 const sharded_database* sharding_map::find(std::string_view database) const {
-  const auto found = sharded.find(database);
-  return found == sharded.end() ? nullptr : &found->second;
+  return find_or_null(sharded, database);
 }
 
 const table_layout*
 sharding_map::find(std::string_view database, std::string_view table) const {
   const auto* all = find(database);
-  if (all == nullptr)
-    return nullptr;
-  const auto found = all->tables.find(table);
-  return found == all->tables.end() ? nullptr : &found->second;
+  return all == nullptr ? nullptr : find_or_null(all->tables, table);
 }
 
 std::string_view sharding_map::group_of(std::string_view schema) const {
@@ -55,7 +51,7 @@ std::vector<std::string> sharding_map::schemas_of(std::string_view database) con
   for (std::uint32_t i = 0; i < all->slots; ++i)
     result.push_back(slot_schema(database, i, all->slots));
   for (const auto& x : all->tables)
-    if (!x.second.schema.empty() && std::ranges::count(result, x.second.schema) == 0)
+    if (!x.second.schema.empty() && !has_element(result, x.second.schema))
       result.push_back(x.second.schema);
   return result;
 }
@@ -125,7 +121,7 @@ std::string trial_schema(std::string_view database) {
   return fmt::format("{}__try", database);
 }
 
-std::uint32_t sql_slot_of(std::string_view key, std::uint32_t slots) {
+std::uint32_t slot_of_key(std::string_view key, std::uint32_t slots) {
   const auto* bytes = static_cast<const Bytef*>(static_cast<const void*>(key.data()));
   return static_cast<std::uint32_t>(::crc32_z(0, bytes, key.size()) % slots);
 }
@@ -135,6 +131,27 @@ std::string quoted_name(std::string_view name) {
   for (const auto x : name)
     result.append(x == '`' ? 2 : 1, x);
   return result + '`';
+}
+
+slot_text::slot_text(std::string text, std::string_view schema, const sql::syntax& syntax)
+    : text_{std::move(text)}, name_bytes_{schema.size()} {
+  auto words = lexer{text_, syntax};
+  auto before = lexeme{};
+  for (auto x = words.next(); x.what != lexeme::kind::end; x = words.next()) {
+    if (x.is(".") && before.what == lexeme::kind::quoted && before.inner == schema)
+      names_.push_back(static_cast<std::size_t>(before.inner.data() - text_.data()));
+    before = x;
+  }
+}
+
+std::string slot_text::in(std::string_view schema) const {
+  auto result = std::string{};
+  auto done = std::size_t{0};
+  for (const auto at : names_) {
+    result.append(text_, done, at - done).append(schema);
+    done = at + name_bytes_;
+  }
+  return result.append(text_, done);
 }
 
 } // namespace troupe::sql

@@ -1,7 +1,10 @@
-/// Which group of servers has which schema, and how the tables of sharded databases are
-/// divided. The catalog has it under one key. Decision 28 explains the terms.
+/// The sharding map of SQL, which the catalog stores: which server group has which schema. A
+/// sharded database has a *home* schema of its own name, and one schema for each *slot* (shard).
 #pragma once
 
+#include "router/sql/protocol/lexer.hpp"
+
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -17,7 +20,7 @@ inline constexpr std::uint32_t slots_max = 256;
 
 /// The ids that a program has given to new rows, and their slots: `slots_max` if unknown.
 /// A negative id is in two's complement.
-using sql_given_ids = std::map<std::uint64_t, std::uint32_t>;
+using slots_by_id = std::map<std::uint64_t, std::uint32_t>;
 
 /// A column, as far as routing depends on it.
 struct table_column {
@@ -25,7 +28,7 @@ struct table_column {
     other,
     integer,
     bytes, ///< VARBINARY.
-    text,  ///< In utf8mb4, with a binary collation that does not pad.
+    text,  ///< A text in utf8mb4, with a binary collation that does not pad.
   };
 
   std::string name{};
@@ -51,7 +54,7 @@ struct table_layout {
 
   kind what = kind::split;
   std::string key{};    ///< The name of a column, which the table may lack so far.
-  std::string schema{}; ///< For `apart`.
+  std::string schema{}; ///< Only `apart` uses it.
   std::vector<table_column> columns{}; ///< Empty: the table does not exist.
 
   /// Names of columns have no letter case. Null if there is none.
@@ -79,7 +82,7 @@ struct sharding_map {
   /// moved. Any other database belongs to the one group that has it.
   std::map<std::string, std::string, std::less<>> groups{};
 
-  /// By their names, which are ASCII, as those of their tables and keys.
+  /// The names of sharded databases, and of their tables and keys, are ASCII.
   std::map<std::string, sharded_database, std::less<>> sharded{};
 
   /// Schemas whose move is about to be decided. New statements for them wait.
@@ -101,7 +104,7 @@ struct sharding_map {
   /// The slots of a sharded database in their order, and then the schemas of tables apart.
   [[nodiscard]] std::vector<std::string> schemas_of(std::string_view database) const;
 
-  /// Those that are sharded, placed or moved.
+  /// Returns the databases that are sharded, placed or moved.
   [[nodiscard]] std::vector<std::string> databases() const;
 
   /// Whether the group has a schema of the database.
@@ -130,12 +133,28 @@ slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots);
 is_named_as_sql_slot(std::string_view schema, std::string_view database);
 
 /// `CRC32(key) % slots`, as a server computes it. An integer is in its plain decimal form.
-[[nodiscard]] std::uint32_t sql_slot_of(std::string_view key, std::uint32_t slots);
+[[nodiscard]] std::uint32_t slot_of_key(std::string_view key, std::uint32_t slots);
 
 /// Why a database for which the map `lags` is not used.
 [[nodiscard]] std::string text_for_outdated(std::string_view database);
 
 /// A name in backticks.
 [[nodiscard]] std::string quoted_name(std::string_view name);
+
+/// A statement that is the same in each slot, but for the name of the schema.
+class slot_text {
+public:
+  slot_text() = default;
+
+  /// @param text names `schema` in backticks, and with a dot behind it.
+  slot_text(std::string text, std::string_view schema, const sql::syntax& syntax);
+
+  [[nodiscard]] std::string in(std::string_view schema) const;
+
+private:
+  std::string text_;
+  std::vector<std::size_t> names_; // Where the name begins, behind its backtick.
+  std::size_t name_bytes_ = 0;
+};
 
 } // namespace troupe::sql

@@ -1,12 +1,14 @@
-/// What a merge takes from the syntax tree of its SELECT.
+/// The tokens and clauses of a SELECT whose rows are merged from several slots (shards).
 #pragma once
 
 #include "router/sql/merge/merge.hpp"
-#include "router/sql/merge/tokens.hpp"
+#include "router/sql/syntax/tokens.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -14,19 +16,69 @@
 
 namespace troupe::sql::merging {
 
+/// A merge builds its queries from parts of the client's expressions. These tokens tell it which
+/// words are columns, calls and aggregates.
+struct token : lexeme {
+  enum class use : std::uint8_t {
+    other,
+    column,    ///< Begins a name such as `t.a`.
+    call,      ///< The name of a function.
+    aggregate, ///< The name of an aggregate function.
+    subquery,  ///< The opening bracket of a subquery.
+    separator, ///< A comma, or a word such as OR. It binds less than any operator.
+  };
+
+  use role = use::other;
+  bool is_spaced = false; ///< A blank or a comment precedes it.
+
+  /// The number of tokens of the column, the call, the bracket or the CASE that it begins.
+  std::size_t size = 1;
+};
+
+using tokens = std::span<const token>;
+
+/// Has the indexes of `words`.
+/// @pre they are sound, and outlive the result.
+[[nodiscard]] std::vector<token> tokens_of(const planning::token_list& words);
+
+/// Gives their roles to the tokens of one expression, but not to those of its subqueries.
+/// @pre its brackets are balanced.
+void mark_roles(std::span<token> xs);
+
+/// Writes the tokens without comments.
+[[nodiscard]] std::string print(tokens xs);
+
+/// Divides a list at its own commas.
+[[nodiscard]] std::vector<tokens> split_list(tokens xs);
+
+/// Removes brackets and plus signs that do not change the expression.
+[[nodiscard]] tokens unwrapped(tokens xs);
+
+/// Whether a token outside of subqueries has this role.
+[[nodiscard]] bool has_role(tokens xs, token::use role);
+
+/// Whether the expression depends on rows.
+[[nodiscard]] bool reads_rows(tokens xs);
+
+/// Whether the expression is the name of a column, and nothing else.
+[[nodiscard]] bool is_column(tokens xs);
+
+/// What a name or an alias stands for, in lower case.
+[[nodiscard]] std::string name_of(const lexeme& x);
+
 inline constexpr auto all_rows = std::numeric_limits<std::uint64_t>::max();
 
 /// A table in FROM.
 struct source {
-  std::string alias{};                ///< This and the next two are in lower case.
+  std::string alias{};                ///< All three members are in lower case.
   std::string key{};                  ///< Empty if the table is not split.
   std::vector<std::string> columns{}; ///< Empty if they are unknown.
 };
 
 struct select_item {
-  tokens written{};   ///< With its alias.
-  tokens value{};     ///< Without it.
-  std::string name{}; ///< Of its column, in lower case.
+  tokens written{};   ///< The item with its alias.
+  tokens value{};     ///< The item without its alias.
+  std::string name{}; ///< The name of its column, in lower case.
   bool is_star = false;
 };
 
@@ -50,7 +102,7 @@ struct row_limit {
   }
 };
 
-/// Its members point into each other, so it stays in its place.
+/// The clauses of a SELECT. The members point into each other, so it cannot be moved.
 struct clauses {
   explicit clauses(const merge_query& x) : text{x.text}, words{text, x.syntax, false} {}
   clauses(const clauses&) = delete;

@@ -1,4 +1,4 @@
-/// Answers a SELECT on several slots whose rows have to be compared, counted or summed.
+/// Answers a SELECT on several slots (shards) whose rows have to be compared, counted or summed.
 ///
 /// troupe compares no values. Each slot executes a partial query, and a server executes the
 /// final one over their rows. The caller executes the rounds that `next` returns, in the
@@ -6,7 +6,6 @@
 #pragma once
 
 #include "router/sql/map/map.hpp"
-#include "router/sql/map/slot_text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/result.hpp"
@@ -37,9 +36,9 @@ struct merge_query {
   std::string_view schema; ///< One of the slots.
   const sharded_database& database;
   sql::syntax syntax{};
-  sql::settings settings{};    ///< Of the session. May be empty.
-  std::size_t bytes_max = 0;   ///< Of the partial results together.
-  bool needs_all_bits = false; ///< Of FLOAT and DOUBLE(M, D), whose texts are rounded.
+  sql::settings settings{};    ///< The session's variables. May be empty.
+  std::size_t bytes_max = 0;   ///< Limits the partial results together.
+  bool needs_all_bits = false; ///< FLOAT and DOUBLE(M, D) must not be rounded as texts.
   std::optional<outer_query> outer{};
 };
 
@@ -50,7 +49,8 @@ struct merge_round {
   };
   where at = where::slots;
   slot_text text;
-  std::size_t bytes_max = 0; ///< Of the answers together. Beyond it: `merge_too_large`.
+  /// Limits the answers together. Beyond it: `merge_too_large`.
+  std::size_t bytes_max = 0;
 };
 
 class merge {
@@ -81,7 +81,7 @@ public:
 /// Returns a refusal, a merge, or null if the rows of the slots only have to be appended.
 /// The merge keeps nothing of `x` by reference.
 [[nodiscard]] std::variant<sql_error, std::unique_ptr<merge>>
-plan_sql_merge(const merge_query& x);
+make_merge(const merge_query& x);
 
 [[nodiscard]] sql_error merge_too_large(std::size_t bytes_max);
 

@@ -1,19 +1,75 @@
-/// Divides the work of a SELECT: slots compute operands, and the final query has formulas of
-/// them. This needs no types.
+/// Divides the work of a cross-shard SELECT: the slots (shards) compute *operands*, and the final
+/// query combines them in *formulas*. This needs no types.
 #pragma once
 
 #include "router/sql/merge/clauses.hpp"
-#include "router/sql/merge/names.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
 namespace troupe::sql::merging {
+
+/// The columns of the tables in FROM, in lower case.
+struct known_columns {
+  std::set<std::string> names{};
+  bool is_complete = true;
+};
+
+/// Replaces the aliases and positions in GROUP BY, HAVING and ORDER BY by what they stand for.
+///
+/// | a name in | is first | and then |
+/// |---|---|---|
+/// | ORDER BY, alone | an item | a column |
+/// | HAVING, outside of aggregates | a column of GROUP BY | an item, and then a column |
+/// | any other place | a column | an item |
+///
+/// Results are valid as long as the resolver is.
+class name_resolver {
+public:
+  /// @pre the arguments outlive it.
+  name_resolver(
+    const std::vector<select_item>& items, tokens from, const known_columns& columns);
+
+  /// @pre all terms of GROUP BY come before HAVING.
+  [[nodiscard]] tokens group_term(tokens xs);
+  [[nodiscard]] tokens order_term(tokens xs);
+  [[nodiscard]] tokens condition(tokens xs);
+
+  /// Checks that the expression of an item can be repeated in another query, and returns it.
+  tokens use_item(tokens xs);
+
+  /// An alias was taken for an item, but a table may have a column of that name.
+  [[nodiscard]] bool has_guessed() const { return has_guessed_; }
+  [[nodiscard]] const std::optional<sql_error>& failure() const { return failure_; }
+
+private:
+  [[nodiscard]] std::optional<tokens> by_position(tokens xs) const;
+  [[nodiscard]] std::optional<tokens> item_first(const std::string& name) const;
+  [[nodiscard]] std::optional<tokens> column_first(const std::string& name);
+  [[nodiscard]] tokens replace_names(tokens xs, bool is_having);
+  void check_subqueries(tokens xs);
+
+  const std::vector<select_item>& items_;
+  const known_columns& columns_;
+  std::map<std::string, tokens> by_name_;
+  // Items that are columns, whatever their alias.
+  std::map<std::string, tokens> by_column_;
+  std::map<std::string, tokens> grouped_;
+  std::set<std::string> united_; // The columns of USING.
+  bool is_natural_ = false;
+  std::deque<std::vector<token>> made_;
+  std::size_t added_bytes_ = 0;
+  bool has_guessed_ = false;
+  std::optional<sql_error> failure_;
+};
 
 /// Added to a quotient, it makes a server show the digits that it has computed.
 inline constexpr auto wide_zero = std::string_view{"0.000000000000000000000000000000"};
@@ -24,15 +80,15 @@ struct operand {
 
   std::string text{};
   kind what = kind::plain;
-  std::optional<std::size_t>
-    item{};               ///< The column of the answer that has this expression.
-  bool is_column = false; ///< Or MIN or MAX of one.
+  /// The column of the answer that has this expression.
+  std::optional<std::size_t> item{};
+  bool is_column = false; ///< It is a column, or MIN or MAX of one.
   bool has_aggregate = false;
   bool is_grouped = false; ///< The slots group by it.
 
   /// A quotient has more digits than it shows, and they count in sums and products.
   bool may_hide_digits = false;
-  std::string with_all_digits{}; ///< The same aggregate of an argument with 30 decimals.
+  std::string with_all_digits{}; ///< The aggregate of an argument with 30 decimals.
 
   bool needs_key = false;   ///< The final query only sorts or groups by it.
   bool needs_value = false; ///< The final query computes with it.
@@ -47,7 +103,7 @@ struct piece {
     bits,    ///< `text` is the function.
     count,
     sum,
-    average, ///< Of a sum and a count.
+    average, ///< Divides a sum by a count.
     distinct_count,
     distinct_sum, ///< `text` is SUM or AVG.
   };
@@ -77,14 +133,15 @@ struct shape {
   /// a slot is a row of the answer.
   bool regroups = false;
   bool is_one_group = false; ///< It regroups without GROUP BY.
-  bool groups_finer
-    = false; ///< The slots also group by the arguments of DISTINCT aggregates.
+  /// The slots also group by the arguments of DISTINCT aggregates.
+  bool groups_finer = false;
   bool has_join = false;
   bool has_groups = false; ///< It has GROUP BY or aggregates.
 
   std::vector<operand> operands{};
-  std::vector<std::optional<formula>> outputs{}; ///< For each item. None: as in its slot.
-  std::vector<std::size_t> groups{};             ///< Operands, if it regroups.
+  /// One for each item. None: as in its slot.
+  std::vector<std::optional<formula>> outputs{};
+  std::vector<std::size_t> groups{}; ///< Operands, if it regroups.
   std::optional<formula> having{};
   std::vector<formula> distinct{};
   std::vector<sort_formula> order{};

@@ -1,9 +1,9 @@
 #include "router/sql/plan/binding.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/plan/keys.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::sql::planning {
 
@@ -12,7 +12,170 @@ namespace {
 // Conditions within more brackets bind nothing.
 constexpr std::size_t brackets_max = 64;
 
+constexpr std::size_t free_steps = 100'000;
+constexpr std::size_t steps_per_word = 16;
+
 } // namespace
+
+columns::columns(const plan_input& in, const planning::query& query)
+    : words_{in.words}, query_{query}, steps_left_{
+                                         free_steps + steps_per_word * in.words.size()} {
+  for (const auto& x : query.conditions) {
+    const auto join = x.scope.sources;
+    const auto left = range{join.first, x.middle};
+    const auto right = range{x.middle, join.end};
+    for (const auto name : joined_names(x)) {
+      const auto other = look_up({{}, name}, {x.scope.block, x.is_right ? right : left});
+      if (other.is_final)
+        hidden_.push_back({name, x.is_right ? left : right, join});
+    }
+  }
+}
+
+bool columns::spend(std::size_t steps) {
+  steps_left_ -= std::min(steps, steps_left_);
+  return steps_left_ > 0;
+}
+
+std::vector<std::string_view> columns::joined_names(const row_condition& x) {
+  auto result = std::vector<std::string_view>{};
+  if (x.what == row_condition::kind::using_columns)
+    for (auto i = x.words.first; i < x.words.end; i += 2)
+      result.push_back(words_.name(i));
+  if (x.what == row_condition::kind::natural)
+    for (auto i = x.scope.sources.first; i < x.scope.sources.end && spend(1); ++i)
+      if (const auto& table = query_.sources[i].table; table.is_split())
+        if (const auto* key = table.layout->column(table.layout->key))
+          if (!key->is_invisible && std::ranges::count(result, key->name) == 0)
+            result.emplace_back(key->name);
+  return result;
+}
+
+std::optional<column_use> columns::find(range words, planning::scope scope) {
+  words = words_.without_brackets(words);
+  if (!words_.is_column(words))
+    return std::nullopt;
+  const auto x = name_parts{
+    words.size() > 1 ? words_.name(words.end - 3) : std::string_view{},
+    words_.name(words.end - 1)};
+  for (; scope.block != no_index; scope = query_.blocks[scope.block].outer) {
+    if (scope.has_aliases && x.table.empty())
+      break;
+    if (const auto found = look_up(x, scope); found.is_final)
+      return found.use;
+  }
+  return std::nullopt;
+}
+
+std::optional<column_use> columns::find(
+  std::string_view table, std::string_view name, const planning::scope& scope) {
+  return look_up({table, name}, scope).use;
+}
+
+columns::lookup columns::look_up(const name_parts& x, const planning::scope& scope) {
+  const auto all = query_.blocks[scope.block].sources;
+  const auto seen = range{
+    std::max(all.first, scope.sources.first), std::min(all.end, scope.sources.end)};
+  auto result = lookup{};
+  for (auto i = seen.first; i < seen.end && spend(1); ++i) {
+    const auto& source = query_.sources[i];
+    if (source.block != scope.block)
+      continue;
+    if (x.table.empty() ? is_hidden(x.column, i, seen) : source.alias != x.table)
+      continue;
+    const auto* layout = source.table.layout;
+    auto use = layout ? std::nullopt : find_in_derived(x.column, i);
+    if (const auto* column = layout ? layout->column(x.column) : nullptr)
+      use = column_use{
+        .source = i,
+        .via = i,
+        .column = column,
+        .is_key = source.table.is_split() && is_same_sql_column(layout->key, x.column)};
+    if (use && result.use)
+      return {.is_final = true};
+    if (use) {
+      use->is_nullable = use->is_nullable || source.is_nullable || !use->is_key;
+      result.use = use;
+    }
+    result.is_final = result.is_final || use || !layout || !x.table.empty();
+  }
+  return spend(1) ? result : lookup{.is_final = true};
+}
+
+bool columns::is_hidden(std::string_view name, std::size_t source, range seen) {
+  return spend(hidden_.size())
+         && std::ranges::any_of(hidden_, [&](const hidden_column& x) {
+              return x.sources.contains(source) && seen.first <= x.join.first
+                     && seen.end >= x.join.end && is_same_sql_column(x.name, name);
+            });
+}
+
+std::optional<column_use>
+columns::find_in_derived(std::string_view name, std::size_t source) {
+  const auto block = query_.sources[source].inner;
+  if (block == no_index || !spend(query_.blocks[block].list.size()))
+    return std::nullopt;
+  for (const auto item : words_.split(query_.blocks[block].list)) {
+    auto use = std::optional<column_use>{};
+    if (words_.is(item.end - 1, "*")) {
+      const auto table = item.size() > 2 ? words_.name(item.end - 3) : std::string_view{};
+      use = passed_on(find(table, name, {block}), block);
+      if (!use || use->column->is_invisible)
+        continue;
+    } else if (is_same_sql_column(words_.name(item.end - 1), name)) {
+      use = find_item(item, block);
+    }
+    if (use) {
+      use->via = source;
+      return use;
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<column_use> columns::find_item(range item, std::size_t block) {
+  const auto use = find(words_.without_alias(item), {block});
+  return use && query_.sources[use->via].block == block ? passed_on(use, block)
+                                                        : std::nullopt;
+}
+
+std::optional<column_use>
+columns::passed_on(std::optional<column_use> x, std::size_t block) {
+  if (!x)
+    return x;
+  const auto& inner = query_.blocks[block];
+  x->can_filter = x->can_filter && x->is_key && keeps_keys_apart(block, x->source);
+  x->is_nullable
+    = x->is_nullable || inner.has_rollup || (inner.has_aggregate && inner.group.empty());
+  return x;
+}
+
+bool columns::is_key_of(range words, std::size_t block, std::size_t source) {
+  const auto use = find(words, {block});
+  return use && use->is_key && use->source == source;
+}
+
+bool columns::keeps_keys_apart(std::size_t block, std::size_t source) {
+  const auto& x = query_.blocks[block];
+  if (
+    x.has_limit || x.has_window || x.has_rollup || !spend(x.list.size() + x.group.size()))
+    return false;
+  const auto items = words_.split(x.list);
+  const auto has_star = [&](range item) { return words_.is(item.end - 1, "*"); };
+  const auto is_key
+    = [&](range item) { return is_key_of(words_.without_alias(item), block, source); };
+  if (x.is_distinct && std::ranges::none_of(items, is_key))
+    return false;
+  if (x.group.empty())
+    return !x.has_aggregate;
+  const auto has_positions = std::ranges::none_of(items, has_star);
+  return std::ranges::any_of(words_.split(x.group), [&](range part) {
+    const auto position = parse_number<std::uint64_t>(words_.raw(part));
+    if (!position)
+      return is_key_of(part, block, source);
+    return has_positions && *position - 1 < items.size() && is_key(items[*position - 1]);
+  });
+}
 
 binding::binding(const plan_input& in, const planning::query& query, std::uint32_t slots)
     : in_{in}, words_{in.words}, query_{query}, slot_count_{slots}, columns_{in, query},
@@ -20,7 +183,7 @@ binding::binding(const plan_input& in, const planning::query& query, std::uint32
   // Each WHERE comes before its joins.
   for (auto i = query.conditions.size(); i > 0; --i) {
     const auto x = strengthened(query.conditions[i - 1]);
-    if (x.what == sql_condition::kind::expression)
+    if (x.what == row_condition::kind::expression)
       read_condition(x.words, {x});
     else
       read_join(x);
@@ -48,7 +211,7 @@ slot_set binding::all_slots() const {
 }
 
 /// An outer join is an inner one if the WHERE demands a row of its inner side.
-sql_condition binding::strengthened(sql_condition x) {
+row_condition binding::strengthened(row_condition x) {
   if (x.is_where() || !columns_.spend(x.filtered.size()))
     return x;
   for (auto i = x.filtered.first; i < x.filtered.end; ++i)
@@ -57,14 +220,14 @@ sql_condition binding::strengthened(sql_condition x) {
   return x;
 }
 
-void binding::read_join(const sql_condition& x) {
+void binding::read_join(const row_condition& x) {
   const auto all = x.scope.sources;
   for (const auto name : columns_.joined_names(x)) {
     const auto left = columns_.find({}, name, {x.scope.block, {all.first, x.middle}});
     const auto right = columns_.find({}, name, {x.scope.block, {x.middle, all.end}});
     if (!left || !right)
       continue;
-    const auto is_natural = x.what == sql_condition::kind::natural;
+    const auto is_natural = x.what == row_condition::kind::natural;
     if (is_natural && (left->column->is_invisible || right->column->is_invisible))
       continue;
     if (filters(*right, x))
@@ -112,7 +275,7 @@ void binding::read_condition(range words, const term& x) {
     if (words_.without_brackets(part) == part)
       read_comparison(part, x);
     else
-      read_condition(part, {x.condition, x.info, x.depth + 1});
+      read_condition(part, {x.condition, x.facts, x.depth + 1});
     rest.first = found.end;
   }
 }
@@ -121,15 +284,15 @@ void binding::read_branches(range words, const term& x) {
   auto common = std::vector<fact>{};
   for (auto rest = words; !rest.empty();) {
     const auto found = find_junction(rest, junction::any);
-    auto info = std::vector<fact>{};
-    read_condition({rest.first, found.first}, {x.condition, &info, x.depth + 1});
+    auto facts = std::vector<fact>{};
+    read_condition({rest.first, found.first}, {x.condition, &facts, x.depth + 1});
     if (rest.first != words.first) {
-      for (auto& each : info) {
+      for (auto& each : facts) {
         const auto before = std::ranges::find(common, each.node, &fact::node);
         each.slots |= before == common.end() ? slot_set{}.set() : before->slots;
       }
     }
-    common = std::move(info);
+    common = std::move(facts);
     rest.first = found.end;
   }
   // If one side says nothing about a table, its rows may also be the NULLs of an outer join.
@@ -170,7 +333,7 @@ void binding::read_equality(range left, range right, bool is_null_safe, const te
   const auto b = columns_.find(right, x.condition.scope);
   if (a && b) {
     // Two keys that outer joins have made NULL are equal for `<=>`.
-    if (x.info || (is_null_safe && a->is_nullable && b->is_nullable))
+    if (x.facts || (is_null_safe && a->is_nullable && b->is_nullable))
       return;
     if (filters(*b, x.condition))
       add_edge(*a, *b);
@@ -181,16 +344,16 @@ void binding::read_equality(range left, range right, bool is_null_safe, const te
   const auto& use = a ? a : b;
   if (!use || !filters(*use, x.condition))
     return;
-  auto key = compared_sql_key(in_, a ? right : left, *use->column);
+  auto key = compared_key(in_, a ? right : left, *use->column);
   auto slots = slot_set{};
   if (key.what == planning::key::kind::value)
-    slots.set(sql_slot_of(key.value, slot_count_));
+    slots.set(slot_of_key(key.value, slot_count_));
   else if (
     key.what == planning::key::kind::unclear
     || (is_null_safe && key.what == planning::key::kind::null))
     return;
   add_fact({node_of(*use), use->source, slots}, x);
-  if (use->is_key && !x.info && key.what == planning::key::kind::value)
+  if (use->is_key && !x.facts && key.what == planning::key::kind::value)
     tables_[use->source].key = std::move(key.value);
 }
 
@@ -199,7 +362,7 @@ void binding::read_in(range left, std::size_t open, bool is_negated, const term&
   if (words_[open].opens_query) {
     const auto block = query_.block_of(words_.inside(open));
     const auto outer = columns_.find(left, scope);
-    if (x.info || !outer || block == sql_nowhere)
+    if (x.facts || !outer || block == no_index)
       return;
     const auto inner = columns_.find_item(query_.blocks[block].list, block);
     if (!inner)
@@ -235,11 +398,11 @@ void binding::bind(
   const column_use& use, const std::vector<range>& values, const term& x) {
   auto slots = slot_set{};
   for (const auto each : values) {
-    const auto key = compared_sql_key(in_, each, *use.column);
+    const auto key = compared_key(in_, each, *use.column);
     if (key.what == planning::key::kind::unclear)
       return;
     if (key.what == planning::key::kind::value)
-      slots.set(sql_slot_of(key.value, slot_count_));
+      slots.set(slot_of_key(key.value, slot_count_));
   }
   add_fact({node_of(use), use.source, slots}, x);
 }
@@ -261,16 +424,16 @@ std::size_t binding::node_of(const column_use& use) {
 
 void binding::add_fact(const fact& added, const term& x) {
   const auto& [node, source, slots] = added;
-  if (!x.info) {
+  if (!x.facts) {
     tables_[node].slots &= slots;
     if (x.condition.is_where() && query_.sources[source].block == x.condition.scope.block)
       tables_[source].is_required = true;
     return;
   }
-  columns_.spend(x.info->size());
-  const auto found = std::ranges::find(*x.info, node, &fact::node);
-  if (found == x.info->end())
-    x.info->push_back(added);
+  columns_.spend(x.facts->size());
+  const auto found = std::ranges::find(*x.facts, node, &fact::node);
+  if (found == x.facts->end())
+    x.facts->push_back(added);
   else
     found->slots &= slots;
 }
@@ -280,18 +443,18 @@ void binding::add_edge(const column_use& from, const column_use& to) {
     edges_.push_back({node_of(from), node_of(to)});
 }
 
-bool binding::filters(const column_use& use, const sql_condition& x) const {
+bool binding::filters(const column_use& use, const row_condition& x) const {
   return is_like_key(use) && use.can_filter && x.filtered.contains(use.via)
          && query_.sources[use.via].block == x.scope.block;
 }
 
 bool binding::is_in_each_row(std::size_t source, std::size_t block) {
-  for (auto i = source; i != sql_nowhere && !query_.sources[i].is_nullable;) {
+  for (auto i = source; i != no_index && !query_.sources[i].is_nullable;) {
     const auto around = query_.sources[i].block;
     if (around == block)
       return true;
     i = query_.blocks[around].owner;
-    if (i != sql_nowhere && !columns_.keeps_keys_apart(around, source))
+    if (i != no_index && !columns_.keeps_keys_apart(around, source))
       return false;
   }
   return false;

@@ -1,4 +1,4 @@
-/// Finds out which slots have the rows that a query needs from each split table.
+/// Shard pruning: finds the slots that have the rows which a query needs from each split table.
 ///
 /// A table is *bound* to some slots if the result stays the same without its other rows. A
 /// condition that filters the table binds it if it compares the key with literals, or with
@@ -6,7 +6,7 @@
 /// table were split by it.
 #pragma once
 
-#include "router/sql/plan/columns.hpp"
+#include "router/sql/plan/input.hpp"
 
 #include <bitset>
 #include <cstddef>
@@ -20,6 +20,68 @@
 
 namespace troupe::sql::planning {
 
+struct column_use {
+  std::size_t source = 0; ///< The table.
+  std::size_t via = 0;    ///< `source`, or the outermost derived table that passes it on.
+  const table_column* column = nullptr;
+  bool is_key = false;    ///< It is the key of a split table.
+  bool can_filter = true; ///< A condition on it means the same in the table's own block.
+  bool is_nullable = false; ///< A key is so only after an outer join or an aggregate.
+};
+
+/// Finds the column of a table of the map that a name in a query means.
+/// Where it is in doubt, or has worked for too long, it finds nothing.
+class columns {
+public:
+  columns(const plan_input& in, const planning::query& query);
+
+  [[nodiscard]] std::optional<column_use> find(range words, planning::scope scope);
+  [[nodiscard]] std::optional<column_use>
+  find(std::string_view table, std::string_view name, const planning::scope& scope);
+
+  /// Like `find`, for a column that the block passes on as an item of its select list.
+  [[nodiscard]] std::optional<column_use> find_item(range item, std::size_t block);
+
+  /// The names of keys that USING or NATURAL may compare.
+  [[nodiscard]] std::vector<std::string_view> joined_names(const row_condition& x);
+
+  /// Whether each row of the block comes from rows with one key of this source, and from
+  /// no other rows of it.
+  [[nodiscard]] bool keeps_keys_apart(std::size_t block, std::size_t source);
+
+  /// Counts work. False if there has been too much of it.
+  bool spend(std::size_t steps);
+
+private:
+  struct name_parts {
+    std::string_view table;
+    std::string_view column;
+  };
+
+  /// Of two columns that USING compares, a name without a table means only one.
+  struct hidden_column {
+    std::string_view name;
+    range sources;
+    range join;
+  };
+
+  struct lookup {
+    std::optional<column_use> use{};
+    bool is_final = false; ///< The name may mean something here, and not further out.
+  };
+
+  lookup look_up(const name_parts& x, const planning::scope& scope);
+  [[nodiscard]] bool is_hidden(std::string_view name, std::size_t source, range seen);
+  std::optional<column_use> find_in_derived(std::string_view name, std::size_t source);
+  std::optional<column_use> passed_on(std::optional<column_use> x, std::size_t block);
+  [[nodiscard]] bool is_key_of(range words, std::size_t block, std::size_t source);
+
+  const token_list& words_;
+  const planning::query& query_;
+  std::vector<hidden_column> hidden_;
+  std::size_t steps_left_;
+};
+
 /// All bits, also those beyond the slots: not bound. None: any slot will do.
 using slot_set = std::bitset<slots_max>;
 
@@ -32,7 +94,7 @@ public:
     return tables_[source].slots;
   }
 
-  /// Those of all split tables.
+  /// Returns the slots of all split tables.
   [[nodiscard]] slot_set all_slots() const;
 
   /// The key that `key = literal` gives to all rows of this table that count.
@@ -67,9 +129,8 @@ private:
 
   /// A part of a condition.
   struct term {
-    const sql_condition& condition;
-    std::vector<fact>* info
-      = nullptr; ///< Of a branch of an OR. Otherwise it always holds.
+    const row_condition& condition;
+    std::vector<fact>* facts = nullptr; ///< Null outside of an OR.
     std::size_t depth = 0;
   };
 
@@ -77,8 +138,8 @@ private:
 
   [[nodiscard]] bool is_read(std::size_t source) const;
   [[nodiscard]] range find_junction(range words, junction what) const;
-  [[nodiscard]] sql_condition strengthened(sql_condition x);
-  void read_join(const sql_condition& x);
+  [[nodiscard]] row_condition strengthened(row_condition x);
+  void read_join(const row_condition& x);
   void read_condition(range words, const term& x);
   void read_branches(range words, const term& x);
   void read_comparison(range words, const term& x);
@@ -89,7 +150,7 @@ private:
   [[nodiscard]] std::size_t node_of(const column_use& use);
   void add_fact(const fact& added, const term& x);
   void add_edge(const column_use& from, const column_use& to);
-  [[nodiscard]] bool filters(const column_use& use, const sql_condition& x) const;
+  [[nodiscard]] bool filters(const column_use& use, const row_condition& x) const;
   [[nodiscard]] bool is_in_each_row(std::size_t source, std::size_t block);
   [[nodiscard]] bool reaches_all(std::size_t source);
 

@@ -1,4 +1,4 @@
-/// Plans the statements that read or write rows.
+/// Plans SELECT, INSERT, UPDATE and DELETE on sharded tables.
 #pragma once
 
 #include "router/sql/plan/binding.hpp"
@@ -12,7 +12,7 @@
 
 namespace troupe::sql::planning {
 
-[[nodiscard]] plan plan_sql_rows(const plan_input& in, const planning::query& query);
+[[nodiscard]] plan plan_rows(const plan_input& in, const planning::query& query);
 
 /// A statement on tables of the map, which all are in one database.
 struct routing {
@@ -23,34 +23,34 @@ struct routing {
   planning::binding& binding;
   planning::edits& edits;
 
-  /// With `name`, `tables` and `writes`, but without pieces.
+  /// Returns a plan with `name`, `tables` and `writes`, but without pieces.
   [[nodiscard]] sql::plan plan(sql::plan::kind what) const;
 
   /// The whole statement in each of these slots. In the first of all, if there is none.
   [[nodiscard]] sql::plan in_slots(sql::plan::kind what, const slot_set& which) const;
 
-  /// For a write to global tables.
+  /// Plans a write to global tables.
   [[nodiscard]] sql::plan in_copies() const;
 
-  /// For an assigned column that the map lacks. None: the statement may go on.
+  /// Checks an assigned column that the map lacks. None: the statement may go on.
   [[nodiscard]] std::optional<sql::plan> check_unknown_target(range target) const;
 
-  /// Those before the `=` of an assignment, and those behind it.
+  /// These return the tokens before and behind the `=` of an assignment.
   [[nodiscard]] range target_of(range assignment) const;
   [[nodiscard]] range value_of(range assignment) const;
 };
 
 /// @pre the table is split or global.
-[[nodiscard]] plan plan_sql_insert(const routing& x);
+[[nodiscard]] plan plan_insert(const routing& x);
 
 /// Whether further rows in its tables can only make a write change further rows.
-[[nodiscard]] bool is_sql_monotonic(const routing& x);
+[[nodiscard]] bool is_monotonic_write(const routing& x);
 
 /// Marks or refuses the plan of a write that has LAST_INSERT_ID(expr).
-[[nodiscard]] sql::plan check_sql_assigned_id(const routing& x, sql::plan plan);
+[[nodiscard]] sql::plan check_assigned_id(const routing& x, sql::plan plan);
 
 /// Plans a statement whose split tables are not bound to one slot.
-[[nodiscard]] plan plan_sql_spread(const routing& x);
+[[nodiscard]] plan plan_spread(const routing& x);
 
 [[nodiscard]] plan refused_change(const named_table& table, std::string_view column);
 [[nodiscard]] plan refused_variation(std::string_view what);

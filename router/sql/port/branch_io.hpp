@@ -47,7 +47,7 @@ public:
     std::string_view payload, std::size_t bytes_max, answer_callback done,
     bool is_of_client = false);
 
-  /// As `executor::interrupt`.
+  /// Serves KILL: ends the client's current statement with an error.
   void interrupt(bool with_connection);
 
   /// The session's number of its transaction. 0: it has none.
@@ -74,8 +74,9 @@ private:
   void opened(const sql_error* why) override { client_.opened(why); }
   void wants_upload() override { client_.wants_upload(); }
   [[nodiscard]] std::uint32_t number() const override { return client_.number(); }
-  void kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
-    override {
+  void kill(
+    const kill_request& x,
+    std::function<void(const std::optional<sql_error>&)> done) override {
     client_.kill(x, std::move(done));
   }
   void list_clients(bool only_locking, std::function<void(process_list)> done) override {

@@ -1,11 +1,11 @@
-/// Checks one database server again and again, with troupe's own account.
+/// The SQL port's periodic health check of one database server, with troupe's own account.
 #pragma once
 
 #include "actors/base/time.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/protocol/group.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <cstddef>
 #include <deque>
@@ -41,7 +41,7 @@ public:
   /// Asks the server something else. No rows: it has not answered.
   void ask(std::string_view query, rows_callback done);
 
-  /// The same, for the bytes of the answer. Empty: it has not answered.
+  /// Like `ask`, for the bytes of the answer. Empty: it has not answered.
   void send(std::string_view query, answer_callback done);
 
   void close();
@@ -64,20 +64,20 @@ private:
   [[nodiscard]] bool admits_node(const sql_row& info);
   void run_next();
   void fail(const std::string& why, bool is_lost);
-  void connection_lost(client_connection& x, const sql_error& why) override;
+  void connection_lost(server_connection& x, const sql_error& why) override;
 
   servers& all_;
   std::size_t server_;
   actors::name_query name_;
   boost::asio::ip::tcp::endpoint where_;
-  std::shared_ptr<client_connection> connection_; // Null until the login has succeeded.
-  std::shared_ptr<client_connection> connecting_;
+  std::shared_ptr<server_connection> connection_; // Null until the login has succeeded.
+  std::shared_ptr<server_connection> connecting_;
   time_point next_;
   time_point deadline_ = time_point::max();
   server_info info_;
   std::string definitions_; // Changes when the server defines a view or a routine.
-  std::string last_error_;  // Of the server, about the last query.
-  std::deque<std::pair<std::string, answer_callback>> questions_; // With payloads.
+  std::string last_error_;  // The server's error for the last query.
+  std::deque<std::pair<std::string, answer_callback>> waiting_; // Payloads and callbacks.
   time_point hidden_due_;
   bool hides_sessions_ = false;
   bool busy_ = false; // The connection executes something.

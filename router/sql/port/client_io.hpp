@@ -17,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <boost/asio/ip/tcp.hpp>
@@ -25,13 +26,12 @@ namespace troupe::sql {
 
 class clients;
 
-class server_client final : public actors::socket_stream_owner,
-                            public executor_owner,
-                            public std::enable_shared_from_this<server_client> {
+class port_client final : public actors::socket_stream_owner,
+                          public executor_owner,
+                          public std::enable_shared_from_this<port_client> {
 public:
   /// @param number its own in the cluster.
-  server_client(
-    clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
+  port_client(clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
 
   void start(boost::asio::ip::tcp::socket socket);
 
@@ -75,10 +75,20 @@ private:
   void executed() override;
   void wants_upload() override { process(); }
   void opened(const sql_error* why) override;
-  void kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
-    override;
+  void kill(
+    const kill_request& x,
+    std::function<void(const std::optional<sql_error>&)> done) override;
   void list_clients(bool only_locking, std::function<void(process_list)> done) override;
   void end(const sql_error* why) override;
+
+  /// Wraps a callback of the login, which is dropped if the client has left.
+  [[nodiscard]] auto while_checking(auto what) {
+    return [weak = weak_from_this(), what = std::move(what)](const auto&... arguments) {
+      if (const auto self = weak.lock(); self && self->phase_ == phase::checking)
+        what(arguments...);
+    };
+  }
+  [[nodiscard]] std::function<bool()> has_left_login();
 
   [[nodiscard]] bool look_for_tls();
   void process();
@@ -100,7 +110,7 @@ private:
   [[nodiscard]] duration timeout(bool is_idle) const;
   [[nodiscard]] std::string host() const;
 
-  // In client_mysql_io.cpp:
+  // The login in front of MySQL servers:
   void begin_mysql_login();
   [[nodiscard]] mysql_login::info mysql_info(const sql::account& x) const;
   void take_mysql_account(const sql::account& x, bool is_new);
@@ -118,21 +128,21 @@ private:
   std::unique_ptr<mysql_login> mysql_login_; // Only during such a login.
   bool has_new_account_ = false;             // It was read for that login.
   std::shared_ptr<sql::dispatcher> dispatcher_;
-  std::vector<servers*> groups_; // That may have the account. The last one is asked.
+  std::vector<servers*> groups_; // These may have the account. The last one is asked.
 
   /// What the client goes on with if its change of the user fails.
   struct former_user {
-    sql_login login;
+    login_reply login;
     sql::credentials credentials;
     bool uses_slaves = false;
     servers* group = nullptr;
   };
   std::optional<former_user> former_;
-  std::optional<sql_error> refusal_; // Of that change, until the former user is back.
+  std::optional<sql_error> refusal_; // Why that change has failed.
   std::size_t refusals_ = 0;
   bool uses_slaves_ = false;
   std::unique_ptr<compressor> compressor_; // Null without compression.
-  std::uint8_t last_number_ = 0;           // Of the client's packets.
+  std::uint8_t last_number_ = 0;           // The number of the client's last packet.
   std::shared_ptr<const actors::tls_certificates> certificates_; // Null without TLS.
   bool may_ask_for_tls_ = false;
   bool needs_tls_ = false;

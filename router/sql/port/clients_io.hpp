@@ -4,18 +4,18 @@
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/net/port_server_io.hpp"
+#include "actors/net/tls_io.hpp"
 #include "router/sql/port/client_io.hpp"
-#include "router/sql/port/directory_io.hpp"
 #include "router/sql/port/groups_io.hpp"
-#include "router/sql/port/login_keys_io.hpp"
 #include "router/sql/port/servers_io.hpp"
-#include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/password.hpp"
 #include "router/sql/protocol/process_list.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,6 +27,61 @@
 #include <boost/asio/ip/tcp.hpp>
 
 namespace troupe::sql {
+
+/// Finds the clients of all nodes, for the process list and KILL.
+class directory {
+public:
+  /// Asks the ports of all nodes, and calls its second argument once, on the loop.
+  using asker
+    = std::function<void(const clients_query&, std::function<void(process_list)>)>;
+
+  /// @pre `config` outlives it.
+  directory(const sql::config& config, asker ask)
+      : config_{config}, ask_{std::move(ask)} {}
+
+  /// The clients that `by` may see, by its rights at `servers`.
+  void list(
+    sql::servers& servers, const credentials& by, bool only_locking,
+    std::function<void(process_list)> done);
+
+  /// Ends statements or connections, as far as `by` may. `done` gets an error if not.
+  void kill(
+    sql::servers& servers, const credentials& by, const kill_request& x,
+    std::function<void(const std::optional<sql_error>&)> done);
+
+  /// Equal for ports in front of the same servers.
+  [[nodiscard]] std::string servers_name() const;
+
+private:
+  [[nodiscard]] clients_query query_for(sql::servers& servers) const;
+
+  const sql::config& config_;
+  asker ask_;
+};
+
+/// The keys that protect passwords in MySQL logins. The node makes them, and keeps them in memory.
+class login_keys {
+public:
+  /// Begins to make the RSA key on another thread, unless that has been done.
+  void prepare();
+
+  /// Null if OpenSSL has failed. Within about 0.2 s after `prepare`, it waits for the key.
+  [[nodiscard]] const rsa_key* rsa();
+
+  /// A self-signed one, for a node that has no other. Null if OpenSSL has failed.
+  [[nodiscard]] std::shared_ptr<const actors::tls_certificates> certificate();
+
+private:
+  std::shared_future<std::optional<rsa_key>> rsa_;
+  std::shared_ptr<const actors::tls_certificates> certificate_;
+};
+
+struct client_metrics {
+  explicit client_metrics(metrics_registry& registry);
+
+  gauge& clients;
+  counter& refused_logins;
+};
 
 class clients final : public actors::port_protocol {
 public:
@@ -74,7 +129,7 @@ public:
   /// Call it after each change of the map.
   void map_changed();
 
-  // For `server_client`:
+  // For `port_client`:
 
   /// Finds an account in memory or at a server. None: no server answers within
   /// `sql.wait_max`.
@@ -82,11 +137,11 @@ public:
     sql::servers& group, const std::string& user, bool must_be_new,
     std::function<bool()> has_left, account_callback done);
 
-  void forget(const server_client& x);
+  void forget(const port_client& x);
 
   [[nodiscard]] port_groups& groups() { return groups_; }
 
-  /// As `port_groups::base`.
+  /// Returns the group that has the settings, the clock and the poller for clients.
   [[nodiscard]] sql::servers& servers() { return servers_; }
   [[nodiscard]] sql::directory& directory() { return directory_; }
   [[nodiscard]] sql::login_keys& login_keys() { return login_keys_; }
@@ -118,14 +173,14 @@ private:
   client_metrics metrics_;
   certificates_source tls_;
   sql::login_keys login_keys_;
-  std::unordered_map<std::uint32_t, std::shared_ptr<server_client>> all_;
+  std::unordered_map<std::uint32_t, std::shared_ptr<port_client>> all_;
   sql::directory directory_;
-  std::uint32_t last_number_; // Within the range.
+  std::uint32_t last_number_; // The last connection id within the range.
   std::uint32_t range_;
   std::function<void()> on_sweep_;
   std::map<std::pair<const sql::servers*, std::string>, known_account> accounts_;
   std::vector<account_query> unanswered_;            // Asked again by `sweep`.
-  std::map<const sql::servers*, std::size_t> asked_; // Questions that a server has.
+  std::map<const sql::servers*, std::size_t> asked_; // Queries that a server has.
 };
 
 } // namespace troupe::sql

@@ -1,8 +1,9 @@
 #include "router/sql/port/errors.hpp"
 
-#include "router/sql/map/refusal.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
+#include "router/sql/protocol/failures.hpp"
 
-#include <algorithm>
 #include <array>
 
 #include <fmt/format.h>
@@ -19,15 +20,15 @@ bool has_matched(std::string_view info) {
 
 } // namespace
 
-bool is_sql_nothing_to_change(const sql_error& x) {
+bool is_nothing_to_change(const sql_error& x) {
   // No such column, grant, table or routine.
   constexpr auto missing = std::array{1054, 1141, 1146, 1147, 1305, 1403};
   constexpr auto operation_failed = 1396;
-  return std::ranges::count(missing, x.code) > 0
-         || (x.code == operation_failed && x.text.find("DROP ") != std::string::npos);
+  return has_element(missing, x.code)
+         || (x.code == operation_failed && has_substring(x.text, "DROP "));
 }
 
-bool is_sql_missing_schema(std::uint16_t code) {
+bool is_missing_schema(std::uint16_t code) {
   constexpr auto unknown_database = 1049;
   constexpr auto unknown_table = 1146;
   constexpr auto invalid_view = 1356;
@@ -45,7 +46,9 @@ std::optional<sql_error> failure_of_other_slot(const query_result& x) {
     "Delete the row, and insert it with the new key");
 }
 
-sql_error sql_interrupted() { return {1317, "70100", "Query execution was interrupted"}; }
+sql_error query_interrupted() {
+  return {1317, "70100", "Query execution was interrupted"};
+}
 
 sql_error out_of_time(bool is_mysql) {
   if (is_mysql)
@@ -60,9 +63,9 @@ std::optional<sql_error> failure_before_commit(const sql_error& x) {
   constexpr auto after_parser = std::array{1050, 1142, 1146, 1295};
   // The syntax, an unknown type, a lost transaction.
   constexpr auto without_commit = std::array{1064, 4161, 1213};
-  if (std::ranges::count(after_parser, x.code) > 0)
+  if (has_element(after_parser, x.code))
     return std::nullopt;
-  return std::ranges::count(without_commit, x.code) > 0
+  return has_element(without_commit, x.code)
            ? x
            : may_end_unseen(fmt::format(" ({})", x.text));
 }

@@ -1,4 +1,4 @@
-/// The values of AUTO_INCREMENT columns in split and global tables, and LAST_INSERT_ID().
+/// Cluster-wide AUTO_INCREMENT values for sharded SQL tables, and LAST_INSERT_ID().
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -32,8 +32,8 @@ public:
   /// How many to ask for.
   [[nodiscard]] std::uint64_t wanted(std::uint64_t count, time_point now) const;
 
-  /// The keeper has reserved `count` from `first` on. The asker keeps the first `used`.
-  /// `now` is the time of the question.
+  /// The keeper has reserved `count` from `first` on. The caller keeps the first `used`.
+  /// `now` is the time of the query.
   void
   granted(std::uint64_t first, std::uint64_t count, std::uint64_t used, time_point now);
 
@@ -46,26 +46,26 @@ private:
 
 /// The ids that a statement is about to write. No look-up finds their rows yet.
 struct id_claim {
-  sql_given_ids given;
-  std::map<std::uint64_t, std::uint64_t>
-    generated; ///< The first id of each range, by its last.
+  slots_by_id given;
+  /// The first id of each range, by its last.
+  std::map<std::uint64_t, std::uint64_t> generated;
 
   /// Whether the statement may write one of these ids to another slot.
-  [[nodiscard]] bool contests(const sql_given_ids& ids) const;
+  [[nodiscard]] bool contests(const slots_by_id& ids) const;
 };
 
 /// What a node knows about the ids of one table.
 struct table_ids {
   id_block block;
-  std::uint64_t floor
-    = 0; ///< Programs may give ids up to this one, so none of them is generated.
-  std::uint64_t settled = 0; ///< This and the next are as in `TakeSqlIds`.
+  /// Programs may give ids up to this one, so none of them is generated.
+  std::uint64_t floor = 0;
+  std::uint64_t settled = 0; ///< Given ids up to this one need no check at `map_version`.
   std::uint64_t map_version = 0;
   std::vector<std::weak_ptr<const id_claim>> claims;
 
   /// The claim counts as long as the caller keeps it.
   [[nodiscard]] std::shared_ptr<id_claim> add_claim();
-  [[nodiscard]] bool contests(const sql_given_ids& ids) const;
+  [[nodiscard]] bool contests(const slots_by_id& ids) const;
 };
 
 /// A query for each group, which returns one of `ids` that a slot other than its own has.
@@ -73,7 +73,7 @@ struct table_ids {
 /// @param lock the locking clause.
 [[nodiscard]] std::map<std::string, std::string> id_look_ups(
   const sharding_map& map, std::string_view database, std::string_view table,
-  const sql_given_ids& ids, std::string_view index, std::string_view lock);
+  const slots_by_id& ids, std::string_view index, std::string_view lock);
 
 [[nodiscard]] sql_error duplicate_id(std::string_view id, std::string_view index);
 
@@ -84,7 +84,7 @@ public:
   /// @param stamp counts the statements of the client in all groups.
   void add(std::uint64_t id, std::uint64_t stamp);
 
-  /// For a statement that may have changed the value without telling, such as CALL.
+  /// Records a statement that may have changed the value without telling, such as CALL.
   void add_unknown(std::uint64_t stamp) { unknown_ = newest_ = stamp; }
 
   /// The statement that has given the server's LAST_INSERT_ID() this value. 0: none.

@@ -1,7 +1,8 @@
 #include "router/sql/port/sums.hpp"
 
-#include "router/sql/map/refusal.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/port/errors.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/session.hpp"
 
 #include <algorithm>
@@ -95,7 +96,7 @@ std::optional<sql_error> write_results::take(
   return std::nullopt;
 }
 
-query_result sum_sql_writes(
+query_result sum_writes(
   const std::vector<query_result>& parts, std::string_view text,
   const sql::syntax& syntax) {
   auto words = lexer{text, syntax};
@@ -131,7 +132,7 @@ query_result sum_sql_writes(
 sql_error failure_of_piece(const sql_error& x, std::string_view sql_mode) {
   constexpr auto cannot_be_null = 1048;
   // Without a strict mode, this fails an INSERT of one row, but is a warning among several.
-  if (x.code != cannot_be_null || sql_mode.find("STRICT_") != std::string_view::npos)
+  if (x.code != cannot_be_null || has_substring(sql_mode, "STRICT_"))
     return x;
   return sql_refusal(x.text + " in a row that is alone in its slot", "Give it a value");
 }

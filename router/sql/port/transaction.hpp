@@ -4,7 +4,6 @@
 #pragma once
 
 #include "router/sql/map/map.hpp"
-#include "router/sql/port/commit.hpp"
 #include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/settings.hpp"
 
@@ -22,16 +21,50 @@
 
 namespace troupe::sql {
 
+/// The statements that commit a transaction in its groups, and what their answers mean.
+class commit_steps {
+public:
+  struct step {
+    std::string group;
+    std::string_view text;
+    bool commits_writes = false;
+  };
+
+  /// The readers prove that they still have their locks, and keep them until the writers have
+  /// committed, in the given order.
+  /// @param callers readers in which a function may have written. They commit after the writers.
+  commit_steps(
+    const std::vector<std::string>& writers, const std::vector<std::string>& readers,
+    const std::vector<std::string>& callers = {});
+
+  /// To be executed one after the other.
+  [[nodiscard]] const std::vector<step>& steps() const { return steps_; }
+
+  /// Takes the answer to a step. An error ends the commit, and the other groups must roll back.
+  [[nodiscard]] std::optional<sql_error>
+  take(std::size_t index, const std::optional<sql_error>& failure);
+
+  /// After the last step: the error if perhaps only some writers have committed.
+  [[nodiscard]] std::optional<sql_error> partial_failure() const;
+
+private:
+  std::vector<step> steps_;
+  std::size_t writer_count_;
+  std::vector<std::string> committed_;
+  std::vector<std::string> failed_;
+  std::string cause_;
+};
+
 /// What a statement does in one schema.
 struct sql_access {
   enum class kind : std::uint8_t {
     read,
     lock,
-    search, ///< By a write without the key, which may change nothing there.
-    call,   ///< Of a function that may write.
+    search, ///< A write without the key, which may change nothing there.
+    call,   ///< A call of a function that may write.
     write,
     original, ///< A write to a global table in its home schema.
-    copy,     ///< The same in a slot.
+    copy,     ///< A write to a global table in a slot.
   };
 
   kind what = kind::read;
@@ -69,7 +102,7 @@ public:
   check(std::span<const sql_access> all, bool allows_several = false) const;
   void note(const sql_access& x);
 
-  [[nodiscard]] sql_commit commit() const;
+  [[nodiscard]] commit_steps commit() const;
 
   /// A statement has ended without a transaction.
   void forget_accesses();

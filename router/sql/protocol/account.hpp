@@ -1,10 +1,11 @@
-/// An account of the servers, and the login of a client that uses it.
+/// The user accounts of MariaDB and MySQL servers, and how the SQL port checks a client's login
+/// against them.
 #pragma once
 
 #include "actors/base/random.hpp"
 #include "router/sql/protocol/login.hpp"
 #include "router/sql/protocol/packet.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -29,9 +30,9 @@ struct account_host {
 
 /// What the servers know about a user name. There may be one account for each host.
 struct account {
-  std::vector<std::string> passwords;        ///< As the servers store them.
-  std::vector<std::string> locked_passwords; ///< Of accounts that nobody may use now.
-  std::string other_method; ///< Of an account that has no password of this kind.
+  std::vector<std::string> passwords;        ///< The hashes that the servers store.
+  std::vector<std::string> locked_passwords; ///< The hashes of locked accounts.
+  std::string other_method; ///< The login method of an account without such a hash.
 
   /// Changes with the global rights and roles. See `credentials`.
   std::string rights;
@@ -39,16 +40,16 @@ struct account {
   /// Slaves would accept its writes, so it must not use them.
   bool ignores_read_only = false;
 
-  std::vector<std::string> tls_passwords{}; ///< Those of accounts with REQUIRE SSL.
+  std::vector<std::string> tls_passwords{}; ///< The hashes of accounts with REQUIRE SSL.
 
   // Only for MySQL:
   std::vector<account_host> hosts{};
   std::string stamp{}; ///< Changes with a password, a lock, an expiry or the hosts.
 };
 
-/// The query for an account. It has the columns that `read_sql_account` expects.
-[[nodiscard]] std::string sql_account_query(std::string_view user);
-[[nodiscard]] account read_sql_account(const std::vector<sql_row>& rows);
+/// The query for an account. It has the columns that `read_mariadb_account` expects.
+[[nodiscard]] std::string mariadb_account_query(std::string_view user);
+[[nodiscard]] account read_mariadb_account(const std::vector<sql_row>& rows);
 
 /// Enough to log in to any server as a client.
 struct credentials {
@@ -77,16 +78,16 @@ struct credentials {
   [[nodiscard]] std::string text() const;
 };
 
-/// For a client that has proved `key`.
-[[nodiscard]] credentials
-sql_credentials_of(const sql_login& login, std::string key, const sql::account& account);
+/// Returns the credentials of a client that has proved `key`.
+[[nodiscard]] credentials client_credentials(
+  const login_reply& login, std::string key, const sql::account& account);
 
 [[nodiscard]] sql_error
-sql_access_denied(std::string_view user, std::string_view address, bool has_password);
+login_denied(std::string_view user, std::string_view address, bool has_password);
 
-[[nodiscard]] std::string draw_sql_challenge(random_source& random);
+[[nodiscard]] std::string draw_challenge(random_source& random);
 
-/// The login of a client, from the greeting to the proof of its password. Before MySQL,
+/// The login of a client, from the greeting to the proof of its password. In front of MySQL,
 /// `mysql_login` takes over after the first packet.
 class client_login {
 public:
@@ -95,22 +96,22 @@ public:
   /// Returns the first packet of the connection. `client` is its number.
   [[nodiscard]] std::string greeting(
     std::string_view version, std::uint32_t client, bool offers_tls,
-    std::uint16_t status = sql_autocommit, sql_dialect dialect = sql_dialect::mariadb);
+    std::uint16_t status = status_autocommit, sql_dialect dialect = sql_dialect::mariadb);
 
   /// Takes a packet of the client. Returns an answer after which the client sends another
   /// packet. None: all is there, or it is malformed.
   [[nodiscard]] std::optional<std::string>
   received(std::string_view payload, std::uint8_t number);
 
-  /// The same for the packet that changes the user.
+  /// Like `received`, for COM_CHANGE_USER.
   [[nodiscard]] std::optional<std::string>
   change_user(std::string_view payload, std::uint8_t number);
 
   /// A change of the user has failed.
-  void restore(sql_login former) { login_ = std::move(former); }
+  void restore(login_reply former) { login_ = std::move(former); }
 
   [[nodiscard]] bool is_malformed() const { return malformed_; }
-  [[nodiscard]] const sql_login& login() const { return login_; }
+  [[nodiscard]] const login_reply& login() const { return login_; }
   [[nodiscard]] sql_dialect dialect() const { return dialect_; }
   [[nodiscard]] const std::string& challenge() const { return challenge_; }
 
@@ -125,9 +126,29 @@ private:
   random_source& random_;
   sql_dialect dialect_ = sql_dialect::mariadb;
   std::string challenge_;
-  sql_login login_;
+  login_reply login_;
   bool has_names_ = false; // Only the proof is missing.
   bool malformed_ = false;
 };
+
+/// Whether MySQL or MariaDB could have an account of this name: it is short, and UTF-8 with
+/// at most three bytes for a character. A server may reject the query for another.
+[[nodiscard]] bool is_user_name(std::string_view x);
+
+/// Builds the query for a MySQL account, whose result the next function reads.
+[[nodiscard]] std::string mysql_account_query(std::string_view user);
+[[nodiscard]] account read_mysql_account(const std::vector<sql_row>& rows);
+
+/// Whether the host of an account includes this IP address. None: that depends on the name
+/// of the address.
+[[nodiscard]] std::optional<bool>
+host_includes(std::string_view host, std::string_view address);
+
+/// MySQL chooses the account by the node's address. Returns an error unless it would
+/// certainly choose the same one for the client's.
+/// @param chosen the host of that account.
+[[nodiscard]] std::optional<sql_error> host_refusal(
+  std::string_view user, const account& x, std::string_view chosen,
+  std::string_view address);
 
 } // namespace troupe::sql

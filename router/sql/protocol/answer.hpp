@@ -24,7 +24,7 @@ namespace troupe::sql {
 
 enum class answer_kind : std::uint8_t {
   none,     ///< The server does not answer.
-  result,   ///< Of a statement: any number of results.
+  result,   ///< A statement has any number of results.
   rows,     ///< Further rows of a cursor.
   prepared, ///< The number of a prepared statement, and its parameters and columns.
   fields,   ///< Definitions of columns.
@@ -32,13 +32,13 @@ enum class answer_kind : std::uint8_t {
 };
 
 /// What the end of an answer says.
-struct sql_outcome {
+struct answer_end {
   std::uint16_t status = 0;
-  bool has_status = false;                                    ///< An error has none.
-  std::uint16_t warnings = 0;                                 ///< Of the last statement.
-  std::int64_t row_count = -1;                                ///< As ROW_COUNT().
-  std::uint64_t rows = 0;                                     ///< Of the last result.
-  std::vector<std::pair<std::string, std::string>> variables; ///< That have changed.
+  bool has_status = false;     ///< An error has none.
+  std::uint16_t warnings = 0;  ///< Counts those of the last statement.
+  std::int64_t row_count = -1; ///< The value of ROW_COUNT().
+  std::uint64_t rows = 0;      ///< Counts the rows of the last result.
+  std::vector<std::pair<std::string, std::string>> variables; ///< The changed variables.
   std::uint64_t insert_id = 0; ///< 0 if none was generated.
   std::string position;        ///< GTID of the transaction that has been committed.
   std::optional<std::string> database; ///< If it has changed.
@@ -50,7 +50,7 @@ struct sql_outcome {
 /// The reports about its session that a client gets.
 struct reports {
   const tracking* wanted = nullptr; ///< Null: all that the server sends.
-  bool is_understood = false;       ///< Otherwise it gets none.
+  bool is_understood = false;       ///< False: the client gets no reports.
 };
 
 class sql_answer {
@@ -75,7 +75,7 @@ public:
   /// The server has sent what the protocol does not allow.
   [[nodiscard]] bool is_malformed() const { return malformed_; }
 
-  [[nodiscard]] const sql_outcome& outcome() const { return outcome_; }
+  [[nodiscard]] const answer_end& outcome() const { return outcome_; }
 
   /// The number that the server has given to the prepared statement.
   [[nodiscard]] std::uint32_t statement() const { return statement_; }
@@ -109,7 +109,7 @@ private:
   bool wants_file_ = false;
   bool malformed_ = false;
   sql::reports reports_;
-  sql_outcome outcome_;
+  answer_end outcome_;
   std::uint32_t statement_ = 0;
   std::uint32_t client_statement_ = 0;
   std::uint16_t parameter_count_ = 0;

@@ -5,7 +5,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
-#include "router/sql/protocol/reads.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -30,7 +30,7 @@ enum class transactions : std::uint8_t { one, several };
   return x == transactions::one ? "one" : "several";
 }
 
-/// As `sql.group`: all supervised groups.
+/// The value of `sql.group` that selects all supervised groups.
 inline constexpr auto all_groups = std::string_view{"*"};
 
 struct config {
@@ -43,7 +43,7 @@ struct config {
   sql_switch server_tls = sql_switch::automatic;
   std::string server_ca{};
   sql_switch check_hosts = sql_switch::automatic;
-  sql_reads reads = sql_reads::all;
+  read_freshness reads = read_freshness::all;
   std::size_t clients_max = 10'000;
   std::size_t connections_max = 100;
   std::chrono::milliseconds connect_deadline{3'000};

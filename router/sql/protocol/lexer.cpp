@@ -1,6 +1,6 @@
 #include "router/sql/protocol/lexer.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/encoding.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -8,9 +8,6 @@
 namespace troupe::sql {
 
 namespace {
-
-bool is_blank(char x) { return x == ' ' || (x >= '\t' && x <= '\r'); }
-bool is_digit(char x) { return x >= '0' && x <= '9'; }
 
 /// Removes the digits at the beginning, and returns their value.
 std::uint32_t take_digits(std::string_view& text, std::size_t count_max) {
@@ -35,8 +32,7 @@ std::size_t number_bytes(std::string_view text) {
   const auto at = [text](std::size_t i) { return i < text.size() ? text[i] : ' '; };
   if (text.starts_with("0x") || text.starts_with("0b")) {
     const auto end = end_of_run(text, 2, [is_hex = text[1] == 'x'](char x) {
-      return is_hex ? is_digit(x) || ((x | 0x20) >= 'a' && (x | 0x20) <= 'f')
-                    : x == '0' || x == '1';
+      return is_hex ? hex_digit(x) >= 0 : x == '0' || x == '1';
     });
     return end > 2 && !is_sql_name_byte(at(end)) ? end : 0;
   }
@@ -55,7 +51,7 @@ std::size_t number_bytes(std::string_view text) {
 } // namespace
 
 // The ranges must be exactly the server's. Otherwise both disagree about where a text ends.
-std::size_t sql_character_bytes(std::string_view text, syntax::pairs charset) {
+std::size_t first_character_bytes(std::string_view text, syntax::pairs charset) {
   const auto is = [text](std::size_t at, int least, int most) {
     const auto byte = at < text.size() ? static_cast<unsigned char>(text[at]) : 0;
     return byte >= least && byte <= most;
@@ -77,7 +73,7 @@ std::size_t sql_character_bytes(std::string_view text, syntax::pairs charset) {
 
 void lexer::skip_blanks() {
   do
-    while (!rest_.empty() && is_blank(rest_.front()))
+    while (!rest_.empty() && is_space(rest_.front()))
       rest_.remove_prefix(1);
   while (!rest_.empty() && !is_sql_name_byte(rest_.front()) && skip_comment());
 }
@@ -134,7 +130,7 @@ bool lexer::skip_code_mark() {
   if (code.size() >= 5 && std::ranges::all_of(code.substr(0, 5), is_digit)) {
     const auto takes_six
       = !syntax_.is_mysql
-        || (syntax_.version >= 80'034 && code.size() > 6 && is_blank(code[6]));
+        || (syntax_.version >= 80'034 && code.size() > 6 && is_space(code[6]));
     const auto least = take_digits(code, takes_six ? 6 : 5);
     const auto is_foreign
       = !syntax_.is_mysql && is_for_all && least >= 50'700 && least <= 99'999;
@@ -152,14 +148,14 @@ void lexer::look_for_hint(std::string_view comment) {
     return;
   comment.remove_prefix(at + reads_name.size());
   comment.remove_prefix(std::min(comment.size(), comment.find_first_not_of(" ='")));
-  if (const auto level = read_sql_reads(comment.substr(0, 3)))
+  if (const auto level = parse_read_level(comment.substr(0, 3)))
     hint_ = level;
 }
 
 std::size_t lexer::character_bytes(std::size_t at) const {
   return syntax_.charset == sql::syntax::pairs::none
            ? 1
-           : sql_character_bytes(rest_.substr(at), syntax_.charset);
+           : first_character_bytes(rest_.substr(at), syntax_.charset);
 }
 
 std::string_view lexer::take_quoted(bool has_escapes) {
@@ -231,7 +227,7 @@ lexeme lexer::take_word() {
   if (first == '@')
     return take_variable();
   const auto character = take(1);
-  return {.what = sign, .inner = character, .id = sql_id(character)};
+  return {.what = symbol, .inner = character, .id = sql_id(character)};
 }
 
 lexeme lexer::next() {
@@ -244,15 +240,15 @@ lexeme lexer::next() {
   return result;
 }
 
-std::optional<sql_reads> read_sql_reads(std::string_view word) {
-  for (const auto x : {sql_reads::all, sql_reads::own, sql_reads::any})
+std::optional<read_freshness> parse_read_level(std::string_view word) {
+  for (const auto x : {read_freshness::all, read_freshness::own, read_freshness::any})
     if (sql_id(word) == sql_id(to_string(x)))
       return x;
   return std::nullopt;
 }
 
-std::string sql_literal(std::string_view text) {
-  return "_utf8mb4 X'" + hex_digits(text) + "'";
+std::string utf8_literal(std::string_view text) {
+  return "_utf8mb4 X'" + to_hex(text) + "'";
 }
 
 std::uint32_t version_number(std::string_view version) {
@@ -266,7 +262,7 @@ std::uint32_t version_number(std::string_view version) {
   return result;
 }
 
-bool is_sql_ascii(std::string_view text) {
+bool is_ascii(std::string_view text) {
   return std::ranges::all_of(
     text, [](char x) { return static_cast<unsigned char>(x) < 0x80; });
 }

@@ -1,10 +1,10 @@
-/// Splits a statement into words as a server does, without a grammar.
+/// Splits a SQL statement into tokens ("words") as a server does, and reads troupe's hints in it.
 ///
 /// Comments are skipped, but code in `/*! ... */` is read if the server executes it.
 /// Optimizer hints are comments. A prefix, as in `X'1f'` or `_utf8'a'`, is a word of its own.
 #pragma once
 
-#include "router/sql/protocol/reads.hpp"
+#include "actors/base/text.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -14,22 +14,36 @@
 
 namespace troupe::sql {
 
+/// The writes that a read sees.
+enum class read_freshness : std::uint8_t {
+  all, ///< Each that the master has acknowledged.
+  own, ///< The writes of the same connection.
+  any, ///< Whatever a slave has.
+};
+
+[[nodiscard]] constexpr std::string_view to_string(read_freshness x) {
+  return x == read_freshness::all ? "all" : x == read_freshness::own ? "own" : "any";
+}
+
+/// The name of the user variable, and the word in a comment, that choose the level.
+inline constexpr auto reads_name = std::string_view{"troupe_reads"};
+
 /// What decides where a word ends.
 struct syntax {
   /// Character sets in which a backslash or a backtick can be the second byte of a character.
   enum class pairs : std::uint8_t { none, big5, gbk, sjis };
 
-  bool has_escapes = true;      ///< Not NO_BACKSLASH_ESCAPES.
+  bool has_escapes = true;      ///< NO_BACKSLASH_ESCAPES is off.
   bool has_ansi_quotes = false; ///< Double quotes enclose a name.
   pairs charset = pairs::none;
-  std::uint32_t version = 101'100; ///< Of the server, as in comments.
-  bool is_mysql = false;           ///< Otherwise MariaDB. They execute other comments.
+  std::uint32_t version = 101'100; ///< The server's version, as `version_number`.
+  bool is_mysql = false;           ///< MySQL and MariaDB execute different comments.
 };
 
 /// The length of the first character: 2 for a valid one of `charset`, otherwise 1.
 /// @pre `text` is not empty.
 [[nodiscard]] std::size_t
-sql_character_bytes(std::string_view text, syntax::pairs charset);
+first_character_bytes(std::string_view text, syntax::pairs charset);
 
 /// Stands for a word in any letter case, so that it can be a label of a `switch`.
 /// Source: FNV-1a.
@@ -46,17 +60,17 @@ struct lexeme {
     end,
     name,     ///< A keyword, or a name without quotes.
     quoted,   ///< A name in quotes.
-    number,   ///< Without its sign: 7, 1.5, .5, 1e-5, 0x1f or 0b1.
-    text,     ///< In quotes.
+    number,   ///< An unsigned number: 7, 1.5, .5, 1e-5, 0x1f or 0b1.
+    text,     ///< A string literal.
     variable, ///< `@name`: a variable of the user.
     system,   ///< `@@name`, or `@@scope.name`.
-    sign,     ///< One character.
+    symbol,   ///< One character of an operator or of punctuation.
   };
 
   kind what = kind::end;
-  std::string_view raw{};   ///< As it is written.
-  std::string_view inner{}; ///< Without quotes, `@` and scope. Escapes remain.
-  std::uint64_t id = 0;     ///< `sql_id` of keywords and signs, otherwise 0.
+  std::string_view raw{};   ///< The token as it is written.
+  std::string_view inner{}; ///< The token without quotes, `@` and scope. Escapes remain.
+  std::uint64_t id = 0;     ///< `sql_id` of keywords and symbols, otherwise 0.
 
   [[nodiscard]] bool is(std::string_view word) const { return id == sql_id(word); }
   [[nodiscard]] bool is_name() const {
@@ -73,7 +87,7 @@ public:
   [[nodiscard]] lexeme next();
 
   /// The level that a comment has asked for so far: `/* troupe_reads=any */`.
-  [[nodiscard]] std::optional<sql_reads> hint() const { return hint_; }
+  [[nodiscard]] std::optional<read_freshness> hint() const { return hint_; }
 
   /// Whether the last word is within `/*! ... */`.
   [[nodiscard]] bool is_in_code() const { return is_in_code_; }
@@ -98,26 +112,26 @@ private:
   sql::syntax syntax_;
   bool is_in_code_ = false;
   bool is_cut_ = false;
-  const char* next_part_ = nullptr; // Behind `name.`, where digits are a name, too.
-  std::optional<sql_reads> hint_;
+  // Points behind `name.`, where digits are a name, too.
+  const char* next_part_ = nullptr;
+  std::optional<read_freshness> hint_;
 };
 
 /// Reads "all", "own" or "any", in any letter case.
-[[nodiscard]] std::optional<sql_reads> read_sql_reads(std::string_view word);
+[[nodiscard]] std::optional<read_freshness> parse_read_level(std::string_view word);
 
 /// A text in UTF-8 as a literal that means the same in every session.
-[[nodiscard]] std::string sql_literal(std::string_view text);
+[[nodiscard]] std::string utf8_literal(std::string_view text);
 
 /// "10.11.19-MariaDB", also after "5.5.5-", becomes 101119.
 [[nodiscard]] std::uint32_t version_number(std::string_view version);
 
 /// Whether it may be a part of a name without quotes.
 [[nodiscard]] inline bool is_sql_name_byte(char x) {
-  return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9')
-         || x == '_' || x == '$' || static_cast<unsigned char>(x) >= 0x80;
+  return is_alnum(x) || x == '_' || x == '$' || static_cast<unsigned char>(x) >= 0x80;
 }
 
-[[nodiscard]] bool is_sql_ascii(std::string_view text);
+[[nodiscard]] bool is_ascii(std::string_view text);
 
 /// Whether two names of columns are equal.
 [[nodiscard]] bool is_same_sql_column(std::string_view a, std::string_view b);

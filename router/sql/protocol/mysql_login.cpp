@@ -1,10 +1,8 @@
 #include "router/sql/protocol/mysql_login.hpp"
 
-#include "router/sql/protocol/mysql_account.hpp"
-#include "router/sql/protocol/password.hpp"
-
 #include <algorithm>
-#include <utility>
+#include <chrono>
+#include <cstddef>
 
 #include <fmt/format.h>
 
@@ -28,7 +26,59 @@ bool is_empty_proof(std::string_view x) {
   return x.empty() || x == std::string_view{"\0", 1};
 }
 
+constexpr std::size_t password_users_max = 10'000;
+
+// An account may have two passwords, and the node may reach its servers from two addresses.
+constexpr std::size_t passwords_of_user_max = 4;
+
+constexpr std::size_t guessers_max = 10'000;
+constexpr auto free_guesses = 10;
+constexpr auto guess_cost = duration{std::chrono::seconds{1}};
+
 } // namespace
+
+std::span<const known_password>
+known_passwords::of(const std::string& user, const std::string& stamp) {
+  const auto found = users_.find(user);
+  if (found == users_.end())
+    return {};
+  if (found->second.stamp == stamp)
+    return found->second.passwords;
+  users_.erase(found);
+  return {};
+}
+
+void known_passwords::add(
+  const std::string& user, const std::string& stamp, known_password x) {
+  if (of(user, stamp).empty() && users_.size() >= password_users_max)
+    users_.erase(users_.begin()); // Its next login is a full one.
+  auto& known = users_[user];
+  known.stamp = stamp;
+  std::erase_if(known.passwords, [&x](const auto& each) { return each.key == x.key; });
+  if (known.passwords.size() >= passwords_of_user_max)
+    known.passwords.erase(known.passwords.begin());
+  known.passwords.push_back(std::move(x));
+}
+
+bool known_passwords::may_guess(
+  const std::string& user, const std::string& address, time_point now) const {
+  const auto found = guesses_.find({user, address});
+  return found == guesses_.end()
+         || found->second <= now + (free_guesses - 1) * guess_cost;
+}
+
+void known_passwords::guessed_wrong(
+  const std::string& user, const std::string& address, time_point now) {
+  if (guesses_.size() >= guessers_max) {
+    std::erase_if(guesses_, [now](const auto& each) { return each.second <= now; });
+    if (
+      guesses_.size()
+      >= guessers_max / 2) // Checks of one user still wait for each other.
+      guesses_.clear();
+  }
+  auto& until = guesses_[{user, address}];
+  until = std::max(until, now) + guess_cost;
+}
 
 void mysql_login::received(std::string_view payload) {
   if (stage_ == stage::proof) {
@@ -102,7 +152,7 @@ mysql_login::step mysql_login::take_proof(const info& x) {
   }
   if (auto key = native_key(account))
     return check(x, {.key = std::move(*key)});
-  // A name without an account gets the same questions as others.
+  // A name without an account gets the same queries as others.
   const auto method = has_native && !has_sha2 ? login_method : sha2_method;
   const auto& used = client_.login.method;
   if (client_.challenge.empty() || method != (used.empty() ? login_method : used))
@@ -111,7 +161,7 @@ mysql_login::step mysql_login::take_proof(const info& x) {
 }
 
 mysql_login::step mysql_login::switch_to(std::string_view method) {
-  if ((client_.login.features & sql_plugin_login) == 0)
+  if ((client_.login.features & feature_plugin_login) == 0)
     return refused{sql_error{
       1251, "08004",
       fmt::format(
@@ -120,7 +170,7 @@ mysql_login::step mysql_login::switch_to(std::string_view method) {
     return refused{denial()};
   ++switches_;
   is_counted_ = false;
-  client_.challenge = draw_sql_challenge(random_);
+  client_.challenge = draw_challenge(random_);
   client_.login.method = method;
   return ask_client{login_request_payload(client_.challenge, method)};
 }
@@ -177,7 +227,7 @@ mysql_login::step mysql_login::take_password(const info& x) {
   }
   if (password_.empty() || password_.size() > password_bytes_max)
     return refused{denial(), true};
-  return check(x, {planning::key(password_), password_});
+  return check(x, {password_key(password_), password_});
 }
 
 mysql_login::step mysql_login::check(const info& x, const known_password& secret) const {
@@ -209,13 +259,13 @@ mysql_login::step mysql_login::deny(const info& x) const {
 }
 
 sql_error mysql_login::denial() const {
-  return sql_access_denied(
+  return login_denied(
     client_.login.user, client_.address, !is_empty_proof(client_.login.proof));
 }
 
 sql::credentials
 mysql_login::credentials_of(const sql::account& x, const known_password& secret) const {
-  auto result = sql_credentials_of(client_.login, secret.key, x);
+  auto result = client_credentials(client_.login, secret.key, x);
   result.features &= common_features;
   result.is_encrypted = client_.is_encrypted;
   result.password = secret.password;

@@ -1,4 +1,4 @@
-/// The login of a client before MySQL servers, after its first packet.
+/// Authenticates a client of a SQL port in front of MySQL servers, after its first packet.
 ///
 /// A stored `caching_sha2_password` hash does not let troupe check a proof, and each server
 /// needs the password once. So the first login of a user at a node is a full one, and a
@@ -6,26 +6,65 @@
 #pragma once
 
 #include "actors/base/random.hpp"
+#include "actors/base/time.hpp"
 #include "router/sql/protocol/account.hpp"
-#include "router/sql/protocol/known_passwords.hpp"
 #include "router/sql/protocol/login.hpp"
-#include "router/sql/protocol/sha2_password.hpp"
+#include "router/sql/protocol/password.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
+#include <vector>
 
 namespace troupe::sql {
+
+struct known_password {
+  std::string key{};                     ///< The `password_key`.
+  std::optional<std::string> password{}; ///< Only caching_sha2_password needs it.
+  std::string host{}; ///< The host of the account that the server has chosen.
+};
+
+/// Remembers, in memory only, the passwords that a server has accepted, and limits wrong ones.
+class known_passwords {
+public:
+  /// Forgets the user's passwords if `stamp` has changed. Valid until the next call.
+  /// @param stamp as in `account`.
+  [[nodiscard]] std::span<const known_password>
+  of(const std::string& user, const std::string& stamp);
+
+  void add(const std::string& user, const std::string& stamp, known_password x);
+
+  /// Whether a password of this user from this address may be checked now. After 10 wrong
+  /// ones, that is one each second.
+  [[nodiscard]] bool
+  may_guess(const std::string& user, const std::string& address, time_point now) const;
+
+  void guessed_wrong(const std::string& user, const std::string& address, time_point now);
+
+private:
+  struct entry {
+    std::string stamp;
+    std::vector<known_password> passwords;
+  };
+
+  std::map<std::string, entry> users_;
+
+  // By user and address: when all wrong passwords will be forgiven.
+  std::map<std::pair<std::string, std::string>, time_point> guesses_;
+};
 
 class mysql_login {
 public:
   struct client {
-    sql_login login{};
-    std::string challenge{}; ///< Of the proof in `login`. Empty: it needs a new one.
+    login_reply login{};
+    /// The proof in `login` answers it. Empty: a new one is needed.
+    std::string challenge{};
     std::string address{};
     bool is_encrypted = false;
   };
@@ -35,7 +74,7 @@ public:
     const sql::account& account;
     bool is_new = false; ///< The account was read for this login.
     std::span<const known_password> known{};
-    bool may_guess = true; ///< As in `known_passwords`.
+    bool may_guess = true; ///< The rate limit for wrong passwords is not reached.
     bool checks_hosts = false;
   };
 

@@ -1,8 +1,10 @@
-/// Packets of the MySQL protocol, and the values in them.
+/// Packets and commands of the MySQL protocol, and the values in them.
 ///
 /// `[u24 length LE][u8 number][payload]`. A payload of 2^24 - 1 bytes continues in the
 /// next packet. Source: mariadb.com/kb/en/clientserver-protocol.
 #pragma once
+
+#include "actors/base/bytes.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -21,16 +23,16 @@ inline constexpr std::size_t sql_payload_max = 0xff'ffff;
 inline constexpr std::size_t eof_bytes_max = 8;
 
 /// Bits of the status that servers send with each answer.
-enum sql_status : std::uint16_t {
-  sql_in_transaction = 0x0001,
-  sql_autocommit = 0x0002,
-  sql_more_results = 0x0008,
-  sql_has_cursor = 0x0040,
-  sql_no_escapes = 0x0200,
-  sql_out_parameters = 0x1000, ///< The result has those of a procedure.
-  sql_in_read_only = 0x2000,   ///< The transaction is.
-  sql_session_changed = 0x4000,
-  sql_ansi_quotes = 0x8000,
+enum server_status : std::uint16_t {
+  status_in_transaction = 0x0001,
+  status_autocommit = 0x0002,
+  status_more_results = 0x0008,
+  status_has_cursor = 0x0040,
+  status_no_escapes = 0x0200,
+  status_out_parameters = 0x1000, ///< The result has those of a procedure.
+  status_in_read_only = 0x2000,   ///< The transaction is read-only.
+  status_session_changed = 0x4000,
+  status_ansi_quotes = 0x8000,
 };
 
 /// An error as MySQL clients receive it. Its sentence names the remedy.
@@ -68,9 +70,8 @@ private:
   bool failed_ = false;
 };
 
-void put_sql_integer(std::string& to, std::uint64_t value, std::size_t bytes);
-void put_sql_length(std::string& to, std::uint64_t value);
-void put_sql_text(std::string& to, std::string_view text);
+void put_length(std::string& to, std::uint64_t value);
+void put_text(std::string& to, std::string_view text);
 
 /// Returns the length in a header.
 /// @pre `header` has at least `sql_header_bytes` bytes.
@@ -81,7 +82,7 @@ void put_sql_text(std::string& to, std::string_view text);
 
 [[nodiscard]] std::string error_packet(std::uint8_t number, const sql_error& x);
 
-/// In place of the greeting. The client does not expect an SQLSTATE yet.
+/// Returns an error to send in place of the greeting. The client does not expect an SQLSTATE yet.
 [[nodiscard]] std::string refusal_packet(const sql_error& x);
 
 /// `changes`: reports about the session, for a client that has asked for them.
@@ -92,5 +93,38 @@ ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes = 
 /// Reads an error.
 /// @pre the payload begins with 0xff.
 [[nodiscard]] sql_error read_sql_error(std::string_view payload);
+
+/// The first byte of what a client sends.
+enum class command : std::uint8_t {
+  quit = 0x01,
+  use_database = 0x02,
+  query = 0x03,
+  list_fields = 0x04,
+  refresh = 0x07,
+  shutdown = 0x08,
+  statistics = 0x09,
+  list_processes = 0x0a,
+  kill = 0x0c,
+  debug = 0x0d,
+  ping = 0x0e,
+  change_user = 0x11,
+  prepare = 0x16,
+  execute = 0x17,
+  long_data = 0x18,
+  close_statement = 0x19,
+  reset_statement = 0x1a,
+  set_option = 0x1b,
+  fetch = 0x1c,
+  reset = 0x1f,
+  execute_bulk = 0xfa,
+};
+
+[[nodiscard]] inline std::string command_payload(command x, std::string_view rest = {}) {
+  return std::string{static_cast<char>(x)}.append(rest);
+}
+
+[[nodiscard]] inline std::string query_payload(std::string_view text) {
+  return command_payload(command::query, text);
+}
 
 } // namespace troupe::sql

@@ -1,6 +1,6 @@
 #include "router/sql/protocol/prepared.hpp"
 
-#include "router/sql/protocol/command.hpp"
+#include "actors/base/bytes.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <array>
@@ -28,14 +28,23 @@ std::size_t bytes_of_type(unsigned char type) {
   return type < sizes.size() ? sizes[type] : 0;
 }
 
-} // namespace
-
-std::size_t sql_bytes_of(const prepared& x) {
+std::size_t memory_of(const prepared& x) {
   constexpr std::size_t fixed_bytes = 1'024; // With its settings.
   auto result = fixed_bytes + x.text.size() + std::size_t{2} * x.parameter_count;
   for (const auto& each : x.what.tables)
     result += sizeof(each) + each.database.size() + each.name.size();
   return result;
+}
+
+} // namespace
+
+void prepared_registry::put(std::uint32_t number, prepared x) {
+  bytes_ += memory_of(all_[number] = std::move(x));
+}
+
+void prepared_registry::erase(std::uint32_t number) {
+  if (const auto closed = all_.extract(number))
+    bytes_ -= memory_of(closed.mapped());
 }
 
 std::uint32_t statement_number(std::string_view payload) {
@@ -44,7 +53,7 @@ std::uint32_t statement_number(std::string_view payload) {
   return static_cast<std::uint32_t>(in.integer(4));
 }
 
-bool wants_sql_cursor(std::string_view payload) {
+bool wants_cursor(std::string_view payload) {
   return payload.size() > flags_at && payload[flags_at] != '\0';
 }
 
@@ -65,15 +74,15 @@ text_parameters(std::string_view payload, const prepared& statement) {
     if (const auto size = bytes_of_type(type); size > 0)
       in.bytes(size);
     else if (const auto text = in.text(); text && type >= first_text_type && !in.failed())
-      literal = sql_literal(*text);
+      literal = utf8_literal(*text);
   }
   return result;
 }
 
 std::string
-sql_payload_there(std::string_view payload, prepared& statement, prepared_there& there) {
+payload_for_server(std::string_view payload, prepared& statement, prepared_there& there) {
   auto number = std::string{};
-  put_sql_integer(number, there.number, 4);
+  append_little_endian(number, there.number, 4);
   auto result = std::string{payload};
   if (payload.size() < flags_at) // The server refuses it.
     return result;

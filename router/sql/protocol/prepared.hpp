@@ -1,9 +1,10 @@
-/// The prepared statements of a client.
+/// The prepared statements of a client of the SQL port.
 ///
 /// A client sees its own numbers. A statement is prepared on a connection to a server
 /// when that connection executes it for the first time, and has another number there.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/settings.hpp"
 #include "router/sql/protocol/statement.hpp"
 
@@ -18,7 +19,7 @@ namespace troupe::sql {
 
 struct prepared {
   std::string text; ///< Empty if it is too long to be kept.
-  sql_statement what;
+  statement_info what;
 
   /// What the client had when it prepared the statement. Names and literals keep that meaning.
   std::string database;
@@ -31,24 +32,47 @@ struct prepared {
   std::string types;
 };
 
-/// The memory that it takes.
-[[nodiscard]] std::size_t sql_bytes_of(const prepared& x);
+/// The prepared statements of one session, by the client's numbers.
+class prepared_registry {
+public:
+  /// A client has one numbering for its sessions in all groups.
+  struct numbering {
+    std::uint32_t last = 0;
+    bool has_last_failed = false; ///< The last COM_STMT_PREPARE has given no number.
+  };
+
+  [[nodiscard]] prepared* find(std::uint32_t number) {
+    return find_or_null(all_, number);
+  }
+  [[nodiscard]] const prepared* find(std::uint32_t number) const {
+    return find_or_null(all_, number);
+  }
+  void put(std::uint32_t number, prepared x);
+  void erase(std::uint32_t number);
+  [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
+
+  numbering numbers;
+
+private:
+  std::map<std::uint32_t, prepared> all_;
+  std::size_t bytes_ = 0;
+};
 
 /// A prepared statement on a connection to a server.
 struct prepared_there {
   std::uint32_t number = 0;
-  std::string types{};       ///< That the server knows.
+  std::string types{};       ///< The parameter types that the server knows.
   std::size_t rewritten = 0; ///< The hash of its text, if `rewrite_sql` may change it.
 };
 
-/// By the client's number.
+/// The key is the client's number of the statement.
 using statements_there = std::map<std::uint32_t, prepared_there>;
 
 /// Returns the number in a command about a prepared statement.
 [[nodiscard]] std::uint32_t statement_number(std::string_view payload);
 
 /// Whether COM_STMT_EXECUTE asks for a cursor.
-[[nodiscard]] bool wants_sql_cursor(std::string_view payload);
+[[nodiscard]] bool wants_cursor(std::string_view payload);
 
 /// The parameters of COM_STMT_EXECUTE as literals. Those that are no texts are empty.
 [[nodiscard]] std::vector<std::string>
@@ -58,6 +82,6 @@ text_parameters(std::string_view payload, const prepared& statement);
 /// the parameters if the connection does not know them. Remembers types that the client
 /// sends.
 [[nodiscard]] std::string
-sql_payload_there(std::string_view payload, prepared& statement, prepared_there& there);
+payload_for_server(std::string_view payload, prepared& statement, prepared_there& there);
 
 } // namespace troupe::sql

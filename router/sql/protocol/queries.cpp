@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstddef>
 #include <utility>
 
 #include <fmt/format.h>
@@ -45,13 +44,30 @@ std::string failure_in(const sql_row& row, sql_dialect dialect) {
                                        : "its threads are stopped; use START SLAVE";
 }
 
+// After a wrong guess a read is repeated. These bound the share of such reads.
+constexpr std::size_t steady_repeats_min = 16;
+constexpr auto steady_age_max = std::chrono::milliseconds{50};
+
+std::optional<position> newest_in(std::string_view answer) {
+  const auto rows = read_sql_rows(answer);
+  const auto text = rows && !rows->empty() ? value_of(rows->front(), "p") : std::string{};
+  if (!text.starts_with("0;") && !text.starts_with("OFF;"))
+    return std::nullopt;
+  const auto both = std::string_view{text}.substr(text.find(';') + 1);
+  const auto gap = both.find(';');
+  auto result = position{both.substr(0, gap)};
+  result.add(position{both.substr(gap + 1)});
+  return result;
+}
+
 } // namespace
 
 std::string_view info_query(sql_dialect x) {
   return x == sql_dialect::mysql ? mysql_info_text : mariadb_info_text;
 }
 
-server_info read_sql_info(const sql_row& row, sql_dialect dialect, std::string version) {
+server_info
+read_server_info(const sql_row& row, sql_dialect dialect, std::string version) {
   const auto read_only = value_of(row, "read_only");
   auto result = server_info{
     .version = std::move(version),
@@ -73,7 +89,7 @@ std::string_view replication_query(sql_dialect x) {
   return x == sql_dialect::mysql ? "SHOW REPLICA STATUS" : "SHOW ALL SLAVES STATUS";
 }
 
-void read_sql_replication(const std::vector<sql_row>& rows, server_info& to) {
+void read_replication(const std::vector<sql_row>& rows, server_info& to) {
   const auto is_mysql = to.dialect == sql_dialect::mysql;
   const auto* source = is_mysql ? "Source_Server_Id" : "Master_Server_Id";
   const auto* behind = is_mysql ? "Seconds_Behind_Source" : "Seconds_Behind_Master";
@@ -137,6 +153,26 @@ std::string mysql_hidden_query(std::uint32_t connection) {
 bool has_nothing_hidden(const std::optional<std::vector<sql_row>>& rows) {
   return rows && !rows->empty() && !value_of(rows->front(), "thread").empty()
          && value_of(rows->front(), "hidden") == "0";
+}
+
+// -- the position of the master
+
+const position* master_position::read(std::string_view answer, time_point now) {
+  read_at_ = now;
+  if (answer != answer_) {
+    answer_ = answer;
+    position_ = newest_in(answer);
+    repeats_ = 0;
+  } else {
+    ++repeats_;
+  }
+  return position_ ? &*position_ : nullptr;
+}
+
+const position* master_position::steady(time_point now) const {
+  const auto is_steady
+    = repeats_ >= steady_repeats_min && now - read_at_ <= steady_age_max;
+  return position_ && is_steady ? &*position_ : nullptr;
 }
 
 } // namespace troupe::sql

@@ -1,13 +1,14 @@
-/// The queries with which the port looks at servers, in both dialects. Their columns have
-/// the same names in both.
+/// The queries with which the SQL port checks the health and the position of servers. Their columns
+/// have the same names for MariaDB and MySQL.
 #pragma once
 
 #include "actors/base/time.hpp"
 #include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/group.hpp"
 #include "router/sql/protocol/gtid.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -19,16 +20,16 @@ namespace troupe::sql {
 /// The first query of a check. Its result has one row.
 [[nodiscard]] std::string_view info_query(sql_dialect x);
 [[nodiscard]] server_info
-read_sql_info(const sql_row& row, sql_dialect dialect, std::string version);
+read_server_info(const sql_row& row, sql_dialect dialect, std::string version);
 
-/// The second one. There is one row for each master that the server follows.
+/// The second query of a check. There is one row for each master that the server follows.
 [[nodiscard]] std::string_view replication_query(sql_dialect x);
-void read_sql_replication(const std::vector<sql_row>& rows, server_info& to);
+void read_replication(const std::vector<sql_row>& rows, server_info& to);
 
 /// The right that it needs.
 [[nodiscard]] std::string_view replication_right(sql_dialect x);
 
-/// Its result changes when a MySQL server defines a table or a view. MariaDB has such a
+/// The result of this query changes when a MySQL server defines a table or a view. MariaDB has such a
 /// column in the first query.
 [[nodiscard]] std::string_view mysql_definitions_query();
 
@@ -46,5 +47,30 @@ wait_query(sql_dialect dialect, const position& x, duration within);
 
 /// Whether the result of that query proves that there are none.
 [[nodiscard]] bool has_nothing_hidden(const std::optional<std::vector<sql_row>>& rows);
+
+/// Queries the position of the master, before reads that must see all writes.
+class master_position {
+public:
+  /// A master that does not log what it had replicated has that in the second position only.
+  static constexpr auto query = std::string_view{
+    "SELECT CONCAT(@@read_only, ';', @@gtid_binlog_pos, ';', @@gtid_slave_pos) AS p"};
+
+  static constexpr auto mysql_query = std::string_view{
+    "SELECT CONCAT(@@read_only, ';', @@global.gtid_executed, ';') AS p"};
+
+  /// Reads the complete answer to either. Null: it is an error, or the server is read-only.
+  /// The result is valid until the next call.
+  [[nodiscard]] const position* read(std::string_view answer, time_point now);
+
+  /// The last position, if the next one is likely to be the same. Otherwise null.
+  [[nodiscard]] const position* steady(time_point now) const;
+
+private:
+  // Between two writes, all answers are the same.
+  std::string answer_;
+  std::optional<position> position_;
+  std::size_t repeats_ = 0;
+  time_point read_at_;
+};
 
 } // namespace troupe::sql

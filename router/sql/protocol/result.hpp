@@ -1,10 +1,12 @@
-/// The whole answer to one statement, with the definitions of its columns. `table.hpp` is
-/// simpler, if the names of the columns suffice.
+/// Reads and writes complete results of the MySQL text protocol: as `query_result` with the
+/// definitions of the columns, or as `sql_row`s by column name.
 #pragma once
 
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,12 +16,12 @@ namespace troupe::sql {
 
 struct column_definition {
   std::string schema{};
-  std::string table{}; ///< Its alias.
+  std::string table{}; ///< The alias of `own_table`.
   std::string own_table{};
-  std::string name{}; ///< Its alias.
+  std::string name{}; ///< The alias of `own_name`.
   std::string own_name{};
-  std::optional<std::string> extended{}; ///< For clients with `sql_extended_types`.
-  std::uint16_t collation = 0;           ///< Of the values as they are sent. 63: bytes.
+  std::optional<std::string> extended{}; ///< Needs `feature_extended_types`.
+  std::uint16_t collation = 0; ///< Applies to the values as they are sent. 63: bytes.
   std::uint32_t length = 0;
   std::uint8_t type = 0;
   std::uint16_t flags = 0;
@@ -28,7 +30,7 @@ struct column_definition {
 };
 
 /// None if the payload is malformed.
-[[nodiscard]] std::optional<column_definition> read_sql_column(std::string_view payload);
+[[nodiscard]] std::optional<column_definition> read_column(std::string_view payload);
 [[nodiscard]] std::string column_payload(const column_definition& x);
 
 /// None stands for NULL.
@@ -50,6 +52,25 @@ struct query_result {
 [[nodiscard]] std::optional<query_result> read_sql_result(std::string_view answer);
 
 /// The packets of an answer, numbered from 1.
-[[nodiscard]] std::string print_sql_result(const query_result& x);
+[[nodiscard]] std::string print_result(const query_result& x);
+
+using sql_row = std::map<std::string, std::string, std::less<>>;
+
+/// Reads the rows of a complete answer in text. A column that is NULL is missing in its
+/// row. Returns none if the answer is an error or malformed; no rows if it has no result.
+[[nodiscard]] std::optional<std::vector<sql_row>> read_sql_rows(std::string_view answer);
+
+/// Returns the answer with only the rows whose first column has this value.
+[[nodiscard]] std::string filter_rows(std::string_view answer, std::string_view value);
+
+/// The value of a column, or empty.
+[[nodiscard]] std::string value_of(const sql_row& row, std::string_view column);
+
+/// Returns the value of a column as a number, or nothing if it is no number.
+template <class Number>
+[[nodiscard]] std::optional<Number>
+number_of(const sql_row& row, std::string_view column) {
+  return parse_number<Number>(value_of(row, column));
+}
 
 } // namespace troupe::sql

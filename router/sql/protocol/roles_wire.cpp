@@ -1,10 +1,9 @@
-#include "router/sql/protocol/roles_wire.hpp"
-
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/record.pb.h"
+#include "router/sql/protocol/roles.hpp"
 
 #include <algorithm>
 #include <limits>
-#include <utility>
 
 namespace troupe::sql {
 
@@ -31,6 +30,18 @@ bool is_valid(const GroupRecord& x) {
 }
 
 } // namespace
+
+std::string_view to_string(published_roles::state x) {
+  switch (x) {
+    case published_roles::state::serving:
+      return "serving";
+    case published_roles::state::switching:
+      return "switching";
+    case published_roles::state::lost:
+      return "lost";
+  }
+  return "?";
+}
 
 std::string roles_key(std::string_view group) {
   return "sql/" + std::string{group} + "/roles";
@@ -72,7 +83,7 @@ std::string print_sql_roles(const published_roles& x) {
     member.set_port(server.port);
     if (x.master == server)
       record.set_master(member.id());
-    else if (std::ranges::find(x.readers, server) == x.readers.end())
+    else if (!has_element(x.readers, server))
       member.set_task(GroupMember::COPY);
   }
   return record.SerializeAsString();

@@ -16,7 +16,7 @@ class server_login {
 public:
   /// What follows a packet of the server. If all is empty, another packet does.
   struct output {
-    std::optional<std::string> payload{}; ///< For the server.
+    std::optional<std::string> payload{}; ///< The packet to send to the server.
     std::optional<sql_error> failure{};
     bool is_done = false;
   };
@@ -28,7 +28,7 @@ public:
     bool is_encrypted);
 
   /// The reply to the greeting.
-  [[nodiscard]] sql_login login() const;
+  [[nodiscard]] login_reply login() const;
 
   [[nodiscard]] output received(std::string_view payload);
 

@@ -1,4 +1,5 @@
-/// What a client's connection has set up, and which server may execute its next command.
+/// The session state of a SQL client, and which server may execute its next command. The *writer*
+/// is its connection to the master, and the *reader* that to a slave.
 ///
 /// A client has one session. It uses up to two connections to servers, one to the master
 /// and one to a slave, which may change between two commands. The session knows its state
@@ -14,13 +15,13 @@
 #pragma once
 
 #include "router/sql/protocol/answer.hpp"
-#include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/gtid.hpp"
+#include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/prepared.hpp"
 #include "router/sql/protocol/process_list.hpp"
+#include "router/sql/protocol/result.hpp"
 #include "router/sql/protocol/settings.hpp"
 #include "router/sql/protocol/statement.hpp"
-#include "router/sql/protocol/table.hpp"
 #include "router/sql/protocol/writer_state.hpp"
 
 #include <chrono>
@@ -49,10 +50,10 @@ struct connection_state {
   std::uint64_t insert_id = 0;      ///< The value of LAST_INSERT_ID().
   std::uint64_t transaction = 0;    ///< The session's number of it. 0: none is open.
   std::uint64_t last_statement = 0; ///< The session's number of it. 0: one of troupe.
-  std::uint64_t last_select = 0;    ///< The same for the one that has set FOUND_ROWS().
+  std::uint64_t last_select = 0;    ///< The statement that has set FOUND_ROWS().
   std::string login_results{}; ///< `character_set_results` after the login, if known.
-  std::optional<std::string>
-    login_names{}; ///< The same for MySQL, as `SET NAMES` takes it.
+  /// MySQL's character set of the login, as `SET NAMES` takes it.
+  std::optional<std::string> login_names{};
   statements_there statements{};
   bool is_new = true;              ///< It has the present global settings.
   bool is_writable = false;        ///< It has seen that its server is not read-only.
@@ -80,10 +81,10 @@ struct connection_state {
 /// A command of a client, and what is known about it.
 struct request {
   sql::command command = sql::command::ping;
-  sql_statement what{};
+  statement_info what{};
   answer_kind answer = answer_kind::result;
   std::uint32_t prepared = 0; ///< The client's number of the statement.
-  bool is_whole = true;       ///< Otherwise it is too long to be repeated.
+  bool is_whole = true;       ///< False: the command is too long to be repeated.
   bool is_bound = false;      ///< The server keeps rows or parameters of it.
 
   /// Filled in by the caller:
@@ -98,7 +99,7 @@ struct request {
 };
 
 /// Where a request belongs.
-enum class sql_place : std::uint8_t {
+enum class destination : std::uint8_t {
   writer,
   either,   ///< It reads no rows. A slave may execute it if the master cannot.
   reader,   ///< A slave that is new enough, if its tables are safe.
@@ -107,7 +108,7 @@ enum class sql_place : std::uint8_t {
 };
 
 /// A command of troupe on a connection of a session.
-struct sql_step {
+struct setup_step {
   enum class kind : std::uint8_t {
     reset,
     check_role,
@@ -122,22 +123,22 @@ struct sql_step {
     warnings, ///< Gives the connection those of the session.
     client_tracking,
     read_tracking,
-    read_results, ///< Their collation.
+    read_results, ///< Reads the collation of results.
     read_warnings,
     read_found_rows,
     read_locks,
     read_login,   ///< The character set that MySQL has taken from the login.
     login_names,  ///< Sets it again.
-    late_reports, ///< Those that MySQL has held back.
+    late_reports, ///< Gets the reports that MySQL has held back.
     audit,        ///< Looks for what the server has not reported.
   };
   kind what{};
   std::string payload;
   answer_kind answer = answer_kind::result;
   std::uint32_t statement = 0; ///< The client's number.
-  std::size_t rewritten = 0;   ///< As in `prepared_there`.
-  sql::settings settings{};    ///< That the connection has afterwards.
-  bool saves = false;          ///< As for `next_chore`.
+  std::size_t rewritten = 0;   ///< The hash of the rewritten text.
+  sql::settings settings{};    ///< The connection has these afterwards.
+  bool saves = false;          ///< Another client is about to get the connection.
 };
 
 /// What follows when the connection of a request is lost.
@@ -150,7 +151,7 @@ enum class recovery : std::uint8_t {
 
 /// What a session begins with.
 struct session_start {
-  std::uint32_t client = 0; ///< Its number, which is not 0.
+  std::uint32_t client = 0; ///< The connection id, which is not 0.
   std::string database{};
   bool takes_many = false;
   bool reads_reports = false; ///< The client has CLIENT_SESSION_TRACK.
@@ -181,22 +182,22 @@ public:
   /// The answer to SHOW WARNINGS or ERRORS, if no connection has them any more.
   [[nodiscard]] std::optional<std::string> saved_answer(const request& x);
 
-  [[nodiscard]] sql_place place_of(const request& x) const;
+  [[nodiscard]] destination place_of(const request& x) const;
 
   /// The level that the statement or the session has asked for.
-  [[nodiscard]] sql_reads reads_of(const request& x, sql_reads otherwise) const;
+  [[nodiscard]] read_freshness reads_of(const request& x, read_freshness otherwise) const;
 
   /// Takes over a connection that may have the state of another session. Call it before
   /// `next_step`.
   void adopt(connection_state& there) const;
 
   /// Returns the next step on a connection; none if it is ready.
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   next_step(const request& x, connection_state& there, sql::side side) const;
 
   /// Returns what has to be done between two commands; none if nothing.
   /// @param saves the connection must keep nothing that the session may need.
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   next_chore(const connection_state& there, sql::side side, bool saves) const;
 
   /// Whether it asks about a statement that only the connection to a slave knows.
@@ -204,7 +205,7 @@ public:
 
   /// A step has succeeded, or a chore has ended. `bytes` is its answer.
   void stepped(
-    const sql_step& x, const sql_answer& answer, std::string_view bytes,
+    const setup_step& x, const sql_answer& answer, std::string_view bytes,
     connection_state& there, sql::side side);
 
   /// Makes the payload of a request fit for a connection that needs no further step. None:
@@ -216,7 +217,7 @@ public:
   [[nodiscard]] reports reports_for(const connection_state& there) const;
 
   /// Whether the client may get this outcome from a slave.
-  [[nodiscard]] static bool is_final(const sql_outcome& x);
+  [[nodiscard]] static bool is_final(const answer_end& x);
 
   /// The request has been answered. `is_small`: troupe could keep the answer.
   void answered(
@@ -244,8 +245,8 @@ public:
   /// @param sent the server may have executed the request.
   [[nodiscard]] recovery after_loss(const request& x, bool sent, sql::side side) const;
 
-  /// As `after_loss`, if the master has answered that it is read-only.
-  [[nodiscard]] recovery after_read_only(const request& x, const sql_outcome& out) const;
+  /// Like `after_loss`, if the master has answered that it is read-only.
+  [[nodiscard]] recovery after_read_only(const request& x, const answer_end& out) const;
 
   /// The chores roll it back.
   void abort_transaction();
@@ -255,10 +256,10 @@ public:
   void set_takes_many(bool x) { start_.takes_many = x; }
 
   /// The master has these transactions, and with them all of the client.
-  void has_seen(const sql::position& x);
+  void has_seen(const sql::position& x) { writes_.recover(x); }
 
   [[nodiscard]] bool in_transaction() const {
-    return (status_ & sql_in_transaction) != 0;
+    return (status_ & status_in_transaction) != 0;
   }
   [[nodiscard]] bool keeps_writer() const {
     return in_transaction() || writer_.keeps_next || keeps_state();
@@ -288,10 +289,10 @@ public:
   [[nodiscard]] const std::vector<std::uint64_t>& routines() const { return routines_; }
 
   /// The number that the client gets for the next prepared statement.
-  [[nodiscard]] std::uint32_t next_prepared() const { return last_prepared_ + 1; }
+  [[nodiscard]] std::uint32_t next_prepared() const { return prepared_.numbers.last + 1; }
 
   /// The memory of its prepared statements.
-  [[nodiscard]] std::size_t held_bytes() const { return prepared_bytes_; }
+  [[nodiscard]] std::size_t held_bytes() const { return prepared_.held_bytes(); }
 
   /// The text of a statement. Empty for other commands.
   [[nodiscard]] std::string_view
@@ -311,11 +312,9 @@ public:
   [[nodiscard]] const std::string& database() const { return start_.database; }
 
   /// The client's own writes. Null if they are not known.
-  [[nodiscard]] const sql::position* position() const {
-    return position_is_known_ ? &position_ : nullptr;
-  }
+  [[nodiscard]] const sql::position* position() const { return writes_.known(); }
 
-  // For a client with a session in each of several groups; in session_sharing.cpp.
+  // For a client with a session in each of several groups:
 
   /// Takes the settings of the session that the client has used last.
   /// @pre neither has a chore.
@@ -331,7 +330,9 @@ public:
   void take_over(const sql::last_answer& x);
 
   /// Null if there is none.
-  [[nodiscard]] const sql::prepared* prepared(std::uint32_t number) const;
+  [[nodiscard]] const sql::prepared* prepared(std::uint32_t number) const {
+    return prepared_.find(number);
+  }
   [[nodiscard]] const sql::settings& settings() const { return settings_; }
   [[nodiscard]] bool takes_many() const { return start_.takes_many; }
   [[nodiscard]] bool has_table_locks() const { return writer_.locks.has_tables; }
@@ -354,7 +355,7 @@ private:
   enum class sequence_value : std::uint8_t { none, possible, present, lost };
 
   struct read_rules {
-    std::optional<sql_reads> level{};
+    std::optional<read_freshness> level{};
     bool is_read_only = false;
     bool has_snapshots = true; ///< REPEATABLE READ
     bool needs_master = false;
@@ -371,6 +372,13 @@ private:
     std::uint64_t warning_count = 0;
     std::uint64_t error_count = 0;
     std::string cause{}; ///< A read that gives these warnings again, as a payload.
+
+    /// Gives up what only this connection knows.
+    void lose(holder x) {
+      for (auto* each : {&of_found_rows, &of_warnings})
+        if (*each == x)
+          *each = holder::nobody;
+    }
   };
 
   [[nodiscard]] static holder holder_of(sql::side x) {
@@ -380,79 +388,72 @@ private:
   // In session.cpp:
   [[nodiscard]] bool is_repeatable(const request& x) const;
   [[nodiscard]] bool may_read_elsewhere() const;
-  [[nodiscard]] sql_place place_in_snapshot(const request& x) const;
-  [[nodiscard]] const sql::prepared* prepared_of(const request& x) const;
-  void take_reports(const sql_outcome& out, connection_state& there);
+  [[nodiscard]] destination place_in_snapshot(const request& x) const;
+  void take_reports(const answer_end& out, connection_state& there);
   void take_settings();
   void take_status(std::uint16_t status, connection_state& there);
   void take_transaction(
-    const request& x, const sql_outcome& out, connection_state& there, sql::side side);
-  void take_state(const request& x, std::string_view payload, const sql_outcome& out);
+    const request& x, const answer_end& out, connection_state& there, sql::side side);
+  void take_state(const request& x, std::string_view payload, const answer_end& out);
   void take_locks(const request& x, std::string_view payload, bool has_failed);
   void take_last(
-    const request& x, const sql_outcome& out, connection_state& there, sql::side side);
+    const request& x, const answer_end& out, connection_state& there, sql::side side);
   void answered_prepared(
     const request& x, std::string_view payload, const sql_answer& answer,
     connection_state& there);
-
-  // In session_sharing.cpp:
   void take_local_setting(const std::string& name);
 
   // In session_steps.cpp:
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   first_step(const connection_state& there, sql::side side) const;
-  [[nodiscard]] std::optional<sql_step> context_step(
+  [[nodiscard]] std::optional<setup_step> context_step(
     const request& x, sql::settings wanted, const std::string& wanted_database,
     connection_state& there, sql::side side) const;
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   prepare_step(const request& x, connection_state& there, sql::side side) const;
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   last_step(const request& x, const connection_state& there, sql::side side) const;
-  [[nodiscard]] std::optional<sql_step> question(bool saves) const;
+  [[nodiscard]] std::optional<setup_step> next_query(bool saves) const;
   [[nodiscard]] std::optional<std::string>
   rewritten(const request& x, std::string_view text, const connection_state& there) const;
   [[nodiscard]] bool has_stale_transaction(const connection_state& there) const;
-  void
-  take_rows(const sql_step& x, const std::vector<sql_row>& rows, connection_state& there);
-  void take_results(const sql_step& x, const sql_row& row, connection_state& there);
-  /// For a step that asks for rows.
+  void take_rows(
+    const setup_step& x, const std::vector<sql_row>& rows, connection_state& there);
+  void take_results(const setup_step& x, const sql_row& row, connection_state& there);
+  /// Takes the answer to a step that asks for rows.
   void take_answer(
-    const sql_step& x, std::string_view bytes, connection_state& there, sql::side side);
+    const setup_step& x, std::string_view bytes, connection_state& there, sql::side side);
   void take_warnings(std::string_view bytes);
   void chore_failed(connection_state& there, sql::side side);
-  [[nodiscard]] std::optional<sql_step>
+  [[nodiscard]] std::optional<setup_step>
   own_chore(const connection_state& there, sql::side side, bool saves) const;
-  [[nodiscard]] sql_step login_step(const connection_state& there) const;
+  [[nodiscard]] setup_step login_step(const connection_state& there) const;
   [[nodiscard]] std::string all_reports(const connection_state& there) const;
-  [[nodiscard]] static sql_step warnings_step();
-  void take_report(const sql_outcome& out, connection_state& there);
+  [[nodiscard]] static setup_step warnings_step();
+  void take_report(const answer_end& out, connection_state& there);
 
-  // In session_mysql.cpp. `next` is what would follow otherwise.
-  [[nodiscard]] std::optional<sql_step>
-  mysql_step(const request& x, std::optional<sql_step> next, sql::side side) const;
+  // Also there, for MySQL. `next` is what would follow otherwise.
+  [[nodiscard]] std::optional<setup_step>
+  mysql_step(const request& x, std::optional<setup_step> next, sql::side side) const;
   void look_for_time_hint(const request& x, std::string_view payload);
   void look_for_default_time(std::string_view payload);
-  [[nodiscard]] std::optional<sql_step> mysql_chore(
-    const connection_state& there, std::optional<sql_step> next, sql::side side,
+  [[nodiscard]] std::optional<setup_step> mysql_chore(
+    const connection_state& there, std::optional<setup_step> next, sql::side side,
     bool saves) const;
   void take_mysql_ending(
-    const request& x, const sql_outcome& out, const connection_state& there);
-  void take_late_reports(const sql_outcome& out, connection_state& there);
+    const request& x, const answer_end& out, const connection_state& there);
+  void take_late_reports(const answer_end& out, connection_state& there);
 
-  session_start start_; // With the present values.
+  session_start start_; // Is updated with the current values.
   tracking first_tracking_;
   std::uint64_t id_;
   bool is_name_of_login_ = true; // The database is in the character set of the client.
   sql::settings settings_;       // Empty until a server has reported them.
-  std::uint16_t status_ = sql_autocommit;
-  std::map<std::uint32_t, sql::prepared> prepared_;
-  std::size_t prepared_bytes_ = 0;
-  std::uint32_t last_prepared_ = 0;
-  bool prepare_has_failed_ = false;
+  std::uint16_t status_ = status_autocommit;
+  prepared_registry prepared_;
   last_statements last_;
   std::uint64_t insert_id_ = 0; // A guess until the writer is saved.
-  sql::position position_;
-  bool position_is_known_ = true;
+  own_writes writes_;
 
   // What follows from `settings_` and `status_`:
   sql::syntax syntax_;

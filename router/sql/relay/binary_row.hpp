@@ -1,4 +1,4 @@
-/// Converts rows in text to the rows of a prepared statement.
+/// Converts rows of the MySQL text protocol to the binary rows of a prepared statement.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +44,7 @@ enum class wire_type : std::uint8_t {
 [[nodiscard]] std::size_t integer_bytes(wire_type x);
 
 /// Appends the payload of the binary row. False if a value does not fit its type.
-[[nodiscard]] bool put_sql_binary_row(
+[[nodiscard]] bool put_binary_row(
   std::string& to, std::string_view text_row, std::span<const wire_type> types);
 
 } // namespace troupe::sql

@@ -1,4 +1,4 @@
-/// Makes one answer for the client of the answers of several statements, while they pass.
+/// Streams the answers of several slots (shards) to a SQL client as one answer.
 ///
 /// It numbers the packets, and hides the schemas of slots in definitions of columns and in
 /// errors. It keeps no more than one packet, and passes long rows on in parts unless it has to
@@ -17,7 +17,7 @@
 namespace troupe::sql {
 
 /// What happens to the answer of one statement. All that is pointed to outlives that answer.
-struct sql_relay_part {
+struct relay_options {
   /// Schemas of this sharded database get its name. Empty: no name changes.
   std::string_view database{};
 
@@ -25,12 +25,13 @@ struct sql_relay_part {
   /// answer has no rows, it is left out as a whole, unless it is the last part or an error.
   bool continues = false;
 
-  /// Otherwise the end is left out, and its warnings are added to that of the last part.
+  /// False: the end is left out, and its warnings are added to that of the last part.
   bool is_last = true;
 
   bool has_more = false;  ///< The end says that the result of another statement follows.
   bool to_binary = false; ///< Rows in text become those of a prepared statement.
-  const std::vector<std::string>* names = nullptr; ///< For a result with as many columns.
+  /// Rename the columns, if the counts match.
+  const std::vector<std::string>* names = nullptr;
   std::uint64_t insert_id = 0; ///< Replaces that of an OK which has affected rows. 0: no.
 
   /// Replace those bits of each status that `status_mask` has.
@@ -50,7 +51,7 @@ public:
   void begin_command(std::uint8_t command = 0);
 
   /// The answer to a statement follows. It may have several results, as that of CALL.
-  void begin_part(const sql_relay_part& x);
+  void begin_part(const relay_options& x);
 
   /// Takes a part of that answer, and appends to `out` what the client gets.
   void read(std::string_view bytes, std::string& out);
@@ -61,10 +62,10 @@ public:
   /// The error that has ended the present part. The client has got it.
   [[nodiscard]] const std::optional<sql_error>& failure() const;
 
-  /// Of the present result, over all its parts.
+  /// Counts the rows of the present result, over all its parts.
   [[nodiscard]] std::uint64_t rows() const;
 
-  /// Of the present part alone.
+  /// Counts the warnings of the present part alone.
   [[nodiscard]] std::uint16_t warnings() const;
 
   /// Whether the client has got anything of the present part.

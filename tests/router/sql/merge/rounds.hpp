@@ -1,8 +1,8 @@
 /// Plays the servers of a merge. The tables `t` and `u` are split by `k`.
 #pragma once
 
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/merge/merge.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -45,7 +45,7 @@ inline auto plan_merge(std::string_view text, const merge_session& session = {})
   query.settings.set("sql_mode", session.mode);
   query.settings.set("sql_select_limit", session.select_limit);
   query.settings.set("character_set_results", session.results);
-  return plan_sql_merge(query);
+  return make_merge(query);
 }
 
 /// The lines of the outline, "append", or the text of the refusal.
