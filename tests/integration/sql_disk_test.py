@@ -1,6 +1,7 @@
 """The disk of a master is full, so a slave with more room replaces it. Needs root."""
 
 import subprocess
+import threading
 
 from local_cluster import main, wait_until
 from own_mounts import continue_with_own_mounts
@@ -8,13 +9,32 @@ from supervised_servers import SupervisedGroupTest
 
 
 class SqlDisk(SupervisedGroupTest):
-    def test_a_slave_replaces_a_master_without_room(self):
-        self.start_group(1, disk="130m", TROUPE_SQL_DISK_FREE_MIN="30 MiB")
-        filler = self.servers.data(0) / "filler"
+    def first_row(self):
+        return next(row for row in self.rows() if row["server"] == self.servers.addresses()[0])
+
+    def fill_disk_after_measurement(self, filler):
+        """The supervisor then learns of the full disk as late as possible."""
+        before = wait_until(lambda: self.first_row().get("disk_free_bytes"), "a measurement")
+        filler.write_bytes(bytes(16 << 20))
+        wait_until(lambda: self.first_row().get("disk_free_bytes", before) < before - (8 << 20),
+                   "the next measurement")
         subprocess.run(["dd", "if=/dev/zero", f"of={filler}", "bs=64k"], check=False,
                        capture_output=True)
+
+    def begin_commit_that_needs_room(self):
+        """It gets a GTID, which no slave can receive, and waits for a new page of the binlog."""
+        # One row, so that the table needs no room. The binlog also gets the text.
+        insert = f"insert into app.written values (length('{'x' * 5000}'))"
+        threading.Thread(target=self.servers.client, args=(0, insert), daemon=True).start()
+
+    def test_a_slave_replaces_a_master_without_room(self):
+        self.start_group(1, disk="130m", TROUPE_SQL_DISK_FREE_MIN="30 MiB")
+        self.settle()
+        filler = self.servers.data(0) / "filler"
+        self.fill_disk_after_measurement(filler)
+        self.begin_commit_that_needs_room()
         wait_until(lambda: self.master() not in (None, 0), "another master")
-        first = next(row for row in self.rows() if row["server"] == self.servers.addresses()[0])
+        first = self.first_row()
         self.assertIn("its disk is almost full", first["remedy"])
         self.assertLess(first["disk_free_bytes"], 30 << 20)
         filler.unlink()

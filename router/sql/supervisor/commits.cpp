@@ -96,11 +96,26 @@ void supervisor::watch_commits(
   const auto* master = record_ ? info_of(record_->master) : nullptr;
   const auto has_moved = !x.info || x.info->read_up_to != info.read_up_to;
   const auto has_all = master != nullptr && info.received.covers(master->applied);
-  if (!info.is_connected || has_moved || has_all)
+  if (!info.is_connected || has_moved || has_all || awaits_disk_of_master(info))
     x.behind_since.reset();
   else if (master != nullptr && !x.behind_since)
     x.behind_since = now;
   x.receives_nothing = x.behind_since && now - *x.behind_since >= rules_.silent_max;
+}
+
+/// MariaDB shows the GTID of a commit that waits for room in the binlog, but cannot send it.
+/// A slave is not to blame for that gap if no commit waits for slaves and no slave has more.
+bool supervisor::awaits_disk_of_master(const member_info& slave) const {
+  if (!record_ || !is_short_of_disk(record_->master))
+    return false;
+  const auto* master = info_of(record_->master);
+  if (master == nullptr || !master->waits_for_slaves || master->waiting_commits > 0)
+    return false;
+  return std::ranges::all_of(record_->holders, [&](sql_server_id id) {
+    const auto* other = info_of(id);
+    return id == record_->master || other == nullptr
+           || slave.received.covers(other->received);
+  });
 }
 
 /// A slave confirms a transaction once, when it arrives. If that confirmation is lost with

@@ -327,6 +327,7 @@ private:
   void beat_next(output& out, time_point now);
   void watch_confirmations(sql_server_id id, time_point now);
   void watch_commits(sql_server_id id, const member_info& info, time_point now);
+  [[nodiscard]] bool awaits_disk_of_master(const member_info& slave) const;
   [[nodiscard]] std::optional<server_command>
   order_for_stalled(const sql::record& x, time_point now) const;
 

@@ -72,6 +72,7 @@ void modelled_server::crash(random_source& random) {
 
 void modelled_server::start() {
   is_up = true;
+  awaits_disk = false;
   domain = domain_in_options;
   server_id_ = server_id_of(domain, id_, 0);
   has_given_up_ = false;
@@ -125,7 +126,7 @@ bool modelled_server::execute(const server_command& x, const sql::record& group)
       become_master(x);
       return true;
     case close:
-      if (!is_read_only_ && has_waiting_commits())
+      if (!is_read_only_ && (has_waiting_commits() || awaits_disk))
         return false; // It waits for them.
       is_read_only_ = true;
       runs_events = false;
@@ -200,6 +201,11 @@ member_info modelled_server::info(time_point now) {
   result.is_connected = is_connected_;
   result.applies = applies_;
   result.applied = is_mysql_ ? gtid_set_of(log_) : position_of(log_);
+  if (awaits_disk) {
+    auto begun = log_;
+    begun.push_back({id_, 0, domain, uuid_, last_number_ + 1});
+    result.applied = position_of(begun);
+  }
   if (is_mysql_)
     result.received = gtid_set_of(all);
   else // After a restart, MariaDB does not know what its relay log has.
@@ -263,7 +269,7 @@ void modelled_server::write_at_slave(std::uint64_t id) {
 }
 
 bool modelled_server::append(std::uint64_t id) {
-  if (!answers() || is_locked || log_.size() - committed_ >= waiting_max)
+  if (!answers() || is_locked || awaits_disk || log_.size() - committed_ >= waiting_max)
     return false;
   log_.push_back({id_, id, domain, uuid_, ++last_number_});
   unconfirmed_ += has_given_up_ ? 1 : 0;

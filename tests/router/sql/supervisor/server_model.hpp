@@ -44,6 +44,8 @@ public:
   std::uint64_t disk_free_bytes = 1'000;
   bool is_deaf = false;   ///< It stays connected to its master, but receives nothing.
   bool is_locked = false; ///< Somebody holds a lock that all commits need.
+  /// Until a restart, a commit of MariaDB has a GTID, but no room in the binlog.
+  bool awaits_disk = false;
 
   /// The connection to its master breaks, with the confirmations on their way.
   void disconnect() { is_connected_ = false; }

@@ -99,6 +99,19 @@ TEST_CASE_FIXTURE(
   check(world);
 }
 
+TEST_CASE("sql supervisor: a master is replaced while a commit waits for its disk") {
+  auto world = group_world{1, 3, sql_dialect::mariadb};
+  world.run(15s);
+  world.server(1).awaits_disk = true;
+  world.run(4s); // The slaves seem to receive nothing before the disk is measured.
+  world.server(1).disk_free_bytes = 0;
+  world.run(30s);
+  CHECK(world.record().what == state::serving);
+  CHECK(world.record().master != 1);
+  world.check_writes();
+  check(world);
+}
+
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: a removed slave follows nobody") {
   for (const auto id : {2U, 3U}) {
     CHECK_FALSE(
