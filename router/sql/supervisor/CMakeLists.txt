@@ -1,14 +1,13 @@
 troupe_library(NAME router_sql_supervisor LEVEL 1
   SOURCES
     choice.cpp
-    commits.cpp
     domains.cpp
     global_settings.cpp
     holders.cpp
     next_orders.cpp
+    observed.cpp
     orders.cpp
     outdated.cpp
-    own_writes.cpp
     posix_server_work.cpp
     record.cpp
     relay_log.cpp

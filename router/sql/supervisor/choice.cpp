@@ -1,7 +1,9 @@
-#include "router/sql/supervisor/supervisor.hpp"
+#include "router/sql/supervisor/decisions.hpp"
 
 #include <algorithm>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::sql {
 
@@ -15,138 +17,39 @@ constexpr auto catch_up_max = duration{4s};
 
 using state = record::state;
 
-} // namespace
-
-// -- a master is lost
-
-/// The present master does not answer, or it has been restarted.
-void supervisor::replace_master(sql::record& next, time_point now) const {
-  auto missing = server_ids{};
-  auto is_known = true;
-  for (const auto id : next.holders) {
-    if (is_missing(id, now))
-      missing.insert(id);
-    else if (info_of(id) == nullptr)
-      is_known = false;
-  }
-  // Not only holders: an operator may want a server that lacks writes.
-  const auto reaches_any = std::ranges::any_of(
-    next.members, [this](const member& x) { return info_of(x.id) != nullptr; });
-  if (!reaches_any || next.holders.empty())
-    return; // Perhaps it is this node that is isolated.
-  if (!missing.empty())
-    return report_missing(next, missing);
-  if (!is_known)
-    return;
-  next.wanted = 0;
-  begin_switch(next, task_of_lost_master(next));
+bool is_missing(const observed_group& in, sql_server_id id, time_point now) {
+  const auto* x = in.find(id);
+  return in.is_down(id, now) || (x != nullptr && x->cannot_replay);
 }
 
-/// What it has to do before it follows the next one.
-sql_task supervisor::task_of_lost_master(const sql::record& x) const {
-  // A restart has closed it, and MariaDB has dropped what nobody had confirmed.
-  if (const auto* info = info_of(x.master); info != nullptr && info->is_read_only)
-    return sql_task::none;
-  return rules_.rejoins ? sql_task::restart : sql_task::ask_restart;
-}
-
-void supervisor::begin_switch(sql::record& next, sql_task of_former) const {
-  ++next.epoch;
-  next.what = state::switching;
-  next.failure.clear();
-  next.former = std::exchange(next.master, 0);
-  next.is_alone = false;
-  if (auto* former = next.find(next.former)) {
-    former->task = of_former;
-    // With wrong settings, it may have acknowledged writes that only it has.
-    const auto* server = find(former->id);
-    const auto was_right = server == nullptr || server->wrong_at < server->checked_at;
-    former->was_master
-      = is_mysql() && was_right && (rules_.rejoins || of_former == sql_task::ask_restart);
-    former->why = of_former == sql_task::ask_restart
-                    ? with_rejoin_advice("it was the master before")
-                    : std::string{};
-  }
-}
-
-bool supervisor::is_missing(sql_server_id id, time_point now) const {
-  const auto* x = find(id);
-  return is_down(id, now) || (x != nullptr && x->cannot_replay);
-}
-
-// -- the next one is chosen
-
-/// It tells the whole truth: it receives nothing more, and nothing that it has received
-/// is only in its relay log from before a restart.
-bool supervisor::is_sealed(sql_server_id id) const {
-  const auto* x = info_of(id);
+/// Whether the position of a server is final: it receives nothing more, and nothing that it
+/// has received is only in its relay log from before a restart.
+bool is_sealed(const observed_group& in, sql_server_id id) {
+  const auto* x = in.info_of(id);
   return x != nullptr && x->is_read_only && !x->receives
-         && (x->applies || !x->master || find(id)->is_replayed);
-}
-
-void supervisor::choose(sql::record& next, time_point now) const {
-  auto* former = next.find(next.former);
-  const auto* old = info_of(next.former);
-  const auto is_open = old != nullptr && !old->is_read_only;
-  const auto is_planned = former->task == sql_task::none;
-  const auto fails
-    = is_planned && old != nullptr
-      && (now - phase_since_ >= rules_.drain_max + catch_up_max || find(next.former)->has_refused_close);
-  // Commits that wait for room on the disk never end.
-  const auto is_stuck = is_open && fails && is_short_of_disk(next.former);
-  if (is_planned && (is_stuck || is_down(next.former, now))) {
-    former->task = rules_.rejoins ? sql_task::restart : sql_task::ask_restart;
-    return;
-  }
-  auto missing = server_ids{};
-  auto is_ready = !is_planned || (old != nullptr && !must_close_former());
-  auto all = position{};
-  for (const auto id : next.holders) {
-    if (is_missing(id, now))
-      missing.insert(id);
-    else if (!is_sealed(id))
-      is_ready = false;
-    else
-      all.add(info_of(id)->received);
-  }
-  const auto has_returned = !is_planned && next.holders.contains(next.former);
-  if (is_open && (fails || !missing.empty() || has_returned))
-    return give_back(next);
-  if (fails) // It is closed, and may have been restarted. Any holder will do.
-    next.wanted = 0;
-  if (!missing.empty())
-    return report_missing(next, missing);
-  next.what = state::switching;
-  next.failure.clear();
-  if (!is_ready || report_conflict(next, all))
-    return;
-  next.master = best_candidate(next, all);
-  if (auto* chosen = next.find(next.master)) {
-    chosen->task = sql_task::none;
-    chosen->was_master = false;
-    next.newest = all;
-  }
+         && (x->applies || !x->master || in.find(id)->is_replayed);
 }
 
 /// The server that has applied everything. 0: none has, yet.
 sql_server_id
-supervisor::best_candidate(const sql::record& next, const position& all) const {
+best_candidate(const observed_group& in, const record& next, const position& all) {
   const auto is_able = [&](sql_server_id id) {
-    return next.holders.contains(id) && is_sealed(id) && info_of(id)->applied.covers(all);
+    return next.holders.contains(id) && is_sealed(in, id)
+           && in.info_of(id)->applied.covers(all);
   };
   if (is_able(next.wanted))
     return next.wanted;
   const auto found
     = std::ranges::find_if(next.holders, [&](auto id) { return is_able(id); });
   // The one that an operator wants may need a moment.
-  const auto* wanted = info_of(next.wanted);
+  const auto* wanted = in.info_of(next.wanted);
   const auto waits = wanted != nullptr && wanted->received.covers(all);
   return found == next.holders.end() || waits ? 0 : *found;
 }
 
 /// The former master has never ended, so it has all that it has acknowledged. If that is not
 /// true any more, it is closed, and the holders decide again.
-void supervisor::give_back(sql::record& next) const {
+void give_back(record& next) {
   next.master = std::exchange(next.former, 0);
   next.wanted = 0;
   next.what = state::serving;
@@ -158,12 +61,154 @@ void supervisor::give_back(sql::record& next) const {
   master.why.clear();
 }
 
-// -- it opens
+/// Says what is missing, and what an operator can do.
+void report_missing(const observed_group& in, record& next, const server_ids& missing) {
+  auto text = std::string{};
+  for (const auto id : missing)
+    text += (text.empty() ? "" : ", ") + next.name_of(id)
+            + (in.is_short_of_disk(id) ? " (its disk is full)" : "");
+  text += missing.size() == 1 ? " does not answer" : " do not answer";
+  if (next.what == state::lost && next.failure.starts_with(text))
+    return; // The rest may be less complete now.
+  text += ", and may have writes that no other server has. ";
+  for (const auto& x : next.members)
+    if (const auto* known = in.find(x.id);
+        known != nullptr && known->info && !missing.contains(x.id)) {
+      const auto& has = known->info->received;
+      text += to_string(x.address) + " has " + (has.empty() ? "no GTID" : to_string(has))
+              + ". ";
+    }
+  auto newest = next.newest;
+  newest.add(in.newest);
+  next.what = state::lost;
+  if (!newest.empty())
+    text += "The newest acknowledged write that was seen is " + to_string(newest) + ". ";
+  next.failure = text + "Start what is missing, or accept the loss: sql switchover "
+                 + in.group + " SERVER --accept-loss";
+}
 
-void supervisor::finish_switch(sql::record& next, time_point now) const {
-  if (is_down(next.master, now) && next.find(next.master)->task == sql_task::none)
-    return report_missing(next, {next.master});
-  const auto* info = info_of(next.master);
+/// An administrator has written at a holder just before the failover, and another holder has
+/// received more from the master. Returns whether that is so.
+/// @pre all holders are sealed, and `all` is what they have together.
+bool report_conflict(const observed_group& in, record& next, const position& all) {
+  if (std::ranges::any_of(next.holders, [&](sql_server_id id) {
+        return in.info_of(id)->received.covers(all);
+      }))
+    return false;
+  next.what = record::state::lost;
+  next.failure = "each server lacks writes that another one has. ";
+  for (const auto id : next.holders)
+    next.failure += fmt::format(
+      "{} has {}. ", next.name_of(id), to_string(in.info_of(id)->received));
+  next.failure += fmt::format(
+    "Choose one, and accept the loss: sql switchover {} SERVER --accept-loss", in.group);
+  return true;
+}
+
+} // namespace
+
+void replace_master(const observed_group& in, record& next, time_point now) {
+  auto missing = server_ids{};
+  auto is_known = true;
+  for (const auto id : next.holders) {
+    if (is_missing(in, id, now))
+      missing.insert(id);
+    else if (in.info_of(id) == nullptr)
+      is_known = false;
+  }
+  // Not only holders: an operator may want a server that lacks writes.
+  const auto reaches_any = std::ranges::any_of(
+    next.members, [&in](const member& x) { return in.info_of(x.id) != nullptr; });
+  if (!reaches_any || next.holders.empty())
+    return; // Perhaps it is this node that is isolated.
+  if (!missing.empty())
+    return report_missing(in, next, missing);
+  if (!is_known)
+    return;
+  next.wanted = 0;
+  begin_switch(in, next, task_of_lost_master(in, next));
+}
+
+sql_task task_of_lost_master(const observed_group& in, const record& x) {
+  // A restart has closed it, and MariaDB has dropped what nobody had confirmed.
+  if (const auto* info = in.info_of(x.master); info != nullptr && info->is_read_only)
+    return sql_task::none;
+  return in.rules.rejoins ? sql_task::restart : sql_task::ask_restart;
+}
+
+void begin_switch(const observed_group& in, record& next, sql_task of_former) {
+  ++next.epoch;
+  next.what = state::switching;
+  next.failure.clear();
+  next.former = std::exchange(next.master, 0);
+  next.is_alone = false;
+  if (auto* former = next.find(next.former)) {
+    former->task = of_former;
+    // With wrong settings, it may have acknowledged writes that only it has.
+    const auto* server = in.find(former->id);
+    const auto was_right = server == nullptr || server->wrong_at < server->checked_at;
+    former->was_master = in.is_mysql() && was_right
+                         && (in.rules.rejoins || of_former == sql_task::ask_restart);
+    former->why = of_former == sql_task::ask_restart
+                    ? with_rejoin_advice("it was the master before")
+                    : std::string{};
+  }
+}
+
+bool must_close_former(const observed_group& in) {
+  const auto& former = *in.find(in.record->former);
+  return !former.info->is_read_only
+         || (in.record->wanted != 0 && !former.has_ended_clients && !former.has_refused_close);
+}
+
+void choose_master(const observed_group& in, record& next, time_point now) {
+  auto* former = next.find(next.former);
+  const auto* old = in.info_of(next.former);
+  const auto is_open = old != nullptr && !old->is_read_only;
+  const auto is_planned = former->task == sql_task::none;
+  const auto fails
+    = is_planned && old != nullptr
+      && (now - in.phase_since >= in.rules.drain_max + catch_up_max || in.find(next.former)->has_refused_close);
+  // Commits that wait for room on the disk never end.
+  const auto is_stuck = is_open && fails && in.is_short_of_disk(next.former);
+  if (is_planned && (is_stuck || in.is_down(next.former, now))) {
+    former->task = in.rules.rejoins ? sql_task::restart : sql_task::ask_restart;
+    return;
+  }
+  auto missing = server_ids{};
+  auto is_ready = !is_planned || (old != nullptr && !must_close_former(in));
+  auto all = position{};
+  for (const auto id : next.holders) {
+    if (is_missing(in, id, now))
+      missing.insert(id);
+    else if (!is_sealed(in, id))
+      is_ready = false;
+    else
+      all.add(in.info_of(id)->received);
+  }
+  const auto has_returned = !is_planned && next.holders.contains(next.former);
+  if (is_open && (fails || !missing.empty() || has_returned))
+    return give_back(next);
+  if (fails) // It is closed, and may have been restarted. Any holder will do.
+    next.wanted = 0;
+  if (!missing.empty())
+    return report_missing(in, next, missing);
+  next.what = state::switching;
+  next.failure.clear();
+  if (!is_ready || report_conflict(in, next, all))
+    return;
+  next.master = best_candidate(in, next, all);
+  if (auto* chosen = next.find(next.master)) {
+    chosen->task = sql_task::none;
+    chosen->was_master = false;
+    next.newest = all;
+  }
+}
+
+void finish_switch(const observed_group& in, record& next, time_point now) {
+  if (in.is_down(next.master, now) && next.find(next.master)->task == sql_task::none)
+    return report_missing(in, next, {next.master});
+  const auto* info = in.info_of(next.master);
   // A server of a former group answers before its installation has restarted it.
   if (info == nullptr || next.find(next.master)->task == sql_task::install)
     return;
@@ -175,32 +220,6 @@ void supervisor::finish_switch(sql::record& next, time_point now) const {
   next.former = next.wanted = 0;
   // The others stay holders, and so confirm from the start.
   next.holders.insert(next.master);
-}
-
-/// Says what is missing, and what an operator can do.
-void supervisor::report_missing(sql::record& next, const server_ids& missing) const {
-  auto text = std::string{};
-  for (const auto id : missing)
-    text += (text.empty() ? "" : ", ") + name_of(next, id)
-            + (is_short_of_disk(id) ? " (its disk is full)" : "");
-  text += missing.size() == 1 ? " does not answer" : " do not answer";
-  if (next.what == state::lost && next.failure.starts_with(text))
-    return; // The rest may be less complete now.
-  text += ", and may have writes that no other server has. ";
-  for (const auto& x : next.members)
-    if (const auto* known = find(x.id);
-        known != nullptr && known->info && !missing.contains(x.id)) {
-      const auto& has = known->info->received;
-      text += to_string(x.address) + " has " + (has.empty() ? "no GTID" : to_string(has))
-              + ". ";
-    }
-  auto newest = next.newest;
-  newest.add(newest_);
-  next.what = state::lost;
-  if (!newest.empty())
-    text += "The newest acknowledged write that was seen is " + to_string(newest) + ". ";
-  next.failure = text + "Start what is missing, or accept the loss: sql switchover "
-                 + group_ + " SERVER --accept-loss";
 }
 
 } // namespace troupe::sql

@@ -260,23 +260,20 @@ void group_state::tell_news() {
   const auto& after = *told_;
   if (!before)
     return;
-  const auto address_of = [&after](sql_server_id id) {
-    const auto* member = after.find(id);
-    return member == nullptr ? std::to_string(id) : to_string(member->address);
-  };
   if (before->is_outdated && !after.is_outdated)
     tell(
       "the roles have been taken from the servers, because the record may have been older");
   if (after.what == sql::record::state::lost && before->what != after.what)
     tell("no server may become the master: " + after.failure);
   if (after.master != before->master && after.master == 0)
-    tell(address_of(after.former) + " is not the master any more");
+    tell(after.name_of(after.former) + " is not the master any more");
   if (after.what == sql::record::state::serving && before->what != after.what)
     tell(
-      address_of(after.master) + " is the master, epoch " + std::to_string(after.epoch));
+      after.name_of(after.master) + " is the master, epoch "
+      + std::to_string(after.epoch));
   if (after.is_alone && !before->is_alone)
     tell(
-      address_of(after.master)
+      after.name_of(after.master)
       + " goes on without a slave; only it has the newest writes");
   for (const auto& x : after.members)
     if (const auto* old = before->find(x.id); old == nullptr || old->task != x.task)

@@ -35,7 +35,7 @@ struct group_query {
 struct group_view {
   std::string group;
   sql::record record;
-  std::map<sql_server_id, supervisor::server_view> servers;
+  std::map<sql_server_id, server_view> servers;
   std::optional<sql::commit_wait> commit_wait{};
 };
 

@@ -88,8 +88,7 @@ error check_upgraded(const parts::rpc_context& in) {
 
 // -- the groups
 
-std::string
-state_of(const record& group, const member& x, const supervisor::server_view& server) {
+std::string state_of(const record& group, const member& x, const server_view& server) {
   using enum sql_task;
   switch (group.is_outdated ? none : x.task) {
     case install:

@@ -1,4 +1,7 @@
-#include "router/sql/supervisor/supervisor.hpp"
+#include "router/sql/supervisor/outages.hpp"
+
+#include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -23,46 +26,16 @@ bool waits_for_operator(const member& x) {
   return x.task == sql_task::ask_copy || x.task == sql_task::ask_restart;
 }
 
-void note_outage(std::optional<time_point>& since, bool is_out, time_point now) {
-  since = is_out ? std::optional{since.value_or(now)} : std::nullopt;
-}
-
-} // namespace
-
-/// The state alone does not tell: it stays `serving` if no server answers at all.
-bool supervisor::lacks_master() const {
-  const auto* member = record_->find(record_->master);
-  if (member != nullptr && member->task == sql_task::install)
-    return is_out(*member);
-  return record_->what != sql::record::state::serving || member == nullptr
-         || !find(member->id)->is_connected;
-}
-
-bool supervisor::is_out(const member& x) const {
-  const auto& server = *find(x.id);
-  if (x.task == sql_task::none || x.task == sql_task::restart)
-    return !server.is_connected;
-  // These take as long as the data need, so only a failure counts.
-  return (x.task == sql_task::install || x.task == sql_task::copy)
-         && !server.job_failure.empty();
-}
-
-void supervisor::watch_outages(time_point now) {
-  for (const auto& x : record_->members)
-    note_outage(servers_[x.id].out_since, is_out(x), now);
-  note_outage(masterless_since_, lacks_master(), now);
-}
-
-std::vector<outage> supervisor::risks_at(sql_server_id id, time_point now) const {
+std::vector<outage> risks_at(const observed_group& in, sql_server_id id, time_point now) {
   auto result = std::vector<outage>{};
-  const auto* x = find(id);
+  const auto* x = in.find(id);
   if (x == nullptr)
     return result;
   const auto add = [&](const char* condition, bool is_critical, const std::string& text) {
-    const auto address = name_of(*record_, id);
+    const auto address = in.record->name_of(id);
     result.push_back(
       {condition, address,
-       fmt::format("{} of the databases {} {}", address, group_, text), is_critical});
+       fmt::format("{} of the databases {} {}", address, in.group, text), is_critical});
   };
   const auto is_wrong = x->wrong_at >= x->checked_at;
   if (is_wrong || x->wrong_at > now - risk_shown_for)
@@ -88,39 +61,86 @@ std::vector<outage> supervisor::risks_at(sql_server_id id, time_point now) const
   return result;
 }
 
-std::vector<outage> supervisor::outages(time_point now) const {
+} // namespace
+
+server_view view_server(const observed_group& in, sql_server_id id, time_point now) {
+  const auto* x = in.find(id);
+  if (x == nullptr)
+    return {};
+  // Others may not reach it while its node works on it. Until then it lacks our account.
+  const auto* member = in.record ? in.record->find(id) : nullptr;
+  const auto is_in_work
+    = x->job
+      || (member != nullptr && (member->task == sql_task::install || member->task == sql_task::copy));
+  return {
+    x->is_connected,
+    x->info,
+    x->job_failure.empty() && !is_in_work ? x->failure : x->job_failure,
+    x->disk_free_bytes,
+    in.is_short_of_disk(id),
+    x->receives_nothing,
+    member != nullptr ? risks_at(in, id, now) : std::vector<outage>{}};
+}
+
+std::optional<commit_wait> commit_wait_of(const observed_group& in, time_point now) {
+  if (!in.is_in_charge() || in.record->what != record::state::serving)
+    return std::nullopt;
+  const auto* master = in.find(in.record->master);
+  if (master == nullptr)
+    return std::nullopt;
+  const auto since
+    = std::min(master->unproven_since.value_or(now), master->stalled_since.value_or(now));
+  if (now - since < in.rules.silent_max)
+    return std::nullopt;
+  auto result = sql::commit_wait{now - since, {}};
+  if (master->stalled_since)
+    result.why = in.rules.alone_after > duration{0}
+                   ? "no slave confirms them; start a slave, or wait for sql.alone_after"
+                   : "no slave confirms them; start a slave";
+  else if (in.is_short_of_disk(in.record->master))
+    result.why = "its disk is almost full; delete files there, or enlarge it";
+  else if (!master->beat_failure.empty())
+    result.why = "the write of a check fails: " + master->beat_failure;
+  else
+    result.why = "a lock or its disk holds them up; see SHOW PROCESSLIST there";
+  return result;
+}
+
+std::vector<outage> outages_of(const observed_group& in, time_point now) {
   auto result = std::vector<outage>{};
-  if (!is_in_charge())
+  if (!in.is_in_charge())
     return result;
   const auto lasts = [&](const std::optional<time_point>& since) {
-    return since && now - *since >= rules_.silent_max + rules_.drain_max + outage_margin;
+    return since
+           && now - *since >= in.rules.silent_max + in.rules.drain_max + outage_margin;
   };
-  if (lasts(masterless_since_))
+  if (lasts(in.masterless_since))
     result.push_back(
-      {"sql_group_down", group_,
+      {"sql_group_down", in.group,
        fmt::format(
-         "the databases {} have no master, so statements fail: {}", group_,
-         record_->failure.empty() ? "see 'sql status', and start any server that is down"
-                                  : record_->failure),
+         "the databases {} have no master, so statements fail: {}", in.group,
+         in.record->failure.empty()
+           ? "see 'sql status', and start any server that is down"
+           : in.record->failure),
        true});
-  for (const auto& x : record_->members) {
+  for (const auto& x : in.record->members) {
     const auto address = to_string(x.address);
-    const auto* server = find(x.id);
-    for (auto& risk : risks_at(x.id, now))
+    const auto* server = in.find(x.id);
+    for (auto& risk : risks_at(in, x.id, now))
       result.push_back(std::move(risk));
     // During a switch, a former master may still get its role back.
-    if (waits_for_operator(x) && record_->former == 0) {
+    if (waits_for_operator(x) && in.record->former == 0) {
       result.push_back(
         {"sql_server_waits", address,
          fmt::format(
-           "{} of the databases {} waits for you: {}", address, group_,
+           "{} of the databases {} waits for you: {}", address, in.group,
            x.why.empty() ? with_rejoin_advice("it was the master before") : x.why)});
     } else if (server != nullptr && lasts(server->out_since)) {
-      const auto why = view(x.id, now).failure;
+      const auto why = view_server(in, x.id, now).failure;
       result.push_back(
         {"sql_server_down", address,
          fmt::format(
-           "{} of the databases {} is down: {}", address, group_,
+           "{} of the databases {} is down: {}", address, in.group,
            why.empty() ? "see 'sql status'" : why)});
     }
   }

@@ -1,8 +1,8 @@
 // A restore brings back a record that is older than the servers. Its master, holders and tasks
 // may all be wrong, so no server is changed until the servers have shown who their master is.
 
+#include "router/sql/supervisor/decisions.hpp"
 #include "router/sql/supervisor/domains.hpp"
-#include "router/sql/supervisor/supervisor.hpp"
 
 #include <algorithm>
 
@@ -27,26 +27,42 @@ bool follows_stranger(const record& group, const member_info& x) {
   return x.master && std::ranges::count(group.members, *x.master, &member::address) == 0;
 }
 
-} // namespace
-
-/// In which the server has got its role. None: it does not answer, or its server_id is foreign.
-std::optional<std::uint64_t> supervisor::epoch_at(sql_server_id id) const {
-  const auto* x = info_of(id);
+/// Returns the epoch in which the server has got its role. None: it does not answer, or its
+/// server_id is foreign.
+std::optional<std::uint64_t> epoch_at(const observed_group& in, sql_server_id id) {
+  const auto* x = in.info_of(id);
   if (x == nullptr)
     return std::nullopt;
-  return epoch_in(x->server_id, record_->domain != 0 ? record_->domain : x->domain, id);
+  return epoch_in(
+    x->server_id, in.record->domain != 0 ? in.record->domain : x->domain, id);
 }
 
-/// Whether a server has a role that no supervisor with this record can have given to it.
-bool supervisor::is_contradicted() const {
-  const auto& r = *record_;
-  const auto* master = find(r.master != 0 ? r.master : r.former);
+/// A master that has been replaced may still look like one. But it waits for slaves, and none
+/// confirms to it.
+bool can_commit(const observed_group& in, const member& x) {
+  const auto* info = in.info_of(x.id);
+  if (!acts_as_master(info))
+    return false;
+  if (!info->waits_for_slaves) // Or it has left the group, and has other options.
+    return epoch_at(in, x.id).has_value();
+  return std::ranges::any_of(in.record->members, [&](const member& y) {
+    const auto* slave = in.info_of(y.id);
+    return slave != nullptr && slave->master == x.address && slave->is_connected
+           && slave->confirms;
+  });
+}
+
+} // namespace
+
+bool is_contradicted(const observed_group& in) {
+  const auto& r = *in.record;
+  const auto* master = in.find(r.master != 0 ? r.master : r.former);
   const auto is_open = master != nullptr && master->info && !master->info->is_read_only;
   return std::ranges::any_of(r.members, [&](const member& x) {
-    const auto* info = info_of(x.id);
+    const auto* info = in.info_of(x.id);
     if (info == nullptr || is_newcomer(x))
       return false;
-    if (epoch_at(x.id) > r.epoch)
+    if (epoch_at(in, x.id) > r.epoch)
       return true;
     if (x.id == r.master)
       return r.former == 0 && info->is_read_only && info->master.has_value();
@@ -55,42 +71,26 @@ bool supervisor::is_contradicted() const {
   });
 }
 
-/// A new supervisor hears all servers before it acts.
-bool supervisor::awaits_first_checks(time_point now) const {
-  return now - leads_since_ < rules_.silent_max
-         && std::ranges::any_of(record_->members, [&](const member& x) {
-              const auto* server = find(x.id);
-              return (record_->is_outdated || !is_newcomer(x)) && !is_down(x.id, now)
+bool awaits_first_checks(const observed_group& in, time_point now) {
+  return now - in.leads_since < in.rules.silent_max
+         && std::ranges::any_of(in.record->members, [&](const member& x) {
+              const auto* server = in.find(x.id);
+              return (in.record->is_outdated || !is_newcomer(x)) && !in.is_down(x.id, now)
                      && (server == nullptr || !server->info);
             });
 }
 
-bool supervisor::trusts_record(time_point now) const {
-  return !record_->is_outdated && !awaits_first_checks(now) && !is_contradicted();
+bool trusts_record(const observed_group& in, time_point now) {
+  return !in.record->is_outdated && !awaits_first_checks(in, now) && !is_contradicted(in);
 }
 
-/// A master that has been replaced may still look like one. But it waits for slaves, and none
-/// confirms to it.
-bool supervisor::can_commit(const member& x) const {
-  const auto* info = info_of(x.id);
-  if (!acts_as_master(info))
-    return false;
-  if (!info->waits_for_slaves) // Or it has left the group, and has other options.
-    return epoch_at(x.id).has_value();
-  return std::ranges::any_of(record_->members, [&](const member& y) {
-    const auto* slave = info_of(y.id);
-    return slave != nullptr && slave->master == x.address && slave->is_connected
-           && slave->confirms;
-  });
-}
-
-void supervisor::find_master(sql::record& next, time_point now) const {
+void find_master(const observed_group& in, record& next, time_point now) {
   auto committing = server_ids{};
   auto roots = server_ids{}; // They follow nobody, as the last master does.
   auto is_complete = true;
   auto found = std::string{};
   for (const auto& x : next.members) {
-    const auto* info = info_of(x.id);
+    const auto* info = in.info_of(x.id);
     is_complete = is_complete && info != nullptr && !follows_stranger(next, *info);
     found += to_string(x.address);
     if (info == nullptr) {
@@ -99,44 +99,42 @@ void supervisor::find_master(sql::record& next, time_point now) const {
     }
     found
       += fmt::format(" follows {}. ", info->master ? to_string(*info->master) : "nobody");
-    if (can_commit(x))
+    if (can_commit(in, x))
       committing.insert(x.id);
     if (!info->master)
       roots.insert(x.id);
   }
   if (committing.size() == 1)
-    return take_master(next, *committing.begin(), false);
+    return take_master(in, next, *committing.begin(), false);
   if (is_complete && roots.size() == 1)
-    return take_master(next, *roots.begin(), false);
-  if (next.what != sql::record::state::lost && now - phase_since_ < rules_.silent_max)
+    return take_master(in, next, *roots.begin(), false);
+  if (next.what != record::state::lost && now - in.phase_since < in.rules.silent_max)
     return;
-  next.what = sql::record::state::lost;
+  next.what = record::state::lost;
   next.failure = fmt::format(
     "the record of the group may be older than its servers, and they do not show who has the "
     "newest writes. {}Start what is missing, and use 'sql add' for a master that is no member. "
     "Or give up the writes that SERVER lacks: sql switchover {} SERVER --accept-loss",
-    found, group_);
+    found, in.group);
 }
 
-/// Replaces all that the record says about roles. It orders no copy, so nothing is erased.
-void supervisor::take_master(
-  sql::record& next, sql_server_id id, bool accepts_loss) const {
-  const auto& master = *info_of(id);
+void take_master(
+  const observed_group& in, record& next, sql_server_id id, bool accepts_loss) {
+  const auto& master = *in.info_of(id);
   const auto source = master.master.value_or(next.find(id)->address);
   next.holders = {id};
   for (auto& x : next.members) {
-    const auto* info = info_of(x.id);
-    next.epoch = std::max(next.epoch, epoch_at(x.id).value_or(0));
+    const auto* info = in.info_of(x.id);
+    next.epoch = std::max(next.epoch, epoch_at(in, x.id).value_or(0));
     // The master's options may still let a crash drop what only such a slave has.
     // After that crash, the master refuses the slave for having more.
     if (
-      info == nullptr
-        ? !accepts_loss
-        : info->master == source && info->confirms
-            && (master.is_read_only || info->obstacle == sql::obstacle::none))
+      info == nullptr ? !accepts_loss
+                      : info->master == source && info->confirms
+                          && (master.is_read_only || info->obstacle == obstacle::none))
       next.holders.insert(x.id);
     const auto may_be_in_use
-      = info == nullptr ? find(x.id) == nullptr || !find(x.id)->is_refused
+      = info == nullptr ? in.find(x.id) == nullptr || !in.find(x.id)->is_refused
                         : !info->is_read_only
                             || (info->master != source && follows_stranger(next, *info));
     if (info == nullptr && (is_newcomer(x) || x.task == sql_task::ask_copy))
@@ -149,12 +147,12 @@ void supervisor::take_master(
   next.epoch += unseen_epochs;
   next.master = id;
   next.former = next.wanted = 0;
-  next.what = sql::record::state::serving;
+  next.what = record::state::serving;
   next.failure.clear();
   next.is_outdated = false;
   next.is_alone = !master.waits_for_slaves;
   if (!acts_as_master(&master))
-    begin_switch(next, sql_task::none);
+    begin_switch(in, next, sql_task::none);
 }
 
 } // namespace troupe::sql

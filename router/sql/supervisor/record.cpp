@@ -39,4 +39,9 @@ member* record::find(sql_server_id id) {
   return found == members.end() ? nullptr : &*found;
 }
 
+std::string record::name_of(sql_server_id id) const {
+  const auto* x = find(id);
+  return x != nullptr ? to_string(x->address) : std::to_string(id);
+}
+
 } // namespace troupe::sql

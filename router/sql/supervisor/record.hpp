@@ -97,6 +97,9 @@ struct record {
 
   [[nodiscard]] const member* find(sql_server_id id) const;
   [[nodiscard]] member* find(sql_server_id id);
+
+  /// Returns the address of a server, or its number if it is no member.
+  [[nodiscard]] std::string name_of(sql_server_id id) const;
 };
 
 } // namespace troupe::sql

@@ -1,0 +1,111 @@
+/// The decisions of the supervisor of a SQL replication group, as pure functions of what it has
+/// observed. They change only `next`, the draft of the record that it writes to the catalog next.
+/// The *holders* of a record are the servers that together have all acknowledged writes.
+///
+/// @pre `in.record` is known.
+#pragma once
+
+#include "router/sql/supervisor/observed.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace troupe::sql {
+
+/// What an operator wants.
+struct group_change {
+  enum class kind : std::uint8_t { switchover, rejoin, add, remove, domain };
+
+  std::uint64_t ticket = 0; ///< Returned with the answer.
+  kind what = kind::switchover;
+  sql_server_id server = 0; ///< 0: the best one, for `switchover`.
+  bool accepts_loss = false;
+  sql::member member{};     ///< For `add`.
+  sql_server_id former = 0; ///< The master before a `switchover`. The supervisor sets it.
+  std::uint32_t domain = 0; ///< For `domain`.
+};
+
+struct change_answer {
+  std::uint64_t ticket = 0;
+  error failure{}; ///< None: it is done.
+  std::string text{};
+};
+
+// -- holders.cpp: semi-synchronous slaves, while there is a master
+
+/// Keeps the holders and the tasks of slaves up to date, and begins a switch if one is needed.
+void keep_serving(const observed_group& in, record& next, time_point now);
+
+/// Returns the holders that are still needed.
+[[nodiscard]] server_ids
+kept_holders(const observed_group& in, const record& x, time_point now);
+
+/// A holder that has to follow again loses what it has received but not applied, and one
+/// that becomes a copy loses all.
+[[nodiscard]] bool needs_master_as_holder(const observed_group& in, const record& x);
+
+/// Whether the master should accept writes without a slave.
+[[nodiscard]] bool wants_alone(const observed_group& in, const record& x, time_point now);
+
+// -- choice.cpp: a switch of the master
+
+/// Begins a failover, because the master does not answer or has been restarted.
+void replace_master(const observed_group& in, record& next, time_point now);
+
+/// Returns what a lost master has to do before it follows the next one.
+[[nodiscard]] sql_task task_of_lost_master(const observed_group& in, const record& x);
+
+/// Deposes the master, and begins a new epoch.
+void begin_switch(const observed_group& in, record& next, sql_task of_former);
+
+/// Whether a planned switch still has to close the old master. A former supervisor may have
+/// made that server read-only, and no more.
+/// @pre the state of the old master is known.
+[[nodiscard]] bool must_close_former(const observed_group& in);
+
+/// Chooses the next master when all holders have stopped receiving, or gives the switch up.
+void choose_master(const observed_group& in, record& next, time_point now);
+
+/// Ends the switch when the chosen master accepts writes.
+void finish_switch(const observed_group& in, record& next, time_point now);
+
+// -- outdated.cpp: a restored record, which may be older than the servers
+
+/// Whether a server has a role that no supervisor with this record can have given to it.
+[[nodiscard]] bool is_contradicted(const observed_group& in);
+
+/// A new supervisor hears all servers before it acts.
+[[nodiscard]] bool awaits_first_checks(const observed_group& in, time_point now);
+
+/// Whether the supervisor may change servers to match the record.
+[[nodiscard]] bool trusts_record(const observed_group& in, time_point now);
+
+/// Takes the master from the roles that the servers show, or reports that they are ambiguous.
+void find_master(const observed_group& in, record& next, time_point now);
+
+/// Replaces all that the record says about roles. It orders no copy, so nothing is erased.
+void take_master(
+  const observed_group& in, record& next, sql_server_id id, bool accepts_loss);
+
+// -- next_orders.cpp: the steps that bring each server to its role
+
+/// Returns the next command for a server, or none if nothing has to change.
+[[nodiscard]] std::optional<server_command>
+order_for(const observed_group& in, const member& x, time_point now);
+
+/// Returns the next job for the node on the server's machine, if any.
+[[nodiscard]] std::optional<job>
+job_for(const observed_group& in, const member& x, time_point now);
+
+// -- requests.cpp: operators
+
+/// Writes an operator's request into `next`, or returns why it is refused.
+[[nodiscard]] error
+apply_change(const observed_group& in, const group_change& x, record& next);
+
+/// Tells an operator how a switchover or a change of the domain has ended.
+[[nodiscard]] change_answer
+answer_for_switch(const observed_group& in, const group_change& x);
+
+} // namespace troupe::sql

@@ -1,0 +1,177 @@
+/// What the supervisor of a SQL replication group knows: the group's record in the catalog, and
+/// the observed state of each database server. It decides nothing. Only `supervisor` changes it;
+/// the functions that make decisions get it as a constant.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/record.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace troupe::sql {
+
+struct supervisor_rules {
+  duration silent_max = std::chrono::seconds{2}; ///< Then a server counts as down.
+  duration check_interval = std::chrono::milliseconds{500};
+  duration drain_max = std::chrono::seconds{3};
+  /// How long writes wait for a slave when none is there. 0: for ever.
+  duration alone_after = std::chrono::seconds{10};
+  bool rejoins = true;             ///< A former master, without asking an operator.
+  std::uint64_t disk_free_min = 0; ///< With less, a master is replaced if that helps.
+  std::string cluster{}; ///< Its id. The record of another one has been restored.
+};
+
+/// InnoDB counts its transactions anew only if nobody has asked for 100 ms.
+inline constexpr auto count_interval = duration{std::chrono::milliseconds{120}};
+
+struct observed_server {
+  bool is_connected = false;
+  bool is_controlled = false;     // Nobody else is in charge since it was connected.
+  std::uint64_t connected_in = 0; // The number of the catalog's last operation then.
+  bool is_refused = false;
+  std::string failure;
+  time_point answered_at{};
+  std::optional<member_info> info;
+  bool is_fresh = false; // No order has changed the facts.
+  std::optional<order_kind> busy;
+  time_point check_at{};
+  time_point order_at{};         // Not before.
+  time_point asked_at{};         // When the last order was sent.
+  time_point checked_at{};       // When the check that has found the facts was sent.
+  time_point confirmed_at{};     // When it replicated and confirmed last.
+  std::optional<position> start; // What it had when it began to follow.
+  bool has_refused_close = false;
+  bool has_ended_clients = false; // In this switch.
+  sql_globals to_adopt;           // What has changed at the master.
+  std::optional<std::uint64_t> disk_free_bytes;
+  time_point disk_at{}; // When it is measured next.
+  std::optional<time_point> out_since;
+
+  bool is_beating = false;
+  time_point beat_at{}; // Not before.
+  std::string beat_failure;
+  std::optional<time_point> unproven_since; // The first heartbeat without success.
+  std::optional<time_point> stalled_since;  // Commits wait, and none is confirmed.
+  time_point acknowledge_at{};              // Not before.
+  std::optional<time_point> behind_since;   // It lacks writes, and receives no byte.
+  bool receives_nothing = false;
+  time_point conform_at{}; // Not before.
+
+  sql_wrong_settings wrong_settings; // The last ones that a check has found.
+  std::optional<time_point> wrong_at;
+  std::optional<std::uint64_t> unconfirmed_commits; // At the last check.
+  std::optional<position> unconfirmed; // Acknowledged, and perhaps at no holder.
+  std::optional<time_point> unconfirmed_at;
+  std::optional<time_point> stranger_since; // A slave confirms that is no member.
+
+  std::optional<position> had; // When the master's present check was sent.
+  bool has_own_writes = false; // That check has not found them.
+
+  std::optional<sql_job_kind> job;
+  time_point job_at{}; // Not before.
+  std::string job_failure;
+  std::uint32_t job_domain = 0; // That the job writes into the options.
+  sql_server_id job_source = 0; // Of a copy.
+  std::optional<sql_task> finished;
+  bool is_replayed = false;
+  bool cannot_replay = false;
+  std::optional<bool> cuts_log;
+
+  /// The master or the server's data have changed.
+  void forget_writes() {
+    had.reset();
+    unconfirmed.reset();
+    has_own_writes = false;
+  }
+};
+
+class observed_group {
+public:
+  std::string group; ///< The name of the group.
+  std::string self;  ///< The name of this supervisor.
+  supervisor_rules rules;
+  bool is_leading = false; ///< This node has to supervise.
+
+  std::optional<sql::record> record{};  ///< The record as the catalog has it.
+  std::optional<sql::record> pending{}; ///< The record that is being written.
+  std::uint64_t catalog_operations = 0; ///< Counts the reads and writes that have begun.
+
+  std::map<sql_server_id, observed_server> servers{};
+  std::optional<server_ids> admitted{};  ///< The slaves that may connect. None: unknown.
+  std::optional<server_ids> admitting{}; ///< Those that a command in progress admits.
+  position newest{};         ///< The newest acknowledged writes that were seen.
+  time_point leads_since{};  ///< When the record got the name of this supervisor.
+  time_point phase_since{};  ///< When the record got its present state.
+  time_point had_slave_at{}; ///< When a slave confirmed writes last.
+  std::optional<time_point> masterless_since{};
+
+  // -- events
+
+  /// Drops what another supervisor may have outdated.
+  void forget_servers(time_point now);
+
+  void note_record_read(sql::record x, time_point now);
+  void note_record_written(time_point now);
+  void note_connected(sql_server_id id, time_point now);
+  void note_lost(sql_server_id id, bool is_refused, std::string why, time_point now);
+  void note_check(sql_server_id id, member_info info, time_point now);
+  void note_command_start(const server_command& x, time_point now);
+  void note_command_end(sql_server_id id, const error& failure, time_point now);
+  void note_heartbeat_end(sql_server_id id, const error& failure);
+  void note_job_end(const sql::job& job, const error& failure, time_point now);
+
+  /// Notes since when the group has no master, and since when each server is out of service.
+  void watch_outages(time_point now);
+
+  // -- queries
+
+  /// Whether this node leads, and the catalog says so.
+  [[nodiscard]] bool is_in_charge() const {
+    return is_leading && record && record->supervisor == self;
+  }
+  [[nodiscard]] bool is_mysql() const { return record->dialect == sql_dialect::mysql; }
+  [[nodiscard]] const observed_server* find(sql_server_id id) const;
+
+  /// Returns the result of the server's last check, or null if it may be stale.
+  [[nodiscard]] const member_info* info_of(sql_server_id id) const;
+
+  [[nodiscard]] bool is_down(sql_server_id id, time_point now) const;
+  [[nodiscard]] bool is_short_of_disk(sql_server_id id) const;
+
+  /// Whether the server replicates from the master of `x`.
+  [[nodiscard]] bool is_attached(const sql::record& x, sql_server_id id) const;
+
+  /// Whether the slave is a holder and confirms writes now. A MySQL slave with writes of its
+  /// own goes on, but does not count: it must not become a master or be copied.
+  [[nodiscard]] bool is_confirming(const sql::record& x, sql_server_id id) const;
+
+  [[nodiscard]] bool has_confirming_slave(const sql::record& x) const;
+
+  /// Whether the server confirms nothing until it is told to.
+  [[nodiscard]] bool is_silent_slave(sql_server_id id) const;
+
+  /// Whether the master refuses the slave. Otherwise it could confirm writes after leaving.
+  [[nodiscard]] bool is_locked_out(sql_server_id id) const;
+
+  /// Whether the master has all writes of a MySQL slave. MariaDB checks that itself.
+  /// @pre `info_of(id)` is not null.
+  [[nodiscard]] bool may_follow(sql_server_id id) const;
+
+private:
+  void pass_on_globals(sql_server_id id, const member_info& info);
+  void note_positions();
+  void compare_positions(const member_info& master);
+  void watch_confirmations(sql_server_id id, time_point now);
+  void watch_commits(sql_server_id id, const member_info& info, time_point now);
+  [[nodiscard]] bool awaits_disk_of_master(const member_info& slave) const;
+  [[nodiscard]] bool lacks_master() const;
+  [[nodiscard]] bool is_out(const member& x) const;
+};
+
+} // namespace troupe::sql

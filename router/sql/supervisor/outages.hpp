@@ -1,0 +1,48 @@
+/// Reports the health of a supervised SQL replication group, for alerts and `sql status`.
+#pragma once
+
+#include "router/sql/supervisor/observed.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::sql {
+
+/// The master does not commit.
+struct commit_wait {
+  duration time{};   ///< So far.
+  std::string why{}; ///< And what to do.
+};
+
+/// A group or a server is out of service, and an operator should know.
+struct outage {
+  std::string condition{}; ///< Of the alert.
+  std::string subject{};   ///< The group, or the address of the server.
+  std::string text{};      ///< What is wrong, and what to do.
+  bool is_critical = false;
+};
+
+/// What `sql status` shows about a server.
+struct server_view {
+  bool is_connected = false;
+  std::optional<member_info> info;
+  std::string failure;
+  std::optional<std::uint64_t> disk_free_bytes;
+  bool is_short_of_disk = false;
+  bool receives_nothing = false; ///< Although it is connected and behind.
+  std::vector<outage> risks{};   ///< Why a failover could lose writes.
+};
+
+[[nodiscard]] server_view
+view_server(const observed_group& in, sql_server_id id, time_point now);
+
+/// Returns none unless commits have waited for `silent_max`.
+[[nodiscard]] std::optional<commit_wait>
+commit_wait_of(const observed_group& in, time_point now);
+
+/// Leaves out what may be part of an ordinary failover or switchover.
+[[nodiscard]] std::vector<outage> outages_of(const observed_group& in, time_point now);
+
+} // namespace troupe::sql
