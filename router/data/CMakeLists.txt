@@ -18,6 +18,7 @@ troupe_library(NAME router_data
     session_closings.cpp
     sessions.cpp
   COLD
+    catalog_access.cpp
     data_part.cpp
     lost_records_actor.cpp
     lost_records_part.cpp
