@@ -19,10 +19,8 @@ void answer_basis(
   auto reply = SqlBasisQuery::Reply{};
   reply.set_allows_several(config.transactions == sql::transactions::several);
   reply.set_merge_bytes_max(config.merge_max.bytes);
-  in.ask(x.overlay(), [to, reply](expected<SqlOverlayQuery::Reply> overlay) mutable {
-    if (!overlay)
-      return to.fail(overlay.error());
-    *reply.mutable_overlay() = std::move(*overlay);
+  in.ask(to, x.overlay(), [to, reply](SqlOverlayQuery::Reply overlay) mutable {
+    *reply.mutable_overlay() = std::move(overlay);
     to(std::move(reply));
   });
 }

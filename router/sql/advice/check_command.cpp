@@ -1,4 +1,5 @@
 #include "actors/base/config_value.hpp"
+#include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "router/sql/advice/basis_wire.hpp"
@@ -192,6 +193,11 @@ bool is_sql_log_check(const parts::invocation& x) {
 }
 
 expected<sql::v1::SqlBasisQuery> log_query(const parts::invocation& x) {
+  // A request can contain only UTF-8. The file's name is not sent.
+  const auto keys = x.value_of("--key");
+  for (auto i = database_at; i < x.arguments.size(); ++i)
+    if (const auto other = find_other_encoding(x.arguments[i] + keys, "the command"))
+      return fail(ec::invalid_argument, other->sentence);
   auto result = sql::v1::SqlBasisQuery{};
   auto& overlay = *result.mutable_overlay();
   overlay.set_database(x.arguments[database_at]);

@@ -91,8 +91,8 @@ std::vector<std::string> lay_sql_tables(
     if (!each.key().empty() && layout.column(each.key()) == nullptr)
       sql_throw(
         ec::invalid_argument,
-        fmt::format(
-          "the table {}.{} has no column '{}'", x.database(), each.name(), each.key()));
+
+        "the table {}.{} has no column '{}'", x.database(), each.name(), each.key());
   }
   for (const auto& [name, definition] : found) {
     if (!database.tables.contains(name))
@@ -113,7 +113,7 @@ std::vector<std::string> lay_sql_tables(
 
 SqlOverlayQuery::Reply overlay_sql_map(sql::world& world, const SqlOverlayQuery& x) {
   if (x.slots() > slots_max)
-    sql_throw(ec::invalid_argument, fmt::format("there can be {} slots", slots_max));
+    sql_throw(ec::invalid_argument, "there can be {} slots", slots_max);
   auto reply = SqlOverlayQuery::Reply{};
   auto map = current_map(world);
   auto found = sql_definitions{};

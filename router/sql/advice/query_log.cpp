@@ -1,6 +1,7 @@
 #include "router/sql/advice/query_log.hpp"
 
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/advice/script.hpp"
 
 #include <algorithm>
@@ -25,10 +26,9 @@ constexpr auto slow_entry_mark = "# User@Host: "sv;
 
 /// One of the three lines that a server writes when it opens a log.
 bool is_banner(std::string_view line) {
-  return (line.ends_with("started with:") && line.find(", Version: ") != line.npos)
+  return (line.ends_with("started with:") && has_substring(line, ", Version: "))
          || line.starts_with("Tcp port: ") || line.starts_with("TCP Port: ")
-         || (line.starts_with("Time") && line.ends_with("Argument")
-             && line.find("Id Command") != line.npos);
+         || (line.starts_with("Time") && line.ends_with("Argument") && has_substring(line, "Id Command"));
 }
 
 std::string_view without_leading(std::string_view text, std::string_view characters) {
@@ -44,11 +44,7 @@ std::string_view behind(std::string_view text, std::string_view label) {
 /// Removes the number at the beginning, and the blanks before it.
 std::optional<std::uint64_t> take_connection(std::string_view& text) {
   text = without_leading(text, " ");
-  auto result = std::uint64_t{0};
-  const auto [end, wrong]
-    = std::from_chars(text.data(), text.data() + text.size(), result);
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return wrong == std::errc{} ? std::optional{result} : std::nullopt;
+  return take_number<std::uint64_t>(text);
 }
 
 /// The first line of an entry of a general log.
@@ -215,7 +211,7 @@ private:
     } else if (line.starts_with("use ") && line.ends_with(';') && !has_schema_) {
       const auto name = without_leading(line.substr(4), "`");
       database_ = name.substr(0, name.find_last_not_of("`;") + 1);
-    } else if (line.starts_with("SET ") && line.find("timestamp=") != line.npos) {
+    } else if (line.starts_with("SET ") && has_substring(line, "timestamp=")) {
       is_in_head_ = false;
       awaits_statement_ = true;
     }

@@ -29,4 +29,16 @@ struct action {
 /// The names in "g1,g2".
 [[nodiscard]] std::vector<std::string> names_in(std::string_view list);
 
+[[nodiscard]] error no_such_group(const std::string& group);
+
+/// Makes an action that sends the rpc which `ask` returns, and shows the `text` of its reply.
+template <class Query>
+[[nodiscard]] parts::command_run
+showing_text(expected<Query> (*ask)(const parts::invocation&)) {
+  return parts::showing<Query, parts::shown>(
+    ask, [](const typename Query::Reply& x, const parts::invocation&) {
+      return shown_text(x.text());
+    });
+}
+
 } // namespace troupe::sql

@@ -1,5 +1,7 @@
 #include "router/sql/keeper/adoption.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/data/entry_kinds.hpp"
 #include "router/sql/keeper/check.hpp"
 #include "router/sql/keeper/definitions.hpp"
@@ -107,7 +109,7 @@ public:
 
 private:
   [[noreturn]] void refuse(const std::string& why) const {
-    sql_throw(ec::wrong_state, fmt::format("'{}' cannot be adopted: {}", name_, why));
+    sql_throw(ec::wrong_state, "'{}' cannot be adopted: {}", name_, why);
   }
 
   void begin_without_marks() {
@@ -174,7 +176,7 @@ private:
       group = hints_.values.at(schema);
     if (!group.empty())
       require_group(world_.groups(), group);
-    if (std::ranges::count(owners, group) == 0) {
+    if (!has_element(owners, group)) {
       for (const auto& x : all_)
         if (!x.second.failure.empty())
           refuse(x.second.failure);
@@ -299,7 +301,7 @@ std::string adopt_sql_databases(sql::world& world, const adoption_hints& hints) 
     else
       adopted.push_back(x.first);
   if (!troubles.empty())
-    sql_throw(ec::wrong_state, fmt::format("{}", fmt::join(troubles, "; ")));
+    sql_throw(ec::wrong_state, join(troubles, "; "));
   await_nodes(world, current_map(world).version, 8s);
   return adopted.empty() ? "the map has all databases of the servers"
                          : fmt::format("adopted: {}", fmt::join(adopted, ", "));

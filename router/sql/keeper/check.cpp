@@ -1,5 +1,7 @@
 #include "router/sql/keeper/check.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/fit.hpp"
 
@@ -53,8 +55,7 @@ public:
           check_schema(*link, schema);
       });
     for (const auto& why : world_.side_by_side(std::move(tasks)))
-      if (why)
-        throw known_failure{why};
+      throw_if(why);
     if (is_global(layout_) && has_equal_definitions_)
       for (const auto& slot : compare_sql_copies(world_, database_, table_, false))
         add("copy", slot, "its rows differ from those of the home schema");
@@ -256,8 +257,7 @@ void upkeep::tick(sql::world& world) {
     });
     when_due(state.copies_at, copies_interval, [&] { keep_copies(world, x); });
   }
-  if (failure)
-    throw known_failure{failure};
+  throw_if(failure);
 }
 
 void upkeep::keep_rights(sql::world& world, const spread& x, database_state& state) {
@@ -273,8 +273,7 @@ void upkeep::keep_rights(sql::world& world, const spread& x, database_state& sta
     std::ranges::move(copy.conflicts, std::back_inserter(conflicts));
   }
   if (statements.empty()) {
-    world.alert(
-      {"sql_rights_differ"}, x.name, fmt::format("{}", fmt::join(conflicts, ". ")));
+    world.alert({"sql_rights_differ"}, x.name, join(conflicts, ". "));
     if (auto& copied = jobs_.copied_rights(world, x); copied == former)
       copied = std::move(present);
     state.failed_rights.clear();
@@ -289,17 +288,15 @@ void upkeep::keep_rights(sql::world& world, const spread& x, database_state& sta
   });
   if (!why)
     return;
-  if (sentence_of(why).find(rights_refused) != std::string::npos)
+  if (has_substring(sentence_of(why), rights_refused))
     state.failed_rights = std::move(statements);
   world.alert({"sql_rights_differ"}, x.name, sentence_of(why));
 }
 
 void upkeep::keep_copies(sql::world& world, const spread& x) {
-  const auto stopped = jobs_.stopped().find(x.name);
-  const auto in_change = stopped == jobs_.stopped().end() ? std::vector<std::string>{}
-                                                          : stopped->second.tables;
+  const auto in_change = find_or(jobs_.stopped(), x.name).tables;
   if (std::ranges::any_of(x.sharded().tables, [&](const auto& each) {
-        return is_global(each.second) && std::ranges::count(in_change, each.first) == 0
+        return is_global(each.second) && !has_element(in_change, each.first)
                && !compare_sql_copies(world, x, each.first, false).empty();
       }))
     jobs_.perform(world, x.name, [](const spread&) {

@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/work.hpp"
 
@@ -62,21 +63,15 @@ std::vector<std::string> checksum_of_rows(
 }
 
 std::string text_of_rows(const row_form& form, const std::vector<sql_values>& rows) {
-  auto result = std::string{};
-  for (const auto& row : rows) {
-    result += result.empty() ? "(" : ", (";
-    for (auto i = std::size_t{0}; i < row.size(); ++i) {
-      result += i == 0 ? "" : ", ";
-      if (!row[i])
-        result += "NULL";
-      else if (form.is_json.at(i))
-        result += fmt::format("CONVERT(UNHEX('{}') USING utf8mb4)", *row[i]);
-      else
-        result += fmt::format("UNHEX('{}')", *row[i]);
-    }
-    result += ")";
-  }
-  return result;
+  return join(rows, ", ", [&form](const sql_values& row) {
+    auto values = std::vector<std::string>(row.size(), "NULL");
+    for (auto i = std::size_t{0}; i < row.size(); ++i)
+      if (row[i] && form.is_json.at(i))
+        values[i] = fmt::format("CONVERT(UNHEX('{}') USING utf8mb4)", *row[i]);
+      else if (row[i])
+        values[i] = fmt::format("UNHEX('{}')", *row[i]);
+    return "(" + join(values, ", ") + ")";
+  });
 }
 
 /// @pre `home` has locked `from`, so each page has the same order.

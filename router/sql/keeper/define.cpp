@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/fit.hpp"
 #include "router/sql/keeper/work.hpp"
@@ -222,7 +223,7 @@ void copy_inner_rights(job_work& x, server_link& home) {
   const auto is_needed = std::ranges::any_of(grants.holders, [&](const auto& holder) {
     return std::ranges::any_of(holder.second.rights, [&](const auto& each) {
       return each.first.schema == x.database.name
-             && std::ranges::count(x.job.tables, each.first.name) > 0;
+             && has_element(x.job.tables, each.first.name);
     });
   });
   if (auto former = grants; is_needed)
@@ -241,7 +242,7 @@ void prepare_sql_trial(job_work& x) {
   auto wanted = std::map<std::string, creation>{};
   for (const auto& table : x.database.tables())
     wanted[table]
-      = source != name && std::ranges::count(x.job.tables, table) > 0
+      = source != name && has_element(x.job.tables, table)
           ? sql_creation_of(links.to(x.database.group_of(source)), source, table)
           : sql_creation_of(*home, name, table);
   home->run("SET SESSION foreign_key_checks = 0");
@@ -250,7 +251,7 @@ void prepare_sql_trial(job_work& x) {
     if (
       wanted.contains(table)
       && sql_creation_of(*home, trial, table).form() == wanted[table].form()
-      && (std::ranges::count(x.job.tables, table) == 0 || !sql_has_rows(*home, trial, table)))
+      && (!has_element(x.job.tables, table) || !sql_has_rows(*home, trial, table)))
       wanted.erase(table);
     else
       home->run("DROP TABLE " + qualified(trial, table));
@@ -262,9 +263,9 @@ void prepare_sql_trial(job_work& x) {
       home->server().is_mysql && !role.empty())
     sql_throw(
       ec::wrong_state,
-      fmt::format(
-        "a pattern gives the role {} more rights on {} than on {}; revoke them", role,
-        trial, name));
+
+      "a pattern gives the role {} more rights on {} than on {}; revoke them", role,
+      trial, name);
   rights_copy{*home, *home, name, {trial}, grants, grants}.apply();
   if (!x.job.failure)
     x.job.model = sql_fingerprint(*home, trial, x.job.tables);

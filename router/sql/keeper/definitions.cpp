@@ -1,5 +1,6 @@
 #include "router/sql/keeper/definitions.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
@@ -15,10 +16,6 @@
 namespace troupe::sql {
 
 namespace {
-
-bool has_part(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
 
 bool is_missing_table(const query_result& x) {
   constexpr auto unknown_database = 1049;
@@ -50,7 +47,7 @@ defined_column column_in(const std::vector<std::string>& row, bool is_mysql) {
   if (const auto bits = bits_of_integer(type); bits != 0) {
     x.what = kind::integer;
     x.size = bits;
-    x.is_unsigned = has_part(row[3], "unsigned");
+    x.is_unsigned = has_substring(row[3], "unsigned");
   } else if (type == "varbinary") {
     x.what = kind::bytes;
   } else if (
@@ -61,12 +58,12 @@ defined_column column_in(const std::vector<std::string>& row, bool is_mysql) {
   }
   if (x.what == kind::bytes || x.what == kind::text)
     x.size = static_cast<std::uint32_t>(count_in(row[4]));
-  x.is_id = has_part(extra, "auto_increment");
-  x.is_invisible = has_part(extra, "INVISIBLE");
+  x.is_id = has_substring(extra, "auto_increment");
+  x.is_invisible = has_substring(extra, "INVISIBLE");
   // MySQL shows a constant without quotes.
   x.has_varying_default
-    = (!is_mysql || has_part(extra, "DEFAULT_GENERATED")) && is_varying(row.at(8));
-  result.is_generated = has_part(extra, " GENERATED");
+    = (!is_mysql || has_substring(extra, "DEFAULT_GENERATED")) && is_varying(row.at(8));
+  result.is_generated = has_substring(extra, " GENERATED");
   return result;
 }
 
@@ -134,9 +131,8 @@ sql_definitions read_sql_definitions(
   read_foreign_keys(link, schema, only, result);
   // IN may ignore the letter case.
   if (!tables.empty())
-    std::erase_if(result, [&tables](const auto& x) {
-      return std::ranges::count(tables, x.first) == 0;
-    });
+    std::erase_if(
+      result, [&tables](const auto& x) { return !has_element(tables, x.first); });
   return result;
 }
 
@@ -159,9 +155,7 @@ std::string qualified(std::string_view schema, std::string_view table) {
 }
 
 std::string quoted_texts(const std::vector<std::string>& texts) {
-  auto all = std::vector<std::string>{};
-  std::ranges::transform(texts, std::back_inserter(all), quoted_text);
-  return fmt::format("{}", fmt::join(all, ", "));
+  return join(texts, ", ", quoted_text);
 }
 
 std::string creation::form() const {
@@ -227,7 +221,7 @@ bool is_varying(std::string_view expression) {
       return true;
     if (
       x.is("(") && last.is_name()
-      && !has_part(constant, " " + lower_case(last.inner) + " "))
+      && !has_substring(constant, " " + lower_case(last.inner) + " "))
       return true;
     last = x;
   }

@@ -1,5 +1,6 @@
 #include "router/sql/keeper/fit.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/marks.hpp"
 
@@ -75,9 +76,7 @@ void add_changes_of_holder(
       on.what == grant_target::kind::global
       || (with_schemas && on.what == grant_target::kind::schema)
       || (on.what == grant_target::kind::role && target.holders.contains(on.name) && !is_namesake_in(target, on.name)))
-      add_sql_grants(
-        who, on, copy.rights.contains(on) ? copy.rights.at(on) : sql_privileges{},
-        privileges, out);
+      add_sql_grants(who, on, find_or(copy.rights, on), privileges, out);
   if (
     !present.default_role.empty() && copy.default_role == former.default_role
     && copy.default_role != present.default_role
@@ -219,6 +218,12 @@ std::vector<std::string> rights_copy::plan() {
   return result;
 }
 
+void rights_copy::check() {
+  static_cast<void>(plan());
+  if (!conflicts.empty())
+    sql_throw(ec::already_exists, conflicts.front());
+}
+
 void rights_copy::apply() {
   auto why = error{};
   for (auto round = 0; round < rights_rounds; ++round) {
@@ -231,8 +236,8 @@ void rights_copy::apply() {
     for (const auto& x : statements)
       if (auto failure = sql_attempt([&] { target.run(x); }); failure == ec::wrong_state)
         why = std::move(failure);
-      else if (failure)
-        throw known_failure{failure};
+      else
+        throw_if(failure);
   }
   if (why)
     sql_throw(ec::wrong_state, std::string{rights_refused} + sentence_of(why));
@@ -251,8 +256,7 @@ void make_schemas(
   const auto collation = collations_at(home)[database];
   if (collation.empty())
     sql_throw(
-      ec::not_found,
-      fmt::format("the group {} has no database '{}'", home.server().group, database));
+      ec::not_found, "the group {} has no database '{}'", home.server().group, database);
   auto present = collations_at(target);
   for (const auto& x : schemas)
     if (auto& has = present[x]; has != collation) {
@@ -270,9 +274,7 @@ void sql_make_fit(
   const auto present = read_sql_grants(home);
   const auto none = grants{};
   auto copy = rights_copy{home, target, database, schemas, present, none};
-  static_cast<void>(copy.plan());
-  if (!copy.conflicts.empty())
-    sql_throw(ec::already_exists, copy.conflicts.front());
+  copy.check();
   auto all = schemas;
   all.push_back(database);
   make_schemas(home, target, database, all);

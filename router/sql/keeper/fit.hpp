@@ -62,6 +62,9 @@ struct rights_copy {
 
   /// Executes them, until there are none.
   void apply();
+
+  /// Throws the first conflict as ec::already_exists, and changes nothing.
+  void check();
 };
 
 /// Gives each group without databases the accounts of the others, if a port serves all groups:

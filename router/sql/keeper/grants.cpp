@@ -1,5 +1,7 @@
 #include "router/sql/keeper/grants.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
@@ -130,7 +132,7 @@ private:
       for (const auto& [word, privilege] :
            {std::pair{"Execute", "EXECUTE"}, std::pair{"Alter Routine", "ALTER ROUTINE"},
             std::pair{"Grant", grant_option}})
-        if (x.at(5).find(word) != std::string::npos)
+        if (has_substring(x.at(5), word))
           holder->rights[on].emplace(privilege, "");
     }
   }
@@ -200,11 +202,6 @@ bool has_rights_within(const sql_holder& x, const std::string& schema) {
   });
 }
 
-sql_privileges rights_at(const sql_holder& x, const grant_target& on) {
-  const auto found = x.rights.find(on);
-  return found == x.rights.end() ? sql_privileges{} : found->second;
-}
-
 sql_privileges without(sql_privileges x, const sql_privileges& y) {
   std::erase_if(x, [&y](const auto& each) { return y.contains(each); });
   return x;
@@ -243,7 +240,7 @@ bool is_about_database(const grant_target& on, std::string database) {
 bool has_own_rights(const sql_holder& copy, const sql_holder& original) {
   return std::ranges::any_of(copy.rights, [&original](const auto& x) {
     if (x.first.what < level::schema)
-      return !without(x.second, rights_at(original, x.first)).empty();
+      return !without(x.second, find_or(original.rights, x.first)).empty();
     return std::ranges::none_of(original.rights, [&x](const auto& y) {
       return y.first.what >= level::schema && is_about_database(x.first, y.first.schema);
     });
@@ -278,11 +275,10 @@ std::string text_of_target(const grant_target& x) {
 }
 
 std::string text_of_privileges(const sql_privileges& all) {
-  auto texts = std::vector<std::string>{};
-  for (const auto& [name, column] : all)
-    texts.push_back(
-      column.empty() ? name : fmt::format("{} ({})", name, quoted_name(column)));
-  return fmt::format("{}", fmt::join(texts, ", "));
+  return join(all, ", ", [](const auto& x) {
+    const auto& [name, column] = x;
+    return column.empty() ? name : fmt::format("{} ({})", name, quoted_name(column));
+  });
 }
 
 /// Rights on tables, columns and routines. Returns whether the holder has any afterwards.
@@ -299,7 +295,7 @@ bool add_inner_grants(
     if (of_model.what < level::table || of_model.schema != database)
       continue;
     const auto on = grant_target{of_model.what, schema, of_model.name};
-    const auto has = rights_at(holder, on);
+    const auto has = find_or(holder.rights, on);
     // A server accepts a right on a missing table only together with CREATE.
     const auto may_be_missing
       = privileges.contains({"CREATE", ""}) && !has.contains({"CREATE", ""});
@@ -312,7 +308,7 @@ bool add_inner_grants(
       }
   }
   for (const auto& [on, privileges] : wanted)
-    add_sql_grants(who, on, rights_at(holder, on), privileges, statements);
+    add_sql_grants(who, on, find_or(holder.rights, on), privileges, statements);
   return has_any;
 }
 
@@ -387,7 +383,7 @@ grantee role_with_wider_pattern(
     const auto& role = all.holders.at(who);
     auto allowed = rights_on_schema(role, true, database);
     allowed.merge(harmless_right());
-    allowed.merge(rights_at(role, {}));
+    allowed.merge(find_or(role.rights, {}));
     for (const auto& [on, privileges] : role.rights)
       if (is_wider_pattern(on, schema) && !without(privileges, allowed).empty())
         return who;
@@ -448,7 +444,7 @@ std::vector<std::string> schema_grants(
     if (rights_on_schema(holder, target.has_patterns, schema) == wanted)
       continue;
     const auto on = grant_target{level::schema, exact, {}};
-    auto has = rights_at(holder, on);
+    auto has = find_or(holder.rights, on);
     if (masks) { // Before the last other right goes.
       add_sql_grants(who, on, {}, without(wanted, has), result);
       has.insert(wanted.begin(), wanted.end());
@@ -456,7 +452,7 @@ std::vector<std::string> schema_grants(
     add_sql_grants(who, on, has, wanted, result);
     // People write the name without escapes.
     if (const auto plain = grant_target{level::schema, schema, {}}; plain != on)
-      add_sql_grants(who, plain, rights_at(holder, plain), {}, result);
+      add_sql_grants(who, plain, find_or(holder.rights, plain), {}, result);
   }
   return result;
 }

@@ -31,8 +31,7 @@ std::uint64_t take_sql_ids(
     if (
       std::max(count, std::uint64_t{1})
       > std::numeric_limits<std::uint64_t>::max() - highest)
-      sql_throw(
-        ec::too_large, fmt::format("the ids of {}.{} are used up", database, table));
+      sql_throw(ec::too_large, "the ids of {}.{} are used up", database, table);
     if (former != nullptr)
       *former = given;
     if (
@@ -74,9 +73,7 @@ keeper_reply id_allocator::take(sql::world& world, const id_wish& x) {
   }
   for (const auto& node : world.ask_nodes(admission_deadline, x)) {
     if (!node.failure.empty())
-      sql_throw(
-        ec::unreachable,
-        fmt::format("the node {} is silent: {}", node.name, node.failure));
+      sql_throw(ec::unreachable, "the node {} is silent: {}", node.name, node.failure);
     result.is_contested = result.is_contested || node.contests_ids;
   }
   if (x.has_table_locks)

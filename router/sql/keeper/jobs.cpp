@@ -1,5 +1,7 @@
 #include "router/sql/keeper/jobs.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 
 #include <algorithm>
@@ -29,9 +31,7 @@ constexpr auto timeout_after = duration{2min};
 constexpr auto attempts_after_error = 3;
 
 std::uint64_t microseconds_of(const sql::world& world) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
-                                      world.wall_time().time_since_epoch())
-                                      .count());
+  return static_cast<std::uint64_t>(world.wall_time().time_since_epoch() / 1us);
 }
 
 bool is_passing(const error& why) {
@@ -50,7 +50,7 @@ bool may_leave_traces(const table_job& x) {
 
 /// Whether the schemas may have different definitions of a table.
 bool is_in_change(const table_job& x, const std::string& table) {
-  return x.failure && std::ranges::count(x.tables, table) > 0;
+  return x.failure && has_element(x.tables, table);
 }
 
 std::optional<sql_error> check_wanted(const spread& database, const table_job& x) {
@@ -243,9 +243,7 @@ void job_scheduler::perform(
     run(x);
     return throw_outcome(x.job);
   }
-  sql_throw(
-    ec::busy,
-    fmt::format("another job or a move of '{}' is in the way; try again", database));
+  sql_throw(ec::busy, "another job or a move of '{}' is in the way; try again", database);
 }
 
 void job_scheduler::resume(
@@ -255,8 +253,8 @@ void job_scheduler::resume(
   if (!own || x.job.phase != job_state::stopped)
     sql_throw(
       ec::wrong_state,
-      fmt::format(
-        "'{0}' has no job that has stopped; see 'sql databases {0}'", database));
+
+      "'{0}' has no job that has stopped; see 'sql databases {0}'", database);
   if (abandons) {
     world.tell(database, "a job that had stopped is abandoned");
     return close(x, std::exchange(x.job.failure, std::nullopt));
@@ -287,8 +285,7 @@ void job_scheduler::look_after(sql::world& world) {
         }))
       failure = std::move(why);
   }
-  if (failure)
-    throw known_failure{failure};
+  throw_if(failure);
 }
 
 bool job_scheduler::copy_rights_beside(sql::world& world, const std::string& database) {
@@ -299,10 +296,8 @@ bool job_scheduler::copy_rights_beside(sql::world& world, const std::string& dat
   auto conflicts = std::vector<std::string>{};
   const auto why = sql_attempt([&] { conflicts = copy_sql_rights(x, copied, true); });
   world.alert(
-    {"sql_rights_differ"}, database,
-    why ? sentence_of(why) : fmt::format("{}", fmt::join(conflicts, ". ")));
-  if (why)
-    throw known_failure{why};
+    {"sql_rights_differ"}, database, why ? sentence_of(why) : join(conflicts, ". "));
+  throw_if(why);
   rights_[database] = std::move(copied);
   return true;
 }
@@ -433,8 +428,7 @@ std::optional<sql_error> job_scheduler::step(job_work& x, table_job::kind what) 
     case job_kind::rights:
       world.alert(
         {"sql_rights_differ"}, x.database.name,
-        fmt::format(
-          "{}", fmt::join(copy_sql_rights(x, copied_rights(world, x.database)), ". ")));
+        join(copy_sql_rights(x, copied_rights(world, x.database)), ". "));
       break;
     case job_kind::copies:
       for (const auto& [table, layout] : x.database.sharded().tables)

@@ -5,6 +5,7 @@
 #include "actors/parts/journal_note.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/data/snapshot_cell.hpp"
@@ -68,11 +69,11 @@ public:
     links_.waker = [this] { return waker(); };
     links_.wait = [this](const auto& is_done, duration x) { return wait(is_done, x); };
     self_->send(
-      node->locator->get<router::data_router_actor>(),
+      node->get<router::data_router_actor>(),
       router::subscribe_data{caf::actor_cast<router::data_listener>(self_)});
     self_
       ->request(
-        node->locator->get<registry::registry_actor>(), 10s,
+        node->get<registry::registry_actor>(), 10s,
         registry::subscribe_entries{
           {registry::entry_kind::config, {}},
           caf::actor_cast<registry::registry_listener>(self_)})
@@ -156,7 +157,7 @@ public:
   }
 
   [[nodiscard]] std::string keeper() const override {
-    const auto identity = node_->locator->get<cluster::stored_identity>();
+    const auto identity = node_->get<cluster::stored_identity>();
     return fmt::format(
       "{}/{}/{}", to_string(identity.id), identity.incarnation.value(),
       since_.time_since_epoch().count());
@@ -193,34 +194,25 @@ public:
   }
 
   sql_stored read(const std::string& key) override {
-    const auto found = sql_value_of(router::catalog_reply_of(
-      ask(router::read_catalog(storage::catalog_get{key}, storage_deadline))));
-    if (found.entries.empty())
-      return {};
-    return {found.entries.front().value, found.entries.front().version};
+    const auto found = sql_value_of(receive<storage::catalog_entry>(
+      [&](const auto& done) { catalog().get(key, done); }));
+    return {found.value, found.version};
   }
 
   std::map<std::string, sql_stored> list(const std::string& prefix) override {
     auto result = std::map<std::string, sql_stored>{};
-    for (auto from = std::string{};; from = result.rbegin()->first + "!") {
-      const auto found = sql_value_of(router::catalog_reply_of(ask(
-        router::read_catalog(storage::catalog_list{prefix, from, 0}, storage_deadline))));
-      for (const auto& x : found.entries)
-        result[x.key] = {x.value, x.version};
-      if (!found.more || found.entries.empty())
-        return result;
-    }
+    for (const auto& x : sql_value_of(receive<router::catalog_access::entries>(
+           [&](const auto& done) { catalog().list(prefix, done); })))
+      result[x.key] = {x.value, x.version};
+    return result;
   }
 
   bool write(
     const std::string& key, std::optional<std::string> value,
     std::uint64_t version) override {
     auto command = storage::catalog_command{storage::catalog_delete{key, version}};
-    if (value && version == 0)
-      command = storage::catalog_put{key, std::move(*value), storage::is_absent{}};
-    else if (value)
-      command
-        = storage::catalog_put{key, std::move(*value), storage::has_version{version}};
+    if (value)
+      command = router::put_at_version(key, std::move(*value), version);
     else if (version == 0)
       return read(key).version == 0;
     const auto answer
@@ -305,7 +297,7 @@ private:
       return;
     }
     if (!roles_.empty() && !std::exchange(is_on_duty_, true))
-      for (const auto& duty : node_->locator->get<keeper_duties>().all)
+      for (const auto& duty : node_->get<keeper_duties>().all)
         tasks_.add([this, duty] {
           for (;; sleep(1s))
             log(guarded([&] { duty(*this); }));
@@ -361,12 +353,16 @@ private:
     return std::move(**result);
   }
 
+  [[nodiscard]] router::catalog_access catalog() const {
+    return {self_, node_->get<router::data_client_actor>(), storage_deadline};
+  }
+
   template <class Request>
   expected<router::data_reply> ask(Request x) {
     return receive<router::data_reply>(
       [&](const parts::receiver<router::data_reply>& done) {
         router::ask_data(
-          self_, node_->locator->get<router::data_client_actor>(), std::move(x), done);
+          self_, node_->get<router::data_client_actor>(), std::move(x), done);
       });
   }
 
@@ -408,7 +404,7 @@ keeper_actor::behavior_type make_sql_keeper(
 
 } // namespace
 
-expected<keeper_actor> start_sql_keeper(parts::environment& in) {
+expected<actors::child_handle> start_sql_keeper(parts::environment& in) {
   const auto& config = in.config_of<sql::config>();
   auto password = read_sql_password(config.password_file);
   if (!password)
@@ -425,7 +421,7 @@ expected<keeper_actor> start_sql_keeper(parts::environment& in) {
   }
   auto result = in.engine->spawn(make_sql_keeper, &in, links);
   in.locator->put(result);
-  return result;
+  return actors::child_handle{result};
 }
 
 std::unique_ptr<channel> open_sql_channel(
@@ -444,11 +440,9 @@ void add_sql_duty(parts::locator& locator, task_body duty) {
 }
 
 expected<std::optional<node_id>> find_sql_keeper(const parts::rpc_context& in) {
-  if (!in.node->locator->get<keeper_actor>())
-    return fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready");
-  const auto data = in.node->locator->get<const router::snapshot_cell*>()->read();
+  if (!in.get<keeper_actor>())
+    return parts::not_joined();
+  const auto data = in.get<const router::snapshot_cell*>()->read();
   const auto master = data->map->master_of(storage::catalog_shard);
   if (master == data->self)
     return std::optional<node_id>{};
@@ -462,8 +456,7 @@ void ask_sql_keeper(
   const std::function<void(const error&)>& done) {
   in.self
     ->request(
-      in.node->locator->get<keeper_actor>(), in.deadline * 19 / 20,
-      run_sql_task{std::move(body)})
+      in.get<keeper_actor>(), in.deadline * 19 / 20, run_sql_task{std::move(body)})
     .then(
       [done](bool) { done({}); },
       [done](const error& why) {

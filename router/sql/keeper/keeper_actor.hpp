@@ -8,6 +8,7 @@
 #include "actors/parts/part.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "registry/messages.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/messages.hpp"
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/keeper/world.hpp"
@@ -45,7 +46,7 @@ using keeper_actor = caf::typed_actor<
   caf::replies_to<registry::push>::with<std::uint64_t>, caf::reacts_to<keeper_call>>;
 
 /// Spawns it.
-[[nodiscard]] expected<keeper_actor> start_sql_keeper(parts::environment& in);
+[[nodiscard]] expected<actors::child_handle> start_sql_keeper(parts::environment& in);
 
 /// The `channel_opener` for the `world` of this actor's tasks.
 [[nodiscard]] std::unique_ptr<channel> open_sql_channel(
@@ -66,35 +67,40 @@ void ask_sql_keeper(
   const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done);
 
-/// A question that any node passes on to the catalog's master, where `handler` runs as a
-/// task. `handler` is `Query::Reply (sql_world&, const Query&)`.
+/// Passes an rpc on to the catalog's master. Returns false if that is this node.
+template <class Query>
+[[nodiscard]] bool forward_to_keeper(
+  const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to) {
+  const auto keeper = find_sql_keeper(in);
+  if (!keeper)
+    to.fail(keeper.error());
+  // The shrinking deadline ends a circle of nodes that take each other for the master.
+  else if (*keeper)
+    cluster::ask_peer(in, **keeper, x, in.deadline * 19 / 20, router::or_fail(to, to));
+  return !keeper || keeper->has_value();
+}
+
+/// Answers an rpc with `handler(world, x)`, which runs as a task at the catalog's master.
 template <class Query, class Handler>
-[[nodiscard]] parts::rpc task_query(Handler handler) {
-  using reply = typename Query::Reply;
+void answer_in_task(
+  const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to,
+  Handler handler) {
+  if (forward_to_keeper(in, x, to))
+    return;
+  const auto result = std::make_shared<typename Query::Reply>();
+  ask_sql_keeper(
+    in, [handler, x, result](sql::world& world) { *result = handler(world, x); },
+    [to, result](const error& why) {
+      return why ? to.fail(why) : to(std::move(*result));
+    });
+}
+
+template <class Query>
+[[nodiscard]] parts::rpc
+task_query(typename Query::Reply (*handler)(sql::world&, const Query&)) {
   return parts::answering<Query>(
-    [handler](
-      const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to) {
-      const auto keeper = find_sql_keeper(in);
-      if (!keeper)
-        return to.fail(keeper.error());
-      // The shrinking deadline ends a circle of nodes that take each other for the master.
-      if (*keeper)
-        return cluster::ask_peer(
-          in, **keeper, x, in.deadline * 19 / 20, [to](expected<reply> y) {
-            if (y)
-              to(std::move(*y));
-            else
-              to.fail(y.error());
-          });
-      const auto result = std::make_shared<reply>();
-      ask_sql_keeper(
-        in, [handler, x, result](sql::world& world) { *result = handler(world, x); },
-        [to, result](const error& why) {
-          if (why)
-            to.fail(why);
-          else
-            to(std::move(*result));
-        });
+    [handler](const auto& in, const Query& x, const auto& to) {
+      answer_in_task(in, x, to, handler);
     });
 }
 

@@ -1,6 +1,7 @@
 #include "router/sql/keeper/keeper_commands.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/keeper/keeper.pb.h"
 #include "router/sql/map/map.hpp"
 
@@ -36,14 +37,6 @@ expected<Query> about_database(const parts::invocation& x) {
   auto result = Query{};
   result.set_database(x.arguments[1]);
   return result;
-}
-
-template <class Query>
-parts::command_run ordering(expected<Query> (*ask)(const parts::invocation&)) {
-  return parts::showing<Query, parts::shown>(
-    ask, [](const typename Query::Reply& x, const parts::invocation&) {
-      return shown_text(x.text());
-    });
 }
 
 expected<PlaceSqlDatabase> ask_place(const parts::invocation& x) {
@@ -145,7 +138,7 @@ std::string text_of_slots(const SqlGroupRow& x) {
       first == last ? std::to_string(x.slots(first))
                     : fmt::format("{}-{}", x.slots(first), x.slots(last)));
   }
-  return fmt::format("{}", fmt::join(ranges, ", "));
+  return join(ranges, ", ");
 }
 
 parts::text_table table_of_database(const SqlDatabaseRow& x) {
@@ -171,8 +164,7 @@ parts::text_table table_of_database(const SqlDatabaseRow& x) {
   if (!job.trouble().empty())
     text.rows.push_back({{"job"}, {"error", parts::tone::bad}, {job.trouble()}});
   if (job.state() == "stopped" && !job.left().empty())
-    text.rows.push_back(
-      {{"job"}, {"missing in"}, {fmt::format("{}", fmt::join(job.left(), ", "))}});
+    text.rows.push_back({{"job"}, {"missing in"}, {join(job.left(), ", ")}});
   return text;
 }
 
@@ -181,22 +173,18 @@ view_databases(const SqlDatabasesQuery::Reply& x, const parts::invocation& in) {
   auto json = parts::to_json_array(x.databases());
   if (in.arguments.size() > 1 && x.databases_size() == 1)
     return {std::move(json), table_of_database(x.databases(0))};
-  auto text = parts::text_table{
-    {{"DATABASE"}, {"GROUP"}, {"SLOTS"}, {"JOB"}, {"TROUBLE"}},
-    {},
-    "there are no databases"};
-  for (const auto& row : x.databases()) {
-    auto slots = std::vector<std::string>{};
-    for (const auto& each : row.groups())
-      slots.push_back(fmt::format("{} in {}", each.slots_size(), each.group()));
-    text.rows.push_back(
-      {{row.database()},
-       {row.group()},
-       {fmt::format("{}", fmt::join(slots, ", "))},
-       {row.job().state(),
+  auto text = parts::empty_table("there are no databases");
+  const auto slots_in = [](const SqlGroupRow& y) {
+    return fmt::format("{} in {}", y.slots_size(), y.group());
+  };
+  for (const auto& row : x.databases())
+    text.add(
+      {{"DATABASE", row.database()},
+       {"GROUP", row.group()},
+       {"SLOTS", join(row.groups(), ", ", slots_in)},
+       {"JOB", row.job().state(),
         row.job().trouble().empty() ? parts::tone::good : parts::tone::bad},
-       {row.trouble(), parts::tone::warning}});
-  }
+       {"TROUBLE", row.trouble(), parts::tone::warning}});
   return {std::move(json), std::move(text)};
 }
 
@@ -217,19 +205,19 @@ std::vector<action> keeper_actions() {
      "lists the databases of all groups, or the slots, tables and job of one",
      parts::showing(ask_databases, view_databases)},
     {"place", "DATABASE GROUP", "chooses the group of a database before it is created",
-     ordering(ask_place)},
+     showing_text(ask_place)},
     {"shard",
      "DATABASE",
      "gives a database --slots N (32) in --groups G1,G2 (all)",
-     ordering(ask_shard),
+     showing_text(ask_shard),
      {{slots_flag, "N"}, {groups_flag, "GROUPS"}}},
     {"unshard", "DATABASE", "removes the slots of a database, if they have no tables",
-     ordering(about_database<UnshardSqlDatabase>)},
+     showing_text(about_database<UnshardSqlDatabase>)},
     {"table",
      "DATABASE.TABLE",
      "declares a table as split by --key COLUMN, as --global, in --group GROUP, or as "
      "--ordinary again",
-     ordering(ask_table),
+     showing_text(ask_table),
      {{key_flag, "[TABLE=]COLUMN"},
       {global_flag},
       {group_flag, "GROUP"},
@@ -237,12 +225,12 @@ std::vector<action> keeper_actions() {
     {"resume",
      "DATABASE",
      "goes on with a job that has stopped; --abandon ends it as it is",
-     ordering(ask_resume),
+     showing_text(ask_resume),
      {{abandon_flag}}},
     {"adopt",
      "[NAME=VALUE...]",
      "rebuilds the map of databases and their counters of ids from the servers",
-     ordering(ask_adopt),
+     showing_text(ask_adopt),
      {{slots_flag, "N"}}},
     {"check", "DATABASE", "finds misplaced rows, duplicate ids, and slots that differ",
      parts::showing(about_database<CheckSqlDatabase>, view_findings)}};

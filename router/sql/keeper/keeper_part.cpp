@@ -15,12 +15,7 @@ namespace {
 std::vector<actors::child_spec> keeper_children(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no database servers.
     return {};
-  return {{"sql-keeper", [&in](auto&) -> expected<actors::child_handle> {
-             const auto keeper = start_sql_keeper(in);
-             if (!keeper)
-               return keeper.error();
-             return actors::child_handle{*keeper};
-           }}};
+  return {{"sql-keeper", [&in](auto&) { return start_sql_keeper(in); }}};
 }
 
 } // namespace

@@ -1,5 +1,7 @@
 #include "router/sql/keeper/keeper_rpcs.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/keeper/adoption.hpp"
 #include "router/sql/keeper/check.hpp"
 #include "router/sql/keeper/fit.hpp"
@@ -61,16 +63,13 @@ using memory_ptr = std::shared_ptr<keeper_memory>;
 template <class Query>
 parts::rpc
 with_memory(typename Query::Reply (*handler)(sql::world&, keeper_memory&, const Query&)) {
-  auto result = task_query<Query>(
-    [](sql::world&, const Query&) { return typename Query::Reply{}; });
-  result.run
-    = [handler](const parts::rpc_context& in, const std::string& body, auto done) {
-        task_query<Query>([handler, memory = in.node->locator->get<memory_ptr>()](
-                            sql::world& world, const Query& x) {
-          return handler(world, memory->of(world), x);
-        }).run(in, body, std::move(done));
-      };
-  return result;
+  return parts::answering<Query>(
+    [handler](const parts::rpc_context& in, const Query& x, const auto& to) {
+      const auto memory = in.get<memory_ptr>();
+      answer_in_task(in, x, to, [=](sql::world& world, const Query& y) {
+        return handler(world, memory->of(world), y);
+      });
+    });
 }
 
 // -- ports
@@ -197,8 +196,7 @@ answer_check(sql::world& world, keeper_memory& memory, const CheckSqlDatabase& x
       sql_throw(
         ec::deadline_exceeded, "the check goes on; repeat the command to see its result");
   memory.checks.erase(x.database());
-  if (check->failure)
-    throw known_failure{check->failure};
+  throw_if(check->failure);
   auto reply = CheckSqlDatabase::Reply{};
   for (const auto& each : check->faults) {
     auto& row = *reply.add_findings();
@@ -217,14 +215,14 @@ void describe_job(const std::string& database, const table_job& x, SqlJobRow& to
   to.set_job(x.number);
   to.set_kind(std::string{to_string(x.what)});
   to.set_state(std::string{to_string(x.phase)});
-  to.set_statement(shown_line(x.statement, std::string::npos));
+  to.set_statement(shown_line(x.statement));
   const auto left = schemas_left(x);
   to.mutable_left()->Assign(left.begin(), left.end());
   for (const auto& each : x.before)
     if (!std::ranges::binary_search(left, each.first))
       to.add_done(each.first);
   if (x.failure)
-    to.set_trouble(shown_line(x.failure->text, std::string::npos));
+    to.set_trouble(shown_line(x.failure->text));
 }
 
 SqlJobsQuery::Reply answer_jobs(world&, keeper_memory& memory, const SqlJobsQuery&) {
@@ -264,7 +262,7 @@ std::string failure_of_database(
   const sharding_map& map, const std::string& name,
   const std::vector<std::string>& groups) {
   const auto placed = std::string{map.group_of(name)};
-  if (!placed.empty() && std::ranges::count(groups, placed) == 0)
+  if (!placed.empty() && !has_element(groups, placed))
     return "it does not exist there at the moment";
   if (groups.size() <= 1 || map.find(name) != nullptr)
     return {};
@@ -287,7 +285,7 @@ SqlDatabasesQuery::Reply answer_databases(sql::world& world, const SqlDatabasesQ
     if (!each.failure.empty() && x.database().empty()) {
       auto& row = *reply.add_databases();
       row.set_group(group);
-      row.set_trouble(shown_line(each.failure, std::string::npos));
+      row.set_trouble(shown_line(each.failure));
     }
   }
   for (const auto& [name, groups] : owners) {
@@ -296,7 +294,7 @@ SqlDatabasesQuery::Reply answer_databases(sql::world& world, const SqlDatabasesQ
     auto& row = *reply.add_databases();
     row.set_database(name);
     const auto placed = std::string{map.group_of(name)};
-    row.set_group(placed.empty() ? fmt::format("{}", fmt::join(groups, ",")) : placed);
+    row.set_group(placed.empty() ? join(groups, ",") : placed);
     if (!info.contains(placed) || info.at(placed).failure.empty())
       row.set_trouble(failure_of_database(map, name, groups));
     if (map.find(name) != nullptr)
@@ -304,8 +302,7 @@ SqlDatabasesQuery::Reply answer_databases(sql::world& world, const SqlDatabasesQ
   }
   if (!x.database().empty() && reply.databases().empty())
     sql_throw(
-      ec::not_found,
-      fmt::format("no database '{}'; 'sql databases' lists them", x.database()));
+      ec::not_found, "no database '{}'; 'sql databases' lists them", x.database());
   return reply;
 }
 

@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/fit.hpp"
 #include "router/sql/keeper/work.hpp"
@@ -52,7 +53,7 @@ void write_declaration(
       all.tables.emplace(table, *to);
     if (to && !to->schema.empty())
       map.groups[to->schema] = x.job.group;
-    if (!old.empty() && std::ranges::count(map.schemas_of(x.database.name), old) == 0)
+    if (!old.empty() && !has_element(map.schemas_of(x.database.name), old))
       map.groups.erase(old);
   });
 }
@@ -69,8 +70,8 @@ void create_like_model(
       if (sql_has_rows(link, schema, table))
         sql_throw(
           ec::already_exists,
-          fmt::format(
-            "{} has another table '{}' with rows; rename it there", schema, table));
+
+          "{} has another table '{}' with rows; rename it there", schema, table);
       link.run("USE " + quoted_name(schema));
       link.run("DROP TABLE IF EXISTS " + quoted_name(table));
       link.run(model.statement);

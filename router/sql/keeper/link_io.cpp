@@ -206,9 +206,8 @@ private:
     if (connection_)
       connection_->close();
     sql_throw(
-      ec::link_lost, fmt::format(
-                       "the server {} of {} is out of reach: {}",
-                       to_string(server_.address), server_.group, lost_));
+      ec::link_lost, "the server {} of {} is out of reach: {}",
+      to_string(server_.address), server_.group, lost_);
   }
 
   void answer_moved(client_connection& from) override {
@@ -246,8 +245,8 @@ std::unique_ptr<channel> connect_sql_channel(
   };
   if (!environment.wait(has_master, channel_deadline))
     sql_throw(
-      ec::unreachable,
-      fmt::format("the group {} has no master at the moment; see 'sql status'", group));
+      ec::unreachable, "the group {} has no master at the moment; see 'sql status'",
+      group);
   const auto& present = roles.at(group);
   auto result = std::make_unique<socket_channel>(
     environment,
@@ -257,7 +256,7 @@ std::unique_ptr<channel> connect_sql_channel(
   result->open();
   // The account of troupe may write despite `read_only`, so the server would not refuse it.
   if (!slave && result->value("SELECT @@global.read_only IN ('0', 'OFF') LIMIT 1") != "1")
-    sql_throw(ec::unreachable, fmt::format("the master of {} is read-only", group));
+    sql_throw(ec::unreachable, "the master of {} is read-only", group);
   return result;
 }
 

@@ -1,8 +1,9 @@
 #include "router/sql/keeper/marks.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/map/map_wire.hpp"
-#include "router/sql/protocol/digits.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -47,7 +48,7 @@ sql_survey survey_sql_groups(sql::world& world) {
 std::vector<std::string> groups_with(const sql_survey& all, const std::string& schema) {
   auto result = std::vector<std::string>{};
   for (const auto& [group, info] : all)
-    if (std::ranges::count(info.databases, schema) > 0)
+    if (has_element(info.databases, schema))
       result.push_back(group);
   return result;
 }
@@ -72,7 +73,7 @@ void write_sql_marks(sql::world& world, server_link& link, std::string_view rene
     // A row for each version, so that a late write cannot replace a newer mark.
     link.run(fmt::format(
       "REPLACE INTO mysql.troupe_map VALUES ({}, {}, {}, x'{}')", quoted_text(name),
-      map.version, quoted_text(group), hex_digits(print_sql_map(part))));
+      map.version, quoted_text(group), to_hex(print_sql_map(part))));
     link.run(fmt::format(
       "DELETE FROM mysql.troupe_map WHERE db = {} AND version < {}", quoted_text(name),
       map.version));

@@ -25,17 +25,17 @@ void check_name(std::string_view what, const std::string& name) {
     || std::ranges::any_of(name, [](char x) { return x <= ' ' || x > '~'; }))
     sql_throw(
       ec::invalid_argument,
-      fmt::format(
-        "'{}' cannot be the name of a {}; use 1 to 64 ASCII characters without spaces",
-        name, what));
+
+      "'{}' cannot be the name of a {}; use 1 to 64 ASCII characters without spaces",
+      name, what);
 }
 
 void check_not_system(const std::string& database) {
   for (const auto* x : {"mysql", "information_schema", "performance_schema", "sys"})
     if (sql_id(database) == sql_id(x))
       sql_throw(
-        ec::invalid_argument,
-        fmt::format("each server has its own '{}'; name a database of yours", database));
+        ec::invalid_argument, "each server has its own '{}'; name a database of yours",
+        database);
 }
 
 sql_survey info_of_all(sql::world& world, const std::string& database) {
@@ -54,9 +54,9 @@ std::string owner_of(const sql_survey& all, const std::string& database) {
   if (found.size() > 1)
     sql_throw(
       ec::already_exists,
-      fmt::format(
-        "the groups {} and {} both have a database '{}'; wait for its move, or rename one of them by a dump",
-        found[0], found[1], database));
+
+      "the groups {} and {} both have a database '{}'; wait for its move, or rename one of them by a dump",
+      found[0], found[1], database);
   return found.empty() ? std::string{} : found.front();
 }
 
@@ -65,15 +65,14 @@ void check_alike(
   for (const auto& x : {home, group})
     if (!all.at(x).keeps_case)
       sql_throw(
-        ec::wrong_state,
-        fmt::format("the group {} needs lower_case_table_names = 0 for that", x));
+        ec::wrong_state, "the group {} needs lower_case_table_names = 0 for that", x);
   if (all.at(home).is_mysql != all.at(group).is_mysql)
     sql_throw(
       ec::wrong_state,
-      fmt::format(
-        "one of the groups {} and {} has MariaDB and the other one MySQL; name groups of "
-        "one kind",
-        home, group));
+
+      "one of the groups {} and {} has MariaDB and the other one MySQL; name groups of "
+      "one kind",
+      home, group);
 }
 
 void check_accounts(
@@ -82,10 +81,7 @@ void check_accounts(
   auto links = sql::links{world};
   const auto grants = read_sql_grants(links.to(home));
   const auto none = sql::grants{};
-  auto copy = rights_copy{links.to(home), links.to(group), database, {}, grants, none};
-  static_cast<void>(copy.plan());
-  if (!copy.conflicts.empty())
-    sql_throw(ec::already_exists, copy.conflicts.front());
+  rights_copy{links.to(home), links.to(group), database, {}, grants, none}.check();
 }
 
 /// The home must have its mark. The other groups get theirs when they have a master.
@@ -105,14 +101,14 @@ void check_prefix(
   if (name.starts_with(database + "__"))
     sql_throw(
       ec::already_exists,
-      fmt::format(
-        "the names that begin with '{}__' are needed for the slots, but there is a "
-        "database '{}'; if it is a slot, use 'sql adopt', and otherwise choose another name",
-        database, name));
+
+      "the names that begin with '{}__' are needed for the slots, but there is a "
+      "database '{}'; if it is a slot, use 'sql adopt', and otherwise choose another name",
+      database, name);
   if (const auto other = map.database_of(database); !other.empty())
     sql_throw(
-      ec::invalid_argument,
-      fmt::format("the names that begin with '{}__' belong to its slots", other));
+      ec::invalid_argument, "the names that begin with '{}__' belong to its slots",
+      other);
 }
 
 void write_slots(
@@ -135,9 +131,9 @@ void write_slots(
   if (!owner.empty() && owner != home)
     sql_throw(
       ec::already_exists,
-      fmt::format(
-        "'{0}' is placed in {1}, but {2} has it; use 'sql place {0} {2}'", database, home,
-        owner));
+
+      "'{0}' is placed in {1}, but {2} has it; use 'sql place {0} {2}'", database, home,
+      owner);
   for (const auto& group : groups) {
     check_alike(all, home, group);
     check_accounts(world, database, home, group);
@@ -148,7 +144,7 @@ void write_slots(
     if (next.find(database) != nullptr)
       return;
     if (next.group_of(database) != placed || next.held.contains(database))
-      sql_throw(ec::busy, fmt::format("'{}' is being moved; try again later", database));
+      sql_throw(ec::busy, "'{}' is being moved; try again later", database);
     for (const auto& x : next.groups)
       check_prefix(next, database, x.first);
     next.sharded[database].slots = slots;
@@ -192,9 +188,9 @@ void check_users_of_table(server_link& home, const declaration& x) {
   const auto refuse = [&x](std::string_view what, const std::vector<std::string>& row) {
     sql_throw(
       ec::wrong_state,
-      fmt::format(
-        "the {} {}.{} names '{}', and would not see its rows; drop it first", what,
-        row.at(0), row.at(1), x.table));
+
+      "the {} {}.{} names '{}', and would not see its rows; drop it first", what,
+      row.at(0), row.at(1), x.table);
   };
   for (const auto& [what, columns] :
        {std::pair{
@@ -233,10 +229,10 @@ void check_children(server_link& home, const spread& database, const declaration
       && (row[0] != x.database || (row[1] != x.table && !database.sharded().tables.contains(row[1]))))
       sql_throw(
         ec::wrong_state,
-        fmt::format(
-          "the foreign key '{}' of the ordinary table {}.{} refers to '{}'; drop it, or "
-          "declare both tables before you create them",
-          row[2], row[0], row[1], x.table));
+
+        "the foreign key '{}' of the ordinary table {}.{} refers to '{}'; drop it, or "
+        "declare both tables before you create them",
+        row[2], row[0], row[1], x.table);
 }
 
 std::optional<table_job>
@@ -249,10 +245,10 @@ job_for_table(sql::world& world, const spread& database, const declaration& x) {
   if (!is_repeated && old != nullptr && !old->columns.empty())
     sql_throw(
       ec::wrong_state,
-      fmt::format(
-        "{}.{} exists, and is declared otherwise. Dump it through the port, drop it, repeat "
-        "this command, and load the dump",
-        x.database, x.table));
+
+      "{}.{} exists, and is declared otherwise. Dump it through the port, drop it, repeat "
+      "this command, and load the dump",
+      x.database, x.table);
   if (!x.what)
     return job;
   job.layout = table_layout{*x.what, x.key};
@@ -296,13 +292,13 @@ std::string place_sql_database(
     if (!owner.empty() && owner != group)
       sql_throw(
         ec::wrong_state,
-        fmt::format(
-          "the group {0} has '{1}'; use 'sql move {1} {2}'", owner, database, group));
+
+        "the group {0} has '{1}'; use 'sql move {1} {2}'", owner, database, group);
     sql_change_map(world, [&](sharding_map& next) {
       if (
         next.group_of(database) != placed || next.held.contains(database)
         || next.find(database) != nullptr)
-        sql_throw(ec::busy, fmt::format("somebody changes '{}'; try again", database));
+        sql_throw(ec::busy, "somebody changes '{}'; try again", database);
       next.groups[database] = group;
     });
     world.tell(database, "it is placed in " + group);
@@ -319,10 +315,10 @@ std::string shard_sql_database(
   if (exact_pattern(trial_schema(database)).size() > name_bytes_max)
     sql_throw(
       ec::invalid_argument,
-      fmt::format(
-        "'{}' is too long for the names of its slots; use at most 57 characters, and count "
-        "each '_' twice",
-        database));
+
+      "'{}' is too long for the names of its slots; use at most 57 characters, and count "
+      "each '_' twice",
+      database);
   if (slots > slots_max)
     sql_throw(ec::invalid_argument, "a database has 1 to 256 slots");
   for (const auto& x : groups)
@@ -341,9 +337,8 @@ std::string shard_sql_database(
   jobs.perform(world, database, [&](const spread& x) {
     if (slots != 0 && slots != x.sharded().slots)
       sql_throw(
-        ec::already_exists, fmt::format(
-                              "'{}' has {} slots already, and that number is fixed",
-                              database, x.sharded().slots));
+        ec::already_exists, "'{}' has {} slots already, and that number is fixed",
+        database, x.sharded().slots);
     text = fmt::format("'{}' has its home in {}; slots:", database, x.home);
     for (const auto& each : x.by_group(x.slots()))
       text += fmt::format(
@@ -368,9 +363,9 @@ std::string unshard_sql_database(
         for (const auto& table : sql_tables_in(links.to(x.group_of(schema)), schema))
           sql_throw(
             ec::wrong_state,
-            fmt::format(
-              "{} has the table '{}'; dump it through the port before you drop it",
-              schema, table));
+
+            "{} has the table '{}'; dump it through the port before you drop it", schema,
+            table);
       return table_job{.what = table_job::kind::unshard};
     });
     world.tell(database, "it is not sharded any more");

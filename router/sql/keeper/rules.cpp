@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/protocol/lexer.hpp"
@@ -247,7 +248,7 @@ std::optional<sql_error> judge_sql_change(const change_of_tables& x) {
         "Declare that name with 'sql table' first");
   for (const auto& each : x.after) {
     const auto judge = table_judge{x, each.first};
-    if (std::ranges::count(x.tables, each.first) > 0)
+    if (has_element(x.tables, each.first))
       if (auto why = judge.all())
         return why;
     if (auto why = judge.foreign_keys())

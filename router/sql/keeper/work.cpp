@@ -14,9 +14,9 @@ spread::spread(sharding_map all, std::string database)
   if (map.find(name) == nullptr)
     sql_throw(
       ec::not_found,
-      fmt::format(
-        "the database '{0}' is not sharded; use 'sql shard {0}' first, or 'sql adopt' if it has slots already",
-        name));
+
+      "the database '{0}' is not sharded; use 'sql shard {0}' first, or 'sql adopt' if it has slots already",
+      name);
 }
 
 std::string spread::group_of(const std::string& schema) const {
@@ -116,8 +116,7 @@ void job_work::in_groups(
   for (const auto& x : database.by_group(schemas))
     tasks.emplace_back([this, x, &each] { each(*control(x.first), x.second); });
   for (const auto& why : world.side_by_side(std::move(tasks)))
-    if (why)
-      throw known_failure{why};
+    throw_if(why);
 }
 
 sql_error error_for(const error& why) {

@@ -1,7 +1,9 @@
 #include "router/sql/keeper/world.hpp"
 
+#include "actors/base/backoff.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/map/map_wire.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
@@ -40,10 +42,7 @@ reason_to_wait(const node_state& x, std::uint64_t version, bool until_unused) {
 sql_texts server_link::run(std::string_view statement, duration deadline) {
   auto answer = execute(statement, deadline);
   if (answer.failure)
-    throw known_failure{fail(
-      ec::wrong_state, fmt::format(
-                         "the master of {} answers with error {}: {}", server().group,
-                         answer.failure->code, answer.failure->text))};
+    throw_error(*answer.failure);
   auto result = sql_texts{};
   for (auto& row : answer.rows) {
     auto& texts = result.emplace_back();
@@ -61,8 +60,8 @@ std::string server_link::value(std::string_view query, duration deadline) {
 void server_link::throw_error(const sql_error& x) const {
   sql_throw(
     ec::wrong_state,
-    fmt::format(
-      "the master of {} answers with error {}: {}", server().group, x.code, x.text));
+
+    "the master of {} answers with error {}: {}", server().group, x.code, x.text);
 }
 
 void server_link::take_over(std::string_view name) {
@@ -75,12 +74,16 @@ void server_link::take_over(std::string_view name) {
       execute(fmt::format("KILL {}", owner), statement_deadline);
   }
   sql_throw(
-    ec::busy,
-    fmt::format("a former statement at the master of {} has not ended", server().group));
+    ec::busy, "a former statement at the master of {} has not ended", server().group);
 }
 
 void sql_throw(ec code, std::string text) {
   throw known_failure{fail(code, std::move(text))};
+}
+
+void throw_if(const error& why) {
+  if (why)
+    throw known_failure{why};
 }
 
 error sql_attempt(const std::function<void()>& what) {
@@ -100,9 +103,7 @@ std::string quoted_text(std::string_view text) {
 }
 
 std::uint64_t count_in(std::string_view text) {
-  auto result = std::uint64_t{0};
-  std::from_chars(text.data(), text.data() + text.size(), result);
-  return result;
+  return take_number<std::uint64_t>(text).value_or(0);
 }
 
 void set_entry(
@@ -112,9 +113,7 @@ void set_entry(
 
 void require_group(const all_roles& all, const std::string& group) {
   if (!all.contains(group))
-    sql_throw(
-      ec::not_found,
-      fmt::format("no group '{}' of database servers; 'sql status' lists them", group));
+    throw known_failure{no_such_group(group)};
 }
 
 sharding_map current_map(sql::world& world) {
@@ -147,7 +146,7 @@ sql_change_map(sql::world& world, const std::function<void(sharding_map&)>& chan
 void await_nodes(
   sql::world& world, std::uint64_t version, duration deadline, bool until_unused) {
   const auto end = world.now() + deadline;
-  for (auto pause = duration{5ms};; pause = std::min(2 * pause, duration{100ms})) {
+  for (auto pauses = backoff{5ms, 100ms};; world.sleep(pauses.next())) {
     auto reason = std::string{};
     const auto left = std::clamp(end - world.now(), duration{200ms}, duration{2s});
     for (const auto& x : world.ask_nodes(left, {}))
@@ -157,7 +156,6 @@ void await_nodes(
       return;
     if (world.now() >= end)
       sql_throw(ec::deadline_exceeded, std::move(reason));
-    world.sleep(pause);
   }
 }
 
@@ -166,15 +164,14 @@ void require_new_nodes(sql::world& world) {
     if (x.is_old)
       sql_throw(
         ec::version_mismatch,
-        fmt::format(
-          "the node {} has a release that does not know the map of SQL databases; upgrade "
-          "it first",
-          x.name));
+
+        "the node {} has a release that does not know the map of SQL databases; upgrade "
+        "it first",
+        x.name);
     else if (!x.failure.empty())
       sql_throw(
-        ec::unreachable, fmt::format(
-                           "the node {} does not answer, so its release is unknown: {}",
-                           x.name, x.failure));
+        ec::unreachable, "the node {} does not answer, so its release is unknown: {}",
+        x.name, x.failure);
 }
 
 server_link& links::to(std::string_view group) {

@@ -29,6 +29,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+
 namespace troupe::sql {
 
 inline constexpr auto statement_deadline = duration{std::chrono::seconds{30}};
@@ -171,6 +173,16 @@ public:
 
 /// Throws `known_failure`.
 [[noreturn]] void sql_throw(ec code, std::string text);
+
+template <class First, class... Rest>
+[[noreturn]] void sql_throw(
+  ec code, fmt::format_string<First, Rest...> text, First&& first, Rest&&... rest) {
+  sql_throw(
+    code, fmt::format(text, std::forward<First>(first), std::forward<Rest>(rest)...));
+}
+
+/// Throws `why` as a `known_failure`, unless it is empty.
+void throw_if(const error& why);
 
 template <class T>
 T sql_value_of(expected<T> x) {

@@ -265,7 +265,7 @@ void move_attempt::check_in() {
 void move_attempt::check_jobs(const sharding_map& map) const {
   const auto group = map.group_of(move_.schema);
   if (!group.empty() && group != move_.from)
-    sql_throw(ec::invalid_argument, fmt::format("{} is in {} now", move_.schema, group));
+    sql_throw(ec::invalid_argument, "{} is in {} now", move_.schema, group);
   const auto* database = database_with(map, move_.schema);
   if (
     database == nullptr ? jobs_begun_.has_value()

@@ -1,5 +1,8 @@
 #include "router/sql/moves/binlog.hpp"
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/protocol/packet.hpp"
@@ -61,7 +64,7 @@ std::uint64_t field_of(std::string_view x, std::size_t at, std::size_t size) {
 
 void set_field(std::string& x, std::size_t at, std::uint64_t value) {
   auto bytes = std::string{};
-  put_sql_integer(bytes, value, 4);
+  append_little_endian(bytes, value, 4);
   x.replace(at, bytes.size(), bytes);
 }
 
@@ -76,9 +79,7 @@ error malformed_event() {
 /// MariaDB's `[0x80 | n][size in n bytes, big-endian][zlib]`.
 std::optional<std::string> inflated(std::string_view x) {
   auto in = reader{x};
-  auto size = uLongf{0};
-  for (auto i = in.integer(1) & 7U; i > 0; --i)
-    size = size << 8U | in.integer(1);
+  auto size = uLongf{load_big_endian(in.bytes(in.integer(1) & 7U))};
   if (in.failed() || size > move_packet_max)
     return std::nullopt;
   auto result = std::string(size, '\0');
@@ -106,27 +107,12 @@ std::optional<std::string> inflated_rows(std::string_view event) {
 }
 
 std::string binlog_statement(std::string_view events) {
-  constexpr auto digits = std::string_view{
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"};
-  auto result = std::string{"BINLOG '"};
-  result.reserve(result.size() + events.size() / 3 * 4 + 5);
-  for (auto at = std::size_t{0}; at < events.size(); at += 3) {
-    const auto count = std::min<std::size_t>(events.size() - at, 3);
-    auto bits = 0U;
-    for (auto i = std::size_t{0}; i < 3; ++i)
-      bits = bits << 8U | (i < count ? static_cast<unsigned char>(events[at + i]) : 0U);
-    for (auto i = std::size_t{0}; i < 4; ++i)
-      result += i <= count ? digits[(bits >> (18 - 6 * i)) & 63U] : '=';
-  }
-  result += '\'';
-  return result;
+  return "BINLOG '" + to_base64(events) + "'";
 }
 
 bool is_wide(char x) { return static_cast<unsigned char>(x) >= 0x80; }
 
-bool is_in_word(char x) {
-  return std::isalnum(static_cast<unsigned char>(x)) != 0 || x == '_' || x == '$';
-}
+bool is_in_word(char x) { return is_alnum(x) || x == '_' || x == '$'; }
 
 /// In lower case, and behind any comments.
 std::string first_word_of(std::string_view text) {
@@ -143,7 +129,7 @@ std::string first_word_of(std::string_view text) {
 bool changes_rows(std::string_view word) {
   constexpr auto words = std::array<std::string_view, 7>{
     "insert", "update", "delete", "replace", "select", "do", "with"};
-  return std::ranges::find(words, word) != words.end();
+  return has_element(words, word);
 }
 
 error logged_as_statement() {
@@ -155,10 +141,7 @@ error logged_as_statement() {
 } // namespace
 
 std::uint64_t log_number(std::string_view file) {
-  file.remove_prefix(file.rfind('.') + 1);
-  auto result = std::uint64_t{0};
-  std::from_chars(file.data(), file.data() + file.size(), result);
-  return result;
+  return count_in(file.substr(file.rfind('.') + 1));
 }
 
 sql_binlog_filter::sql_binlog_filter(
@@ -445,7 +428,7 @@ void sql_binlog_filter::add_event(
   set_field(event, size_at, event.size() + (has_crc ? crc_bytes : 0));
   to += event;
   if (has_crc)
-    put_sql_integer(
+    append_little_endian(
       to, crc32_z(0, reinterpret_cast<const Bytef*>(event.data()), event.size()),
       crc_bytes);
 }

@@ -21,6 +21,4 @@ const std::vector<config_key>& move_config::keys() {
   return result;
 }
 
-error move_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::sql

@@ -15,7 +15,6 @@ struct move_config {
   std::chrono::milliseconds keep_moved{86'400'000};
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::sql

@@ -17,16 +17,6 @@ using move_receiver = parts::receiver<parts::shown>;
 constexpr auto move_groups_flag = std::string_view{"--groups"};
 
 template <class Query>
-void ask_for_text(const parts::rpc_context& in, const Query& x, const move_receiver& to) {
-  in.ask(x, [to](const expected<typename Query::Reply>& reply) {
-    if (reply)
-      to(shown_text(reply->text()));
-    else
-      to(reply.error());
-  });
-}
-
-template <class Query>
 void ask_with_dead_nodes(
   const parts::rpc_context& in, const Query& x, const move_receiver& to) {
   using cluster::v1::MembersQuery;
@@ -37,7 +27,9 @@ void ask_with_dead_nodes(
     for (const auto& member : reply->members())
       if (member.state() == "dead")
         question.add_dead_nodes(member.name());
-    ask_for_text(in, question, to);
+    in.ask(question, [to](const expected<typename Query::Reply>& y) {
+      return y ? to(shown_text(y->text())) : to(y.error());
+    });
   });
 }
 
@@ -64,14 +56,12 @@ error run_rebalance(
   return {};
 }
 
-error run_cancel(
-  const parts::rpc_context& in, const parts::invocation& x, const move_receiver& to) {
+expected<v1::CancelSqlMoves> ask_cancel(const parts::invocation& x) {
   if (x.arguments.size() != 2)
     return fail(ec::invalid_argument, "use 'sql cancel DATABASE'");
   auto question = sql::v1::CancelSqlMoves{};
   question.set_database(x.arguments[1]);
-  ask_for_text(in, question, to);
-  return {};
+  return question;
 }
 
 parts::tone tone_of_move(const sql::v1::SqlMoveRow& x) {
@@ -82,50 +72,32 @@ parts::tone tone_of_move(const sql::v1::SqlMoveRow& x) {
   return x.failure().empty() ? parts::tone::plain : parts::tone::warning;
 }
 
-parts::shown view_moves(const sql::v1::SqlMovesQuery::Reply& reply) {
+parts::shown
+view_moves(const sql::v1::SqlMovesQuery::Reply& reply, const parts::invocation&) {
   const auto size = [](std::uint64_t x) {
     return x == 0 ? std::string{} : parts::readable_bytes(static_cast<double>(x));
   };
-  auto text = parts::text_table{
-    {{"DATABASE"},
-     {"FROM"},
-     {"TO"},
-     {"PHASE"},
-     {"ROWS", true},
-     {"COPIED", true},
-     {"BEHIND", true},
-     {"PAUSE", true},
-     {"ATTEMPTS", true},
-     {"LAST FAILURE"}},
-    {},
-    "no database moves, or has moved lately"};
+  auto text = parts::empty_table("no database moves, or has moved lately");
   for (const auto& x : reply.moves())
-    text.rows.push_back(
-      {{x.schema()},
-       {x.from()},
-       {x.to()},
-       {x.phase(), tone_of_move(x)},
-       {std::to_string(x.rows())},
-       {size(x.bytes())},
-       {size(x.behind_bytes())},
-       {x.pause_seconds() > 0 ? fmt::format("{:.0f} ms", x.pause_seconds() * 1000) : ""},
-       {std::to_string(x.attempts())},
-       {x.failure()}});
+    text.add(
+      {{"DATABASE", x.schema()},
+       {"FROM", x.from()},
+       {"TO", x.to()},
+       {"PHASE", x.phase(), tone_of_move(x)},
+       {"ROWS", x.rows()},
+       {">COPIED", size(x.bytes())},
+       {">BEHIND", size(x.behind_bytes())},
+       {">PAUSE",
+        x.pause_seconds() > 0 ? fmt::format("{:.0f} ms", x.pause_seconds() * 1000) : ""},
+       {"ATTEMPTS", x.attempts()},
+       {"LAST FAILURE", x.failure()}});
   return {parts::to_json_array(reply.moves()), std::move(text)};
 }
 
-error run_moves(
-  const parts::rpc_context& in, const parts::invocation& x, const move_receiver& to) {
-  using sql::v1::SqlMovesQuery;
+expected<v1::SqlMovesQuery> ask_moves(const parts::invocation& x) {
   if (x.arguments.size() != 1)
     return fail(ec::invalid_argument, "use 'sql moves'");
-  in.ask(SqlMovesQuery{}, [to](const expected<SqlMovesQuery::Reply>& reply) {
-    if (reply)
-      to(view_moves(*reply));
-    else
-      to(reply.error());
-  });
-  return {};
+  return v1::SqlMovesQuery{};
 }
 
 } // namespace
@@ -139,9 +111,9 @@ std::vector<action> move_actions() {
      "moves the fewest slots that make all groups even, or those of --groups",
      run_rebalance,
      {{move_groups_flag, "G1,G2"}}},
-    {"moves", "", "shows how far the moves are", run_moves},
+    {"moves", "", "shows how far the moves are", parts::showing(ask_moves, view_moves)},
     {"cancel", "DATABASE", "cancels the moves of a database and of its slots",
-     run_cancel}};
+     showing_text(ask_cancel)}};
 }
 
 } // namespace troupe::sql

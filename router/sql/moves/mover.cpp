@@ -1,5 +1,6 @@
 #include "router/sql/moves/mover.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/marks.hpp"
 #include "router/sql/moves/attempt.hpp"
 #include "router/sql/moves/move_wire.hpp"
@@ -61,9 +62,8 @@ const sql_move* mover::next_of(const std::vector<sql_move>& moves) {
     if (std::ranges::any_of(moves, is_held))
       return find(is_held, true);
     const auto is_cleaning = [&](const sql_move& x) {
-      const auto found = retries_.find(x.id);
       return is_active(x) && x.has_begun && map.group_of(x.schema) == x.to
-             && (found == retries_.end() || found->second.failures < urgent_cleanings_max);
+             && find_or(retries_, x.id).failures < urgent_cleanings_max;
     };
     if (std::ranges::any_of(moves, is_cleaning))
       return find(is_cleaning);

@@ -27,19 +27,16 @@ void prepare_moves(parts::environment& in) {
 /// `handler` returns the text of the reply.
 template <class Query>
 parts::rpc move_query(std::string (*handler)(move_requests&, const Query&)) {
-  const auto with = [handler](const move_config& config) {
-    return task_query<Query>([handler, config](sql::world& world, const Query& x) {
-      auto requests = move_requests{world, transfers(world, config, open_sql_channel)};
-      auto reply = typename Query::Reply{};
-      reply.set_text(handler(requests, x));
-      return reply;
+  return parts::answering<Query>(
+    [handler](const parts::rpc_context& in, const Query& x, const auto& to) {
+      const auto config = in.node->config_of<move_config>();
+      answer_in_task(in, x, to, [=](sql::world& world, const Query& y) {
+        auto requests = move_requests{world, transfers(world, config, open_sql_channel)};
+        auto reply = typename Query::Reply{};
+        reply.set_text(handler(requests, y));
+        return reply;
+      });
     });
-  };
-  auto result = with({});
-  result.run = [with](const parts::rpc_context& in, const std::string& body, auto done) {
-    with(in.node->config_of<move_config>()).run(in, body, std::move(done));
-  };
-  return result;
 }
 
 std::string answer_move(move_requests& in, const sql::v1::MoveSqlSchema& x) {
@@ -71,7 +68,7 @@ list_moves(sql::world& world, const sql::v1::SqlMovesQuery&) {
     row.set_bytes(x.bytes);
     row.set_behind_bytes(x.behind_bytes);
     row.set_attempts(x.attempts);
-    row.set_pause_seconds(std::chrono::duration<double>{x.pause}.count());
+    row.set_pause_seconds(to_seconds(x.pause));
     row.set_failure(x.failure);
     if (x.now_in == sql_move::phase::done)
       row.set_old_tables(x.archive());
@@ -88,9 +85,12 @@ parts::part sql_moves_part() {
     .needs = {"sql-keeper"},
     .config = {schema_of<move_config>()},
     .prepare = prepare_moves,
-    .rpcs
-    = {move_query(answer_move), move_query(answer_rebalance), move_query(answer_cancel), parts::for_viewers(task_query<sql::v1::SqlMovesQuery>(list_moves))},
-  };
+    .rpcs = {
+      move_query(answer_move),
+      move_query(answer_rebalance),
+      move_query(answer_cancel),
+      parts::for_viewers(task_query(list_moves)),
+    }};
 }
 
 } // namespace troupe::sql

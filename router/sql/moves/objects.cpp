@@ -1,5 +1,6 @@
 #include "router/sql/moves/objects.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
 
 #include <algorithm>
@@ -79,8 +80,7 @@ program_text text_of(channel& from, const std::string& schema, const stored_prog
       result.settings += fmt::format(", {} = {}", column, quoted_text(value));
   }
   if (!result.text.starts_with(create_word))
-    sql_throw(
-      ec::wrong_state, fmt::format("the server does not show the {} {}", x.kind, x.name));
+    sql_throw(ec::wrong_state, "the server does not show the {} {}", x.kind, x.name);
   return result;
 }
 
@@ -106,9 +106,8 @@ define_program(channel& at, const std::string& schema, const program_text& x) {
 [[noreturn]] void
 throw_undefined(const channel& at, const stored_program& x, const sql_error& why) {
   sql_throw(
-    ec::wrong_state, fmt::format(
-                       "the master of {} refuses the {} {} with error {}: {}",
-                       at.server().group, x.kind, x.name, why.code, why.text));
+    ec::wrong_state, "the master of {} refuses the {} {} with error {}: {}",
+    at.server().group, x.kind, x.name, why.code, why.text);
 }
 
 /// A view can be created after the views that it names.
@@ -172,7 +171,7 @@ default_of(server_link& link, const std::string& table, const std::string& colum
 } // namespace
 
 bool sql_has_schema(server_link& link, const std::string& schema) {
-  return std::ranges::count(databases_at(link), schema) > 0;
+  return has_element(databases_at(link), schema);
 }
 
 bool sql_is_empty(server_link& link, const std::string& schema) {
@@ -202,8 +201,8 @@ void copy_tables(
   for (auto i = std::size_t{0}; i < tables.size(); ++i)
     if (i >= made.size() || made[i] != tables[i])
       sql_throw(
-        ec::wrong_state,
-        fmt::format("the table {} has got other columns at the target", tables[i].name));
+        ec::wrong_state, "the table {} has got other columns at the target",
+        tables[i].name);
 }
 
 void copy_defaults(server_link& from, server_link& to, const std::string& schema) {
@@ -247,7 +246,7 @@ copy_programs(channel& from, channel& to, const std::string& schema) {
 void enable_events(
   channel& at, const std::string& schema, const std::vector<std::string>& names) {
   for (const auto& x : events_in(at, schema, "status <> 'ENABLED'")) {
-    if (std::ranges::count(names, x.name) == 0)
+    if (!has_element(names, x.name))
       continue;
     auto program = text_of(at, schema, x);
     program.text = program.text.substr(0, find_unquoted(program.text, " ON SCHEDULE "))

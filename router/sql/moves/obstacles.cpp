@@ -1,5 +1,6 @@
 #include "router/sql/moves/obstacles.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/moves/fence.hpp"
@@ -151,7 +152,7 @@ bool is_object(server_link& link, const std::string& schema, const std::string& 
 void check_references(server_link& source, const std::string& schema, obstacle_list& to) {
   const auto databases = databases_at(source);
   const auto is_database
-    = [&databases](const std::string& x) { return std::ranges::count(databases, x) > 0; };
+    = [&databases](const std::string& x) { return has_element(databases, x); };
   const auto check = [&](std::string_view kind, std::string_view columns) {
     const auto query = fmt::format(
       "SELECT * FROM (SELECT {}) x WHERE CAST(db AS BINARY) = {} OR "
@@ -187,8 +188,8 @@ void check_names(
   if (!home.empty() && map.group_of(home) != x.to && !sql_is_empty(target, home))
     sql_throw(
       ec::already_exists,
-      fmt::format(
-        "{} cannot move while {} has a database {} with tables", x.schema, x.to, home));
+
+      "{} cannot move while {} has a database {} with tables", x.schema, x.to, home);
 }
 
 } // namespace
@@ -211,9 +212,7 @@ void check_move(
   for (auto& each : found)
     if (&each != found.data() && each.starts_with("the "))
       each.front() = 'T';
-  sql_throw(
-    ec::invalid_argument,
-    fmt::format("{} cannot move: {}", x.schema, fmt::join(found, ". ")));
+  sql_throw(ec::invalid_argument, "{} cannot move: {}", x.schema, fmt::join(found, ". "));
 }
 
 std::set<std::pair<std::string, std::string>> dotted_names(std::string_view text) {

@@ -1,5 +1,6 @@
 #include "router/sql/moves/requests.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/orders.hpp"
 #include "router/sql/moves/move_wire.hpp"
 
@@ -23,8 +24,7 @@ present_group(sql::world& world, const sharding_map& map, const std::string& sch
     return std::string{group};
   auto found = sql_owner_of(world, schema);
   if (found.empty())
-    sql_throw(
-      ec::not_found, fmt::format("no database '{}'; 'sql databases' lists them", schema));
+    sql_throw(ec::not_found, "no database '{}'; 'sql databases' lists them", schema);
   return found;
 }
 
@@ -38,17 +38,16 @@ void check_former_moves(
       continue;
     if (!other.has_ended())
       sql_throw(
-        ec::busy, fmt::format(
-                    "{0} is moving to {1}; wait for that, or use 'sql cancel {0}'",
-                    x.schema, other.to));
+        ec::busy, "{0} is moving to {1}; wait for that, or use 'sql cancel {0}'",
+        x.schema, other.to);
     if (
       other.now_in == sql_move::phase::done && other.from == x.to && !dead_nodes.empty())
       sql_throw(
         ec::wrong_state,
-        fmt::format(
-          "the dead node {} may not know that {} has left {}; start the node, or remove it "
-          "from the cluster",
-          dead_nodes.front(), x.schema, x.to));
+
+        "the dead node {} may not know that {} has left {}; start the node, or remove it "
+        "from the cluster",
+        dead_nodes.front(), x.schema, x.to);
   }
 }
 
@@ -67,9 +66,8 @@ void enqueue_moves(
     if (checked.emplace(x.from, x.to).second)
       in.make(x, [] {})->check(map);
   // The time keeps the name of an archive from being used again.
-  auto id = static_cast<std::uint64_t>(
-    std::chrono::floor<std::chrono::milliseconds>(world.wall_time().time_since_epoch())
-      .count());
+  auto id
+    = static_cast<std::uint64_t>(to_milliseconds(world.wall_time().time_since_epoch()));
   const auto present = all_moves(world);
   if (!present.empty())
     id = std::max(id, present.back().id + 1);
@@ -98,7 +96,7 @@ std::string schemas_outside(
   schemas.insert(schemas.begin(), database);
   auto result = std::string{};
   for (const auto& x : schemas)
-    if (std::ranges::count(groups, map.group_of(x)) == 0)
+    if (!has_element(groups, map.group_of(x)))
       result += fmt::format(
         ". {0} is no slot and stays in {1}, unless you use 'sql move {0} GROUP'", x,
         map.group_of(x));
@@ -114,10 +112,10 @@ move_requests::move(const std::string& schema, const std::string& group) const {
   const auto database = map.database_of(schema);
   if (
     schema.starts_with(archive_prefix)
-    || (!database.empty() && std::ranges::count(map.schemas_of(database), schema) == 0))
+    || (!database.empty() && !has_element(map.schemas_of(database), schema)))
     sql_throw(
-      ec::invalid_argument,
-      fmt::format("'{}' is neither a database nor a slot that can move", schema));
+      ec::invalid_argument, "'{}' is neither a database nor a slot that can move",
+      schema);
   const auto x
     = sql_move{.schema = schema, .from = present_group(world, map, schema), .to = group};
   if (x.from == group) {
@@ -138,21 +136,21 @@ std::string move_requests::rebalance(
   for (const auto& x : groups) {
     require_group(world.groups(), x);
     if (std::ranges::count(groups, x) > 1)
-      sql_throw(ec::invalid_argument, fmt::format("the group {} is named twice", x));
+      sql_throw(ec::invalid_argument, "the group {} is named twice", x);
   }
   const auto former = all_moves(world);
   const auto map = current_map(world);
   const auto* sharded = map.find(database);
   if (sharded == nullptr || groups.empty())
     sql_throw(
-      ec::not_found,
-      fmt::format("'{}' is no sharded database; 'sql move' moves other ones", database));
+      ec::not_found, "'{}' is no sharded database; 'sql move' moves other ones",
+      database);
   for (const auto& x : former)
     if (!x.has_ended() && map.database_of(x.schema) == database)
       sql_throw(
         ec::busy,
-        fmt::format(
-          "{} is moving; wait for that, or use 'sql cancel {}'", x.schema, database));
+
+        "{} is moving; wait for that, or use 'sql cancel {}'", x.schema, database);
   auto slots = std::vector<std::string>{};
   for (auto i = std::uint32_t{0}; i < sharded->slots; ++i)
     slots.emplace_back(map.group_of(slot_schema(database, i, sharded->slots)));
@@ -183,8 +181,7 @@ std::string move_requests::cancel(const std::string& name) const {
     ++count;
   }
   if (count == 0)
-    sql_throw(
-      ec::not_found, fmt::format("'{}' has no move that can still be cancelled", name));
+    sql_throw(ec::not_found, "'{}' has no move that can still be cancelled", name);
   return fmt::format(
     "{} cancelled, unless the map changes just now; 'sql moves' shows the outcome",
     count == 1 ? "the move is" : fmt::format("{} moves are", count));

@@ -1,5 +1,6 @@
 #include "router/sql/moves/tables.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/protocol/packet.hpp"
 
@@ -51,8 +52,8 @@ std::vector<moved_table> sql_read_tables(server_link& link, const std::string& s
          "information_schema.columns WHERE "
            + condition + " ORDER BY ordinal_position",
          long_deadline)) {
-    const auto is_virtual = x.at(4).find("VIRTUAL GENERATED") != std::string::npos;
-    const auto is_stored = x.at(4).find("STORED GENERATED") != std::string::npos;
+    const auto is_virtual = has_substring(x.at(4), "VIRTUAL GENERATED");
+    const auto is_stored = has_substring(x.at(4), "STORED GENERATED");
     if (const auto table = tables.find(x.at(0)); table != tables.end())
       table->second.columns.push_back(
         {x.at(1), x.at(2), x.at(3), is_virtual || is_stored, is_virtual});

@@ -32,8 +32,8 @@ void await_position(channel& slave, const std::string& position) {
     if (!is_replicating(slave) || slave.value(query) == "0")
       return;
   sql_throw(
-    ec::deadline_exceeded,
-    fmt::format("the slave {} does not catch up", to_string(slave.server().address)));
+    ec::deadline_exceeded, "the slave {} does not catch up",
+    to_string(slave.server().address));
 }
 
 /// Returns false if the server is out of reach or refuses. Other failures are not the slave's.
@@ -70,8 +70,7 @@ void move_target::widen_writer() {
   control_->run("SET GLOBAL max_allowed_packet = 1073741824");
   const auto why = sql_attempt([this] { open_writer(); });
   control_->run(fmt::format("SET GLOBAL max_allowed_packet = {}", usual));
-  if (why)
-    throw known_failure{why};
+  throw_if(why);
   describe_events();
   if (was_in_transaction)
     writer_->run("BEGIN");

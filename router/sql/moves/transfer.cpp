@@ -1,5 +1,6 @@
 #include "router/sql/moves/transfer.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/fit.hpp"
 #include "router/sql/moves/binlog.hpp"
@@ -43,8 +44,7 @@ binlog_end end_of_binlog(server_link& link) {
   const auto dialect = server.is_mysql ? sql_dialect::mysql : sql_dialect::mariadb;
   const auto rows = link.run(binlog_query(dialect, server.version));
   if (rows.empty())
-    sql_throw(
-      ec::wrong_state, fmt::format("the master of {} has no binlog", server.group));
+    sql_throw(ec::wrong_state, "the master of {} has no binlog", server.group);
   return {rows.front().at(0), count_in(rows.front().at(1))};
 }
 
@@ -154,8 +154,7 @@ public:
       copy.send_query(query);
       const auto wanted = source_->receive_well(long_deadline).rows;
       if (copy.receive_well(long_deadline).rows != wanted)
-        sql_throw(
-          ec::corrupt, fmt::format("the checksums of the table {} differ", x.name));
+        sql_throw(ec::corrupt, "the checksums of the table {} differ", x.name);
     }
     end_snapshot();
     filter_->be_strict();
@@ -343,10 +342,10 @@ private:
     if (least > config_.move_pause_max / 2)
       sql_throw(
         ec::too_large,
-        fmt::format(
-          "the fence of its {} tables would take {} ms; raise sql.move_pause_max to more than "
-          "twice that",
-          tables_.size(), least / 1ms));
+
+        "the fence of its {} tables would take {} ms; raise sql.move_pause_max to more than "
+        "twice that",
+        tables_.size(), least / 1ms);
   }
 
   // -- rows
@@ -365,7 +364,7 @@ private:
         continue;
       }
       if (!inserts.add(*packet))
-        sql_throw(ec::malformed, fmt::format("a row of {} cannot be read", x.name));
+        sql_throw(ec::malformed, "a row of {} cannot be read", x.name);
       move_.rows += x.is_sequence ? 0 : 1;
       move_.bytes += packet->size();
       if (inserts.bytes() >= batch_bytes)
@@ -401,9 +400,9 @@ private:
       schema_, snapshot_.place(),
       binlog_->value("SELECT @master_binlog_checksum") != "NONE");
     auto command = std::string{"\x12"};
-    put_sql_integer(command, snapshot_.offset, 4);
-    put_sql_integer(command, binlog_->server().is_mysql ? 0 : 2, 2);
-    put_sql_integer(command, reader_server_id, 4);
+    append_little_endian(command, snapshot_.offset, 4);
+    append_little_endian(command, binlog_->server().is_mysql ? 0 : 2, 2);
+    append_little_endian(command, reader_server_id, 4);
     binlog_->send(command + snapshot_.file, answer_kind::rows);
   }
 
@@ -416,8 +415,7 @@ private:
         sql_throw(ec::link_lost, "the source sends its binlog no more");
       const auto seconds
         = static_cast<std::uint32_t>(world_.wall_time().time_since_epoch() / 1s);
-      if (auto why = filter_->take(std::string_view{*packet}.substr(1), seconds))
-        throw known_failure{why};
+      throw_if(filter_->take(std::string_view{*packet}.substr(1), seconds));
       left -= std::min<std::uint64_t>(left, packet->size() - 1);
       move_.behind_bytes = left;
       if (filter_->pending_bytes() >= batch_bytes)

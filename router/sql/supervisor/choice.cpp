@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "router/sql/supervisor/decisions.hpp"
 
 #include <algorithm>
@@ -63,10 +64,9 @@ void give_back(record& next) {
 
 /// Says what is missing, and what an operator can do.
 void report_missing(const observed_group& in, record& next, const server_ids& missing) {
-  auto text = std::string{};
-  for (const auto id : missing)
-    text += (text.empty() ? "" : ", ") + next.name_of(id)
-            + (in.is_short_of_disk(id) ? " (its disk is full)" : "");
+  auto text = join(missing, ", ", [&](sql_server_id id) {
+    return next.name_of(id) + (in.is_short_of_disk(id) ? " (its disk is full)" : "");
+  });
   text += missing.size() == 1 ? " does not answer" : " do not answer";
   if (next.what == state::lost && next.failure.starts_with(text))
     return; // The rest may be less complete now.

@@ -39,6 +39,4 @@ const std::vector<config_key>& group_config::keys() {
   return result;
 }
 
-error group_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::sql

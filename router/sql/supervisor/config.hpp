@@ -25,7 +25,6 @@ struct group_config {
   std::string script{};
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::sql

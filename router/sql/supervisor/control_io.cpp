@@ -86,17 +86,16 @@ public:
 
 private:
   void write() {
-    std::shared_ptr {
-      connection_
-      } -> ask(
-        query_payload(text_), answer_kind::result,
-        [this](const sql_answer& answer, const std::string& bytes) {
-          if (const auto& failure = answer.outcome().failure)
-            return end(failure->text);
-          deadline_ = time_point::max();
-          const auto rows = read_sql_rows(bytes);
-          done_(rows && !rows->empty() ? rows->front() : sql_row{});
-        });
+    const auto connection = connection_; // The callback may drop the member.
+    connection->ask(
+      query_payload(text_), answer_kind::result,
+      [this](const sql_answer& answer, const std::string& bytes) {
+        if (const auto& failure = answer.outcome().failure)
+          return end(failure->text);
+        deadline_ = time_point::max();
+        const auto rows = read_sql_rows(bytes);
+        done_(rows && !rows->empty() ? rows->front() : sql_row{});
+      });
   }
 
   /// The end of the connection rolls back what has been begun.
@@ -265,7 +264,7 @@ private:
       while (!is_alone && next_statement_ < all.size()
              && !is_sent_alone(all[next_statement_]))
         text += "; " + all[next_statement_++];
-      return ask(std::move(text), [this](const auto& rows) {
+      return ask(text, [this](const auto& rows) {
         insert_statements(rows);
         run_next();
       });
@@ -311,15 +310,13 @@ private:
   }
 
   /// An error ends the order, or the connection if there is none.
-  void ask(std::string statement, rows_callback done) {
+  void ask(const std::string& statement, rows_callback done) {
     if (!connection_)
       return;
-    const auto payload = query_payload(statement);
     connection_->ask(
-      payload, answer_kind::result,
-      [self = shared_from_this(), done = std::move(done),
-       statement
-       = std::move(statement)](const sql_answer& answer, const std::string& bytes) {
+      query_payload(statement), answer_kind::result,
+      [self = shared_from_this(),
+       done = std::move(done)](const sql_answer& answer, const std::string& bytes) {
         const auto& failure = answer.outcome().failure;
         if (failure && !std::exchange(self->may_fail_, false))
           self->refused(*failure);

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/global_settings.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
 #include <algorithm>
@@ -98,12 +99,10 @@ std::vector<std::string>
 warn_of_globals(const sql_globals& slave, const sql_globals& master) {
   auto result = std::vector<std::string>{};
   for (const auto& [name, value] : differing_globals(slave, master)) {
-    const auto own = slave.find(name);
-    const auto is_fixed = std::ranges::find(fixed_globals, name) != fixed_globals.end();
+    const auto is_fixed = has_element(fixed_globals, name);
     result.push_back(fmt::format(
       "its {} is {}, but {} at the master; {}", name,
-      literal_of_global(own == slave.end() ? std::string{} : own->second),
-      literal_of_global(value),
+      literal_of_global(find_or(slave, name)), literal_of_global(value),
       is_fixed ? std::string{"start all servers with the same"}
                : fmt::format(
                  "use {} there, and give all servers the same options",

@@ -1,7 +1,6 @@
 #include "router/sql/supervisor/group_actor.hpp"
 
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
 #include "router/sql/supervisor/record_wire.hpp"
 
@@ -128,41 +127,33 @@ void group_state::control_servers() {
 }
 
 void group_state::write(const supervisor::write& x) {
-  router::ask_data(
-    self_, environment_->data,
-    router::write_catalog(
-      "sql/",
-      storage::catalog_put{
-        roles_key(group_), encode(x.next), storage::has_version{x.expected}},
-      catalog_deadline),
-    [this](const expected<router::data_reply>& reply) {
-      // The answer to a repeated write has no position.
-      if (router::catalog_reply_of(reply) && reply->at.seq.value() != 0)
-        perform(core_->written(reply->at.seq.value(), now()));
-      else
-        perform(core_->not_written(now()));
-    });
+  const auto put = storage::catalog_put{
+    roles_key(group_), encode(x.next), storage::has_version{x.expected}};
+  const auto catalog
+    = router::catalog_access{self_, environment_->data, catalog_deadline};
+  catalog.write("sql/", put, [this](const router::catalog_written& y) {
+    // The answer to a repeated write has no version.
+    perform(
+      !y.why && y.version != 0 ? core_->written(y.version, now())
+                               : core_->not_written(now()));
+  });
 }
 
 void group_state::read() {
-  router::ask_data(
-    self_, environment_->data,
-    router::read_catalog(storage::catalog_get{roles_key(group_)}, catalog_deadline),
-    [this](const expected<router::data_reply>& answer) {
-      const auto reply = router::catalog_reply_of(answer);
-      if (!reply)
-        return perform(core_->not_written(now()));
-      if (reply->entries.empty())
-        return perform(core_->seen(std::nullopt, now()));
-      const auto& entry = reply->entries.front();
-      auto record = decode_sql_record(entry.value);
-      if (record)
-        return perform(
-          core_->seen(stored_record{std::move(*record), entry.version}, now()));
-      environment_->context->log.error(
-        "the record of a group of database servers is damaged", "group", group_);
-      perform(core_->seen(std::nullopt, now()));
-    });
+  const auto catalog
+    = router::catalog_access{self_, environment_->data, catalog_deadline};
+  catalog.get(roles_key(group_), [this](const expected<storage::catalog_entry>& entry) {
+    if (!entry)
+      return perform(core_->not_written(now()));
+    if (entry->version == 0)
+      return perform(core_->seen(std::nullopt, now()));
+    if (auto record = decode_sql_record(entry->value))
+      return perform(
+        core_->seen(stored_record{std::move(*record), entry->version}, now()));
+    environment_->context->log.error(
+      "the record of a group of database servers is damaged", "group", group_);
+    perform(core_->seen(std::nullopt, now()));
+  });
 }
 
 // -- work of other nodes

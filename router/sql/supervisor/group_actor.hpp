@@ -85,6 +85,12 @@ struct sql_group_environment {
 
   std::shared_ptr<parts::alerts> troubles;
   std::shared_ptr<const server_tls> tls; ///< To the servers. Null: none.
+
+  /// Drops the handles of actors, or the engine could not end.
+  void release() {
+    data = nullptr;
+    router = nullptr;
+  }
 };
 
 class group_state {

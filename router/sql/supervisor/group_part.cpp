@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <string>
@@ -26,8 +27,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace sql::v1;
-using sql::from_wire;
-using sql::to_wire;
 
 constexpr auto work_deadline = duration{5s};
 
@@ -44,7 +43,7 @@ supervisor_rules rules_of(const parts::environment& in) {
     .alone_after = group.alone_after,
     .rejoins = group.rejoin == sql::rejoin::automatic,
     .disk_free_min = group.disk_free_min.bytes,
-    .cluster = to_string(in.locator->get<cluster::charter>().cluster)};
+    .cluster = to_string(in.get<cluster::charter>().cluster)};
 }
 
 // -- messages to the nodes of the servers
@@ -111,11 +110,7 @@ start_agent(parts::environment& in, std::shared_ptr<sql_works> works) {
   const auto* environment = in.make<agent_environment>(agent_environment{
     &in.context,
     {config.user, *password},
-    [names = in.names](
-      worker_pointer self, const std::string& node, const copy_read& x,
-      const std::function<void(expected<sql_copy_part>)>& done) {
-      read_copy(*names, self, node, x, done);
-    },
+    std::bind_front(read_copy, std::cref(*in.names)),
     true,
     std::move(works)});
   const auto agent = in.engine->spawn(make_sql_agent, environment);
@@ -135,27 +130,19 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
       return loaded.error();
     tls = std::move(*loaded);
   }
-  const auto& identity = in.locator->get<cluster::stored_identity>();
-  const auto* environment = in.make<group_environment>(sql_group_environment{
+  const auto& identity = in.get<cluster::stored_identity>();
+  const auto* environment = in.make<sql_group_environment>(sql_group_environment{
     &in.context,
     identity.id,
     to_string(identity.id) + "/" + std::to_string(identity.incarnation.value())
       + (in.restart_count > 0 ? "." + std::to_string(in.restart_count) : ""),
-    in.locator->get<router::data_client_actor>(),
-    in.locator->get<router::data_router_actor>(),
+    in.get<router::data_client_actor>(),
+    in.get<router::data_router_actor>(),
     &in.loops->of_node().sockets(),
     rules_of(in),
     {config.user, *password},
-    [names = in.names](
-      group_pointer self, const sql_work& x,
-      const std::function<void(expected<work_state>)>& done) {
-      pass_work(*names, self, x, done);
-    },
-    [names = in.names](
-      group_pointer self, const member& x,
-      const std::function<void(std::optional<std::uint64_t>)>& done) {
-      measure_disk(*names, self, x, done);
-    },
+    std::bind_front(pass_work, std::cref(*in.names)),
+    std::bind_front(measure_disk, std::cref(*in.names)),
     [locator = in.locator](const std::string& group, const std::string& text) {
       parts::note(
         *locator, {.kind = "master",
@@ -167,9 +154,8 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
   const auto actor = in.engine->spawn(
     make_sql_groups,
     groups_environment{
-      &in.context, &environment->of_all, in.locator->get<registry::registry_actor>(),
-      in.locator->get<agent_actor>(), identity.name.value(),
-      in.config_of<group_config>().script});
+      &in.context, environment, in.get<registry::registry_actor>(), in.get<agent_actor>(),
+      identity.name.value(), in.config_of<group_config>().script});
   in.locator->put(actor);
   return actors::child_handle{actor};
 }

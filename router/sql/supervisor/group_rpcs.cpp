@@ -2,9 +2,9 @@
 
 #include "actors/base/config_value.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/snapshot_cell.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
 #include "router/sql/supervisor/domains.hpp"
@@ -29,19 +29,13 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace sql::v1;
-using sql::from_wire;
-using sql::to_wire;
 
 using known_groups = std::vector<group_view>;
 
 constexpr auto roles_deadline = duration{5s};
 
-const auto not_joined = fail(
-  ec::wrong_state,
-  "this node has not joined its cluster yet; try again when its status is ready");
-
 router::data_map_ptr map_of(const parts::rpc_context& in) {
-  return in.node->locator->get<const router::snapshot_cell*>()->read()->map;
+  return in.get<const router::snapshot_cell*>()->read()->map;
 }
 
 /// Passes a question to the node that supervises.
@@ -52,13 +46,7 @@ void forward(const parts::rpc_context& in, Query x, const parts::answer<Query>& 
     return to.fail(
       fail(ec::unreachable, "the catalog has no master at the moment; try again later"));
   x.set_forwarded(true);
-  cluster::ask_peer(
-    in, *supervisor, x, in.deadline, [to](expected<typename Query::Reply> reply) {
-      if (reply)
-        to(std::move(*reply));
-      else
-        to.fail(reply.error());
-    });
+  cluster::ask_peer(in, *supervisor, x, in.deadline, router::or_fail(to, to));
 }
 
 sql_records records_of(const known_groups& known) {
@@ -66,12 +54,6 @@ sql_records records_of(const known_groups& known) {
   for (const auto& x : known)
     result.emplace(x.group, x.record);
   return result;
-}
-
-error no_such_group(const std::string& group) {
-  return fail(
-    ec::not_found,
-    "no group '" + group + "' of database servers; 'sql status' lists them");
 }
 
 /// Fails while a node of a release runs, which could become the supervisor.
@@ -160,7 +142,7 @@ GroupView view_of(const group_view& x, const sql_records& all) {
     if (server.is_short_of_disk)
       row.set_remedy("its disk is almost full; delete files there, or enlarge it");
     if (member.id == x.record.master && x.commit_wait) {
-      const auto seconds = std::chrono::duration<double>{x.commit_wait->time}.count();
+      const auto seconds = to_seconds(x.commit_wait->time);
       row.set_commit_waits_seconds(seconds);
       row.set_remedy(
         fmt::format("commits have waited for {:.0f} s: {}", seconds, x.commit_wait->why));
@@ -175,7 +157,7 @@ GroupView view_of(const group_view& x, const sql_records& all) {
     if (server.info)
       row.set_position(to_string(server.info->applied));
     if (server.info && server.info->lag && member.id != x.record.master)
-      row.set_lag_seconds(std::chrono::duration<double>{*server.info->lag}.count());
+      row.set_lag_seconds(to_seconds(*server.info->lag));
   }
   return result;
 }
@@ -209,40 +191,35 @@ GroupsQuery::Reply last_known(const known_groups& all, const error& why) {
 void list(
   const parts::rpc_context& in, const GroupsQuery& x,
   const parts::answer<GroupsQuery>& to) {
-  const auto groups = in.node->locator->get<groups_actor>();
+  const auto groups = in.get<groups_actor>();
   if (!groups)
     return to({});
-  in.self->request(groups, in.deadline, list_sql_groups{})
-    .then(
-      [=](const known_groups& known) {
-        if (known.empty())
-          return to({});
-        if (!x.forwarded()) {
-          auto patient = in;
-          patient.deadline
-            /= 2; // Then there is time for an answer without the supervisor.
-          return forward(
-            patient, x,
-            parts::answer<GroupsQuery>{[=](expected<GroupsQuery::Reply> reply) {
-              to(reply ? std::move(*reply) : last_known(known, reply.error()));
-            }});
-        }
-        const auto all = parts::gathering<GroupsQuery::Reply>::make(
-          known.size(), [to](GroupsQuery::Reply& reply) { to(std::move(reply)); });
-        const auto records = std::make_shared<const sql_records>(records_of(known));
-        for (const auto& group : known)
-          in.self->request(groups, in.deadline, group_query{group.group})
-            .then(
-              [all, records](const group_view& found) {
-                *all->state.add_groups() = view_of(found, *records);
-                all->one_less();
-              },
-              [all, group](const error& why) {
-                *all->state.add_groups() = last_known(group, why);
-                all->one_less();
-              });
-      },
-      to.failed());
+  in.request<groups_actor>(to, list_sql_groups{}, [=](const known_groups& known) {
+    if (known.empty())
+      return to({});
+    if (!x.forwarded()) {
+      auto half = in; // Leaves time for an answer without the supervisor.
+      half.deadline /= 2;
+      return forward(
+        half, x, parts::answer<GroupsQuery>{[=](expected<GroupsQuery::Reply> reply) {
+          to(reply ? std::move(*reply) : last_known(known, reply.error()));
+        }});
+    }
+    const auto all = parts::gathering<GroupsQuery::Reply>::make(
+      known.size(), [to](GroupsQuery::Reply& reply) { to(std::move(reply)); });
+    const auto records = std::make_shared<const sql_records>(records_of(known));
+    for (const auto& group : known)
+      in.self->request(groups, in.deadline, group_query{group.group})
+        .then(
+          [all, records](const group_view& found) {
+            *all->state.add_groups() = view_of(found, *records);
+            all->one_less();
+          },
+          [all, group](const error& why) {
+            *all->state.add_groups() = last_known(group, why);
+            all->one_less();
+          });
+  });
 }
 
 // -- new servers
@@ -268,11 +245,9 @@ expected<server_place> read_place(const std::string& text) {
 template <class Query, class Done>
 void with_records(
   const parts::rpc_context& in, const parts::answer<Query>& to, Done done) {
-  const auto groups = in.node->locator->get<groups_actor>();
-  if (!groups)
-    return to.fail(not_joined);
-  in.self->request(groups, in.deadline, list_sql_groups{})
-    .then([done](const known_groups& known) { done(records_of(known)); }, to.failed());
+  in.request<groups_actor>(to, list_sql_groups{}, [done](const known_groups& known) {
+    done(records_of(known));
+  });
 }
 
 error group_exists(const std::string& group) {
@@ -325,19 +300,12 @@ void find_member(
 void write_group(
   const parts::rpc_context& in, const std::string& group, const record& x,
   const parts::answer<FoundGroup>& to) {
-  router::ask_data(
-    in.self, in.node->locator->get<router::data_client_actor>(),
-    router::write_catalog(
-      "sql/", storage::catalog_put{roles_key(group), encode(x), storage::is_absent{}},
-      roles_deadline),
-    [to, group](const expected<router::data_reply>& answer) {
-      const auto reply = router::catalog_reply_of(answer);
-      if (reply)
-        to({});
-      else if (reply.error() == ec::wrong_state)
-        to.fail(group_exists(group));
-      else
-        to.fail(reply.error());
+  const auto put = router::put_at_version(roles_key(group), encode(x), 0);
+  router::catalog_access{in, roles_deadline}.write(
+    "sql/", put, [to, group](const router::catalog_written& y) {
+      if (y.why)
+        return to.fail(y.why == ec::wrong_state ? group_exists(group) : y.why);
+      to({});
     });
 }
 
@@ -398,8 +366,8 @@ void found_beside(
 void found(
   const parts::rpc_context& in, const FoundGroup& x,
   const parts::answer<FoundGroup>& to) {
-  if (!in.node->locator->get<router::data_client_actor>())
-    return to.fail(not_joined);
+  if (!in.need<router::data_client_actor>(to))
+    return;
   if (in.node->config_of<config>().password_file.empty())
     return to.fail(fail(
       ec::invalid_config,
@@ -410,21 +378,17 @@ void found(
   if (x.group() == "*")
     return to.fail(
       fail(ec::invalid_argument, "'*' means all groups; choose a name, such as g1"));
-  router::ask_data(
-    in.self, in.node->locator->get<router::data_client_actor>(),
-    router::read_catalog(storage::catalog_get{router::drill_entry_key}, roles_deadline),
-    [=](const expected<router::data_reply>& answer) {
-      const auto drill = router::catalog_reply_of(answer);
-      if (!drill)
-        return to.fail(drill.error());
-      if (!drill->entries.empty())
+  router::catalog_access{in, roles_deadline}.get(
+    router::drill_entry_key,
+    router::or_fail(to, [=](const storage::catalog_entry& drill) {
+      if (drill.version != 0)
         return to.fail(fail(
           ec::wrong_state,
           "a drill supervises no servers, because the original cluster may still do that; "
           "'troupe restore --release' ends the drill"));
       with_records(
         in, to, [=](const sql_records& groups) { found_beside(groups, in, x, to); });
-    });
+    }));
 }
 
 // -- changes
@@ -486,17 +450,13 @@ void ask_group(
   }
   const auto loss
     = x.accept_loss() ? text_for_loss(group, request.server) : std::string{};
-  in.self
-    ->request(
-      in.node->locator->get<groups_actor>(), in.deadline,
-      group_request{x.group(), std::move(request)})
-    .then(
-      [to, done, loss](const std::string& text) {
-        auto reply = ChangeGroup::Reply{};
-        reply.set_text(text.empty() ? done : text + loss);
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<groups_actor>(
+    to, group_request{x.group(), std::move(request)},
+    [to, done, loss](const std::string& text) {
+      auto reply = ChangeGroup::Reply{};
+      reply.set_text(text.empty() ? done : text + loss);
+      to(std::move(reply));
+    });
 }
 
 void add_beside(
@@ -544,14 +504,12 @@ void take_domain_beside(
 void change(
   const parts::rpc_context& in, const ChangeGroup& x,
   const parts::answer<ChangeGroup>& to) {
-  const auto groups = in.node->locator->get<groups_actor>();
-  if (!groups)
-    return to.fail(not_joined);
-  if (x.forwarded()) {
-    in.self->request(groups, in.deadline, group_query{x.group()})
-      .then([=](const group_view& group) { ask_group(in, x, group, to); }, to.failed());
+  if (!in.need<groups_actor>(to))
     return;
-  }
+  if (x.forwarded())
+    return in.request<groups_actor>(
+      to, group_query{x.group()},
+      [=](const group_view& group) { ask_group(in, x, group, to); });
   if (x.action() == ChangeGroup::OWN_DOMAIN)
     return with_records(
       in, to, [=](const sql_records& all) { take_domain_beside(all, in, x, to); });

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/groups_actor.hpp"
 
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
 #include "router/sql/supervisor/record_wire.hpp"
 
@@ -14,12 +15,6 @@ namespace troupe::sql {
 namespace {
 
 constexpr auto subscribe_deadline = std::chrono::seconds{10};
-
-error no_group(const std::string& name) {
-  return fail(
-    ec::not_found,
-    "no group '" + name + "' of database servers; 'sql status' lists them");
-}
 
 /// The group whose roles have this key. Empty: the key is that of something else.
 std::string group_in(const std::string& key) {
@@ -107,12 +102,12 @@ make_sql_groups(groups_state::pointer self, groups_environment environment) {
     [self](const group_query& x) -> caf::result<group_view> {
       if (const auto* group = self->state.find(x.group))
         return self->delegate(*group, x);
-      return no_group(x.group);
+      return no_such_group(x.group);
     },
     [self](const group_request& x) -> caf::result<std::string> {
       if (const auto* group = self->state.find(x.group))
         return self->delegate(*group, x);
-      return no_group(x.group);
+      return no_such_group(x.group);
     },
   };
 }

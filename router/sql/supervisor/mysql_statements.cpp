@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/mysql_statements.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/supervisor/statement_parts.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
@@ -182,7 +183,7 @@ position without_owners(std::string_view owned) {
   auto text = std::string{};
   auto is_owner = false;
   for (const auto character : owned) {
-    is_owner = character == '#' || (is_owner && character >= '0' && character <= '9');
+    is_owner = character == '#' || (is_owner && is_digit(character));
     if (!is_owner)
       text += character;
   }
@@ -196,9 +197,9 @@ obstacle obstacle_in(const sql_row& replica, const member_info& info) {
   constexpr auto unreadable_relay_log = 13121;
   const auto io_error = value_of(replica, "Last_IO_Error");
   if (!info.receives && number_of<int>(replica, "Last_IO_Errno") == fatal_source_error) {
-    if (has_one_of(io_error, {"purged"}))
+    if (has_substring(io_error, "purged"))
       return obstacle::purged;
-    return has_one_of(io_error, {"more GTIDs"}) ? obstacle::diverged : obstacle::broken;
+    return has_substring(io_error, "more GTIDs") ? obstacle::diverged : obstacle::broken;
   }
   const auto number = number_of<int>(replica, "Last_SQL_Errno").value_or(0);
   return !info.applies && number != 0 && number != unreadable_relay_log ? obstacle::broken

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/options_file.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
 
@@ -70,7 +71,7 @@ mysql_options_place(const std::string& read, const std::string& suffix) {
 
 expected<options_place> options_place_of(const process& x) {
   const auto& command = x.command;
-  if (std::ranges::find(command, "--no-defaults") != command.end())
+  if (has_element(command, "--no-defaults"))
     return fail(
       ec::wrong_state, "it was started with --no-defaults; start it with "
                        "--defaults-file=FILE, so that troupe can configure it");

@@ -1,61 +1,23 @@
 #include "router/sql/supervisor/orders.hpp"
 
+#include <array>
+
 namespace troupe::sql {
 
 std::string_view to_string(order_kind x) {
-  switch (x) {
-    case order_kind::check:
-      return "check";
-    case order_kind::seal:
-      return "seal";
-    case order_kind::open:
-      return "open";
-    case order_kind::close:
-      return "close";
-    case order_kind::admit:
-      return "admit";
-    case order_kind::follow:
-      return "follow";
-    case order_kind::confirm:
-      return "confirm";
-    case order_kind::wait_for_slaves:
-      return "wait for slaves";
-    case order_kind::go_alone:
-      return "go alone";
-    case order_kind::dismiss:
-      return "dismiss";
-    case order_kind::acknowledge:
-      return "acknowledge";
-    case order_kind::stop_events:
-      return "stop events";
-    case order_kind::adopt:
-      return "adopt";
-    case order_kind::take_domain:
-      return "take domain";
-    case order_kind::conform:
-      return "conform";
-  }
-  return "?";
+  constexpr auto names = std::to_array<std::string_view>(
+    {"check", "seal", "open", "close", "admit", "follow", "confirm", "wait for slaves",
+     "go alone", "dismiss", "acknowledge", "stop events", "adopt", "take domain",
+     "conform"});
+  const auto index = static_cast<std::size_t>(x);
+  return index < names.size() ? names[index] : "?";
 }
 
 std::string_view to_string(sql_job_kind x) {
-  switch (x) {
-    case sql_job_kind::install:
-      return "install";
-    case sql_job_kind::start:
-      return "start";
-    case sql_job_kind::restart:
-      return "restart";
-    case sql_job_kind::replay:
-      return "replay";
-    case sql_job_kind::copy:
-      return "copy";
-    case sql_job_kind::cut_log:
-      return "cut log";
-    case sql_job_kind::keep_log:
-      return "keep log";
-  }
-  return "?";
+  constexpr auto names = std::to_array<std::string_view>(
+    {"install", "start", "restart", "replay", "copy", "cut log", "keep log"});
+  const auto index = static_cast<std::size_t>(x);
+  return index < names.size() ? names[index] : "?";
 }
 
 } // namespace troupe::sql

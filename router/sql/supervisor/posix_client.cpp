@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/posix_client.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/os/posix_program.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
@@ -105,12 +106,12 @@ expected<sql_row> ask_sql_row(const process& x, std::string_view query) {
 
 // The error of a statement has "at line" before its colon.
 bool is_refused_login(const error& x) {
-  return sentence_of(x).find("(28000): Access denied") != std::string::npos;
+  return has_substring(sentence_of(x), "(28000): Access denied");
 }
 
 error explain_refusal(sql_dialect x, std::uint16_t port, const error& why) {
   const auto text = sentence_of(why);
-  if (text.find("Access denied") == std::string::npos)
+  if (!has_substring(text, "Access denied"))
     return fail(
       ec::unauthorized,
       fmt::format(
@@ -125,6 +126,11 @@ error explain_refusal(sql_dialect x, std::uint16_t port, const error& why) {
       "(ALTER USER, if the account exists)",
       port, text, is_mysql ? "INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; " : "",
       own_account(), is_mysql ? "WITH auth_socket" : "VIA unix_socket"));
+}
+
+error execute_locally(const process& x, const std::string& statements) {
+  const auto done = ask_sql_server(x, statements);
+  return done ? error{} : done.error();
 }
 
 } // namespace troupe::sql

@@ -23,6 +23,9 @@ namespace troupe::sql {
   const process& x, std::string_view statements,
   duration deadline = std::chrono::minutes{1});
 
+/// Like `ask_sql_server`, for statements without a result.
+[[nodiscard]] error execute_locally(const process& x, const std::string& statements);
+
 /// The first row of a query. Empty if it has none. Values lose their line breaks.
 [[nodiscard]] expected<sql_row> ask_sql_row(const process& x, std::string_view query);
 

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/posix_mysql_work.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/mysql_statements.hpp"
 #include "router/sql/supervisor/posix_client.hpp"
@@ -20,11 +21,6 @@ namespace {
 
 constexpr auto mysql_work_deadline = std::chrono::hours{24};
 
-error tell_mysql(const process& x, const std::string& statements) {
-  const auto done = ask_sql_server(x, statements);
-  return done ? error{} : done.error();
-}
-
 /// The next start uses the options of troupe.
 error configure_mysql(const member& on, std::uint32_t domain) {
   const auto& x = on.process;
@@ -33,7 +29,7 @@ error configure_mysql(const member& on, std::uint32_t domain) {
   if (auto why = start_sql_server(x))
     return why;
   const auto resets = ask_sql_server(x, mysql_persisted_query());
-  return resets ? tell_mysql(x, *resets) : resets.error();
+  return resets ? execute_locally(x, *resets) : resets.error();
 }
 
 error restart_mysql(const process& x) {
@@ -55,12 +51,12 @@ error await_relay_log(const process& x) {
       return {};
     const auto is_idle
       = value_of(*row, "Replica_SQL_Running") != "Yes"
-        || has_one_of(value_of(*row, "Replica_SQL_Running_State"), {"has read all"});
+        || has_substring(value_of(*row, "Replica_SQL_Running_State"), "has read all");
     if (is_idle && was_idle)
       break;
     was_idle = is_idle;
     if (
-      auto why = tell_mysql(
+      auto why = execute_locally(
         x, fmt::format(
              "DO WAIT_FOR_EXECUTED_GTID_SET({}, 1)", sql_text(to_string(received)))))
       return why;
@@ -84,7 +80,7 @@ error fetch_clone(const sql::process& x, const member& from, const sql::owner& o
     mysql_work_deadline);
   // The copy is complete, and the server ends, but no systemd or mysqld_safe restarts it.
   const auto needs_start
-    = !done && has_one_of(sentence_of(done.error()), {"ERROR 3707 "});
+    = !done && has_substring(sentence_of(done.error()), "ERROR 3707 ");
   if (!done && !needs_start)
     return fail(ec::system, "CLONE: " + sentence_of(done.error()));
   if (auto why = await_sql_end(x, process))
@@ -103,7 +99,7 @@ error install_mysql(const member& on, std::uint32_t domain, const sql::owner& ow
     return why;
   if (auto why = check_sql_options(on, domain))
     return why;
-  return tell_mysql(
+  return execute_locally(
     on.process,
     fmt::format(
       "SET sql_log_bin = 0, sql_mode = ''; SET GLOBAL super_read_only = 0; {0} "
@@ -114,13 +110,13 @@ error install_mysql(const member& on, std::uint32_t domain, const sql::owner& ow
 
 error replay_mysql(const member& on, std::uint32_t domain) {
   const auto stop_as = [&on](std::uint32_t id) {
-    return tell_mysql(
+    return execute_locally(
       on.process,
       fmt::format("STOP REPLICA FOR CHANNEL ''; SET GLOBAL server_id = {};", id));
   };
   auto why = stop_as(replay_id);
   if (!why)
-    why = tell_mysql(on.process, "START REPLICA SQL_THREAD FOR CHANNEL ''");
+    why = execute_locally(on.process, "START REPLICA SQL_THREAD FOR CHANNEL ''");
   if (!why)
     why = await_relay_log(on.process);
   auto unstopped = stop_as(server_id_of(domain, on.id, 0));
@@ -156,7 +152,7 @@ error clone_mysql(
     return why;
   if (auto why = check_sql_options(on, domain))
     return why;
-  return tell_mysql(x, "RESET REPLICA ALL"); // The copy has the channels of `from`.
+  return execute_locally(x, "RESET REPLICA ALL"); // The copy has the channels of `from`.
 }
 
 } // namespace troupe::sql

@@ -2,6 +2,7 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/posix_folder.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/posix_program.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
@@ -125,8 +126,14 @@ void sleep_for(duration x) {
 }
 
 std::vector<std::string> words_of(const std::string& line) {
-  auto in = std::istringstream{line};
-  return {std::istream_iterator<std::string>{in}, {}};
+  const auto words = split_words(line);
+  return {words.begin(), words.end()};
+}
+
+/// Returns 0 if the text begins with no number.
+template <class T>
+T number_at_start(std::string_view text) {
+  return take_number<T>(text).value_or(0);
 }
 
 // -- finding a server
@@ -143,9 +150,7 @@ std::set<std::string> listening_sockets(std::uint16_t port) {
       if (words.size() < columns || words[3] != listens)
         continue;
       const auto digits = words[1].substr(words[1].rfind(':') + 1);
-      auto number = 0U;
-      std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
-      if (number == port)
+      if (parse_number<std::uint32_t>(digits, 16) == port)
         result.insert("socket:[" + words[9] + "]");
     }
   }
@@ -168,7 +173,7 @@ std::optional<fs::path> process_with(const std::set<std::string>& sockets) {
   auto ignored = std::error_code{};
   for (const auto& entry : fs::directory_iterator{"/proc", ignored}) {
     const auto name = entry.path().filename().string();
-    if (!std::ranges::all_of(name, [](char x) { return x >= '0' && x <= '9'; }))
+    if (!std::ranges::all_of(name, is_digit))
       continue;
     const auto files = open_files(entry.path());
     if (std::ranges::any_of(sockets, [&](const auto& x) { return files.contains(x); }))
@@ -231,7 +236,7 @@ sql::process describe(const fs::path& process) {
   unit = unit.substr(unit.rfind('/') + 1);
   if (
     unit.ends_with(".service")
-    && (unit.find("mariadb") != std::string::npos || unit.find("mysql") != std::string::npos))
+    && (has_substring(unit, "mariadb") || has_substring(unit, "mysql")))
     result.unit = unit;
   // MariaDB's `mysqld` is a link to `mariadbd`.
   const auto program = fs::read_symlink(process / "exe", ignored);
@@ -247,21 +252,6 @@ sql::process describe(const fs::path& process) {
 bool is_sql_server(const std::vector<std::string>& command) {
   return !command.empty()
          && (command.front().ends_with("mariadbd") || command.front().ends_with("mysqld"));
-}
-
-/// The process id in the server's file. 0: it has none, or has ended.
-int process_of(const process& x) {
-  auto number = 0;
-  const auto text = read_file(x.pid_file);
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  if (number <= 0)
-    return 0;
-  const auto folder = fs::path{"/proc"} / std::to_string(number);
-  const auto about = read_file(folder / "stat");
-  const auto after_name = about.rfind(')');
-  const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
-                         || about[after_name + 2] == 'Z';
-  return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
 }
 
 constexpr auto questions = std::string_view{
@@ -396,24 +386,17 @@ expected<instance> find_sql_server(std::uint16_t port) {
   const auto answer = ask_at_any_socket(*process, result.process);
   if (!answer)
     return explain_refusal(result.process.dialect, port, answer.error());
-  auto values = std::vector<std::string>{};
-  auto in = std::istringstream{answer->substr(0, answer->find('\n')) + "\t"};
-  for (auto value = std::string{}; std::getline(in, value, '\t');)
-    values.push_back(value);
+  auto values = split(answer->substr(0, answer->find('\n')), '\t');
   values.resize(9);
-  const auto number_in = [](const std::string& text) {
-    auto number = std::uint32_t{0};
-    std::from_chars(text.data(), text.data() + text.size(), number);
-    return number;
-  };
   auto& x = result.process;
   x.data = values[0];
   x.pid_file = fs::path{values[1]}.is_absolute() ? values[1] : values[0] + values[1];
   x.binlog = values[6].empty() ? "troupe-bin" : values[6];
-  result.id = number_in(values[2]);
+  result.id = number_at_start<std::uint32_t>(values[2]);
   result.version = values[3];
   result.report_host = values[4];
-  result.report_port = static_cast<std::uint16_t>(number_in(values[5]));
+  result.report_port
+    = static_cast<std::uint16_t>(number_at_start<std::uint32_t>(values[5]));
   result.databases = values[7];
   result.runs_events = values[8] == "ON";
   if (x.dialect == sql_dialect::mysql)
@@ -427,13 +410,23 @@ expected<instance> find_sql_server(std::uint16_t port) {
 
 // -- its life
 
-int process_id(const process& x) { return process_of(x); }
+int process_id(const process& x) {
+  const auto number = number_at_start<int>(read_file(x.pid_file));
+  if (number <= 0)
+    return 0;
+  const auto folder = fs::path{"/proc"} / std::to_string(number);
+  const auto about = read_file(folder / "stat");
+  const auto after_name = about.rfind(')');
+  const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
+                         || about[after_name + 2] == 'Z';
+  return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
+}
 
-bool is_running(const process& x) { return process_of(x) != 0; }
+bool is_running(const process& x) { return process_id(x) != 0; }
 
 // A server removes this file when it ends in order.
 bool has_crashed(const process& x) {
-  return process_of(x) == 0 && fs::exists(x.pid_file);
+  return process_id(x) == 0 && fs::exists(x.pid_file);
 }
 
 expected<std::uint64_t> free_disk_of(const process& x) {
@@ -447,7 +440,7 @@ expected<std::uint64_t> free_disk_of(const process& x) {
 }
 
 error end_sql_server(const sql::process& x, bool at_once) {
-  const auto process = process_of(x);
+  const auto process = process_id(x);
   if (process == 0)
     return {};
   ::kill(process, at_once ? SIGKILL : SIGTERM);
@@ -455,7 +448,7 @@ error end_sql_server(const sql::process& x, bool at_once) {
 }
 
 error await_sql_end(const sql::process& x, int process) {
-  for (auto left = end_deadline; process != 0 && process_of(x) == process;
+  for (auto left = end_deadline; process != 0 && process_id(x) == process;
        left -= poll_time) {
     if (left <= duration{0})
       return fail(ec::deadline_exceeded, "the server does not end");

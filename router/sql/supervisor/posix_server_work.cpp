@@ -86,12 +86,11 @@ error install(const member& on, std::uint32_t domain, const sql::owner& owner) {
   if (auto why = check_sql_options(on, domain))
     return why;
   const auto account = sql_text(owner.user) + "@'%'";
-  const auto done = ask_sql_server(
+  return execute_locally(
     on.process, "SET sql_log_bin = 0, sql_mode = ''; CREATE USER IF NOT EXISTS " + account
                   + "; ALTER USER " + account + " IDENTIFIED BY "
                   + sql_text(owner.password) + "; GRANT ALL ON *.* TO " + account
                   + " WITH GRANT OPTION;" + create_tables());
-  return done ? error{} : done.error();
 }
 
 // -- the relay log of a server that was restarted
@@ -177,10 +176,9 @@ error replay(const member& on, std::uint32_t domain) {
   if (!progress->ends_with("\n0\n"))
     return fail(
       ec::wrong_state, "it cannot apply its relay log; SHOW SLAVE STATUS there says why");
-  const auto ended = ask_sql_server(
+  return execute_locally(
     x, fmt::format(
          "STOP SLAVE; SET GLOBAL server_id = {};", server_id_of(domain, on.id, 0)));
-  return ended ? error{} : ended.error();
 }
 
 // -- copies
@@ -367,12 +365,11 @@ error copy_target::finish(std::uint32_t domain) {
   if (auto why = check_sql_options(to_, domain))
     return why;
   // As a master, it would not check the position of slaves in domains that its binlog lacks.
-  const auto done = ask_sql_server(
+  return execute_locally(
     x,
     fmt::format(
       "RESET MASTER; SET GLOBAL gtid_binlog_state = {0}; SET GLOBAL gtid_slave_pos = {0};",
       sql_text(position)));
-  return done ? error{} : done.error();
 }
 
 } // namespace troupe::sql

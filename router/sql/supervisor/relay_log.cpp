@@ -1,5 +1,7 @@
 #include "router/sql/supervisor/relay_log.hpp"
 
+#include "actors/base/bytes.hpp"
+
 #include <cstdint>
 #include <utility>
 
@@ -34,10 +36,7 @@ enum class relay_event : std::uint8_t {
 
 /// Reads a number whose first byte is the lowest. 0 beyond the end.
 std::uint64_t number_at(std::string_view x, std::size_t at, std::size_t size) {
-  auto result = std::uint64_t{0};
-  for (auto i = size; i-- > 0 && at + size <= x.size();)
-    result = result << 8 | static_cast<std::uint8_t>(x[at + i]);
-  return result;
+  return at + size <= x.size() ? load_little_endian(x.substr(at, size)) : 0;
 }
 
 bool is_about_log(relay_event x) {

@@ -1,6 +1,7 @@
 #include "router/sql/supervisor/server_rpcs.hpp"
 
 #include "cluster/membership/ask_peer_actor.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/snapshot_cell.hpp"
 #include "router/sql/supervisor/agent_actor.hpp"
 #include "router/sql/supervisor/groups.pb.h"
@@ -17,24 +18,16 @@ namespace troupe::sql {
 namespace {
 
 using namespace sql::v1;
-using sql::from_wire;
-using sql::to_wire;
 
 /// Asks the node with this name.
 template <class Query>
 void pass_on(
   const parts::rpc_context& in, const std::string& name, const Query& x,
   const parts::answer<Query>& to) {
-  const auto map = in.node->locator->get<const router::snapshot_cell*>()->read()->map;
+  const auto map = in.get<const router::snapshot_cell*>()->read()->map;
   for (const auto& [id, node] : map->nodes())
     if (node.name.value() == name && node.present)
-      return cluster::ask_peer(
-        in, id, x, in.deadline, [to](expected<typename Query::Reply> reply) {
-          if (reply)
-            to(std::move(*reply));
-          else
-            to.fail(reply.error());
-        });
+      return cluster::ask_peer(in, id, x, in.deadline, router::or_fail(to, to));
   const auto is_known = std::ranges::any_of(
     map->nodes(), [&name](const auto& each) { return each.second.name.value() == name; });
   to.fail(fail(
@@ -49,15 +42,9 @@ template <class Query, class Message, class Found>
 void ask_agent(
   const parts::rpc_context& in, const std::string& node, const Query& x,
   const parts::answer<Query>& to, Message message, Found found) {
-  if (node != in.node->locator->get<cluster::stored_identity>().name.value())
+  if (node != in.get<cluster::stored_identity>().name.value())
     return pass_on(in, node, x, to);
-  const auto agent = in.node->locator->get<agent_actor>();
-  if (!agent)
-    return to.fail(fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready"));
-  in.self->request(agent, in.deadline, std::move(message))
-    .then(std::move(found), to.failed());
+  in.request<agent_actor>(to, std::move(message), std::move(found));
 }
 
 void inspect(
@@ -96,7 +83,7 @@ void work(
     });
 }
 
-void read_copy(
+void answer_copy(
   const parts::rpc_context& in, const ReadCopy& x, const parts::answer<ReadCopy>& to) {
   ask_agent(
     in, x.node(), x, to, copy_read{x.ticket(), x.number(), from_wire(x.from())},
@@ -123,7 +110,7 @@ void measure(
 std::vector<parts::rpc> server_rpcs() {
   return {
     parts::answering(inspect), parts::among_nodes(parts::answering(work)),
-    parts::among_nodes(parts::answering(read_copy)),
+    parts::among_nodes(parts::answering(answer_copy)),
     parts::among_nodes(parts::answering(measure))};
 }
 

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/sql_commands.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/view.hpp"
 #include "router/sql/advice/commands.hpp"
@@ -61,41 +62,29 @@ std::string text_for_no_servers(const config& x) {
 }
 
 parts::shown view_servers(const std::vector<ServerRow>& rows, std::string if_empty) {
-  auto text = parts::text_table{
-    {{"SERVER"},
-     {"STATE"},
-     {"LAG", true},
-     {"CONNECTIONS", true},
-     {"STATEMENTS", true},
-     {"READS", true},
-     {"WRITES", true},
-     {"DISK FREE", true},
-     {"POSITION"},
-     {"REMEDY"}},
-    {},
-    std::move(if_empty)};
+  auto text = parts::empty_table(std::move(if_empty));
   const auto has_groups
     = std::ranges::any_of(rows, [](const ServerRow& x) { return !x.group().empty(); });
-  if (has_groups)
-    text.columns.insert(text.columns.begin(), {"GROUP"});
   for (const auto& row : rows) {
-    auto cells = std::vector<parts::table_cell>{
-      {row.server()},
-      {row.state(),
-       row.has_commit_waits_seconds() ? tone::bad : tone_of_server(row.state())},
-      {row.has_lag_seconds() ? parts::readable_seconds(row.lag_seconds()) : ""},
-      {std::to_string(row.connections())},
-      {std::to_string(row.reads() + row.writes())},
-      {std::to_string(row.reads())},
-      {std::to_string(row.writes())},
-      {row.has_disk_free_bytes()
-         ? parts::readable_bytes(static_cast<double>(row.disk_free_bytes()))
-         : ""},
-      {row.position()},
-      {remedies_of(row)}};
-    if (has_groups)
-      cells.insert(cells.begin(), {row.group()});
-    text.rows.push_back(std::move(cells));
+    const auto disk = parts::readable_bytes(static_cast<double>(row.disk_free_bytes()));
+    text.add(
+      {{"GROUP", row.group()},
+       {"SERVER", row.server()},
+       {"STATE", row.state(),
+        row.has_commit_waits_seconds() ? tone::bad : tone_of_server(row.state())},
+       {">LAG", row.has_lag_seconds() ? parts::readable_seconds(row.lag_seconds()) : ""},
+       {"CONNECTIONS", row.connections()},
+       {"STATEMENTS", row.reads() + row.writes()},
+       {"READS", row.reads()},
+       {"WRITES", row.writes()},
+       {">DISK FREE", row.has_disk_free_bytes() ? disk : ""},
+       {"POSITION", row.position()},
+       {"REMEDY", remedies_of(row)}});
+  }
+  if (!has_groups && !rows.empty()) {
+    text.columns.erase(text.columns.begin());
+    for (auto& cells : text.rows)
+      cells.erase(cells.begin());
   }
   return {parts::to_json_array(rows), std::move(text)};
 }
@@ -143,8 +132,9 @@ void show_with_jobs(
     });
 }
 
-void show_status(
-  const parts::rpc_context& in, const std::string& wanted, const receiver& to) {
+error run_status(
+  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
+  const auto wanted = x.arguments.size() > 1 ? x.arguments[1] : std::string{};
   in.ask(StatusQuery{}, [=](const expected<StatusQuery::Reply>& port) {
     if (!port)
       return to(port.error());
@@ -167,66 +157,44 @@ void show_status(
       show_with_jobs(in, std::move(rows), to);
     });
   });
+  return {};
 }
 
 // -- changes
 
-error found_group(
-  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
+expected<FoundGroup> ask_init(const parts::invocation& x) {
   if (x.arguments.size() < 3)
     return fail(ec::invalid_argument, "use 'sql init GROUP NODE:PORT...'");
   auto question = FoundGroup{};
   question.set_group(x.arguments[1]);
   question.mutable_servers()->Assign(x.arguments.begin() + 2, x.arguments.end());
   question.set_overwrite(x.has_flag(overwrite_flag));
-  in.ask(question, [to](const expected<FoundGroup::Reply>& reply) {
-    if (reply)
-      to(shown_text("the servers are being configured; 'sql status' shows when they are "
-                    "ready"));
-    else
-      to(reply.error());
-  });
-  return {};
+  return question;
 }
 
-error change_group(
-  const parts::rpc_context& in, const parts::invocation& x, ChangeGroup::Action action,
-  const receiver& to) {
-  const auto may_choose = action == ChangeGroup::SWITCHOVER;
+parts::shown view_init(const FoundGroup::Reply&, const parts::invocation&) {
+  return shown_text(
+    "the servers are being configured; 'sql status' shows when they are ready");
+}
+
+template <ChangeGroup::Action Action>
+expected<ChangeGroup> ask_change(const parts::invocation& x) {
+  const auto may_choose = Action == ChangeGroup::SWITCHOVER;
   const auto count = x.arguments.size();
-  if (action == ChangeGroup::OWN_DOMAIN && count != 2)
+  if (Action == ChangeGroup::OWN_DOMAIN && count != 2)
     return fail(ec::invalid_argument, "use 'sql domain GROUP'");
-  if (action != ChangeGroup::OWN_DOMAIN && count != 3 && !(may_choose && count == 2))
+  if (Action != ChangeGroup::OWN_DOMAIN && count != 3 && !(may_choose && count == 2))
     return fail(
       ec::invalid_argument, "use 'sql " + x.arguments.front() + " GROUP "
                               + (may_choose ? "[SERVER]'" : "SERVER'"));
   auto question = ChangeGroup{};
   question.set_group(x.arguments[1]);
-  question.set_action(action);
+  question.set_action(Action);
   if (count == 3)
     question.set_server(x.arguments[2]);
   question.set_accept_loss(x.has_flag(accept_loss_flag));
   question.set_overwrite(x.has_flag(overwrite_flag));
-  in.ask(question, [to](const expected<ChangeGroup::Reply>& reply) {
-    if (reply)
-      to(shown_text(reply->text()));
-    else
-      to(reply.error());
-  });
-  return {};
-}
-
-parts::command_run changing(ChangeGroup::Action action) {
-  return [action](
-           const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
-    return change_group(in, x, action, to);
-  };
-}
-
-error run_status(
-  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
-  show_status(in, x.arguments.size() > 1 ? x.arguments[1] : std::string{}, to);
-  return {};
+  return question;
 }
 
 // -- the command
@@ -240,33 +208,30 @@ actions group_actions() {
      run_status},
     {"init", "GROUP NODE:PORT...",
      "makes a group of servers; the first becomes the master, and the others get its data",
-     found_group},
+     parts::showing(ask_init, view_init)},
     {"switchover",
      "GROUP [SERVER]",
      "makes another server the master",
-     changing(ChangeGroup::SWITCHOVER),
+     showing_text(ask_change<ChangeGroup::SWITCHOVER>),
      {{accept_loss_flag}}},
     {"rejoin", "GROUP SERVER", "lets a server return that waits for you",
-     changing(ChangeGroup::REJOIN)},
+     showing_text(ask_change<ChangeGroup::REJOIN>)},
     {"add",
      "GROUP NODE:PORT",
      "adds a server, with a copy of the data",
-     changing(ChangeGroup::ADD),
+     showing_text(ask_change<ChangeGroup::ADD>),
      {{overwrite_flag}}},
-    {"remove", "GROUP SERVER", "removes a slave", changing(ChangeGroup::REMOVE)},
+    {"remove", "GROUP SERVER", "removes a slave",
+     showing_text(ask_change<ChangeGroup::REMOVE>)},
     {"domain", "GROUP", "gives a group a GTID domain of its own",
-     changing(ChangeGroup::OWN_DOMAIN)}};
+     showing_text(ask_change<ChangeGroup::OWN_DOMAIN>)}};
 }
 
 const actions& all_actions() {
   static const auto all = [] {
     auto result = group_actions();
-    for (auto&& each : std::vector<actions>{
-           // One line for each folder.
-           keeper_actions(),
-           advice_actions(),
-           move_actions(),
-         })
+    for (auto&& each :
+         std::vector<actions>{keeper_actions(), advice_actions(), move_actions()})
       std::ranges::move(each, std::back_inserter(result));
     return result;
   }();
@@ -283,7 +248,7 @@ error run_sql(
       fallback = &each;
     else if (each.name == name && each.takes(x))
       return each.run(in, x, to);
-    if (std::ranges::count(names, each.name) == 0)
+    if (!has_element(names, each.name))
       names.push_back(each.name);
   }
   if (fallback != nullptr)

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/statement_parts.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/sql/supervisor/domains.hpp"
 
 #include <algorithm>
@@ -50,8 +51,7 @@ std::string limit_lock_waits(const order_context& in) {
 std::string binlog_request(const binlog_place& place) {
   const auto offset = std::min<std::uint64_t>(place.offset, 0xffff'ffffU);
   auto result = std::string{"\x12"};
-  for (const auto shift : {0U, 8U, 16U, 24U})
-    result += static_cast<char>((offset >> shift) & 0xffU);
+  append_little_endian(result, offset, 4);
   return result + std::string{1, 0, 0, 0, 0, 0} + place.file;
 }
 
@@ -113,11 +113,6 @@ std::string replication_failure(const sql_row& slave) {
   constexpr auto bytes_max = std::size_t{300};
   const auto text = value_of(slave, "Last_SQL_Error");
   return (text.empty() ? value_of(slave, "Last_IO_Error") : text).substr(0, bytes_max);
-}
-
-bool has_one_of(std::string_view text, std::initializer_list<std::string_view> words) {
-  return std::ranges::any_of(
-    words, [text](std::string_view x) { return text.find(x) != std::string_view::npos; });
 }
 
 } // namespace troupe::sql

@@ -49,7 +49,4 @@ void correct_settings(const server_command& x, sql_script& out);
 /// The beginning of the last error of replication.
 [[nodiscard]] std::string replication_failure(const sql_row& slave);
 
-[[nodiscard]] bool
-has_one_of(std::string_view text, std::initializer_list<std::string_view> words);
-
 } // namespace troupe::sql

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/statements.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/supervisor/mysql_statements.hpp"
 #include "router/sql/supervisor/statement_parts.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
@@ -102,7 +103,8 @@ void read_obstacle(const sql_row& slave, member_info& out) {
   out.failure = replication_failure(slave);
   const auto sql_number = number_of<int>(slave, "Last_SQL_Errno").value_or(0);
   if (!out.receives && number_of<int>(slave, "Last_IO_Errno") == fatal_master_error)
-    out.obstacle = has_one_of(io_error, {"purged", "Could not find GTID state"})
+    out.obstacle = has_substring(io_error, "purged")
+                       || has_substring(io_error, "Could not find GTID state")
                      ? sql::obstacle::purged
                      : sql::obstacle::diverged;
   else if (!out.applies && sql_number == out_of_order)
