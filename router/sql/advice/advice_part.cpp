@@ -1,9 +1,14 @@
+#include "router/data/catalog_access.hpp"
 #include "router/sql/advice/overlay.hpp"
 #include "router/sql/advice/parts.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/keeper_actor.hpp"
+#include "router/sql/map/map_wire.hpp"
 #include "router/sql/protocol/config.hpp"
 
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::sql {
 
@@ -11,6 +16,36 @@ namespace {
 
 using sql::v1::SqlBasisQuery;
 using sql::v1::SqlOverlayQuery;
+
+void answer_overlay(
+  const parts::rpc_context& in, const SqlOverlayQuery& x,
+  const parts::answer<SqlOverlayQuery>& to) {
+  if (forward_to_keeper(in, x, to))
+    return;
+  if (x.slots() > slots_max)
+    return to.fail(
+      fail(ec::invalid_argument, fmt::format("there can be {} slots", slots_max)));
+  auto names = std::vector<std::string>{};
+  for (const auto& each : x.tables())
+    names.push_back(each.name());
+  const auto answer = [x, to](database_description found) {
+    const auto notes = lay_sql_tables(found.map, x, found.tables);
+    if (!notes)
+      return to.fail(notes.error());
+    auto reply = SqlOverlayQuery::Reply{};
+    reply.set_map(print_sql_map(found.map));
+    reply.set_is_mysql(found.is_mysql);
+    reply.set_server_version(found.server_version);
+    for (const auto& [group, why] : found.silent_groups)
+      reply.add_notes(shown_line(fmt::format(
+        "The group {} has not told its databases and tables: {}.", group,
+        sentence_of(why))));
+    for (const auto& note : *notes)
+      reply.add_notes(shown_line(note));
+    to(std::move(reply));
+  };
+  ask_description(in, x.database(), names, router::or_fail(to, answer));
+}
 
 void answer_basis(
   const parts::rpc_context& in, const SqlBasisQuery& x,
@@ -33,7 +68,7 @@ parts::part sql_advice_part() {
     .stage = parts::part_stage::member,
     .needs = {"sql-keeper"},
     .rpcs
-    = {parts::for_viewers(parts::answering(answer_basis)), parts::for_viewers(task_query<SqlOverlayQuery>(overlay_sql_map))},
+    = {parts::for_viewers(parts::answering(answer_basis)), parts::for_viewers(parts::answering(answer_overlay))},
   };
 }
 

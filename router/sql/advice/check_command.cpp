@@ -5,7 +5,6 @@
 #include "router/sql/advice/basis_wire.hpp"
 #include "router/sql/advice/commands.hpp"
 #include "router/sql/advice/tally.hpp"
-#include "router/sql/keeper/world.hpp"
 
 #include <algorithm>
 #include <cerrno>

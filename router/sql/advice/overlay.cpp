@@ -1,9 +1,7 @@
 #include "router/sql/advice/overlay.hpp"
 
 #include "router/sql/advice/basis_wire.hpp"
-#include "router/sql/keeper/world.hpp"
 #include "router/sql/map/map_wire.hpp"
-#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -46,28 +44,9 @@ std::optional<sql_error> judge_definition(
     {database, {table}, "", {}, {{table, x}}, [](const std::string&) { return false; }});
 }
 
-/// Adds the databases of a group to the map. If it has the one in question, reads its tables.
-void survey_group(
-  sql::world& world, const std::string& group, const SqlOverlayQuery& x,
-  sharding_map& map, sql_definitions& found, SqlOverlayQuery::Reply& reply) {
-  const auto link = world.connect(group);
-  for (const auto& name : databases_at(*link))
-    map.groups.emplace(name, group);
-  const auto is_home = map.group_of(x.database()) == group;
-  if (is_home || reply.server_version() == 0) {
-    reply.set_is_mysql(link->server().is_mysql);
-    reply.set_server_version(version_number(link->server().version));
-  }
-  auto names = std::vector<std::string>{};
-  for (const auto& each : x.tables())
-    names.push_back(each.name());
-  if (is_home && !names.empty())
-    found = read_sql_definitions(*link, x.database(), names);
-}
-
 } // namespace
 
-std::vector<std::string> lay_sql_tables(
+expected<std::vector<std::string>> lay_sql_tables(
   sharding_map& map, const SqlOverlayQuery& x, const sql_definitions& found) {
   auto notes = std::vector<std::string>{};
   if (x.tables().empty() && map.find(x.database()) == nullptr)
@@ -89,10 +68,11 @@ std::vector<std::string> lay_sql_tables(
     }
     layout.columns = definition->second.routed_columns();
     if (!each.key().empty() && layout.column(each.key()) == nullptr)
-      sql_throw(
+      return fail(
         ec::invalid_argument,
+        fmt::format(
 
-        "the table {}.{} has no column '{}'", x.database(), each.name(), each.key());
+          "the table {}.{} has no column '{}'", x.database(), each.name(), each.key()));
   }
   for (const auto& [name, definition] : found) {
     if (!database.tables.contains(name))
@@ -109,31 +89,6 @@ std::vector<std::string> lay_sql_tables(
       }
   }
   return notes;
-}
-
-SqlOverlayQuery::Reply overlay_sql_map(sql::world& world, const SqlOverlayQuery& x) {
-  if (x.slots() > slots_max)
-    sql_throw(ec::invalid_argument, "there can be {} slots", slots_max);
-  auto reply = SqlOverlayQuery::Reply{};
-  auto map = current_map(world);
-  auto found = sql_definitions{};
-  auto groups = std::vector<std::string>{};
-  auto surveys = std::vector<std::function<void()>>{};
-  for (const auto& each : world.groups()) {
-    groups.push_back(each.first);
-    surveys.emplace_back(
-      [&, group = each.first] { survey_group(world, group, x, map, found, reply); });
-  }
-  const auto failures = world.side_by_side(std::move(surveys));
-  for (std::size_t i = 0; i < failures.size(); ++i)
-    if (failures[i])
-      reply.add_notes(shown_line(fmt::format(
-        "The group {} has not told its databases and tables: {}.", groups.at(i),
-        sentence_of(failures[i]))));
-  for (const auto& note : lay_sql_tables(map, x, found))
-    reply.add_notes(shown_line(note));
-  reply.set_map(print_sql_map(map));
-  return reply;
 }
 
 } // namespace troupe::sql

@@ -41,4 +41,8 @@ showing_text(expected<Query> (*ask)(const parts::invocation&)) {
     });
 }
 
+/// Makes any bytes one line of UTF-8. After `characters_max`, it ends with "...".
+[[nodiscard]] std::string
+shown_line(std::string_view text, std::size_t characters_max = std::string_view::npos);
+
 } // namespace troupe::sql

@@ -228,4 +228,32 @@ bool is_varying(std::string_view expression) {
   return false;
 }
 
+database_description describe_database(
+  sql::world& world, const std::string& database,
+  const std::vector<std::string>& tables) {
+  auto result = database_description{current_map(world)};
+  auto groups = std::vector<std::string>{};
+  auto surveys = std::vector<std::function<void()>>{};
+  for (const auto& each : world.groups()) {
+    groups.push_back(each.first);
+    surveys.emplace_back([&, group = each.first] {
+      const auto link = world.connect(group);
+      for (const auto& name : databases_at(*link))
+        result.map.groups.emplace(name, group);
+      const auto is_home = result.map.group_of(database) == group;
+      if (is_home || result.server_version == 0) {
+        result.is_mysql = link->server().is_mysql;
+        result.server_version = version_number(link->server().version);
+      }
+      if (is_home && !tables.empty())
+        result.tables = read_sql_definitions(*link, database, tables);
+    });
+  }
+  const auto failures = world.side_by_side(std::move(surveys));
+  for (std::size_t i = 0; i < failures.size(); ++i)
+    if (failures[i])
+      result.silent_groups[groups.at(i)] = failures[i];
+  return result;
+}
+
 } // namespace troupe::sql

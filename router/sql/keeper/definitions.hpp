@@ -85,6 +85,19 @@ sql_has_rows(server_link& link, const std::string& schema, const std::string& ta
 /// Whether a default, as information_schema has it, may have another value each time.
 [[nodiscard]] bool is_varying(std::string_view expression);
 
+/// What the servers know about one database, for `sql explain` and `sql check FILE`.
+struct database_description {
+  sharding_map map{}; ///< It also has the group of each ordinary database.
+  sql_definitions tables{};
+  bool is_mysql = false;
+  std::uint32_t server_version = 0; ///< 0: unknown.
+  std::map<std::string, error> silent_groups{};
+};
+
+/// Asks all groups for their databases, and the group of `database` for `tables`.
+[[nodiscard]] database_description describe_database(
+  sql::world& world, const std::string& database, const std::vector<std::string>& tables);
+
 // -- rules
 
 struct change_of_tables {

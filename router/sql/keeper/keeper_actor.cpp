@@ -468,4 +468,14 @@ void ask_sql_keeper(
       });
 }
 
+void ask_description(
+  const parts::rpc_context& in, const std::string& database,
+  const std::vector<std::string>& tables,
+  const parts::receiver<database_description>& done) {
+  const auto result = std::make_shared<database_description>();
+  ask_sql_keeper(
+    in, [=](sql::world& world) { *result = describe_database(world, database, tables); },
+    [=](const error& why) { return why ? done(why) : done(std::move(*result)); });
+}
+
 } // namespace troupe::sql

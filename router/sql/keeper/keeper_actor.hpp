@@ -11,6 +11,7 @@
 #include "router/data/catalog_access.hpp"
 #include "router/data/messages.hpp"
 #include "router/sql/keeper/channel.hpp"
+#include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/world.hpp"
 
 #include <cstdint>
@@ -66,6 +67,12 @@ find_sql_keeper(const parts::rpc_context& in);
 void ask_sql_keeper(
   const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done);
+
+/// Runs `describe_database` in that way, for code that is no task.
+void ask_description(
+  const parts::rpc_context& in, const std::string& database,
+  const std::vector<std::string>& tables,
+  const parts::receiver<database_description>& done);
 
 /// Passes an rpc on to the catalog's master. Returns false if that is this node.
 template <class Query>

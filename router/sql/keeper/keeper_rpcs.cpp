@@ -2,6 +2,7 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/adoption.hpp"
 #include "router/sql/keeper/check.hpp"
 #include "router/sql/keeper/fit.hpp"

@@ -1,7 +1,6 @@
 #include "router/sql/keeper/world.hpp"
 
 #include "actors/base/backoff.hpp"
-#include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/map/map_wire.hpp"
@@ -186,23 +185,6 @@ std::vector<std::string> databases_at(server_link& link) {
   for (auto& row : link.run("SHOW DATABASES"))
     if (auto& x = row.at(0); !is_sql_server_database(x) && !x.starts_with("#mysql50#"))
       result.push_back(std::move(x));
-  return result;
-}
-
-std::string shown_line(std::string_view text, std::size_t characters_max) {
-  auto result = std::string{};
-  for (text = without_spaces(text); !text.empty(); --characters_max) {
-    if (characters_max == 0)
-      return result + "...";
-    const auto size = utf8_size(text);
-    if (size == 0)
-      result += '?';
-    else if (static_cast<unsigned char>(text.front()) < ' ')
-      result += ' ';
-    else
-      result += text.substr(0, size);
-    text.remove_prefix(std::max<std::size_t>(size, 1));
-  }
   return result;
 }
 

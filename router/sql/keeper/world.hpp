@@ -197,10 +197,6 @@ T sql_value_of(expected<T> x) {
 /// A text as a literal, for the session of a `server_link`.
 [[nodiscard]] std::string quoted_text(std::string_view text);
 
-/// Makes any bytes one line of UTF-8. After `characters_max`, it ends with "...".
-[[nodiscard]] std::string
-shown_line(std::string_view text, std::size_t characters_max = std::string_view::npos);
-
 /// 0 if the text is no number.
 [[nodiscard]] std::uint64_t count_in(std::string_view text);
 

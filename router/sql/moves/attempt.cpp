@@ -1,5 +1,6 @@
 #include "router/sql/moves/attempt.hpp"
 
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/marks.hpp"
 #include "router/sql/moves/move_wire.hpp"
 

@@ -23,7 +23,7 @@ SqlBasisQuery::Reply basis_for(const parts::invocation& x) {
   REQUIRE(question);
   auto map = sharding_map{};
   auto result = SqlBasisQuery::Reply{};
-  for (const auto& note : lay_sql_tables(map, question->overlay(), {}))
+  for (const auto& note : sql_value_of(lay_sql_tables(map, question->overlay(), {})))
     result.mutable_overlay()->add_notes(note);
   result.mutable_overlay()->set_map(print_sql_map(map));
   result.set_merge_bytes_max(1 << 20);
@@ -87,15 +87,20 @@ TEST_CASE("sql check: a definition that cannot be split is named") {
   auto question = log_query(check_of("log"))->overlay();
   auto orders = sql::definition{.columns = {{{"user_id"}}, {{"mail"}}}};
   auto map = sharding_map{};
-  CHECK(has(lay_sql_tables(map, question, {{"orders", orders}}).at(0), "Use an integer"));
+  CHECK(has(
+    sql_value_of(lay_sql_tables(map, question, {{"orders", orders}})).at(0),
+    "Use an integer"));
   orders.columns[0].routed.what = table_column::kind::integer;
-  CHECK(lay_sql_tables(map, question, {{"orders", orders}}).empty());
+  CHECK(sql_value_of(lay_sql_tables(map, question, {{"orders", orders}})).empty());
   orders.unique_indexes["by_mail"] = {"mail"};
-  CHECK(has(lay_sql_tables(map, question, {{"orders", orders}}).at(0), "'by_mail'"));
+  CHECK(has(
+    sql_value_of(lay_sql_tables(map, question, {{"orders", orders}})).at(0),
+    "'by_mail'"));
   question.mutable_tables(0)->set_key("user");
   CHECK(
     sql_attempt([&] {
-      static_cast<void>(lay_sql_tables(map, question, {{"orders", orders}}));
+      static_cast<void>(
+        sql_value_of(lay_sql_tables(map, question, {{"orders", orders}})));
     })
     == ec::invalid_argument);
 }
