@@ -2,7 +2,6 @@ troupe_library(NAME router_sql_advice
   LEVEL 1
   SOURCES
     query_log.cpp
-    script.cpp
     tally.cpp
     verdict.cpp
   COLD
@@ -11,5 +10,4 @@ troupe_library(NAME router_sql_advice
     basis_wire.cpp
     check_command.cpp
     explain_command.cpp
-    overlay.cpp
   DEPS troupe::router_sql_keeper troupe::router_sql_port ZLIB::ZLIB)

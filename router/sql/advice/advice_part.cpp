@@ -1,9 +1,9 @@
 #include "router/data/catalog_access.hpp"
-#include "router/sql/advice/overlay.hpp"
-#include "router/sql/advice/parts.hpp"
+#include "router/sql/advice/basis_wire.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/keeper_actor.hpp"
 #include "router/sql/map/map_wire.hpp"
+#include "router/sql/port/parts.hpp"
 #include "router/sql/protocol/config.hpp"
 
 #include <utility>

@@ -4,15 +4,23 @@
 #include "actors/base/error.hpp"
 #include "router/sql/advice/advice.pb.h"
 #include "router/sql/advice/verdict.hpp"
+#include "router/sql/keeper/definitions.hpp"
 
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::sql {
 
 /// Fails with ec::malformed.
 [[nodiscard]] expected<advice_basis>
 read_sql_basis(const sql::v1::SqlBasisQuery::Reply& x, std::string database);
+
+/// Adds the tables of `x`, which nobody has split yet, to `map`. Returns sentences on what it had
+/// to assume, and on definitions that would be refused. Fails if a key is no column.
+/// @param found the definitions of those tables that a server has.
+[[nodiscard]] expected<std::vector<std::string>> lay_sql_tables(
+  sharding_map& map, const sql::v1::SqlOverlayQuery& x, const sql_definitions& found);
 
 } // namespace troupe::sql

@@ -16,7 +16,6 @@ troupe_library(NAME router_sql_keeper
     keeper_actor.cpp
     keeper_commands.cpp
     keeper_part.cpp
-    keeper_rpcs.cpp
     layout.cpp
     link_io.cpp
     marks.cpp

@@ -6,6 +6,7 @@
 
 #include "actors/parts/command.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,5 +45,15 @@ showing_text(expected<Query> (*ask)(const parts::invocation&)) {
 /// Makes any bytes one line of UTF-8. After `characters_max`, it ends with "...".
 [[nodiscard]] std::string
 shown_line(std::string_view text, std::size_t characters_max = std::string_view::npos);
+
+/// The actions of router/sql/moves.
+[[nodiscard]] std::vector<action> move_actions();
+
+[[nodiscard]] std::vector<action> keeper_actions();
+
+/// Calls `done` with a sentence for each job that has stopped. With none, if the keeper does
+/// not answer.
+void ask_stopped_sql_jobs(
+  const parts::rpc_context& in, std::function<void(std::vector<std::string>)> done);
 
 } // namespace troupe::sql

@@ -1,7 +1,7 @@
-#include "router/sql/keeper/ids.hpp"
+#include "router/sql/port/ids.hpp"
 
 #include "router/sql/keeper/definitions.hpp"
-#include "router/sql/port/ids.hpp"
+#include "router/sql/keeper/work.hpp"
 
 #include <algorithm>
 #include <limits>

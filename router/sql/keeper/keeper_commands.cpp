@@ -1,7 +1,6 @@
-#include "router/sql/keeper/keeper_commands.hpp"
-
 #include "actors/base/config_value.hpp"
 #include "actors/base/text.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/keeper.pb.h"
 #include "router/sql/map/map.hpp"
 

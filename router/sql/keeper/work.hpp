@@ -4,6 +4,7 @@
 
 #include "router/sql/keeper/grants.hpp"
 #include "router/sql/keeper/job.hpp"
+#include "router/sql/port/keeper_messages.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -131,5 +132,27 @@ std::uint64_t take_sql_ids(
 /// The name of a unique index that no server can enforce, because it has only the id. Or empty.
 [[nodiscard]] std::string
 index_across_slots(sql::links& links, const spread& x, const std::string& table);
+
+/// Gives ports their blocks of ids, and admits the ids that programs give themselves.
+///
+/// A server sees duplicates only within one slot. So a given id needs the word of each port that it
+/// will not write the id elsewhere, and is then looked up in the other slots. An id above the
+/// counter needs neither. docs/internals/sql-port.md has the reasoning.
+/// Each keeper has one allocator for each table.
+class id_allocator {
+public:
+  /// As `TakeSqlIds`.
+  [[nodiscard]] keeper_reply take(sql::world& world, const id_wish& x);
+
+private:
+  struct finder;
+
+  void find_rows(
+    sql::world& world, const sharding_map& map, const id_wish& x, keeper_reply& reply);
+
+  std::weak_ptr<finder> finder_;
+  std::string index_; // The unique one that has only the id, unless that is the key.
+  std::uint64_t map_version_ = 0; // At which `index_` was read.
+};
 
 } // namespace troupe::sql

@@ -3,11 +3,7 @@ troupe_library(NAME router_sql_moves LEVEL 1
     binlog.cpp
     tables.cpp
   COLD
-    attempt.cpp
-    config.cpp
     fence.cpp
-    move.cpp
-    move_commands.cpp
     move_wire.cpp
     mover.cpp
     moves.proto
@@ -15,6 +11,5 @@ troupe_library(NAME router_sql_moves LEVEL 1
     objects.cpp
     obstacles.cpp
     requests.cpp
-    target.cpp
     transfer.cpp
   DEPS troupe::router_sql_keeper ZLIB::ZLIB)

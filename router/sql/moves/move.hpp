@@ -2,8 +2,11 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/sql/keeper/world.hpp"
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,5 +59,22 @@ struct sql_move {
 inline constexpr auto archive_prefix = std::string_view{"troupe_moved_"};
 
 [[nodiscard]] std::string_view to_string(sql_move::phase x);
+
+// -- the entries `sql-move/<id>` of the catalog
+
+[[nodiscard]] std::string move_key(std::uint64_t id);
+
+/// None if the value is malformed.
+[[nodiscard]] std::optional<sql_move> read_sql_move(std::string_view value);
+[[nodiscard]] std::string print_sql_move(const sql_move& x);
+
+/// The oldest first. Throws ec::malformed.
+[[nodiscard]] std::vector<sql_move> all_moves(sql::world& world);
+
+/// As `sql_change_map`, for one move. Throws ec::not_found if its entry is gone.
+sql_move change_move(
+  sql::world& world, std::uint64_t id, const std::function<void(sql_move&)>& change);
+
+void forget_move(sql::world& world, std::uint64_t id);
 
 } // namespace troupe::sql

@@ -1,7 +1,7 @@
-#include "router/sql/moves/move_wire.hpp"
-
+#include "router/sql/moves/move.hpp"
 #include "router/sql/moves/moves.pb.h"
 
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -102,6 +102,17 @@ sql_move change_move(
 
 void forget_move(sql::world& world, std::uint64_t id) {
   set_entry(world, move_key(id), std::nullopt);
+}
+
+std::string sql_move::archive() const {
+  return std::string{archive_prefix} + std::to_string(id);
+}
+
+std::string_view to_string(sql_move::phase x) {
+  constexpr auto names = std::array<std::string_view, 9>{
+    "waiting",  "copying", "following", "comparing", "switching",
+    "cleaning", "done",    "cancelled", "refused"};
+  return names.at(static_cast<std::size_t>(x));
 }
 
 } // namespace troupe::sql

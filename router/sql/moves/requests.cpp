@@ -2,7 +2,7 @@
 
 #include "actors/base/containers.hpp"
 #include "router/sql/keeper/orders.hpp"
-#include "router/sql/moves/move_wire.hpp"
+#include "router/sql/moves/move.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,8 +1,11 @@
-/// What a mover does at the servers of the two groups. `transfer.hpp` does it in SQL, and
+/// What a mover does at the servers of the two groups. `transfers` does it in SQL, and
 /// tests have a model.
 #pragma once
 
+#include "router/sql/keeper/channel.hpp"
+#include "router/sql/keeper/world.hpp"
 #include "router/sql/map/map.hpp"
+#include "router/sql/moves/config.hpp"
 #include "router/sql/moves/move.hpp"
 
 #include <functional>
@@ -80,5 +83,14 @@ public:
 /// `check_in` often while they wait, and it may throw.
 using move_servers_maker = std::function<std::unique_ptr<move_servers>(
   sql_move& move, std::function<void()> check_in)>;
+
+/// The steps of a move in SQL, for MariaDB and MySQL.
+///
+/// The rows of a snapshot pass through the mover as INSERT statements. Then it reads the
+/// source's binlog from the snapshot's position on (`binlog.hpp`). So the target's master
+/// gets ordinary transactions with GTIDs of its own, which its slaves confirm.
+/// @pre `world` outlives the result, and what that makes.
+[[nodiscard]] move_servers_maker
+transfers(sql::world& world, const move_config& config, channel_opener open);
 
 } // namespace troupe::sql

@@ -8,7 +8,6 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     observed.cpp
     orders.cpp
     outdated.cpp
-    posix_server_work.cpp
     record.cpp
     relay_log.cpp
     requests.cpp
@@ -17,7 +16,6 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     supervisor.cpp
   COLD
     agent_actor.cpp
-    config.cpp
     control_io.cpp
     group_actor.cpp
     group_part.cpp
@@ -29,11 +27,8 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     options_file.cpp
     outages.cpp
     posix_client.cpp
-    posix_mysql_work.cpp
     posix_server.cpp
+    posix_server_work.cpp
     record_wire.cpp
-    server_rpcs.cpp
     sql_commands.cpp
-    statement_parts.cpp
-    tls_certificate.cpp
   DEPS troupe::router_data troupe::router_sql_advice troupe::router_sql_moves OpenSSL::Crypto)

@@ -1,25 +1,34 @@
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/config_value.hpp"
+#include "actors/base/error.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "cluster/founding/identity_store.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "router/data/catalog_access.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/protocol/config.hpp"
-#include "router/sql/supervisor/config.hpp"
+#include "router/sql/supervisor/agent_actor.hpp"
 #include "router/sql/supervisor/group_rpcs.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 #include "router/sql/supervisor/groups_actor.hpp"
-#include "router/sql/supervisor/parts.hpp"
 #include "router/sql/supervisor/record_wire.hpp"
-#include "router/sql/supervisor/server_rpcs.hpp"
-#include "router/sql/supervisor/sql_commands.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <iterator>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
+
+#include <fmt/format.h>
 
 namespace troupe::sql {
 
@@ -27,6 +36,148 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace sql::v1;
+
+enum class rejoin : std::uint8_t { automatic, manual };
+
+[[nodiscard]] std::string_view to_string(rejoin x);
+
+struct group_config {
+  sql::rejoin rejoin = sql::rejoin::automatic;
+  std::chrono::milliseconds alone_after{10'000};
+  std::chrono::milliseconds drain_max{3'000};
+  byte_size disk_free_min = mib(512);
+  std::string script{};
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
+
+std::string_view to_string(rejoin x) {
+  return x == rejoin::automatic ? "auto" : "manual";
+}
+
+const std::vector<config_key>& group_config::keys() {
+  using c = group_config;
+  constexpr auto key = config_section<c>{"sql"};
+  static const auto result = std::vector{
+    key.choice(
+      "rejoin", &c::rejoin, {sql::rejoin::automatic, sql::rejoin::manual},
+      "What happens to a master that has failed and returns. With `auto` it becomes a "
+      "slave. With `manual` it waits for `sql rejoin`, and you can look at it before."),
+    key(
+      "alone_after", &c::alone_after, {0ms, 24h},
+      "How long writes wait when no slave is there to confirm them. Then the master goes "
+      "on alone, and until a slave returns, only the master has the newest writes. 0: they "
+      "wait for ever."),
+    key(
+      "drain_max", &c::drain_max, {0ms, 1min},
+      "How long a planned switch of the master waits for transactions in progress."),
+    key(
+      "disk_free_min", &c::disk_free_min, {kib(0), gib(1024)},
+      "If a master has less room on its disk, a slave with twice as much becomes the master. "
+      "Larger leaves more time to free some space. 0 B: the master stays until its disk is "
+      "full."),
+    key(
+      "script", &c::script,
+      "A program that troupe runs on the node of a database server whose role changes: "
+      "SCRIPT GROUP HOST:PORT ROLE EPOCH. The role is `master` or `slave`. For virtual "
+      "addresses and DNS.")};
+  return result;
+}
+
+// -- rpcs about a server, which the node on its machine answers
+
+/// Asks the node with this name.
+template <class Query>
+void pass_on(
+  const parts::rpc_context& in, const std::string& name, const Query& x,
+  const parts::answer<Query>& to) {
+  const auto map = in.get<const router::snapshot_cell*>()->read()->map;
+  for (const auto& [id, node] : map->nodes())
+    if (node.name.value() == name && node.present)
+      return cluster::ask_peer(in, id, x, in.deadline, router::or_fail(to, to));
+  const auto is_known = std::ranges::any_of(
+    map->nodes(), [&name](const auto& each) { return each.second.name.value() == name; });
+  to.fail(fail(
+    ec::unreachable,
+    fmt::format(
+      "the node {} is not there; {}see 'members'", name,
+      is_known ? "" : "a server is named by its node, as in n1:3307; ")));
+}
+
+/// Sends a message to the agent of `node`. If that is another one, it gets the question.
+template <class Query, class Message, class Found>
+void ask_agent(
+  const parts::rpc_context& in, const std::string& node, const Query& x,
+  const parts::answer<Query>& to, Message message, Found found) {
+  if (node != in.get<cluster::stored_identity>().name.value())
+    return pass_on(in, node, x, to);
+  in.request<agent_actor>(to, std::move(message), std::move(found));
+}
+
+void inspect(
+  const parts::rpc_context& in, const InspectServer& x,
+  const parts::answer<InspectServer>& to) {
+  ask_agent(
+    in, x.node(), x, to, sql_inspect{static_cast<std::uint16_t>(x.port())},
+    [to](const instance& found) {
+      auto reply = InspectServer::Reply{};
+      to_wire(found.process, *reply.mutable_process());
+      reply.set_id(found.id);
+      reply.set_version(found.version);
+      reply.set_report_host(found.report_host);
+      reply.set_report_port(found.report_port);
+      reply.set_databases(found.databases);
+      reply.set_runs_events(found.runs_events);
+      reply.set_uncopyable(found.uncopyable);
+      reply.set_position(found.position);
+      reply.set_supervisor(found.supervisor);
+      to(std::move(reply));
+    });
+}
+
+void work(
+  const parts::rpc_context& in, const WorkOnServer& x,
+  const parts::answer<WorkOnServer>& to) {
+  ask_agent(
+    in, x.on().node(), x, to,
+    sql_work{
+      x.ticket(), x.term(), static_cast<sql_job_kind>(x.job() % mysql_jobs),
+      from_wire(x.on()), from_wire(x.from()), x.domain()},
+    [to](const work_state& state) {
+      auto reply = WorkOnServer::Reply{};
+      reply.set_done(state.is_done);
+      to(std::move(reply));
+    });
+}
+
+void answer_copy(
+  const parts::rpc_context& in, const ReadCopy& x, const parts::answer<ReadCopy>& to) {
+  ask_agent(
+    in, x.node(), x, to, copy_read{x.ticket(), x.number(), from_wire(x.from())},
+    [to](sql_copy_part& part) {
+      auto reply = ReadCopy::Reply{};
+      reply.set_part(std::move(part.bytes));
+      to(std::move(reply));
+    });
+}
+
+void measure(
+  const parts::rpc_context& in, const MeasureDisk& x,
+  const parts::answer<MeasureDisk>& to) {
+  ask_agent(
+    in, x.node(), x, to, sql_measure{from_wire(x.of())}, [to](const sql_disk& disk) {
+      auto reply = MeasureDisk::Reply{};
+      reply.set_free_bytes(disk.free_bytes);
+      to(std::move(reply));
+    });
+}
+
+std::vector<parts::rpc> server_rpcs() {
+  return {
+    parts::answering(inspect), parts::among_nodes(parts::answering(work)),
+    parts::among_nodes(parts::answering(answer_copy)),
+    parts::among_nodes(parts::answering(measure))};
+}
 
 constexpr auto work_deadline = duration{5s};
 

@@ -1,6 +1,7 @@
 /// The questions about groups of database servers.
 #pragma once
 
+#include "actors/parts/command.hpp"
 #include "actors/parts/rpc.hpp"
 
 #include <vector>
@@ -8,5 +9,7 @@
 namespace troupe::sql {
 
 [[nodiscard]] std::vector<parts::rpc> group_rpcs();
+
+[[nodiscard]] parts::command sql_command();
 
 } // namespace troupe::sql

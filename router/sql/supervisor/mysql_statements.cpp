@@ -1,7 +1,7 @@
 #include "router/sql/supervisor/mysql_statements.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/sql/supervisor/statement_parts.hpp"
+#include "router/sql/supervisor/statements.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
 #include <chrono>

@@ -42,4 +42,11 @@ options_text(sql_dialect dialect, const options_place& place, const options& x);
 /// `text` with the line that includes the options. Unchanged if it has that line.
 [[nodiscard]] std::string with_include(std::string text, const options_place& place);
 
+/// The name of its file, in the data directory of the server.
+inline constexpr auto certificate_file = std::string_view{"troupe-tls.pem"};
+
+/// Whether the operator has decided about TLS: by a certificate, or by switching it off.
+/// @param options one in each line, as `my_print_defaults` prints them.
+[[nodiscard]] bool has_own_tls(std::string_view options);
+
 } // namespace troupe::sql

@@ -4,12 +4,13 @@
 #include "actors/base/posix_folder.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/posix_program.hpp"
+#include "router/sql/protocol/certificate.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/mysql_statements.hpp"
+#include "router/sql/supervisor/options_file.hpp"
 #include "router/sql/supervisor/posix_client.hpp"
 #include "router/sql/supervisor/statements.hpp"
-#include "router/sql/supervisor/tls_certificate.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -75,4 +75,19 @@ private:
   std::unique_ptr<actors::memory_descriptor> errors_;
 };
 
+// -- the jobs that differ for MySQL
+
+[[nodiscard]] error
+install_mysql(const member& on, std::uint32_t domain, const sql::owner& owner);
+
+/// Applies the complete transactions in the relay log of a server that was restarted.
+[[nodiscard]] error replay_mysql(const member& on, std::uint32_t domain);
+
+/// Fails if a copy of this server would lack rows.
+[[nodiscard]] error check_mysql_donor(const process& x);
+
+/// Erases the data of the server, which then fetches those of `from` by itself.
+[[nodiscard]] error clone_mysql(
+  const member& on, const member& from, std::uint32_t domain, const sql::owner& owner);
+
 } // namespace troupe::sql

@@ -1,14 +1,11 @@
-#include "router/sql/supervisor/sql_commands.hpp"
-
 #include "actors/base/containers.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/view.hpp"
 #include "router/sql/advice/commands.hpp"
 #include "router/sql/keeper/action.hpp"
-#include "router/sql/keeper/keeper_commands.hpp"
-#include "router/sql/moves/parts.hpp"
 #include "router/sql/protocol/admin.pb.h"
 #include "router/sql/protocol/config.hpp"
+#include "router/sql/supervisor/group_rpcs.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 
 #include <algorithm>

@@ -1,6 +1,5 @@
 #include "router/sql/advice/basis_wire.hpp"
 #include "router/sql/advice/commands.hpp"
-#include "router/sql/advice/overlay.hpp"
 #include "router/sql/keeper/world.hpp"
 #include "router/sql/map/map_wire.hpp"
 #include "tests/support/source_path.hpp"

@@ -1,7 +1,7 @@
 #include "tests/router/sql/moves/move_model.hpp"
 
 #include "router/sql/map/map_wire.hpp"
-#include "router/sql/moves/move_wire.hpp"
+#include "router/sql/moves/move.hpp"
 #include "router/sql/moves/mover.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-#include "router/sql/moves/move_wire.hpp"
+#include "router/sql/moves/move.hpp"
 #include "router/sql/moves/requests.hpp"
 #include "tests/router/sql/moves/move_model.hpp"
 
