@@ -20,7 +20,7 @@ troupe_library(NAME router_sql_keeper
     link_io.cpp
     marks.cpp
     nodes_wire.cpp
-    orders.cpp
+    requests.cpp
     rules.cpp
     tasks.cpp
     work.cpp

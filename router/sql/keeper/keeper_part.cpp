@@ -7,7 +7,7 @@
 #include "router/sql/keeper/keeper.pb.h"
 #include "router/sql/keeper/keeper_actor.hpp"
 #include "router/sql/keeper/nodes_wire.hpp"
-#include "router/sql/keeper/orders.hpp"
+#include "router/sql/keeper/requests.hpp"
 #include "router/sql/keeper/work.hpp"
 #include "router/sql/port/keeper_wire.hpp"
 #include "router/sql/port/parts.hpp"

@@ -1,7 +1,7 @@
 #include "router/sql/moves/requests.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/sql/keeper/orders.hpp"
+#include "router/sql/keeper/requests.hpp"
 #include "router/sql/moves/move.hpp"
 
 #include <algorithm>

@@ -1,16 +1,16 @@
 troupe_library(NAME router_sql_supervisor LEVEL 1
   SOURCES
-    choice.cpp
     domains.cpp
+    failover.cpp
     global_settings.cpp
     holders.cpp
-    next_orders.cpp
+    next_commands.cpp
     observed.cpp
-    orders.cpp
     outdated.cpp
     record.cpp
     relay_log.cpp
     requests.cpp
+    server_command.cpp
     statements.cpp
     stored_programs.cpp
     supervisor.cpp

@@ -7,9 +7,9 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
-#include "router/sql/supervisor/orders.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/posix_server_work.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 
 #include <cstdint>
 #include <functional>

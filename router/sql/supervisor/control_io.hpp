@@ -14,7 +14,7 @@
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/port/server_tls_io.hpp"
 #include "router/sql/protocol/account.hpp"
-#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
 #include <deque>

@@ -48,7 +48,7 @@ kept_holders(const observed_group& in, const record& x, time_point now);
 /// Whether the master should accept writes without a slave.
 [[nodiscard]] bool wants_alone(const observed_group& in, const record& x, time_point now);
 
-// -- choice.cpp: a switch of the master
+// -- failover.cpp: a switch of the master
 
 /// Begins a failover, because the master does not answer or has been restarted.
 void replace_master(const observed_group& in, record& next, time_point now);
@@ -88,7 +88,7 @@ void find_master(const observed_group& in, record& next, time_point now);
 void take_master(
   const observed_group& in, record& next, sql_server_id id, bool accepts_loss);
 
-// -- next_orders.cpp: the steps that bring each server to its role
+// -- next_commands.cpp: the steps that bring each server to its role
 
 /// Returns the next command for a server, or none if nothing has to change.
 [[nodiscard]] std::optional<server_command>

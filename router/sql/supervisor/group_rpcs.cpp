@@ -1,5 +1,3 @@
-#include "router/sql/supervisor/group_rpcs.hpp"
-
 #include "actors/base/config_value.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/data/catalog_access.hpp"
@@ -7,6 +5,7 @@
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/supervisor/admin.hpp"
 #include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 #include "router/sql/supervisor/groups_actor.hpp"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "router/sql/protocol/table.hpp"
-#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
 #include <string>

@@ -5,8 +5,8 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
-#include "router/sql/supervisor/orders.hpp"
 #include "router/sql/supervisor/record.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -4,8 +4,8 @@
 
 #include "actors/base/error.hpp"
 #include "actors/os/posix_program.hpp"
-#include "router/sql/supervisor/orders.hpp"
 #include "router/sql/supervisor/record.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -5,7 +5,7 @@
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/admin.pb.h"
 #include "router/sql/protocol/config.hpp"
-#include "router/sql/supervisor/group_rpcs.hpp"
+#include "router/sql/supervisor/admin.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "router/sql/protocol/table.hpp"
-#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 
 #include <cstdint>
 #include <initializer_list>

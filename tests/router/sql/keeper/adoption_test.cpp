@@ -1,6 +1,6 @@
 #include "router/data/entry_kinds.hpp"
 #include "router/sql/keeper/adoption.hpp"
-#include "router/sql/keeper/orders.hpp"
+#include "router/sql/keeper/requests.hpp"
 #include "router/sql/map/map_wire.hpp"
 #include "tests/router/sql/keeper/world_model.hpp"
 

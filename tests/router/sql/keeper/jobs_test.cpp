@@ -1,6 +1,6 @@
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/jobs.hpp"
-#include "router/sql/keeper/orders.hpp"
+#include "router/sql/keeper/requests.hpp"
 #include "tests/router/sql/keeper/world_model.hpp"
 
 #include <algorithm>

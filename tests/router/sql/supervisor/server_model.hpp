@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 
 #include <array>
 

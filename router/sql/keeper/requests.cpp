@@ -1,4 +1,4 @@
-#include "router/sql/keeper/orders.hpp"
+#include "router/sql/keeper/requests.hpp"
 
 #include "router/sql/keeper/adoption.hpp"
 #include "router/sql/keeper/definitions.hpp"
