@@ -14,8 +14,8 @@ namespace troupe::sql {
 
 namespace {
 
-using sql::v1::SqlBasisQuery;
-using sql::v1::SqlOverlayQuery;
+using v1::SqlBasisQuery;
+using v1::SqlOverlayQuery;
 
 void answer_overlay(
   const parts::rpc_context& in, const SqlOverlayQuery& x,
@@ -29,7 +29,7 @@ void answer_overlay(
   for (const auto& each : x.tables())
     names.push_back(each.name());
   const auto answer = [x, to](database_description found) {
-    const auto notes = lay_sql_tables(found.map, x, found.tables);
+    const auto notes = overlay_tables(found.map, x, found.tables);
     if (!notes)
       return to.fail(notes.error());
     auto reply = SqlOverlayQuery::Reply{};

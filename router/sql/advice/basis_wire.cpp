@@ -12,7 +12,7 @@ namespace troupe::sql {
 
 namespace {
 
-using sql::v1::SqlOverlayQuery;
+using v1::SqlOverlayQuery;
 using column_kind = table_column::kind;
 
 constexpr std::uint32_t usual_slots = 32;
@@ -39,14 +39,14 @@ note_on_missing(const std::string& database, const SqlOverlayQuery::Table& x) {
 /// What the keeper would say if the table were created so.
 std::optional<sql_error> judge_definition(
   const sharded_database& database, const std::string& table, const definition& x) {
-  return judge_sql_change(
+  return judge_change(
     {database, {table}, "", {}, {{table, x}}, [](const std::string&) { return false; }});
 }
 
 } // namespace
 
 expected<advice_basis>
-read_sql_basis(const sql::v1::SqlBasisQuery::Reply& x, std::string database) {
+read_basis(const v1::SqlBasisQuery::Reply& x, std::string database) {
   auto map = read_sql_map(x.overlay().map());
   if (!map)
     return map.error();
@@ -61,8 +61,8 @@ read_sql_basis(const sql::v1::SqlBasisQuery::Reply& x, std::string database) {
   return result;
 }
 
-expected<std::vector<std::string>> lay_sql_tables(
-  sharding_map& map, const SqlOverlayQuery& x, const sql_definitions& found) {
+expected<std::vector<std::string>>
+overlay_tables(sharding_map& map, const SqlOverlayQuery& x, const definition_map& found) {
   auto notes = std::vector<std::string>{};
   if (x.tables().empty() && map.find(x.database()) == nullptr)
     return notes;

@@ -15,12 +15,12 @@ namespace troupe::sql {
 
 /// Fails with ec::malformed.
 [[nodiscard]] expected<advice_basis>
-read_sql_basis(const sql::v1::SqlBasisQuery::Reply& x, std::string database);
+read_basis(const v1::SqlBasisQuery::Reply& x, std::string database);
 
 /// Adds the tables of `x`, which nobody has split yet, to `map`. Returns sentences on what it had
 /// to assume, and on definitions that would be refused. Fails if a key is no column.
 /// @param found the definitions of those tables that a server has.
-[[nodiscard]] expected<std::vector<std::string>> lay_sql_tables(
-  sharding_map& map, const sql::v1::SqlOverlayQuery& x, const sql_definitions& found);
+[[nodiscard]] expected<std::vector<std::string>> overlay_tables(
+  sharding_map& map, const v1::SqlOverlayQuery& x, const definition_map& found);
 
 } // namespace troupe::sql

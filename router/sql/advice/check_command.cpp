@@ -19,14 +19,14 @@ namespace troupe::sql {
 
 namespace {
 
-using sql::v1::SqlLogReport;
+using v1::SqlLogReport;
 
 constexpr std::size_t file_at = 1;
 constexpr std::size_t database_at = 2;
 
 // Of each verdict.
 constexpr std::size_t reported_forms_max = 200;
-constexpr auto shown_troubles_max = 10;
+constexpr auto shown_refusals_max = 10;
 constexpr auto shown_forms_max = 3;
 
 constexpr std::size_t shown_form_characters_max = 120;
@@ -41,7 +41,7 @@ error wrong_check(std::string_view what) {
 
 /// `word` is TABLE, TABLE=COLUMN or TABLE=COLUMN:text.
 error add_checked_table(
-  std::string_view word, bool may_be_global, sql::v1::SqlOverlayQuery& to) {
+  std::string_view word, bool may_be_global, v1::SqlOverlayQuery& to) {
   constexpr auto text_mark = std::string_view{":text"};
   auto name = word.substr(0, word.find('='));
   const auto has_key = name.size() < word.size();
@@ -93,7 +93,7 @@ error read_log_file(const std::string& path, log_reader& reader) {
 
 void add_verdicts(const sql::tally& tally, SqlLogReport& to) {
   for (std::size_t i = 0; i < verdict_names.size(); ++i) {
-    const auto verdict = static_cast<sql_verdict>(i);
+    const auto verdict = static_cast<verdict_kind>(i);
     auto& row = *to.add_verdicts();
     row.set_verdict(std::string{to_string(verdict)});
     row.set_count(tally.count(verdict));
@@ -117,7 +117,7 @@ void add_verdicts(const sql::tally& tally, SqlLogReport& to) {
 }
 
 void add_log_notes(const sql::tally& tally, const advice_basis& basis, SqlLogReport& to) {
-  if (to.statements() > 0 && tally.count(sql_verdict::unchanged) == to.statements())
+  if (to.statements() > 0 && tally.count(verdict_kind::unchanged) == to.statements())
     to.add_notes(fmt::format(
       "No statement uses a split or global table of {}. Check the names, and their letter case.",
       basis.database));
@@ -128,7 +128,7 @@ void add_log_notes(const sql::tally& tally, const advice_basis& basis, SqlLogRep
   if (to.format() == "slow log")
     to.add_notes(
       "A slow log has all statements, and whole transactions, only with long_query_time = 0.");
-  if (tally.count(sql_verdict::several) > 0 && basis.allows_several)
+  if (tally.count(verdict_kind::several) > 0 && basis.allows_several)
     to.add_notes(
       R"(This node has sql.transactions = "several", so it allows those that need it.)");
   if (tally.has_dropped_forms())
@@ -144,7 +144,7 @@ void add_form_lines(const SqlLogReport::Verdict& x, parts::text_table& to) {
   if (x.forms().empty())
     return;
   const auto shown = std::min(
-    x.forms_size(), x.forms(0).reason().empty() ? shown_forms_max : shown_troubles_max);
+    x.forms_size(), x.forms(0).reason().empty() ? shown_forms_max : shown_refusals_max);
   to.notes.push_back({""});
   to.notes.push_back({x.verdict() + ":"});
   for (auto i = 0; i < shown; ++i) {
@@ -191,13 +191,13 @@ bool is_sql_log_check(const parts::invocation& x) {
   return x.first_argument() == "check" && x.arguments.size() > database_at;
 }
 
-expected<sql::v1::SqlBasisQuery> log_query(const parts::invocation& x) {
+expected<v1::SqlBasisQuery> log_query(const parts::invocation& x) {
   // A request can contain only UTF-8. The file's name is not sent.
   const auto keys = x.value_of("--key");
   for (auto i = database_at; i < x.arguments.size(); ++i)
     if (const auto other = find_other_encoding(x.arguments[i] + keys, "the command"))
       return fail(ec::invalid_argument, other->sentence);
-  auto result = sql::v1::SqlBasisQuery{};
+  auto result = v1::SqlBasisQuery{};
   auto& overlay = *result.mutable_overlay();
   overlay.set_database(x.arguments[database_at]);
   for (const auto& flag : x.flags)
@@ -225,9 +225,9 @@ expected<sql::v1::SqlBasisQuery> log_query(const parts::invocation& x) {
 }
 
 expected<parts::shown>
-check_sql_log(const parts::invocation& x, const sql::v1::SqlBasisQuery::Reply& answer) {
+check_sql_log(const parts::invocation& x, const v1::SqlBasisQuery::Reply& answer) {
   const auto& path = x.arguments[file_at];
-  const auto basis = read_sql_basis(answer, x.arguments[database_at]);
+  const auto basis = read_basis(answer, x.arguments[database_at]);
   if (!basis)
     return basis.error();
   const auto* database = basis->map.find(basis->database);

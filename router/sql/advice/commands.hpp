@@ -27,11 +27,11 @@ namespace troupe::sql {
 
 /// What the shell has to ask for it. Fails with ec::invalid_argument.
 /// @pre `is_sql_log_check(x)`.
-[[nodiscard]] expected<sql::v1::SqlBasisQuery> log_query(const parts::invocation& x);
+[[nodiscard]] expected<v1::SqlBasisQuery> log_query(const parts::invocation& x);
 
 /// Reads the file, which may be compressed with gzip. Blocks.
 /// @pre `is_sql_log_check(x)`.
 [[nodiscard]] expected<parts::shown>
-check_sql_log(const parts::invocation& x, const sql::v1::SqlBasisQuery::Reply& answer);
+check_sql_log(const parts::invocation& x, const v1::SqlBasisQuery::Reply& answer);
 
 } // namespace troupe::sql

@@ -13,10 +13,10 @@ namespace troupe::sql {
 namespace {
 
 using parts::tone;
-using sql::v1::SqlBasisQuery;
-using sql::v1::SqlExplanation;
+using v1::SqlBasisQuery;
+using v1::SqlExplanation;
 
-// A node plans it while other questions wait, and a plan has a text for each slot.
+// A node plans it while other rpcs wait, and a plan has a text for each slot.
 constexpr std::size_t explained_bytes_max = std::size_t{16} << 10;
 constexpr std::size_t explained_statements_max = 20;
 
@@ -48,10 +48,10 @@ explanation_of(std::string_view text, const judgement& x, const advice_basis& ba
   auto result = SqlExplanation{};
   result.set_statement(shown_line(text));
   result.set_verdict(std::string{to_string(x.verdict)});
-  result.set_needs_several(x.verdict == sql_verdict::several);
+  result.set_needs_several(x.verdict == verdict_kind::several);
   result.set_reason(shown_line(x.reason));
   result.set_remedy(shown_line(x.remedy));
-  if (x.verdict == sql_verdict::refused) {
+  if (x.verdict == verdict_kind::refused) {
     result.set_plan(fmt::format(
       "troupe answers with error {}", x.plan.why.code != 0 ? x.plan.why.code : 1235));
     return result;
@@ -119,10 +119,10 @@ error run_explain(
     return fail(
       ec::invalid_argument,
       "the statement has more than 16 KiB; put it into a file, and use 'sql check FILE DATABASE'");
-  auto question = SqlBasisQuery{};
-  question.mutable_overlay()->set_database(x.arguments[1]);
-  in.ask(question, [to, x](const expected<SqlBasisQuery::Reply>& reply) {
-    const auto basis = reply ? read_sql_basis(*reply, x.arguments[1]) : reply.error();
+  auto query = SqlBasisQuery{};
+  query.mutable_overlay()->set_database(x.arguments[1]);
+  in.ask(query, [to, x](const expected<SqlBasisQuery::Reply>& reply) {
+    const auto basis = reply ? read_basis(*reply, x.arguments[1]) : reply.error();
     if (!basis)
       return to(basis.error());
     const auto& notes = reply->overlay().notes();

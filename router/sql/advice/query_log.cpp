@@ -150,7 +150,7 @@ private:
 };
 
 /// Whether the first word can begin a statement, or the text has only comments.
-bool looks_like_sql_script(std::string_view beginning) {
+bool looks_like_script(std::string_view beginning) {
   auto verbs = lexer{
     "( ; alter analyze begin call check checksum commit create deallocate declare delete "
     "delimiter desc describe do drop execute explain flush grant handler insert kill load "
@@ -462,7 +462,7 @@ error log_reader::choose_format() {
       format_ = std::make_unique<general_format>(to_);
     }
   }
-  if (!format_ && !looks_like_sql_script(text))
+  if (!format_ && !looks_like_script(text))
     return unreadable_log(
       "the file is no general log, slow log or SQL script; a log needs log_output=FILE, "
       "and its tabs");

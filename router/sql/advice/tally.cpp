@@ -140,14 +140,14 @@ void tally::prepare(client& by, const log_entry& x) {
     return execute(by, query);
   }
   const auto judged = by.model.prepare(x.text, *basis_);
-  if (judged.verdict == sql_verdict::refused)
+  if (judged.verdict == verdict_kind::refused)
     add(judged, x.text, x.line);
 }
 
 void tally::add(const judgement& x, std::string_view text, std::uint64_t line) {
   auto& all = verdicts_.at(static_cast<std::size_t>(x.verdict));
   ++all.count;
-  if (x.verdict == sql_verdict::unchanged)
+  if (x.verdict == verdict_kind::unchanged)
     return;
   auto form = form_of(text, basis_->syntax);
   if (const auto found = all.forms.find(form); found != all.forms.end()) {
@@ -165,11 +165,11 @@ void tally::add(const judgement& x, std::string_view text, std::uint64_t line) {
     x.remedy.substr(0, form_bytes_max)};
 }
 
-std::uint64_t tally::count(sql_verdict x) const {
+std::uint64_t tally::count(verdict_kind x) const {
   return verdicts_.at(static_cast<std::size_t>(x)).count;
 }
 
-std::vector<form_count> tally::forms(sql_verdict x) const {
+std::vector<form_count> tally::forms(verdict_kind x) const {
   auto result = std::vector<form_count>{};
   for (const auto& each : verdicts_.at(static_cast<std::size_t>(x)).forms)
     result.push_back(each.second);

@@ -36,10 +36,10 @@ public:
 
   void take(const log_entry& x);
 
-  [[nodiscard]] std::uint64_t count(sql_verdict x) const;
+  [[nodiscard]] std::uint64_t count(verdict_kind x) const;
 
   /// The most frequent first. None for `unchanged`.
-  [[nodiscard]] std::vector<form_count> forms(sql_verdict x) const;
+  [[nodiscard]] std::vector<form_count> forms(verdict_kind x) const;
 
   /// Rare forms have made room, so the count of a form may be too low.
   [[nodiscard]] bool has_dropped_forms() const { return has_dropped_forms_; }

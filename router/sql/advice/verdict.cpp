@@ -15,7 +15,7 @@ namespace {
 
 using plan_kind = plan::kind;
 
-sql_verdict verdict_of(const plan& x) {
+verdict_kind verdict_of(const plan& x) {
   switch (x.what) {
     case plan_kind::one:
     case plan_kind::append:
@@ -23,18 +23,18 @@ sql_verdict verdict_of(const plan& x) {
     case plan_kind::copies:
     case plan_kind::each:
     case plan_kind::lock_tables:
-      return x.pieces.size() > 1 ? sql_verdict::all_slots : sql_verdict::one_slot;
+      return x.pieces.size() > 1 ? verdict_kind::all_slots : verdict_kind::one_slot;
     case plan_kind::merge:
-      return sql_verdict::merged;
+      return verdict_kind::merged;
     case plan_kind::define:
-      return sql_verdict::job;
+      return verdict_kind::job;
     default:
-      return x.in_any_slot ? sql_verdict::one_slot : sql_verdict::unchanged;
+      return x.in_any_slot ? verdict_kind::one_slot : verdict_kind::unchanged;
   }
 }
 
 /// The last sentence of a refusal is its remedy.
-void blame(judgement& x, sql_verdict verdict, const sql_error& why) {
+void blame(judgement& x, verdict_kind verdict, const sql_error& why) {
   const auto end = why.text.rfind(". ");
   x.verdict = verdict;
   x.reason = why.text.substr(0, end);
@@ -110,10 +110,10 @@ judgement client_model::judge(
   }
   result.verdict = verdict_of(result.plan);
   if (result.plan.what == plan_kind::refused)
-    blame(result, sql_verdict::refused, result.plan.why);
+    blame(result, verdict_kind::refused, result.plan.why);
   else if (result.plan.what == plan_kind::plain)
     if (const auto why = check_one_group(result.plan, basis))
-      blame(result, sql_verdict::refused, *why);
+      blame(result, verdict_kind::refused, *why);
   return result;
 }
 
@@ -121,7 +121,7 @@ judgement
 client_model::execute(std::string_view text, bool is_whole, const advice_basis& basis) {
   auto result = judge(text, is_whole, basis);
   follow(result.plan, text.substr(0, result.plan.length), basis.syntax);
-  if (result.plan.writes && result.verdict < sql_verdict::job)
+  if (result.plan.writes && result.verdict < verdict_kind::job)
     note_writes(result, basis);
   if (is_autocommit_ && !transaction_.has_begun())
     transaction_.end();
@@ -132,7 +132,7 @@ judgement client_model::prepare(std::string_view text, const advice_basis& basis
   auto result = judgement{};
   if (const auto why = check_sql_parameters(text, basis.syntax))
     if (judge(text, true, basis).plan.what != plan_kind::plain)
-      blame(result, sql_verdict::refused, *why);
+      blame(result, verdict_kind::refused, *why);
   return result;
 }
 
@@ -187,7 +187,7 @@ void client_model::note_writes(judgement& x, const advice_basis& basis) {
     transaction_.note(targets.front());
   if (is_allowed)
     return;
-  x.verdict = sql_verdict::several;
+  x.verdict = verdict_kind::several;
   x.reason = targets.size() > 1
                ? "The statement writes to several slots"
                : "Its transaction has written to another slot, table or group before";

@@ -15,7 +15,7 @@
 namespace troupe::sql {
 
 /// From the best to the worst.
-enum class sql_verdict : std::uint8_t {
+enum class verdict_kind : std::uint8_t {
   unchanged, ///< It uses no table of the map.
   one_slot,
   all_slots, ///< Or several.
@@ -28,7 +28,7 @@ enum class sql_verdict : std::uint8_t {
 inline constexpr auto verdict_names = std::to_array<std::string_view>(
   {"unchanged", "one slot", "all slots", "merged", "job", "needs several", "refused"});
 
-[[nodiscard]] constexpr std::string_view to_string(sql_verdict x) {
+[[nodiscard]] constexpr std::string_view to_string(verdict_kind x) {
   return verdict_names.at(static_cast<std::size_t>(x));
 }
 
@@ -46,7 +46,7 @@ struct advice_basis {
 
 struct judgement {
   sql::plan plan{};
-  sql_verdict verdict = sql_verdict::unchanged;
+  verdict_kind verdict = verdict_kind::unchanged;
   std::string reason{}; ///< For `several` and `refused`, as `remedy`.
   std::string remedy{};
   bool fills_ids = false; ///< The plan has examples in place of the real ones.

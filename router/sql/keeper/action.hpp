@@ -53,7 +53,7 @@ shown_line(std::string_view text, std::size_t characters_max = std::string_view:
 
 /// Calls `done` with a sentence for each job that has stopped. With none, if the keeper does
 /// not answer.
-void ask_stopped_sql_jobs(
+void ask_stopped_jobs(
   const parts::rpc_context& in, std::function<void(std::vector<std::string>)> done);
 
 } // namespace troupe::sql

@@ -19,7 +19,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-bool looks_sharded(const sql_survey& all, const std::string& name) {
+bool looks_sharded(const group_survey& all, const std::string& name) {
   const auto is_slot = [&name](const auto& x) { return is_named_as_sql_slot(x, name); };
   return !groups_with(all, trial_schema(name)).empty()
          && std::ranges::any_of(all, [&](const auto& x) {
@@ -30,10 +30,10 @@ bool looks_sharded(const sql_survey& all, const std::string& name) {
 /// The databases that the map lacks or has in an older form, each with its newest mark. Servers
 /// that only release 0.3 has used have no marks; then the map of a backup stands in.
 std::map<std::string, sql::mark>
-find_unadopted(sql::world& world, const sql_survey& all) {
+find_unadopted(sql::world& world, const group_survey& all) {
   auto result = std::map<std::string, sql::mark>{};
   const auto backup
-    = sql_value_of(read_sql_map(world.read(router::sql_restored_entry_key).value));
+    = or_throw(read_sql_map(world.read(router::sql_restored_entry_key).value));
   const auto map = current_map(world);
   for (const auto& name : backup.databases())
     if (!map.groups.contains(name))
@@ -51,7 +51,7 @@ find_unadopted(sql::world& world, const sql_survey& all) {
 
 /// Removes them from the map, before its version can pass that of their marks.
 void forget_outdated(sql::world& world, const std::map<std::string, sql::mark>& all) {
-  sql_change_map(world, [&all](sharding_map& map) {
+  update_map(world, [&all](sharding_map& map) {
     for (const auto& [name, mark] : all) {
       if (!map.lags(name, mark.version))
         continue;
@@ -65,21 +65,21 @@ void forget_outdated(sql::world& world, const std::map<std::string, sql::mark>& 
 }
 
 /// A server's own counter also covers deleted rows. Returns the slots with other definitions.
-std::vector<sql_fault> raise_counters_to_slots(sql::world& world, const spread& x) {
-  auto result = std::vector<sql_fault>{};
+std::vector<check_finding> raise_counters_to_slots(sql::world& world, const spread& x) {
+  auto result = std::vector<check_finding>{};
   auto links = sql::links{world};
   for (const auto& [table, layout] : x.sharded().tables) {
-    const auto model = sql_creation_of(links.to(x.home), x.name, table);
+    const auto model = show_create(links.to(x.home), x.name, table);
     auto next_id = model.next_id;
     for (const auto& schema : x.schemas_of(layout)) {
-      const auto each = sql_creation_of(links.to(x.group_of(schema)), schema, table);
+      const auto each = show_create(links.to(x.group_of(schema)), schema, table);
       next_id = std::max(next_id, each.next_id);
       if (each.form() != model.form())
         result.push_back(
           {"definition", schema, table, "a change of the table has not ended"});
     }
     if (next_id > 1)
-      take_sql_ids(world, x.name, table, 0, next_id - 1);
+      reserve_ids(world, x.name, table, 0, next_id - 1);
   }
   return result;
 }
@@ -88,7 +88,7 @@ std::vector<sql_fault> raise_counters_to_slots(sql::world& world, const spread& 
 class adoption {
 public:
   adoption(
-    sql::world& world, const sql_survey& all, std::string name, const sql::mark& newest,
+    sql::world& world, const group_survey& all, std::string name, const sql::mark& newest,
     adoption_hints hints)
       : world_{world}, all_{all}, name_{std::move(name)}, part_{newest.part},
         hints_{std::move(hints)}, links_{world} {}
@@ -102,14 +102,14 @@ public:
       group = locate(schema, group);
     if (part_.find(name_) != nullptr) {
       read_tables(part_.sharded[name_]);
-      note_sql_findings(world_, name_, raise_counters_to_slots(world_, {part_, name_}));
+      note_findings(world_, name_, raise_counters_to_slots(world_, {part_, name_}));
     }
     store();
   }
 
 private:
   [[noreturn]] void refuse(const std::string& why) const {
-    sql_throw(ec::wrong_state, "'{}' cannot be adopted: {}", name_, why);
+    fail_task(ec::wrong_state, "'{}' cannot be adopted: {}", name_, why);
   }
 
   void begin_without_marks() {
@@ -160,7 +160,7 @@ private:
           part_.database_of(x).empty() || part_.groups.contains(x)
           || x == trial_schema(name_))
           continue;
-        for (const auto& table : sql_tables_in(links_.to(group), x)) {
+        for (const auto& table : show_tables(links_.to(group), x)) {
           if (!x.starts_with(name_ + "__t"))
             refuse(fmt::format("{} has {}, which is none of its slots", group, x));
           part_.sharded[name_].tables[table] = {table_layout::kind::apart, {}, x};
@@ -193,7 +193,7 @@ private:
           fmt::join(owners, " and ")));
       group = owners.front();
     }
-    for (const auto& table : sql_tables_in(links_.to(group), schema))
+    for (const auto& table : show_tables(links_.to(group), schema))
       if (table.starts_with(fence_prefix))
         refuse(fmt::format(
           "a move of {0} was interrupted in its pause. If programs have written to its target, use 'sql adopt {0}=GROUP'. Otherwise give the tables in {1} their names from mysql.troupe_fences",
@@ -210,7 +210,7 @@ private:
 
   void read_tables(sharded_database& to) {
     using enum table_layout::kind;
-    const auto models = read_sql_definitions(links_.to(part_.group_of(name_)), name_);
+    const auto models = read_definitions(links_.to(part_.group_of(name_)), name_);
     for (const auto& [table, model] : models) {
       const auto& key = hints_.values[name_ + "." + table];
       if (key == "*")
@@ -223,10 +223,10 @@ private:
                                               : std::vector<table_column>{};
     for (const auto& schema : part_.schemas_of(name_)) {
       auto& link = links_.to(part_.group_of(schema));
-      for (const auto& table : sql_tables_in(link, schema)) {
+      for (const auto& table : show_tables(link, schema)) {
         if (
           (models.contains(table) && to.tables.contains(table))
-          || !sql_has_rows(link, schema, table))
+          || !has_any_row(link, schema, table))
           continue;
         refuse(fmt::format(
           "{}.{} has rows, but {}", schema, table,
@@ -247,7 +247,7 @@ private:
     for (const auto& x : all_)
       for (const auto& mark : x.second.marks)
         highest = std::max(highest, mark.second.version);
-    sql_change_map(world_, [&](sharding_map& map) {
+    update_map(world_, [&](sharding_map& map) {
       if (map.groups.contains(name_))
         return;
       // That job may have ended long ago, and a TRUNCATE must not run again.
@@ -260,11 +260,11 @@ private:
     // From now on, the former cluster of these servers finds its map outdated.
     for (const auto& x : all_)
       if (part_.uses(name_, x.first))
-        write_sql_marks(world_, links_.to(x.first), name_);
+        write_marks(world_, links_.to(x.first), name_);
   }
 
   sql::world& world_;
-  const sql_survey& all_;
+  const group_survey& all_;
   std::string name_;
   sharding_map part_;
   adoption_hints hints_;
@@ -273,45 +273,45 @@ private:
 
 } // namespace
 
-std::string adopt_sql_databases(sql::world& world, const adoption_hints& hints) {
+std::string adopt_databases(sql::world& world, const adoption_hints& hints) {
   if (hints.slots > slots_max)
-    sql_throw(ec::invalid_argument, "a database has 1 to 256 slots");
+    fail_task(ec::invalid_argument, "a database has 1 to 256 slots");
   require_new_nodes(world);
-  const auto all = survey_sql_groups(world);
+  const auto all = survey_groups(world);
   forget_outdated(world, find_unadopted(world, all));
   const auto map = current_map(world);
-  auto troubles = std::vector<std::string>{};
+  auto failures = std::vector<std::string>{};
   for (const auto& [group, info] : all) {
     if (info.failure.empty())
       continue;
-    troubles.push_back(info.failure);
+    failures.push_back(info.failure);
     // The next version of the map would hide newer marks in that group.
     for (const auto& x : map.groups)
       if (x.second == group)
-        sql_throw(ec::unreachable, info.failure);
+        fail_task(ec::unreachable, info.failure);
   }
   if (all.empty())
-    troubles.emplace_back("there is no group of database servers; see 'sql init'");
+    failures.emplace_back("there is no group of database servers; see 'sql init'");
   auto adopted = std::vector<std::string>{};
   for (const auto& x : find_unadopted(world, all))
-    if (const auto why = sql_attempt([&] {
+    if (const auto why = try_call([&] {
           adoption{world, all, x.first, x.second, hints}.run();
         }))
-      troubles.push_back(sentence_of(why));
+      failures.push_back(sentence_of(why));
     else
       adopted.push_back(x.first);
-  if (!troubles.empty())
-    sql_throw(ec::wrong_state, join(troubles, "; "));
+  if (!failures.empty())
+    fail_task(ec::wrong_state, join(failures, "; "));
   await_nodes(world, current_map(world).version, 8s);
   return adopted.empty() ? "the map has all databases of the servers"
                          : fmt::format("adopted: {}", fmt::join(adopted, ", "));
 }
 
 void require_adopted(
-  sql::world& world, const sql_survey& all, const std::string& schema) {
+  sql::world& world, const group_survey& all, const std::string& schema) {
   for (const auto& x : find_unadopted(world, all))
     if (schema == x.first || schema.starts_with(x.first + "__"))
-      sql_throw(ec::wrong_state, text_for_outdated(x.first));
+      fail_task(ec::wrong_state, text_for_outdated(x.first));
 }
 
 void mark_watch::tick(sql::world& world) {
@@ -325,14 +325,14 @@ void mark_watch::tick(sql::world& world) {
   due_ = {};
   if (!uncounted_)
     uncounted_ = current_map(world).databases();
-  const auto all = survey_sql_groups(world);
+  const auto all = survey_groups(world);
   forget_outdated(world, find_unadopted(world, all));
   auto ended = alerted_;
   for (const auto& x : find_unadopted(world, all)) {
-    const auto why = restored == 0 ? fail(ec::wrong_state, text_for_outdated(x.first))
-                                   : sql_attempt([&] {
-                                       adoption{world, all, x.first, x.second, {}}.run();
-                                     });
+    const auto why
+      = restored == 0 ? fail(ec::wrong_state, text_for_outdated(x.first)) : try_call([&] {
+          adoption{world, all, x.first, x.second, {}}.run();
+        });
     if (!why)
       continue;
     world.alert(alert, x.first, sentence_of(why));
@@ -347,7 +347,7 @@ void mark_watch::tick(sql::world& world) {
   for (const auto& x : all) {
     auto why = error{};
     if (x.second.failure.empty())
-      why = sql_attempt([&] { write_sql_marks(world, *world.connect(x.first)); });
+      why = try_call([&] { write_marks(world, *world.connect(x.first)); });
     world.alert(
       {"sql_marks_missing"}, x.first,
       why == ec::wrong_state ? "mysql.troupe_map cannot be written: " + sentence_of(why)
@@ -358,7 +358,7 @@ void mark_watch::tick(sql::world& world) {
     is_done = world.write(router::sql_restored_entry_key, std::nullopt, restored);
   const auto map = current_map(world);
   std::erase_if(*uncounted_, [&](const std::string& x) {
-    return map.find(x) == nullptr || !sql_attempt([&] {
+    return map.find(x) == nullptr || !try_call([&] {
              raise_counters_to_slots(world, {map, x});
            });
   });

@@ -24,10 +24,11 @@ struct adoption_hints {
 };
 
 /// Adopts all databases that it can. Returns a sentence, or throws what is in the way of others.
-std::string adopt_sql_databases(sql::world& world, const adoption_hints& hints);
+std::string adopt_databases(sql::world& world, const adoption_hints& hints);
 
 /// Throws ec::wrong_state if the database of `schema` waits for its adoption.
-void require_adopted(sql::world& world, const sql_survey& all, const std::string& schema);
+void require_adopted(
+  sql::world& world, const group_survey& all, const std::string& schema);
 
 /// Keeps the marks up to date, and notices those that are newer than the map.
 class mark_watch {

@@ -62,7 +62,7 @@ void channel::seize(std::string_view lock) {
   take_over(lock);
 }
 
-std::string sql_is_named(std::string_view column, std::string_view name) {
+std::string name_equals(std::string_view column, std::string_view name) {
   return fmt::format(
     "{0} = {1} AND CAST({0} AS BINARY) = {1}", column, quoted_text(name));
 }

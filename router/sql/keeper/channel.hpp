@@ -56,6 +56,6 @@ using channel_opener = std::function<std::unique_ptr<channel>(
   const std::optional<actors::address>& slave, std::function<void()> check_in)>;
 
 /// A condition for `information_schema`, some of whose columns ignore letter case.
-[[nodiscard]] std::string sql_is_named(std::string_view column, std::string_view name);
+[[nodiscard]] std::string name_equals(std::string_view column, std::string_view name);
 
 } // namespace troupe::sql

@@ -26,11 +26,11 @@ constexpr auto findings_prefix = "sql-findings/";
 
 bool is_global(const table_layout& x) { return x.what == table_layout::kind::global; }
 
-std::vector<sql_fault> find_hidden_rows(sql::world& world, const spread& x) {
-  auto result = std::vector<sql_fault>{};
+std::vector<check_finding> find_hidden_rows(sql::world& world, const spread& x) {
+  auto result = std::vector<check_finding>{};
   const auto home = world.connect(x.home);
   for (const auto& [table, layout] : x.sharded().tables)
-    if (!is_global(layout) && sql_has_rows(*home, x.name, table))
+    if (!is_global(layout) && has_any_row(*home, x.name, table))
       result.push_back({"hidden", x.name, table, text_for_hidden_rows(x, table)});
   world.alert({"sql_rows_hidden"}, x.name, result.empty() ? "" : result.front().text);
   return result;
@@ -40,13 +40,12 @@ class table_check {
 public:
   table_check(
     sql::world& world, const spread& database, const std::string& table,
-    std::vector<sql_fault>& faults)
+    std::vector<check_finding>& faults)
       : world_{world}, database_{database}, table_{table},
         layout_{database.sharded().tables.at(table)}, faults_{faults} {}
 
   void run() {
-    model_
-      = sql_creation_of(*world_.connect(database_.home), database_.name, table_).form();
+    model_ = show_create(*world_.connect(database_.home), database_.name, table_).form();
     auto tasks = std::vector<std::function<void()>>{};
     for (const auto& x : database_.by_group(database_.schemas_of(layout_)))
       tasks.emplace_back([this, x] {
@@ -54,18 +53,18 @@ public:
         for (const auto& schema : x.second)
           check_schema(*link, schema);
       });
-    for (const auto& why : world_.side_by_side(std::move(tasks)))
+    for (const auto& why : world_.run_concurrently(std::move(tasks)))
       throw_if(why);
     if (is_global(layout_) && has_equal_definitions_)
-      for (const auto& slot : compare_sql_copies(world_, database_, table_, false))
+      for (const auto& slot : compare_copies(world_, database_, table_, false))
         add("copy", slot, "its rows differ from those of the home schema");
     if (has_equal_definitions_)
       find_duplicates();
     if (highest_id_ == 0)
       return;
-    if (const auto next = take_sql_ids(world_, database_.name, table_, 0, 0);
+    if (const auto next = reserve_ids(world_, database_.name, table_, 0, 0);
         next <= highest_id_) {
-      take_sql_ids(world_, database_.name, table_, 0, highest_id_);
+      reserve_ids(world_, database_.name, table_, 0, highest_id_);
       add(
         "counter", database_.name,
         fmt::format("the next id was {}, but a row has {}; mended", next, highest_id_));
@@ -78,7 +77,7 @@ private:
   }
 
   void check_schema(server_link& link, const std::string& schema) {
-    const auto form = sql_creation_of(link, schema, table_).form();
+    const auto form = show_create(link, schema, table_).form();
     has_equal_definitions_ = has_equal_definitions_ && form == model_;
     if (form != model_)
       return add(
@@ -114,7 +113,7 @@ private:
     if (index_across_slots(links, database_, table_).empty())
       return;
     const auto slots = database_.slots();
-    auto pages = std::vector<sql_texts>(slots.size()); // In descending order.
+    auto pages = std::vector<text_rows>(slots.size()); // In descending order.
     auto heads = std::multimap<std::pair<bool, std::uint64_t>, std::size_t>{};
     const auto advance = [&](std::size_t i, const std::string& after) {
       if (pages[i].empty()) {
@@ -170,7 +169,7 @@ private:
   const spread& database_;
   const std::string& table_;
   const table_layout& layout_;
-  std::vector<sql_fault>& faults_;
+  std::vector<check_finding>& faults_;
   std::string model_;
   std::uint64_t highest_id_ = 0;
   bool has_equal_definitions_ = true;
@@ -178,8 +177,8 @@ private:
 
 } // namespace
 
-std::vector<sql_fault>
-check_sql_database(sql::world& world, const std::string& database) {
+std::vector<check_finding>
+check_database(sql::world& world, const std::string& database) {
   const auto x = spread{current_map(world), database};
   auto result = find_hidden_rows(world, x);
   for (const auto& table : x.tables())
@@ -188,15 +187,15 @@ check_sql_database(sql::world& world, const std::string& database) {
   if (
     !result.empty()
     && (later.sharded() != x.sharded() || later.by_group(later.schemas()) != x.by_group(x.schemas())))
-    sql_throw(
+    fail_task(
       ec::busy, "a job or a move has changed the database meanwhile; check again");
-  std::ranges::stable_sort(result, {}, &sql_fault::schema);
-  note_sql_findings(world, database, result);
+  std::ranges::stable_sort(result, {}, &check_finding::schema);
+  note_findings(world, database, result);
   return result;
 }
 
-void note_sql_findings(
-  sql::world& world, const std::string& database, std::vector<sql_fault> all) {
+void note_findings(
+  sql::world& world, const std::string& database, std::vector<check_finding> all) {
   // One is mended, and the other has an alert of its own.
   std::erase_if(
     all, [](const auto& x) { return x.kind == "counter" || x.kind == "hidden"; });
@@ -216,7 +215,7 @@ void upkeep::tick(sql::world& world) {
     world.alert({"sql_rights_differ"}, x.first, {});
     world.alert({"sql_rows_hidden"}, x.first, {});
     world.alert({"sql_check_failed"}, x.first, {});
-    note_sql_findings(world, x.first, {});
+    note_findings(world, x.first, {});
     return true;
   });
   auto upsets = world.departures();
@@ -238,7 +237,7 @@ void upkeep::tick(sql::world& world) {
     const auto when_due = [&](time_point& at, duration interval, const auto& work) {
       if (world.now() < at)
         return;
-      auto why = sql_attempt(work);
+      auto why = try_call(work);
       at = world.now() + (why ? rights_interval : interval);
       if (why)
         failure = std::move(why);
@@ -263,7 +262,7 @@ void upkeep::tick(sql::world& world) {
 void upkeep::keep_rights(sql::world& world, const spread& x, database_state& state) {
   auto links = sql::links{world};
   const auto former = jobs_.copied_rights(world, x);
-  auto present = read_sql_grants(links.to(x.home));
+  auto present = read_grants(links.to(x.home));
   auto statements = std::vector<std::string>{};
   auto conflicts = std::vector<std::string>{};
   for (const auto& [group, schemas] : x.by_group(x.schemas())) {
@@ -281,7 +280,7 @@ void upkeep::keep_rights(sql::world& world, const spread& x, database_state& sta
   }
   if (statements == state.failed_rights)
     return;
-  const auto why = sql_attempt([&] {
+  const auto why = try_call([&] {
     jobs_.perform(world, x.name, [](const spread&) {
       return table_job{.what = table_job::kind::rights};
     });
@@ -297,7 +296,7 @@ void upkeep::keep_copies(sql::world& world, const spread& x) {
   const auto in_change = find_or(jobs_.stopped(), x.name).tables;
   if (std::ranges::any_of(x.sharded().tables, [&](const auto& each) {
         return is_global(each.second) && !has_element(in_change, each.first)
-               && !compare_sql_copies(world, x, each.first, false).empty();
+               && !compare_copies(world, x, each.first, false).empty();
       }))
     jobs_.perform(world, x.name, [](const spread&) {
       return table_job{.what = table_job::kind::copies};

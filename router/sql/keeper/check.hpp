@@ -10,7 +10,7 @@
 
 namespace troupe::sql {
 
-struct sql_fault {
+struct check_finding {
   std::string
     kind; ///< "misplaced", "hidden", "definition", "copy", "duplicate" or "counter".
   std::string schema;
@@ -19,12 +19,12 @@ struct sql_fault {
 };
 
 /// Reads all rows of split and global tables. Raises a counter of ids that is too low.
-[[nodiscard]] std::vector<sql_fault>
-check_sql_database(sql::world& world, const std::string& database);
+[[nodiscard]] std::vector<check_finding>
+check_database(sql::world& world, const std::string& database);
 
 /// Stores the text of the alert `sql_check_failed`, so that it outlasts this keeper.
-void note_sql_findings(
-  sql::world& world, const std::string& database, std::vector<sql_fault> all);
+void note_findings(
+  sql::world& world, const std::string& database, std::vector<check_finding> all);
 
 /// Copies rights that were changed at the home master, mends the copies of global tables, and
 /// looks for rows in models. It begins a job only if something differs, because a job makes

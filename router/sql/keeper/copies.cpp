@@ -98,7 +98,7 @@ void replace_rows(
         fmt::join(form.bytes, "), HEX("), from, page, offset),
       copy_deadline);
     if (found.failure)
-      sql_throw(ec::wrong_state, found.failure->text);
+      fail_task(ec::wrong_state, found.failure->text);
     if (!found.rows.empty())
       target.run(
         fmt::format(
@@ -115,8 +115,8 @@ void replace_rows(
 
 } // namespace
 
-std::vector<std::string> compare_sql_copies(
-  sql::world& world, const spread& x, const std::string& table, bool mends) {
+std::vector<std::string>
+compare_copies(sql::world& world, const spread& x, const std::string& table, bool mends) {
   const auto home = world.connect(x.home);
   const auto form = form_of_rows(*home, x.name, table);
   if (form.names.empty())

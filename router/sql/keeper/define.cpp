@@ -47,7 +47,7 @@ std::string source_of_trial(const job_work& x) {
 bool table_has_rows(const spread& x, sql::links& links, const std::string& table) {
   return std::ranges::any_of(
     x.schemas_of(x.sharded().tables.at(table)), [&](const std::string& schema) {
-      return sql_has_rows(links.to(x.group_of(schema)), schema, table);
+      return has_any_row(links.to(x.group_of(schema)), schema, table);
     });
 }
 
@@ -59,7 +59,7 @@ std::optional<sql_error> survey(job_work& x, table_job& next) {
   x.in_groups(schemas, [&](server_link& link, const std::vector<std::string>& own) {
     make_schemas(*x.world.connect(x.database.home), link, x.database.name, own);
     for (const auto& schema : own)
-      next.before[schema] = sql_fingerprint(link, schema, next.tables);
+      next.before[schema] = fingerprint_of(link, schema, next.tables);
   });
   const auto at_home = next.before.at(x.database.name);
   // Nothing undoes a statement that leaves equal definitions.
@@ -78,7 +78,7 @@ std::optional<sql_error> survey(job_work& x, table_job& next) {
   return std::nullopt;
 }
 
-bool fits_into_catalog(spread x, table_job job, const sql_definitions& after) {
+bool fits_into_catalog(spread x, table_job job, const definition_map& after) {
   constexpr auto bytes_max = entry_bytes_max - 2'048; // For errors, and for moves.
   const auto former_bytes = print_sql_map(x.map).size();
   for (const auto& table : job.tables)
@@ -88,16 +88,15 @@ bool fits_into_catalog(spread x, table_job job, const sql_definitions& after) {
     job.done.insert(each.first);
   job.outcomes.clear();
   return print_sql_map(x.map).size() <= std::max(bytes_max, former_bytes)
-         && print_sql_job(job).size() <= bytes_max;
+         && print_job(job).size() <= bytes_max;
 }
 
 /// Before the statement, so that no port gives a lower id afterwards.
 void raise_counters(job_work& x, server_link& home, const table_job& next) {
   const auto& database = x.database.name;
   for (const auto& table : next.tables)
-    if (const auto id = sql_creation_of(home, trial_schema(database), table).next_id;
-        id > 1)
-      take_sql_ids(x.world, database, table, 0, id - 1);
+    if (const auto id = show_create(home, trial_schema(database), table).next_id; id > 1)
+      reserve_ids(x.world, database, table, 0, id - 1);
 }
 
 // -- the schemas
@@ -127,7 +126,7 @@ public:
       return std::nullopt;
     }
     for (const auto& table : job_.must_be_empty)
-      if (sql_has_rows(*look_, schema, table))
+      if (has_any_row(*look_, schema, table))
         return sql_refusal(
           fmt::format("'{}' has got rows meanwhile", table), "Delete them first");
     const auto result = execute(schema);
@@ -146,7 +145,7 @@ public:
 
 private:
   [[nodiscard]] bool has_statement(const std::string& schema) {
-    const auto present = sql_fingerprint(*look_, schema, job_.tables);
+    const auto present = fingerprint_of(*look_, schema, job_.tables);
     return present != job_.before.at(schema)
            || (present == job_.after && job_.model != job_.after);
   }
@@ -182,8 +181,8 @@ private:
 
   sql_error failed(const std::string& schema, sql_error why) {
     if (is_interruption(why))
-      sql_throw(ec::link_lost, why.text);
-    if (const auto present = sql_fingerprint(*look_, schema, job_.tables);
+      fail_task(ec::link_lost, why.text);
+    if (const auto present = fingerprint_of(*look_, schema, job_.tables);
         present != job_.before.at(schema)) {
       job_.before[schema] = present;
       has_left_traces_ = true;
@@ -219,7 +218,7 @@ std::optional<sql_error> define_in(job_work& x, const std::vector<std::string>& 
 
 /// Rights on a table or a column can only be given when it exists.
 void copy_inner_rights(job_work& x, server_link& home) {
-  const auto grants = read_sql_grants(home);
+  const auto grants = read_grants(home);
   const auto is_needed = std::ranges::any_of(grants.holders, [&](const auto& holder) {
     return std::ranges::any_of(holder.second.rights, [&](const auto& each) {
       return each.first.schema == x.database.name
@@ -232,7 +231,7 @@ void copy_inner_rights(job_work& x, server_link& home) {
 
 } // namespace
 
-void prepare_sql_trial(job_work& x) {
+void prepare_trial(job_work& x) {
   const auto& name = x.database.name;
   const auto trial = trial_schema(name);
   const auto home = x.control(x.database.home);
@@ -241,34 +240,33 @@ void prepare_sql_trial(job_work& x) {
   auto links = sql::links{x.world};
   auto wanted = std::map<std::string, creation>{};
   for (const auto& table : x.database.tables())
-    wanted[table]
-      = source != name && has_element(x.job.tables, table)
-          ? sql_creation_of(links.to(x.database.group_of(source)), source, table)
-          : sql_creation_of(*home, name, table);
+    wanted[table] = source != name && has_element(x.job.tables, table)
+                      ? show_create(links.to(x.database.group_of(source)), source, table)
+                      : show_create(*home, name, table);
   home->run("SET SESSION foreign_key_checks = 0");
   home->run("USE " + quoted_name(trial));
-  for (const auto& table : sql_tables_in(*home, trial))
+  for (const auto& table : show_tables(*home, trial))
     if (
       wanted.contains(table)
-      && sql_creation_of(*home, trial, table).form() == wanted[table].form()
-      && (!has_element(x.job.tables, table) || !sql_has_rows(*home, trial, table)))
+      && show_create(*home, trial, table).form() == wanted[table].form()
+      && (!has_element(x.job.tables, table) || !has_any_row(*home, trial, table)))
       wanted.erase(table);
     else
       home->run("DROP TABLE " + qualified(trial, table));
   for (const auto& each : wanted)
     if (!each.second.statement.empty())
       home->run(each.second.statement);
-  const auto grants = read_sql_grants(*home);
+  const auto grants = read_grants(*home);
   if (const auto role = role_with_wider_pattern(grants, name, trial);
       home->server().is_mysql && !role.empty())
-    sql_throw(
+    fail_task(
       ec::wrong_state,
 
       "a pattern gives the role {} more rights on {} than on {}; revoke them", role,
       trial, name);
   rights_copy{*home, *home, name, {trial}, grants, grants}.apply();
   if (!x.job.failure)
-    x.job.model = sql_fingerprint(*home, trial, x.job.tables);
+    x.job.model = fingerprint_of(*home, trial, x.job.tables);
 }
 
 sql_error refusal_for_stopped(const job_work& x) {
@@ -279,7 +277,7 @@ sql_error refusal_for_stopped(const job_work& x) {
       x.database.name));
 }
 
-std::optional<sql_error> judge_sql_trial(job_work& x) {
+std::optional<sql_error> judge_trial(job_work& x) {
   const auto trial = trial_schema(x.database.name);
   auto links = sql::links{x.world};
   auto& home = links.to(x.database.home);
@@ -293,26 +291,26 @@ std::optional<sql_error> judge_sql_trial(job_work& x) {
   next.affected = 0;
   const auto source = source_of_trial(x);
   const auto before
-    = read_sql_definitions(links.to(x.database.group_of(source)), source, next.tables);
-  const auto after = read_sql_definitions(home, trial);
+    = read_definitions(links.to(x.database.group_of(source)), source, next.tables);
+  const auto after = read_definitions(home, trial);
   const auto has_rows = [&](const std::string& table) {
     next.must_be_empty.insert(table);
     return table_has_rows(x.database, links, table);
   };
   if (
-    auto why = judge_sql_change(
+    auto why = judge_change(
       {x.database.sharded(), next.tables, next.statement, before, after, has_rows}))
     return why;
   for (const auto& table : next.tables)
-    if (sql_has_rows(home, trial, table))
+    if (has_any_row(home, trial, table))
       return sql_refusal(
         fmt::format(
           "The statement would put the same rows into each slot of '{}'", table),
         "Create the table, and then use INSERT");
-  next.after = sql_fingerprint(home, trial, next.tables);
+  next.after = fingerprint_of(home, trial, next.tables);
   if (x.job.failure)
     next.model
-      = sql_fingerprint(links.to(x.database.group_of(source)), source, next.tables);
+      = fingerprint_of(links.to(x.database.group_of(source)), source, next.tables);
   if (auto why = survey(x, next))
     return why;
   if (!fits_into_catalog(x.database, next, after))
@@ -324,7 +322,7 @@ std::optional<sql_error> judge_sql_trial(job_work& x) {
   return std::nullopt;
 }
 
-std::optional<sql_error> define_sql_tables(job_work& x) {
+std::optional<sql_error> define_tables(job_work& x) {
   const auto schemas = schemas_of_job(x);
   // The first one alone, so that a statement that fails there changes nothing.
   for (const auto& part :
@@ -333,7 +331,7 @@ std::optional<sql_error> define_sql_tables(job_work& x) {
     if (auto why = define_in(x, part))
       return why;
   const auto home = x.world.connect(x.database.home);
-  const auto defined = read_sql_definitions(*home, x.database.name, x.job.tables);
+  const auto defined = read_definitions(*home, x.database.name, x.job.tables);
   x.change_map([&](sharding_map&, sharded_database& all) {
     for (const auto& table : x.job.tables)
       all.tables.at(table).columns = defined.contains(table)

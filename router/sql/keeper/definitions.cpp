@@ -69,7 +69,7 @@ defined_column column_in(const std::vector<std::string>& row, bool is_mysql) {
 
 void read_foreign_keys(
   server_link& link, const std::string& schema, const std::string& only,
-  sql_definitions& all) {
+  definition_map& all) {
   for (const auto& x : link.run(fmt::format(
          "SELECT TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_TABLE_SCHEMA, "
          "REFERENCED_TABLE_NAME, REFERENCED_COLUMN_NAME FROM "
@@ -106,13 +106,13 @@ std::vector<table_column> definition::routed_columns() const {
   return result;
 }
 
-sql_definitions read_sql_definitions(
+definition_map read_definitions(
   server_link& link, const std::string& schema, const std::vector<std::string>& tables) {
   const auto only = tables.empty()
                       ? std::string{}
                       : fmt::format(" AND TABLE_NAME IN ({})", quoted_texts(tables));
   const auto where = fmt::format("WHERE TABLE_SCHEMA = {}{}", quoted_text(schema), only);
-  auto result = sql_definitions{};
+  auto result = definition_map{};
   for (const auto& x : link.run(
          "SELECT TABLE_NAME, TABLE_TYPE, ENGINE IN (SELECT ENGINE FROM "
          "information_schema.ENGINES WHERE TRANSACTIONS = 'YES') FROM "
@@ -143,7 +143,7 @@ std::vector<sql_values> rows_about_table(server_link& link, const std::string& q
   return std::move(result.rows);
 }
 
-std::vector<std::string> sql_tables_in(server_link& link, const std::string& schema) {
+std::vector<std::string> show_tables(server_link& link, const std::string& schema) {
   auto result = std::vector<std::string>{};
   for (const auto& x : rows_about_table(link, "SHOW TABLES FROM " + quoted_name(schema)))
     result.push_back(x.at(0).value_or(""));
@@ -171,7 +171,7 @@ std::string creation::form() const {
 }
 
 creation
-sql_creation_of(server_link& link, const std::string& schema, const std::string& table) {
+show_create(server_link& link, const std::string& schema, const std::string& table) {
   const auto rows
     = rows_about_table(link, "SHOW CREATE TABLE " + qualified(schema, table));
   if (rows.empty())
@@ -191,17 +191,16 @@ sql_creation_of(server_link& link, const std::string& schema, const std::string&
   return result;
 }
 
-std::uint32_t sql_fingerprint(
+std::uint32_t fingerprint_of(
   server_link& link, const std::string& schema, const std::vector<std::string>& tables) {
   auto all = std::string{};
   for (const auto& x : tables)
-    all += sql_creation_of(link, schema, x).form();
+    all += show_create(link, schema, x).form();
   const auto* bytes = static_cast<const Bytef*>(static_cast<const void*>(all.data()));
   return static_cast<std::uint32_t>(::crc32_z(0, bytes, all.size()));
 }
 
-bool sql_has_rows(
-  server_link& link, const std::string& schema, const std::string& table) {
+bool has_any_row(server_link& link, const std::string& schema, const std::string& table) {
   const auto query = fmt::format("SELECT 1 FROM {} LIMIT 1", qualified(schema, table));
   return !rows_about_table(link, query).empty()
          || !rows_about_table(link, query + " LOCK IN SHARE MODE").empty();
@@ -246,10 +245,10 @@ database_description describe_database(
         result.server_version = version_number(link->server().version);
       }
       if (is_home && !tables.empty())
-        result.tables = read_sql_definitions(*link, database, tables);
+        result.tables = read_definitions(*link, database, tables);
     });
   }
-  const auto failures = world.side_by_side(std::move(surveys));
+  const auto failures = world.run_concurrently(std::move(surveys));
   for (std::size_t i = 0; i < failures.size(); ++i)
     if (failures[i])
       result.silent_groups[groups.at(i)] = failures[i];

@@ -41,10 +41,10 @@ struct definition {
   [[nodiscard]] std::vector<table_column> routed_columns() const;
 };
 
-using sql_definitions = std::map<std::string, definition, std::less<>>;
+using definition_map = std::map<std::string, definition, std::less<>>;
 
 /// Of all tables in `schema`, or only of `tables`.
-[[nodiscard]] sql_definitions read_sql_definitions(
+[[nodiscard]] definition_map read_definitions(
   server_link& link, const std::string& schema,
   const std::vector<std::string>& tables = {});
 
@@ -54,7 +54,7 @@ rows_about_table(server_link& link, const std::string& query);
 
 /// The tables and views of a schema.
 [[nodiscard]] std::vector<std::string>
-sql_tables_in(server_link& link, const std::string& schema);
+show_tables(server_link& link, const std::string& schema);
 
 /// "`schema`.`table`".
 [[nodiscard]] std::string qualified(std::string_view schema, std::string_view table);
@@ -72,15 +72,15 @@ struct creation {
 };
 
 [[nodiscard]] creation
-sql_creation_of(server_link& link, const std::string& schema, const std::string& table);
+show_create(server_link& link, const std::string& schema, const std::string& table);
 
 /// A checksum of the forms of these tables. 0 if none of them exists.
-[[nodiscard]] std::uint32_t sql_fingerprint(
+[[nodiscard]] std::uint32_t fingerprint_of(
   server_link& link, const std::string& schema, const std::vector<std::string>& tables);
 
 /// Waits for transactions that have inserted a row. False if there is no such table.
 [[nodiscard]] bool
-sql_has_rows(server_link& link, const std::string& schema, const std::string& table);
+has_any_row(server_link& link, const std::string& schema, const std::string& table);
 
 /// Whether a default, as information_schema has it, may have another value each time.
 [[nodiscard]] bool is_varying(std::string_view expression);
@@ -88,7 +88,7 @@ sql_has_rows(server_link& link, const std::string& schema, const std::string& ta
 /// What the servers know about one database, for `sql explain` and `sql check FILE`.
 struct database_description {
   sharding_map map{}; ///< It also has the group of each ordinary database.
-  sql_definitions tables{};
+  definition_map tables{};
   bool is_mysql = false;
   std::uint32_t server_version = 0; ///< 0: unknown.
   std::map<std::string, error> silent_groups{};
@@ -104,15 +104,15 @@ struct change_of_tables {
   const sharded_database& database;
   const std::vector<std::string>& tables; ///< That `statement` changes.
   std::string_view statement;
-  const sql_definitions& before;
-  const sql_definitions& after;
+  const definition_map& before;
+  const definition_map& after;
 
   /// Is asked only if the answer decides.
   std::function<bool(const std::string& table)> has_rows;
 };
 
 /// Returns error 1235, or none if the tables may become so.
-[[nodiscard]] std::optional<sql_error> judge_sql_change(const change_of_tables& x);
+[[nodiscard]] std::optional<sql_error> judge_change(const change_of_tables& x);
 
 /// Whether SQL code has this name as a word.
 [[nodiscard]] bool code_names(std::string_view code, std::string_view name);

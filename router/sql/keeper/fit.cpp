@@ -18,7 +18,7 @@ namespace {
 constexpr auto rights_rounds = 4;
 
 /// What exists in these schemas, as far as anybody has a right on its like in `database`.
-sql_objects objects_in(
+object_set objects_in(
   server_link& link, const std::vector<std::string>& schemas, const grants& home,
   const std::string& database) {
   using enum grant_target::kind;
@@ -27,7 +27,7 @@ sql_objects objects_in(
     for (const auto& x : holder.second.rights)
       if (x.first.what >= table && x.first.schema == database)
         names.insert(x.first.name);
-  auto result = sql_objects{};
+  auto result = object_set{};
   if (names.empty() || schemas.empty())
     return result;
   for (const auto& x : link.run(fmt::format(
@@ -59,8 +59,8 @@ std::string alteration_like(std::string creation) {
 
 /// Global rights and roles and, `with_schemas`, the rights on databases.
 void add_changes_of_holder(
-  const grantee& who, const sql_holder& former, const sql_holder& present,
-  const sql_holder& copy, const grants& target, bool with_schemas,
+  const grantee& who, const principal& former, const principal& present,
+  const principal& copy, const grants& target, bool with_schemas,
   std::vector<std::string>& out) {
   auto wanted = copy.rights;
   for (const auto& [on, privileges] : former.rights)
@@ -76,7 +76,7 @@ void add_changes_of_holder(
       on.what == grant_target::kind::global
       || (with_schemas && on.what == grant_target::kind::schema)
       || (on.what == grant_target::kind::role && target.holders.contains(on.name) && !is_namesake_in(target, on.name)))
-      add_sql_grants(who, on, find_or(copy.rights, on), privileges, out);
+      add_grants(who, on, find_or(copy.rights, on), privileges, out);
   if (
     !present.default_role.empty() && copy.default_role == former.default_role
     && copy.default_role != present.default_role
@@ -149,7 +149,7 @@ void seed_accounts(
   // While this waits for the new master, ports create further accounts there themselves.
   auto earlier = std::map<std::string, grants>{};
   for (const auto& x : sources)
-    earlier[x] = read_sql_grants(links.to(x));
+    earlier[x] = read_grants(links.to(x));
   auto& target = links.to(group);
   if (!databases_at(target).empty())
     return;
@@ -158,7 +158,7 @@ void seed_accounts(
     auto& from = links.to(source.first);
     if (from.server().is_mysql != target.server().is_mysql)
       continue;
-    auto present = read_sql_grants(from);
+    auto present = read_grants(from);
     const auto is_later
       = [&source](const grantee& x) { return !source.second.holders.contains(x); };
     std::erase_if(present.holders, [&](const auto& x) { return is_later(x.first); });
@@ -183,18 +183,18 @@ void seed_accounts(
 std::vector<std::string> rights_copy::plan() {
   conflicts.clear();
   const auto is_at_home = home.server().group == target.server().group;
-  auto copies = read_sql_grants(target);
+  auto copies = read_grants(target);
   auto result = std::vector<std::string>{};
   auto all = schemas;
   std::erase(all, database);
   if (!is_at_home) {
     if (!database.empty())
       all.push_back(database);
-    mark_sql_namesakes(present, former, database, copies);
+    mark_namesakes(present, former, database, copies);
     result = plan_holders(*this, copies);
     if (!result.empty())
       return result;
-    const auto nobody = sql_holder{};
+    const auto nobody = principal{};
     const auto holders = holders_for(present, database, true);
     const auto former_holders = holders_for(former, database, true);
     for (const auto& [who, copy] : copies.holders) {
@@ -221,7 +221,7 @@ std::vector<std::string> rights_copy::plan() {
 void rights_copy::check() {
   static_cast<void>(plan());
   if (!conflicts.empty())
-    sql_throw(ec::already_exists, conflicts.front());
+    fail_task(ec::already_exists, conflicts.front());
 }
 
 void rights_copy::apply() {
@@ -234,13 +234,13 @@ void rights_copy::apply() {
     // because a client has made the same change meanwhile.
     why = {};
     for (const auto& x : statements)
-      if (auto failure = sql_attempt([&] { target.run(x); }); failure == ec::wrong_state)
+      if (auto failure = try_call([&] { target.run(x); }); failure == ec::wrong_state)
         why = std::move(failure);
       else
         throw_if(failure);
   }
   if (why)
-    sql_throw(ec::wrong_state, std::string{rights_refused} + sentence_of(why));
+    fail_task(ec::wrong_state, std::string{rights_refused} + sentence_of(why));
 }
 
 void make_schemas(
@@ -255,7 +255,7 @@ void make_schemas(
   };
   const auto collation = collations_at(home)[database];
   if (collation.empty())
-    sql_throw(
+    fail_task(
       ec::not_found, "the group {} has no database '{}'", home.server().group, database);
   auto present = collations_at(target);
   for (const auto& x : schemas)
@@ -268,10 +268,10 @@ void make_schemas(
     }
 }
 
-void sql_make_fit(
+void provision(
   server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas) {
-  const auto present = read_sql_grants(home);
+  const auto present = read_grants(home);
   const auto none = grants{};
   auto copy = rights_copy{home, target, database, schemas, present, none};
   copy.check();
@@ -298,7 +298,7 @@ void account_seeder::tick(sql::world& world) {
   due_ = {};
   // A new keeper does not know which groups came first.
   auto sources = done_;
-  for (const auto& x : done_.empty() ? survey_sql_groups(world) : sql_survey{}) {
+  for (const auto& x : done_.empty() ? survey_groups(world) : group_survey{}) {
     if (!x.second.failure.empty())
       return;
     if (!x.second.databases.empty())
@@ -307,7 +307,7 @@ void account_seeder::tick(sql::world& world) {
   for (const auto& x : left) {
     const auto why = sources.contains(x.first)
                        ? error{}
-                       : sql_attempt([&] { seed_accounts(world, x.first, sources); });
+                       : try_call([&] { seed_accounts(world, x.first, sources); });
     world.alert(
       {"sql_rights_differ"}, x.first, why == ec::wrong_state ? sentence_of(why) : "");
     if (!why)

@@ -25,7 +25,7 @@ namespace troupe::sql {
 /// links may lead to the same group. It can be repeated. Throws ec::already_exists, before
 /// any change, if an account exists at `target` with another password, or a role of one
 /// name is another one there.
-void sql_make_fit(
+void provision(
   server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas);
 

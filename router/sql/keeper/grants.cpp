@@ -20,7 +20,7 @@ using level = grant_target::kind;
 constexpr auto grant_option = "GRANT OPTION";
 
 /// It allows nothing in a schema without views.
-sql_privileges harmless_right() { return {{"SHOW VIEW", ""}}; }
+privilege_set harmless_right() { return {{"SHOW VIEW", ""}}; }
 
 // -- reading
 
@@ -61,7 +61,7 @@ private:
     return fmt::format("'{}'@'{}'", user, host);
   }
 
-  sql_holder* find(const std::string& text) {
+  principal* find(const std::string& text) {
     const auto found = names_.find(text);
     return found == names_.end() ? nullptr : &result_.holders.at(found->second);
   }
@@ -184,8 +184,8 @@ std::pair<std::size_t, std::size_t> rank_of_pattern(std::string_view pattern) {
   return {literals, first_wildcard};
 }
 
-sql_privileges
-rights_on_schema(const sql_holder& x, bool has_patterns, const std::string& schema) {
+privilege_set
+rights_on_schema(const principal& x, bool has_patterns, const std::string& schema) {
   const grant_target* best = nullptr;
   for (const auto& [on, privileges] : x.rights)
     if (
@@ -193,16 +193,16 @@ rights_on_schema(const sql_holder& x, bool has_patterns, const std::string& sche
       && (has_patterns ? pattern_matches(on.schema, schema) : on.schema == schema)
       && (best == nullptr || rank_of_pattern(on.schema) > rank_of_pattern(best->schema)))
       best = &on;
-  return best == nullptr ? sql_privileges{} : x.rights.at(*best);
+  return best == nullptr ? privilege_set{} : x.rights.at(*best);
 }
 
-bool has_rights_within(const sql_holder& x, const std::string& schema) {
+bool has_rights_within(const principal& x, const std::string& schema) {
   return std::ranges::any_of(x.rights, [&schema](const auto& each) {
     return each.first.what >= level::table && each.first.schema == schema;
   });
 }
 
-sql_privileges without(sql_privileges x, const sql_privileges& y) {
+privilege_set without(privilege_set x, const privilege_set& y) {
   std::erase_if(x, [&y](const auto& each) { return y.contains(each); });
   return x;
 }
@@ -212,7 +212,7 @@ bool is_wider_pattern(const grant_target& on, const std::string& schema) {
          && pattern_matches(on.schema, schema) && on.schema != exact_pattern(schema);
 }
 
-bool has_wider_pattern(const sql_holder& x, const std::string& schema) {
+bool has_wider_pattern(const principal& x, const std::string& schema) {
   return std::ranges::any_of(x.rights, [&schema](const auto& each) {
     return is_wider_pattern(each.first, schema);
   });
@@ -237,7 +237,7 @@ bool is_about_database(const grant_target& on, std::string database) {
 }
 
 /// Whether `copy` has a right that cannot stem from `original`.
-bool has_own_rights(const sql_holder& copy, const sql_holder& original) {
+bool has_own_rights(const principal& copy, const principal& original) {
   return std::ranges::any_of(copy.rights, [&original](const auto& x) {
     if (x.first.what < level::schema)
       return !without(x.second, find_or(original.rights, x.first)).empty();
@@ -274,7 +274,7 @@ std::string text_of_target(const grant_target& x) {
     quoted_name(x.schema), quoted_name(x.name));
 }
 
-std::string text_of_privileges(const sql_privileges& all) {
+std::string text_of_privileges(const privilege_set& all) {
   return join(all, ", ", [](const auto& x) {
     const auto& [name, column] = x;
     return column.empty() ? name : fmt::format("{} ({})", name, quoted_name(column));
@@ -283,10 +283,10 @@ std::string text_of_privileges(const sql_privileges& all) {
 
 /// Rights on tables, columns and routines. Returns whether the holder has any afterwards.
 bool add_inner_grants(
-  const grantee& who, const sql_holder& model, const std::string& database,
-  const sql_holder& holder, const std::string& schema, const sql_objects& objects,
+  const grantee& who, const principal& model, const std::string& database,
+  const principal& holder, const std::string& schema, const object_set& objects,
   std::vector<std::string>& statements) {
-  auto wanted = std::map<grant_target, sql_privileges>{};
+  auto wanted = std::map<grant_target, privilege_set>{};
   for (const auto& x : holder.rights)
     if (x.first.what >= level::table && x.first.schema == schema)
       wanted[x.first];
@@ -308,13 +308,13 @@ bool add_inner_grants(
       }
   }
   for (const auto& [on, privileges] : wanted)
-    add_sql_grants(who, on, find_or(holder.rights, on), privileges, statements);
+    add_grants(who, on, find_or(holder.rights, on), privileges, statements);
   return has_any;
 }
 
 } // namespace
 
-grants read_sql_grants(server_link& link) { return grants_reader{link}.read(); }
+grants read_grants(server_link& link) { return grants_reader{link}.read(); }
 
 std::string exact_pattern(std::string_view name) {
   auto result = std::string{};
@@ -348,7 +348,7 @@ holders_for(const grants& home, const std::string& database, bool with_global) {
   return result;
 }
 
-void mark_sql_namesakes(
+void mark_namesakes(
   const grants& home, const grants& former, const std::string& database, grants& target) {
   auto roles = granted_roles(home);
   roles.merge(granted_roles(target));
@@ -365,7 +365,7 @@ void mark_sql_namesakes(
   }
 }
 
-bool passwords_differ(const sql_holder& x, const sql_holder& y) {
+bool passwords_differ(const principal& x, const principal& y) {
   if (y.is_namesake)
     return true;
   if (x.hash == y.hash)
@@ -391,9 +391,9 @@ grantee role_with_wider_pattern(
   return {};
 }
 
-void add_sql_grants(
-  const grantee& who, const grant_target& on, const sql_privileges& has,
-  const sql_privileges& wanted, std::vector<std::string>& statements) {
+void add_grants(
+  const grantee& who, const grant_target& on, const privilege_set& has,
+  const privilege_set& wanted, std::vector<std::string>& statements) {
   const auto surplus = without(has, wanted);
   const auto missing = without(wanted, has);
   if (on.what == level::role) {
@@ -405,7 +405,7 @@ void add_sql_grants(
     return;
   }
   // ALL PRIVILEGES cannot be in a list.
-  const auto option = sql_privileges{{grant_option, ""}};
+  const auto option = privilege_set{{grant_option, ""}};
   if (const auto x = without(surplus, option); !x.empty())
     statements.push_back(fmt::format(
       "REVOKE {} ON {} FROM {}", text_of_privileges(x), text_of_target(on), who));
@@ -420,10 +420,10 @@ void add_sql_grants(
 
 std::vector<std::string> schema_grants(
   const grants& home, const std::string& database, const grants& target,
-  const std::string& schema, const sql_objects& objects, bool is_entrance) {
+  const std::string& schema, const object_set& objects, bool is_entrance) {
   auto result = std::vector<std::string>{};
   const auto exact = target.has_patterns ? exact_pattern(schema) : schema;
-  const auto nobody = sql_holder{};
+  const auto nobody = principal{};
   for (const auto& [who, holder] : target.holders) {
     const auto found = home.holders.find(who);
     const auto& model
@@ -446,13 +446,13 @@ std::vector<std::string> schema_grants(
     const auto on = grant_target{level::schema, exact, {}};
     auto has = find_or(holder.rights, on);
     if (masks) { // Before the last other right goes.
-      add_sql_grants(who, on, {}, without(wanted, has), result);
+      add_grants(who, on, {}, without(wanted, has), result);
       has.insert(wanted.begin(), wanted.end());
     }
-    add_sql_grants(who, on, has, wanted, result);
+    add_grants(who, on, has, wanted, result);
     // People write the name without escapes.
     if (const auto plain = grant_target{level::schema, schema, {}}; plain != on)
-      add_sql_grants(who, plain, find_or(holder.rights, plain), {}, result);
+      add_grants(who, plain, find_or(holder.rights, plain), {}, result);
   }
   return result;
 }

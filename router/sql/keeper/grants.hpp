@@ -28,29 +28,29 @@ struct grant_target {
 
 /// "SELECT" or "GRANT OPTION", and its column if it has one. A role has "USE", and perhaps
 /// "ADMIN".
-using sql_privileges = std::set<std::pair<std::string, std::string>>;
+using privilege_set = std::set<std::pair<std::string, std::string>>;
 
-struct sql_holder {
+struct principal {
   std::string method{}; ///< Of the login.
   std::string hash{};
   bool is_role = false;
   bool is_restricted = false; ///< It has a partial revoke of MySQL.
   std::string default_role{}; ///< Of MariaDB.
-  std::map<grant_target, sql_privileges> rights{};
-  bool is_namesake = false; ///< See `mark_sql_namesakes`.
-  bool operator==(const sql_holder&) const = default;
+  std::map<grant_target, privilege_set> rights{};
+  bool is_namesake = false; ///< See `mark_namesakes`.
+  bool operator==(const principal&) const = default;
 };
 
 struct grants {
-  bool has_patterns = true;                ///< Not with `partial_revokes`.
-  std::map<grantee, sql_holder> holders{}; ///< Without troupe's and the system's.
+  bool has_patterns = true;               ///< Not with `partial_revokes`.
+  std::map<grantee, principal> holders{}; ///< Without troupe's and the system's.
   bool operator==(const grants&) const = default;
 };
 
-[[nodiscard]] grants read_sql_grants(server_link& link);
+[[nodiscard]] grants read_grants(server_link& link);
 
 /// Schema, kind, name and column of all that exists. The column is empty for the thing itself.
-using sql_objects = std::set<std::pair<grant_target, std::string>>;
+using object_set = std::set<std::pair<grant_target, std::string>>;
 
 /// The pattern that matches only this name.
 [[nodiscard]] std::string exact_pattern(std::string_view name);
@@ -63,12 +63,12 @@ holders_for(const grants& home, const std::string& database, bool with_global);
 /// Marks the roles of `target` that have only their names in common with those at `home`: they
 /// have no rights on `database` yet, and somebody would gain the rights of the other role.
 /// @param former what was at `home` before. Its members are no strangers.
-void mark_sql_namesakes(
+void mark_namesakes(
   const grants& home, const grants& former, const std::string& database, grants& target);
 
 /// Whether two accounts surely have different passwords, or `y` is a namesake. Salted hashes
 /// do not tell.
-[[nodiscard]] bool passwords_differ(const sql_holder& x, const sql_holder& y);
+[[nodiscard]] bool passwords_differ(const principal& x, const principal& y);
 
 /// A role that a pattern allows more in `schema` than it may do in `database`, or an empty
 /// text. In MySQL, a right of a role on the exact name does not override that.
@@ -76,15 +76,15 @@ void mark_sql_namesakes(
   const grants& all, const std::string& database, const std::string& schema);
 
 /// Adds the statements that turn `has` into `wanted`.
-void add_sql_grants(
-  const grantee& who, const grant_target& on, const sql_privileges& has,
-  const sql_privileges& wanted, std::vector<std::string>& statements);
+void add_grants(
+  const grantee& who, const grant_target& on, const privilege_set& has,
+  const privilege_set& wanted, std::vector<std::string>& statements);
 
 /// The statements that give `schema` at `target` the rights of `database` at `home`. Holders
 /// that `target` lacks get none. With an empty `database`, they only revoke.
 /// @param is_entrance it is the empty database that clients have as their current one.
 [[nodiscard]] std::vector<std::string> schema_grants(
   const grants& home, const std::string& database, const grants& target,
-  const std::string& schema, const sql_objects& objects, bool is_entrance);
+  const std::string& schema, const object_set& objects, bool is_entrance);
 
 } // namespace troupe::sql

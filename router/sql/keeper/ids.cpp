@@ -14,12 +14,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Shorter than the deadline of a port's question, which the port repeats.
+// Shorter than the deadline of a port's rpc, which the port repeats.
 constexpr auto admission_deadline = duration{4s};
 
 } // namespace
 
-std::uint64_t take_sql_ids(
+std::uint64_t reserve_ids(
   sql::world& world, const std::string& database, const std::string& table,
   std::uint64_t count, std::uint64_t above, std::uint64_t* former) {
   constexpr auto attempts = 200;
@@ -31,7 +31,7 @@ std::uint64_t take_sql_ids(
     if (
       std::max(count, std::uint64_t{1})
       > std::numeric_limits<std::uint64_t>::max() - highest)
-      sql_throw(ec::too_large, "the ids of {}.{} are used up", database, table);
+      fail_task(ec::too_large, "the ids of {}.{} are used up", database, table);
     if (former != nullptr)
       *former = given;
     if (
@@ -39,7 +39,7 @@ std::uint64_t take_sql_ids(
       || world.write_row(key, std::to_string(highest + count), stored.version))
       return highest + 1;
   }
-  sql_throw(ec::busy, "too many nodes take ids at the same time; try again");
+  fail_task(ec::busy, "too many nodes take ids at the same time; try again");
 }
 
 /// The connections for look-ups, which use them one at a time. A sleeping task keeps them open for
@@ -52,7 +52,7 @@ struct id_allocator::finder {
 keeper_reply id_allocator::take(sql::world& world, const id_wish& x) {
   auto counter = std::uint64_t{0};
   auto result = keeper_reply{
-    .number = take_sql_ids(world, x.database, x.table, x.count, x.above, &counter)};
+    .number = reserve_ids(world, x.database, x.table, x.count, x.above, &counter)};
   if (
     x.given.empty()
     || (x.given.begin()->first > counter && x.given.rbegin()->first <= x.above))
@@ -73,7 +73,7 @@ keeper_reply id_allocator::take(sql::world& world, const id_wish& x) {
   }
   for (const auto& node : world.ask_nodes(admission_deadline, x)) {
     if (!node.failure.empty())
-      sql_throw(ec::unreachable, "the node {} is silent: {}", node.name, node.failure);
+      fail_task(ec::unreachable, "the node {} is silent: {}", node.name, node.failure);
     result.is_contested = result.is_contested || node.contests_ids;
   }
   if (x.has_table_locks)
@@ -93,9 +93,9 @@ void id_allocator::find_rows(
   }
   for (const auto end = world.now() + admission_deadline; own->is_busy; world.sleep(2ms))
     if (world.now() >= end)
-      sql_throw(ec::busy, "the slots are slow to tell whether they have the ids");
+      fail_task(ec::busy, "the slots are slow to tell whether they have the ids");
   own->is_busy = true;
-  const auto why = sql_attempt([&] {
+  const auto why = try_call([&] {
     auto& links = own->links ? *own->links : own->links.emplace(world);
     for (const auto& [group, query] :
          id_look_ups(map, x.database, x.table, x.given, index_, "FOR UPDATE NOWAIT")) {
@@ -124,7 +124,7 @@ index_across_slots(sql::links& links, const spread& x, const std::string& table)
     layout.what != table_layout::kind::split || id == nullptr
     || id == layout.column(layout.key))
     return {};
-  auto models = read_sql_definitions(links.to(x.home), x.name, {table});
+  auto models = read_definitions(links.to(x.home), x.name, {table});
   for (const auto& [name, columns] : models[table].unique_indexes)
     if (columns.size() == 1 && layout.column(columns.front()) == id)
       return name;

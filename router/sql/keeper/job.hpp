@@ -98,7 +98,7 @@ struct table_job {
 [[nodiscard]] std::string_view to_string(table_job::state x);
 
 /// Throws ec::malformed.
-[[nodiscard]] table_job read_sql_job(std::string_view value);
-[[nodiscard]] std::string print_sql_job(const table_job& x);
+[[nodiscard]] table_job read_job(std::string_view value);
+[[nodiscard]] std::string print_job(const table_job& x);
 
 } // namespace troupe::sql

@@ -44,14 +44,14 @@ std::string_view to_string(table_job::state x) {
   return names.at(static_cast<std::size_t>(x));
 }
 
-table_job read_sql_job(std::string_view value) {
-  auto x = sql::v1::JobRecord{};
+table_job read_job(std::string_view value) {
+  auto x = v1::JobRecord{};
   if (
     !x.ParseFromArray(value.data(), static_cast<int>(value.size()))
     || x.kind() > static_cast<std::uint32_t>(table_job::kind::unshard)
     || x.state() > static_cast<std::uint32_t>(table_job::state::stopped)
-    || !sql::v1::TableLayout::Kind_IsValid(x.layout().kind()))
-    sql_throw(ec::malformed, "the job of a SQL database cannot be read");
+    || !v1::TableLayout::Kind_IsValid(x.layout().kind()))
+    fail_task(ec::malformed, "the job of a SQL database cannot be read");
   auto result = table_job{
     .number = x.number(),
     .what = static_cast<table_job::kind>(x.kind()),
@@ -84,8 +84,8 @@ table_job read_sql_job(std::string_view value) {
   return result;
 }
 
-std::string print_sql_job(const table_job& x) {
-  auto to = sql::v1::JobRecord{};
+std::string print_job(const table_job& x) {
+  auto to = v1::JobRecord{};
   to.set_number(x.number);
   to.set_kind(static_cast<std::uint32_t>(x.what));
   to.set_state(static_cast<std::uint32_t>(x.phase));
@@ -109,7 +109,7 @@ std::string print_sql_job(const table_job& x) {
   to.set_group(x.group);
   if (x.layout) {
     auto& layout = *to.mutable_layout();
-    layout.set_kind(static_cast<sql::v1::TableLayout::Kind>(x.layout->what));
+    layout.set_kind(static_cast<v1::TableLayout::Kind>(x.layout->what));
     layout.set_key(x.layout->key);
     layout.set_schema(x.layout->schema);
   }

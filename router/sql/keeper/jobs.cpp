@@ -73,7 +73,7 @@ std::optional<sql_error> check_wanted(const spread& database, const table_job& x
 
 void release(job_work& x) {
   const auto last = x.job.last_number();
-  sql_change_map(x.world, [&](sharding_map& map) {
+  update_map(x.world, [&](sharding_map& map) {
     if (const auto found = map.sharded.find(x.database.name);
         found != map.sharded.end() && found->second.job <= last)
       found->second.job = 0;
@@ -82,7 +82,7 @@ void release(job_work& x) {
 
 void throw_outcome(const table_job& x) {
   if (const auto& why = x.outcomes.back().failure)
-    sql_throw(ec::wrong_state, why->text);
+    fail_task(ec::wrong_state, why->text);
 }
 
 } // namespace
@@ -102,7 +102,7 @@ job_scheduler::open(sql::world& world, const std::string& database, table_job wa
   const auto own = take_turn(world, database, 500ms);
   if (!own) {
     auto result = opened_job{};
-    if (const auto why = sql_attempt([&] {
+    if (const auto why = try_call([&] {
           if (wanted.what == job_kind::rights && copy_rights_beside(world, database))
             result.job = finished_beside;
         });
@@ -132,7 +132,7 @@ opened_job job_scheduler::open_beside_stopped(job_work& x, table_job wanted) {
     // The stopped job excludes moves for this work too.
     x.save();
     auto outcome = job_outcome{job.last_number() + 1};
-    if (const auto why = sql_attempt([&] { outcome.failure = step(x, wanted.what); }))
+    if (const auto why = try_call([&] { outcome.failure = step(x, wanted.what); }))
       outcome.failure = error_for(why);
     outcome.map_version = x.database.map.version;
     job.add_outcome(outcome);
@@ -157,7 +157,7 @@ opened_job job_scheduler::open_beside_stopped(job_work& x, table_job wanted) {
 }
 
 opened_job job_scheduler::prepare(job_work& x) {
-  if (const auto why = sql_attempt([&x] { prepare_sql_trial(x); })) {
+  if (const auto why = try_call([&x] { prepare_trial(x); })) {
     close(x, error_for(why));
     return {0, is_passing(why) ? std::nullopt : std::optional{error_for(why)}};
   }
@@ -179,7 +179,7 @@ void job_scheduler::start(
   if (!is_open(x.job))
     return;
   if (!own)
-    sql_throw(ec::busy, "the keeper works on the job; try again");
+    fail_task(ec::busy, "the keeper works on the job; try again");
   if (gives_up)
     return close(x, sql_error{1317, "70100", "The client has given the statement up"});
   x.job.phase = job_state::running;
@@ -193,7 +193,7 @@ job_scheduler::await(sql::world& world, const std::string& database, std::uint64
     return job_outcome{job};
   for (const auto end = world.now() + 1s;;) {
     const auto ends = ends_[database];
-    const auto x = read_sql_job(world.read(std::string{job_prefix} + database).value);
+    const auto x = read_job(world.read(std::string{job_prefix} + database).value);
     if (const auto found = std::ranges::find(x.outcomes, job, &job_outcome::job);
         found != x.outcomes.end())
       return *found;
@@ -230,7 +230,7 @@ void job_scheduler::perform(
       return throw_outcome(x.job);
     }
     if (is_stopped && (x.job.what != next->what || x.job.tables != next->tables))
-      sql_throw(ec::wrong_state, refusal_for_stopped(x).text);
+      fail_task(ec::wrong_state, refusal_for_stopped(x).text);
     next->phase = job_state::running;
     if (is_stopped) {
       x.job.phase = job_state::running;
@@ -243,7 +243,7 @@ void job_scheduler::perform(
     run(x);
     return throw_outcome(x.job);
   }
-  sql_throw(ec::busy, "another job or a move of '{}' is in the way; try again", database);
+  fail_task(ec::busy, "another job or a move of '{}' is in the way; try again", database);
 }
 
 void job_scheduler::resume(
@@ -251,7 +251,7 @@ void job_scheduler::resume(
   const auto own = take_turn(world, database, 2s);
   auto x = job_work{world, database};
   if (!own || x.job.phase != job_state::stopped)
-    sql_throw(
+    fail_task(
       ec::wrong_state,
 
       "'{0}' has no job that has stopped; see 'sql databases {0}'", database);
@@ -275,7 +275,7 @@ void job_scheduler::look_after(sql::world& world) {
     const auto own = take_turn(world, each.first, {});
     if (!own)
       continue;
-    if (auto why = sql_attempt([&] {
+    if (auto why = try_call([&] {
           auto x = job_work{world, each.first};
           // `sql shard` has ended between the map and its job.
           if (
@@ -294,7 +294,7 @@ bool job_scheduler::copy_rights_beside(sql::world& world, const std::string& dat
     return false;
   auto copied = copied_rights(world, x.database);
   auto conflicts = std::vector<std::string>{};
-  const auto why = sql_attempt([&] { conflicts = copy_sql_rights(x, copied, true); });
+  const auto why = try_call([&] { conflicts = copy_sql_rights(x, copied, true); });
   world.alert(
     {"sql_rights_differ"}, database, why ? sentence_of(why) : join(conflicts, ". "));
   throw_if(why);
@@ -304,7 +304,7 @@ bool job_scheduler::copy_rights_beside(sql::world& world, const std::string& dat
 
 grants& job_scheduler::copied_rights(sql::world& world, const spread& x) {
   if (!rights_.contains(x.name))
-    rights_.emplace(x.name, read_sql_grants(*world.connect(x.home)));
+    rights_.emplace(x.name, read_grants(*world.connect(x.home)));
   return rights_.at(x.name);
 }
 
@@ -364,7 +364,7 @@ bool job_scheduler::begin(job_work& x, table_job next) {
   next.outcomes = std::move(x.job.outcomes);
   x.job = std::move(next);
   x.save();
-  auto map = sql_change_map(x.world, [&](sharding_map& all) {
+  auto map = update_map(x.world, [&](sharding_map& all) {
     if (const auto present = spread{all, name};
         !present.is_held() && present.sharded().jobs_begun < number)
       all.sharded[name].job = all.sharded[name].jobs_begun = number;
@@ -384,10 +384,10 @@ void job_scheduler::run_later(job_work& x, turn own) {
 void job_scheduler::run(job_work& x) {
   auto failure = std::optional<sql_error>{};
   auto why = error{};
-  auto since = std::optional<time_point>{}; // When the present trouble has begun.
+  auto since = std::optional<time_point>{}; // When the present failure has begun.
   for (auto errors = 0;; x.world.sleep(300ms)) {
     const auto done_before = x.job.done.size();
-    why = sql_attempt([&] { failure = step(x, x.job.what); });
+    why = try_call([&] { failure = step(x, x.job.what); });
     if (why == ec::cancelled)
       throw known_failure{why};
     const auto timeout = may_leave_traces(x.job) ? timeout_after : timeout_before;
@@ -421,10 +421,10 @@ std::optional<sql_error> job_scheduler::step(job_work& x, table_job::kind what) 
   switch (what) {
     case job_kind::define:
       if (needs_judging(x.job))
-        if (auto why = judge_sql_trial(x))
+        if (auto why = judge_trial(x))
           return why;
       x.save();
-      return define_sql_tables(x);
+      return define_tables(x);
     case job_kind::rights:
       world.alert(
         {"sql_rights_differ"}, x.database.name,
@@ -433,7 +433,7 @@ std::optional<sql_error> job_scheduler::step(job_work& x, table_job::kind what) 
     case job_kind::copies:
       for (const auto& [table, layout] : x.database.sharded().tables)
         if (layout.what == table_layout::kind::global && !is_in_change(x.job, table))
-          if (const auto slots = compare_sql_copies(world, x.database, table, true);
+          if (const auto slots = compare_copies(world, x.database, table, true);
               !slots.empty())
             world.tell(
               x.database.name,
@@ -441,15 +441,15 @@ std::optional<sql_error> job_scheduler::step(job_work& x, table_job::kind what) 
                 "{} copies of '{}' differed, and are mended", slots.size(), table));
       break;
     case job_kind::drop:
-      return empty_sql_database(x);
+      return empty_slots(x);
     case job_kind::shard:
-      rights_[x.database.name] = read_sql_grants(*world.connect(x.database.home));
-      spread_sql_database(x);
+      rights_[x.database.name] = read_grants(*world.connect(x.database.home));
+      spread_database(x);
       break;
     case job_kind::declare:
-      return declare_sql_table(x);
+      return declare_table(x);
     case job_kind::unshard:
-      gather_sql_database(x);
+      gather_database(x);
       break;
   }
   return std::nullopt;

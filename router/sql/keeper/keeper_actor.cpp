@@ -62,7 +62,7 @@ public:
   void begin(const parts::environment* node, const link_environment& links) {
     node_ = node;
     since_ = now();
-    troubles_ = parts::alerts_of(*node->locator);
+    alert_sink_ = parts::alerts_of(*node->locator);
     links_ = links;
     links_.roles = &roles_;
     links_.world = this;
@@ -113,7 +113,7 @@ public:
     return x.number;
   }
 
-  caf::result<bool> on(const run_sql_task& x) {
+  caf::result<bool> on(const run_task& x) {
     if (!is_master_)
       return no_keeper();
     if (asked_.size() >= asked_tasks_max)
@@ -167,7 +167,7 @@ public:
     tasks_.add([this, task = std::move(task)] { log(guarded(task)); });
   }
 
-  std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) override {
+  std::vector<error> run_concurrently(std::vector<std::function<void()>> tasks) override {
     auto result = std::vector<error>(tasks.size());
     auto left = tasks.size();
     for (auto i = std::size_t{0}; i < tasks.size(); ++i)
@@ -184,7 +184,7 @@ public:
   [[nodiscard]] all_roles groups() const override { return roles_; }
 
   std::unique_ptr<server_link> connect(const std::string& group) override {
-    return connect_sql_link(links(), group);
+    return connect_link(links(), group);
   }
 
   const link_environment& links() {
@@ -193,15 +193,15 @@ public:
     return links_;
   }
 
-  sql_stored read(const std::string& key) override {
-    const auto found = sql_value_of(receive<storage::catalog_entry>(
+  stored_value read(const std::string& key) override {
+    const auto found = or_throw(receive<storage::catalog_entry>(
       [&](const auto& done) { catalog().get(key, done); }));
     return {found.value, found.version};
   }
 
-  std::map<std::string, sql_stored> list(const std::string& prefix) override {
-    auto result = std::map<std::string, sql_stored>{};
-    for (const auto& x : sql_value_of(receive<router::catalog_access::entries>(
+  std::map<std::string, stored_value> list(const std::string& prefix) override {
+    auto result = std::map<std::string, stored_value>{};
+    for (const auto& x : or_throw(receive<router::catalog_access::entries>(
            [&](const auto& done) { catalog().list(prefix, done); })))
       result[x.key] = {x.value, x.version};
     return result;
@@ -216,22 +216,22 @@ public:
     else if (version == 0)
       return read(key).version == 0;
     const auto answer
-      = sql_value_of(ask(router::write_catalog("sql-", command, storage_deadline)));
+      = or_throw(ask(router::write_catalog("sql-", command, storage_deadline)));
     auto reply = router::catalog_reply_of(answer);
     if (!reply && reply.error() == ec::wrong_state)
       return false;
-    return sql_value_of(std::move(reply)).status == storage::catalog_status::ok;
+    return or_throw(std::move(reply)).status == storage::catalog_status::ok;
   }
 
-  sql_stored read_row(const std::string& key) override {
-    const auto answer = sql_value_of(ask(router::data_read_request{
+  stored_value read_row(const std::string& key) override {
+    const auto answer = or_throw(ask(router::data_read_request{
       std::nullopt,
       storage::key_slot(key),
       {key},
       storage::row_fetch{},
       storage::read_level::lease,
       storage_deadline}));
-    const auto rows = sql_value_of(storage::decode_rows(answer.reply));
+    const auto rows = or_throw(storage::decode_rows(answer.reply));
     if (rows.empty() || !rows.front())
       return {};
     return {rows.front()->bytes, rows.front()->version};
@@ -245,7 +245,7 @@ public:
     auto change = storage::conditional_write{{std::move(when)}, {}, "1", "0"};
     change.effects.push_back(
       {key, storage::row{0, 0, 0, std::move(value)}, storage::space::app});
-    const auto answer = sql_value_of(ask(router::data_write_request{
+    const auto answer = or_throw(ask(router::data_write_request{
       std::nullopt, storage::key_slot(key), std::move(change), storage::ack_mode::quorum,
       storage_deadline}));
     return answer.reply == "1";
@@ -255,14 +255,14 @@ public:
     const auto admin
       = caf::actor_cast<parts::admin_actor>(node_->names->find(parts::admin_name));
     if (!admin)
-      sql_throw(ec::wrong_state, "the node is starting");
+      fail_task(ec::wrong_state, "the node is starting");
     const auto reply = receive<parts::admin_reply>([&](const auto& done) {
       self_->request(admin, deadline + 1s, nodes_request(deadline, ids))
         .then(
           [done](parts::admin_reply& x) { done(std::move(x)); },
           [done](const error& why) { done(actors::ours(why)); });
     });
-    return read_sql_nodes(sql_value_of(reply).body);
+    return read_nodes(or_throw(reply).body);
   }
 
   [[nodiscard]] std::uint64_t departures() const override { return departures_; }
@@ -270,10 +270,10 @@ public:
   void alert(const alert_kind& kind, const std::string& subject, const std::string& text)
     override {
     if (text.empty()) {
-      troubles_->end(kind.condition, subject);
+      alert_sink_->end(kind.condition, subject);
       alerts_.erase({kind.condition, subject});
     } else {
-      troubles_->raise({kind.condition, subject, text, kind.is_critical});
+      alert_sink_->raise({kind.condition, subject, text, kind.is_critical});
       alerts_.emplace(kind.condition, subject);
     }
   }
@@ -309,12 +309,12 @@ private:
     is_on_duty_ = false;
     tasks_.clear();
     for (const auto& x : std::exchange(alerts_, {}))
-      troubles_->end(x.first, x.second);
+      alert_sink_->end(x.first, x.second);
   }
 
   static error guarded(const std::function<void()>& what) {
     try {
-      return sql_attempt(what);
+      return try_call(what);
     } catch (const std::exception& x) {
       return fail(ec::internal, x.what());
     }
@@ -368,7 +368,7 @@ private:
 
   pointer self_;
   const parts::environment* node_ = nullptr;
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alert_sink_;
   std::optional<actors::socket_poller> poller_;
   link_environment links_;
   all_roles roles_;
@@ -385,14 +385,14 @@ private:
   sql::tasks tasks_;
 };
 
-keeper_actor::behavior_type make_sql_keeper(
+keeper_actor::behavior_type make_keeper(
   keeper_state::pointer self, const parts::environment* node,
   const link_environment& links) {
   actors::install_defaults(self, &node->context);
   auto* state = &self->state;
   state->begin(node, links);
   return {
-    [state](const run_sql_task& x) { return state->on(x); },
+    [state](const run_task& x) { return state->on(x); },
     [state](const router::data_changed& x) { state->on(x); },
     [state](const registry::push& x) { return state->on(x); },
     [state](const keeper_call& x) {
@@ -404,7 +404,7 @@ keeper_actor::behavior_type make_sql_keeper(
 
 } // namespace
 
-expected<actors::child_handle> start_sql_keeper(parts::environment& in) {
+expected<actors::child_handle> start_keeper(parts::environment& in) {
   const auto& config = in.config_of<sql::config>();
   auto password = read_sql_password(config.password_file);
   if (!password)
@@ -419,27 +419,27 @@ expected<actors::child_handle> start_sql_keeper(parts::environment& in) {
       return tls.error();
     links.tls = std::move(*tls);
   }
-  auto result = in.engine->spawn(make_sql_keeper, &in, links);
+  auto result = in.engine->spawn(make_keeper, &in, links);
   in.locator->put(result);
   return actors::child_handle{result};
 }
 
-std::unique_ptr<channel> open_sql_channel(
+std::unique_ptr<channel> open_channel(
   sql::world& world, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in) {
-  auto result = connect_sql_channel(
+  auto result = connect_channel(
     dynamic_cast<keeper_state&>(world).links(), group, slave, std::move(check_in));
   result->reset_settings();
   return result;
 }
 
-void add_sql_duty(parts::locator& locator, task_body duty) {
+void add_duty(parts::locator& locator, task_body duty) {
   auto duties = locator.get<keeper_duties>();
   duties.all.push_back(std::move(duty));
   locator.put(std::move(duties));
 }
 
-expected<std::optional<node_id>> find_sql_keeper(const parts::rpc_context& in) {
+expected<std::optional<node_id>> find_keeper(const parts::rpc_context& in) {
   if (!in.get<keeper_actor>())
     return parts::not_joined();
   const auto data = in.get<const router::snapshot_cell*>()->read();
@@ -455,8 +455,7 @@ void ask_sql_keeper(
   const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done) {
   in.self
-    ->request(
-      in.get<keeper_actor>(), in.deadline * 19 / 20, run_sql_task{std::move(body)})
+    ->request(in.get<keeper_actor>(), in.deadline * 19 / 20, run_task{std::move(body)})
     .then(
       [done](bool) { done({}); },
       [done](const error& why) {

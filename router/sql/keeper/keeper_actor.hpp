@@ -2,7 +2,7 @@
 /// the locator. Only that of the catalog's master runs tasks.
 ///
 /// A folder with work of its own needs no actor. It adds a duty in `part::prepare`, and answers
-/// its questions with `task_query`.
+/// its rpcs with `task_rpc`.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -31,7 +31,7 @@ using task_body = std::function<void(world&)>;
 /// Is answered when the task has ended, with the failure that it has thrown. Fails with
 /// ec::unreachable if the node is not the catalog's master, and with ec::link_lost if it
 /// ceases to be.
-struct run_sql_task {
+struct run_task {
   task_body body;
 };
 
@@ -41,26 +41,25 @@ struct keeper_call {
 };
 
 using keeper_actor = caf::typed_actor<
-  caf::replies_to<run_sql_task>::with<bool>,
+  caf::replies_to<run_task>::with<bool>,
   // From the data router and the registry.
   caf::reacts_to<router::data_changed>,
   caf::replies_to<registry::push>::with<std::uint64_t>, caf::reacts_to<keeper_call>>;
 
 /// Spawns it.
-[[nodiscard]] expected<actors::child_handle> start_sql_keeper(parts::environment& in);
+[[nodiscard]] expected<actors::child_handle> start_keeper(parts::environment& in);
 
 /// The `channel_opener` for the `world` of this actor's tasks.
-[[nodiscard]] std::unique_ptr<channel> open_sql_channel(
+[[nodiscard]] std::unique_ptr<channel> open_channel(
   sql::world& world, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in);
 
 /// `duty` starts as a task whenever this node is the catalog's master and there is a group.
 /// If it ends or fails, it starts again a second later. Call this in `part::prepare`.
-void add_sql_duty(parts::locator& locator, task_body duty);
+void add_duty(parts::locator& locator, task_body duty);
 
 /// The catalog's master, or none if it is this node.
-[[nodiscard]] expected<std::optional<node_id>>
-find_sql_keeper(const parts::rpc_context& in);
+[[nodiscard]] expected<std::optional<node_id>> find_keeper(const parts::rpc_context& in);
 
 /// Runs `body` at the keeper of this node. `done` runs in the admin actor, shortly before the
 /// asker's deadline at the latest. The task goes on then.
@@ -78,7 +77,7 @@ void ask_description(
 template <class Query>
 [[nodiscard]] bool forward_to_keeper(
   const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to) {
-  const auto keeper = find_sql_keeper(in);
+  const auto keeper = find_keeper(in);
   if (!keeper)
     to.fail(keeper.error());
   // The shrinking deadline ends a circle of nodes that take each other for the master.
@@ -104,7 +103,7 @@ void answer_in_task(
 
 template <class Query>
 [[nodiscard]] parts::rpc
-task_query(typename Query::Reply (*handler)(sql::world&, const Query&)) {
+task_rpc(typename Query::Reply (*handler)(sql::world&, const Query&)) {
   return parts::answering<Query>(
     [handler](const auto& in, const Query& x, const auto& to) {
       answer_in_task(in, x, to, handler);
@@ -113,5 +112,5 @@ task_query(typename Query::Reply (*handler)(sql::world&, const Query&)) {
 
 } // namespace troupe::sql
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::run_sql_task)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::run_task)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::keeper_call)

@@ -14,7 +14,7 @@ namespace troupe::sql {
 
 namespace {
 
-using namespace sql::v1;
+using namespace v1;
 
 constexpr auto slots_flag = std::string_view{"--slots"};
 constexpr auto groups_flag = std::string_view{"--groups"};
@@ -235,7 +235,7 @@ std::vector<action> keeper_actions() {
      parts::showing(about_database<CheckSqlDatabase>, view_findings)}};
 }
 
-void ask_stopped_sql_jobs(
+void ask_stopped_jobs(
   const parts::rpc_context& in, std::function<void(std::vector<std::string>)> done) {
   in.ask(
     SqlJobsQuery{}, [done = std::move(done)](const expected<SqlJobsQuery::Reply>& x) {

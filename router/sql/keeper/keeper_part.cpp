@@ -26,7 +26,7 @@ namespace troupe::sql {
 namespace {
 
 using namespace std::chrono_literals;
-using namespace sql::v1;
+using namespace v1;
 
 // Shorter than the deadline of the shell.
 constexpr auto check_timeout = duration{7s};
@@ -35,7 +35,7 @@ constexpr auto check_kept = duration{1h};
 struct running_check {
   std::optional<time_point> ended_at;
   error failure;
-  std::vector<sql_fault> faults;
+  std::vector<check_finding> faults;
 };
 
 /// Only tasks use it.
@@ -80,7 +80,7 @@ with_memory(typename Query::Reply (*handler)(sql::world&, keeper_memory&, const 
 OpenSqlJob::Reply
 open_job(sql::world& world, keeper_memory& memory, const OpenSqlJob& x) {
   if (!OpenSqlJob::Kind_IsValid(x.kind()))
-    sql_throw(
+    fail_task(
       ec::version_mismatch, "the catalog's master does not know this kind of job");
   const auto opened = memory.jobs.open(
     world, x.database(),
@@ -137,30 +137,30 @@ typename Query::Reply reply_with_text(const std::string& text) {
 
 PlaceSqlDatabase::Reply answer_place(sql::world& world, const PlaceSqlDatabase& x) {
   return reply_with_text<PlaceSqlDatabase>(
-    place_sql_database(world, x.database(), x.group()));
+    place_database(world, x.database(), x.group()));
 }
 
 AdoptSqlDatabases::Reply answer_adopt(sql::world& world, const AdoptSqlDatabases& x) {
   return reply_with_text<AdoptSqlDatabases>(
-    adopt_sql_databases(world, {{x.hints().begin(), x.hints().end()}, x.slots()}));
+    adopt_databases(world, {{x.hints().begin(), x.hints().end()}, x.slots()}));
 }
 
 ShardSqlDatabase::Reply
 answer_shard(sql::world& world, keeper_memory& memory, const ShardSqlDatabase& x) {
-  return reply_with_text<ShardSqlDatabase>(shard_sql_database(
+  return reply_with_text<ShardSqlDatabase>(shard_database(
     world, memory.jobs, x.database(), x.slots(), {x.groups().begin(), x.groups().end()}));
 }
 
 UnshardSqlDatabase::Reply
 answer_unshard(sql::world& world, keeper_memory& memory, const UnshardSqlDatabase& x) {
   return reply_with_text<UnshardSqlDatabase>(
-    unshard_sql_database(world, memory.jobs, x.database()));
+    unshard_database(world, memory.jobs, x.database()));
 }
 
 DeclareSqlTable::Reply
 answer_table(sql::world& world, keeper_memory& memory, const DeclareSqlTable& x) {
   if (!DeclareSqlTable::Kind_IsValid(x.kind()))
-    sql_throw(ec::invalid_argument, "this node does not know that kind of table");
+    fail_task(ec::invalid_argument, "this node does not know that kind of table");
   auto wanted = declaration{x.database(), x.table()};
   if (x.kind() != DeclareSqlTable::ORDINARY)
     wanted.what = static_cast<table_layout::kind>(x.kind());
@@ -168,7 +168,8 @@ answer_table(sql::world& world, keeper_memory& memory, const DeclareSqlTable& x)
     wanted.key = x.key();
   if (x.kind() == DeclareSqlTable::APART)
     wanted.group = x.group();
-  return reply_with_text<DeclareSqlTable>(order_sql_table(world, memory.jobs, wanted));
+  return reply_with_text<DeclareSqlTable>(
+    request_declaration(world, memory.jobs, wanted));
 }
 
 ResumeSqlJob::Reply
@@ -189,14 +190,13 @@ answer_check(sql::world& world, keeper_memory& memory, const CheckSqlDatabase& x
   if (!check) {
     check = memory.checks[x.database()] = std::make_shared<running_check>();
     world.start([&world, check, database = x.database()] {
-      check->failure
-        = sql_attempt([&] { check->faults = check_sql_database(world, database); });
+      check->failure = try_call([&] { check->faults = check_database(world, database); });
       check->ended_at = world.now();
     });
   }
   for (const auto end = world.now() + check_timeout; !check->ended_at; world.sleep(20ms))
     if (world.now() >= end)
-      sql_throw(
+      fail_task(
         ec::deadline_exceeded, "the check goes on; repeat the command to see its result");
   memory.checks.erase(x.database());
   throw_if(check->failure);
@@ -256,7 +256,7 @@ void describe_sharded(sql::world& world, const spread& x, SqlDatabaseRow& to) {
   }
   if (x.sharded().job == 0)
     return;
-  const auto job = read_sql_job(world.read(std::string{job_prefix} + x.name).value);
+  const auto job = read_job(world.read(std::string{job_prefix} + x.name).value);
   if (job.phase != table_job::state::ended)
     describe_job(x.name, job, *to.mutable_job());
 }
@@ -277,7 +277,7 @@ std::string failure_of_database(
 
 SqlDatabasesQuery::Reply answer_databases(sql::world& world, const SqlDatabasesQuery& x) {
   auto reply = SqlDatabasesQuery::Reply{};
-  const auto info = survey_sql_groups(world);
+  const auto info = survey_groups(world);
   const auto map = current_map(world);
   auto owners = std::map<std::string, std::vector<std::string>>{};
   for (const auto& each : map.groups)
@@ -304,13 +304,13 @@ SqlDatabasesQuery::Reply answer_databases(sql::world& world, const SqlDatabasesQ
       describe_sharded(world, {map, name}, row);
   }
   if (!x.database().empty() && reply.databases().empty())
-    sql_throw(
+    fail_task(
       ec::not_found, "no database '{}'; 'sql databases' lists them", x.database());
   return reply;
 }
 
 /// `sql status` asks it, and must not wait for a catalog that has no majority.
-parts::rpc impatient(parts::rpc x) {
+parts::rpc with_short_deadline(parts::rpc x) {
   x.run = [run = x.run](parts::rpc_context in, const std::string& body, auto done) {
     in.deadline /= 4;
     run(in, body, std::move(done));
@@ -324,50 +324,49 @@ std::vector<parts::rpc> keeper_rpcs() {
     parts::among_nodes(with_memory(start_job)),
     parts::among_nodes(with_memory(await_job)),
     parts::among_nodes(with_memory(take_ids)),
-    task_query<AdoptSqlDatabases>(answer_adopt),
-    task_query<PlaceSqlDatabase>(answer_place),
+    task_rpc(answer_adopt),
+    task_rpc(answer_place),
     with_memory(answer_shard),
     with_memory(answer_unshard),
     with_memory(answer_table),
     with_memory(answer_resume),
     with_memory(answer_check),
-    parts::for_viewers(impatient(with_memory(answer_jobs))),
-    parts::for_viewers(task_query<SqlDatabasesQuery>(answer_databases))};
+    parts::for_viewers(with_short_deadline(with_memory(answer_jobs))),
+    parts::for_viewers(task_rpc(answer_databases))};
 }
 
-void prepare_sql_keeper(parts::locator& locator) {
+void prepare_keeper(parts::locator& locator) {
   const auto memory = std::make_shared<keeper_memory>();
   locator.put(memory);
-  add_sql_duty(
-    locator, [memory](sql::world& world) { memory->of(world).marks.tick(world); });
-  add_sql_duty(locator, [memory](sql::world& world) {
+  add_duty(locator, [memory](sql::world& world) { memory->of(world).marks.tick(world); });
+  add_duty(locator, [memory](sql::world& world) {
     for (;; world.sleep(200ms))
       memory->of(world).accounts.tick(world);
   });
-  add_sql_duty(
+  add_duty(
     locator, [memory](sql::world& world) { memory->of(world).jobs.look_after(world); });
-  add_sql_duty(
+  add_duty(
     locator, [memory](sql::world& world) { memory->of(world).upkeep->tick(world); });
 }
 
 std::vector<actors::child_spec> keeper_children(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no database servers.
     return {};
-  return {{"sql-keeper", [&in](auto&) { return start_sql_keeper(in); }}};
+  return {{"sql-keeper", [&in](auto&) { return start_keeper(in); }}};
 }
 
 } // namespace
 
 parts::part sql_keeper_part() {
-  auto questions = keeper_rpcs();
-  std::ranges::move(node_rpcs(), std::back_inserter(questions));
+  auto rpcs = keeper_rpcs();
+  std::ranges::move(node_rpcs(), std::back_inserter(rpcs));
   return {
     .name = "sql-keeper",
     .stage = parts::part_stage::member,
     .needs = {"data", "journal"},
-    .prepare = [](parts::environment& in) { prepare_sql_keeper(*in.locator); },
+    .prepare = [](parts::environment& in) { prepare_keeper(*in.locator); },
     .children = keeper_children,
-    .rpcs = std::move(questions),
+    .rpcs = std::move(rpcs),
   };
 }
 

@@ -21,7 +21,7 @@ constexpr auto drop_deadline = duration{10min};
 
 /// A server keeps the rights on a schema that is dropped.
 void drop_with_rights(server_link& link, const std::vector<std::string>& schemas) {
-  const auto grants = read_sql_grants(link);
+  const auto grants = read_grants(link);
   for (const auto& schema : schemas) {
     for (const auto& x : schema_grants({}, {}, grants, schema, {}, false))
       link.run(x);
@@ -40,7 +40,7 @@ void give_up_schema(job_work& x, const std::string& table) {
        }))
     return;
   const auto link = x.control(x.database.group_of(old->schema));
-  if (sql_tables_in(*link, old->schema).empty())
+  if (show_tables(*link, old->schema).empty())
     drop_with_rights(*link, {old->schema});
 }
 
@@ -64,11 +64,11 @@ void create_like_model(
   x.in_groups(x.database.schemas_of(layout), [&](server_link& link, const auto& schemas) {
     link.run("SET SESSION foreign_key_checks = 0");
     for (const auto& schema : schemas) {
-      const auto present = sql_creation_of(link, schema, table);
+      const auto present = show_create(link, schema, table);
       if (present.form() == model.form())
         continue;
-      if (sql_has_rows(link, schema, table))
-        sql_throw(
+      if (has_any_row(link, schema, table))
+        fail_task(
           ec::already_exists,
 
           "{} has another table '{}' with rows; rename it there", schema, table);
@@ -77,7 +77,7 @@ void create_like_model(
       link.run(model.statement);
     }
     const auto home = x.world.connect(x.database.home);
-    const auto grants = read_sql_grants(*home);
+    const auto grants = read_grants(*home);
     rights_copy{*home, link, x.database.name, schemas, grants, grants}.apply();
   });
 }
@@ -87,15 +87,15 @@ void drop_empty_copies(
   x.in_groups(x.database.schemas_of(layout), [&](server_link& link, const auto& schemas) {
     link.run("SET SESSION foreign_key_checks = 0");
     for (const auto& schema : schemas)
-      if (!sql_has_rows(link, schema, table))
+      if (!has_any_row(link, schema, table))
         link.run("DROP TABLE IF EXISTS " + qualified(schema, table));
   });
 }
 
 /// The server gives the ids until all ports follow the declaration.
 void raise_counter_to_model(job_work& x, server_link& home, const std::string& table) {
-  if (const auto next = sql_creation_of(home, x.database.name, table).next_id; next > 1)
-    take_sql_ids(x.world, x.database.name, table, 0, next - 1);
+  if (const auto next = show_create(home, x.database.name, table).next_id; next > 1)
+    reserve_ids(x.world, x.database.name, table, 0, next - 1);
 }
 
 bool is_in_map(const spread& x, const std::string& table, const table_layout& y) {
@@ -106,14 +106,14 @@ bool is_in_map(const spread& x, const std::string& table, const table_layout& y)
 
 } // namespace
 
-std::optional<sql_error> judge_sql_model(
+std::optional<sql_error> judge_model(
   server_link& home, const spread& database, const std::string& table,
   const table_layout& layout) {
   const auto tables = std::vector{table};
-  const auto defined = read_sql_definitions(home, database.name, tables);
+  const auto defined = read_definitions(home, database.name, tables);
   if (defined.empty())
     return std::nullopt;
-  if (sql_has_rows(home, database.name, table))
+  if (has_any_row(home, database.name, table))
     return sql_error{
       not_supported, "42000",
       fmt::format(
@@ -123,19 +123,19 @@ std::optional<sql_error> judge_sql_model(
         database.name, table)};
   auto next = database.sharded();
   next.tables[table] = layout;
-  return judge_sql_change(
+  return judge_change(
     {next, tables, {}, {}, defined, [](const std::string&) { return false; }});
 }
 
-void spread_sql_database(job_work& x) {
+void spread_database(job_work& x) {
   // A port that does not know the home would find the database in several groups.
   await_nodes(x.world, x.database.map.version, 10s);
   x.in_groups(x.database.schemas(), [&](server_link& link, const auto& schemas) {
-    sql_make_fit(*x.world.connect(x.database.home), link, x.database.name, schemas);
+    provision(*x.world.connect(x.database.home), link, x.database.name, schemas);
   });
 }
 
-std::optional<sql_error> declare_sql_table(job_work& x) {
+std::optional<sql_error> declare_table(job_work& x) {
   const auto& name = x.job.tables.front();
   const auto database = x.database.name;
   auto layout = x.job.layout;
@@ -143,30 +143,29 @@ std::optional<sql_error> declare_sql_table(job_work& x) {
   const auto home = x.world.connect(x.database.home);
   if (layout && !layout->schema.empty()) {
     x.database.map.groups[layout->schema] = x.job.group;
-    sql_make_fit(*home, *x.control(x.job.group), database, {layout->schema});
+    provision(*home, *x.control(x.job.group), database, {layout->schema});
   }
-  const auto model = sql_creation_of(*home, database, name);
+  const auto model = show_create(*home, database, name);
   if (layout && !model.statement.empty()) {
     create_like_model(x, name, *layout, model);
     // Clients may have changed the table since the order was checked.
     if (!is_in_map(x.database, name, *layout))
-      if (auto why = judge_sql_model(*home, x.database, name, *layout)) {
+      if (auto why = judge_model(*home, x.database, name, *layout)) {
         drop_empty_copies(x, name, *layout);
         return why;
       }
     raise_counter_to_model(x, *home, name);
-    layout->columns
-      = read_sql_definitions(*home, database, {name})[name].routed_columns();
+    layout->columns = read_definitions(*home, database, {name})[name].routed_columns();
   }
   write_declaration(x, name, layout);
   await_nodes(x.world, x.database.map.version, 10s);
   if (!layout)
     return std::nullopt;
   raise_counter_to_model(x, *home, name);
-  if (!sql_has_rows(*home, database, name))
+  if (!has_any_row(*home, database, name))
     return std::nullopt;
   if (layout->what == table_layout::kind::global) {
-    compare_sql_copies(x.world, x.database, name, true);
+    compare_copies(x.world, x.database, name, true);
     return std::nullopt;
   }
   auto text = text_for_hidden_rows(x.database, name);
@@ -181,8 +180,8 @@ std::string text_for_hidden_rows(const spread& x, const std::string& table) {
     x.name, table, x.home);
 }
 
-std::optional<sql_error> empty_sql_database(job_work& x) {
-  const auto left = sql_tables_in(*x.world.connect(x.database.home), x.database.name);
+std::optional<sql_error> empty_slots(job_work& x) {
+  const auto left = show_tables(*x.world.connect(x.database.home), x.database.name);
   if (std::ranges::any_of(left, [&x](const auto& each) {
         return x.database.sharded().tables.contains(each);
       }))
@@ -192,7 +191,7 @@ std::optional<sql_error> empty_sql_database(job_work& x) {
   x.in_groups(x.database.schemas(), [](server_link& link, const auto& schemas) {
     link.run("SET SESSION foreign_key_checks = 0");
     for (const auto& schema : schemas)
-      for (const auto& table : sql_tables_in(link, schema))
+      for (const auto& table : show_tables(link, schema))
         link.run("DROP TABLE IF EXISTS " + qualified(schema, table), drop_deadline);
   });
   x.change_map([](sharding_map&, sharded_database& all) {
@@ -202,7 +201,7 @@ std::optional<sql_error> empty_sql_database(job_work& x) {
   return std::nullopt;
 }
 
-void gather_sql_database(job_work& x) {
+void gather_database(job_work& x) {
   const auto name = x.database.name;
   const auto schemas = x.database.schemas();
   x.in_groups(
@@ -213,10 +212,10 @@ void gather_sql_database(job_work& x) {
       continue;
     const auto link = x.control(each.first);
     drop_with_rights(*link, {trial_schema(name)});
-    if (sql_tables_in(*link, name).empty())
+    if (show_tables(*link, name).empty())
       drop_with_rights(*link, {name});
   }
-  sql_change_map(x.world, [&](sharding_map& map) {
+  update_map(x.world, [&](sharding_map& map) {
     if (const auto* found = map.find(name);
         found == nullptr || found->job != x.job.number)
       return;
@@ -228,7 +227,7 @@ void gather_sql_database(job_work& x) {
 
 std::vector<std::string> copy_sql_rights(job_work& x, grants& former, bool is_beside) {
   constexpr auto rounds_max = 3;
-  const auto read = [&x] { return read_sql_grants(*x.world.connect(x.database.home)); };
+  const auto read = [&x] { return read_grants(*x.world.connect(x.database.home)); };
   auto present = read();
   auto conflicts = std::vector<std::string>{};
   const auto copy_to = [&](server_link& link, const std::vector<std::string>& schemas) {

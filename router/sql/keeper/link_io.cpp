@@ -159,7 +159,7 @@ private:
       if (rest.size() < sql_header_bytes + size)
         return false;
       if (payload.size() + size > move_packet_max)
-        sql_throw(ec::too_large, "a row or a change of one has more than 256 MiB");
+        fail_task(ec::too_large, "a row or a change of one has more than 256 MiB");
       payload += rest.substr(sql_header_bytes, size);
       taken_ += sql_header_bytes + size;
       if (size < sql_payload_max)
@@ -205,7 +205,7 @@ private:
     lost_ = why;
     if (connection_)
       connection_->close();
-    sql_throw(
+    fail_task(
       ec::link_lost, "the server {} of {} is out of reach: {}",
       to_string(server_.address), server_.group, lost_);
   }
@@ -235,7 +235,7 @@ private:
 
 } // namespace
 
-std::unique_ptr<channel> connect_sql_channel(
+std::unique_ptr<channel> connect_channel(
   const link_environment& environment, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in) {
   const auto& roles = *environment.roles;
@@ -244,7 +244,7 @@ std::unique_ptr<channel> connect_sql_channel(
     return found != roles.end() && found->second.master.has_value();
   };
   if (!environment.wait(has_master, channel_deadline))
-    sql_throw(
+    fail_task(
       ec::unreachable, "the group {} has no master at the moment; see 'sql status'",
       group);
   const auto& present = roles.at(group);
@@ -256,16 +256,16 @@ std::unique_ptr<channel> connect_sql_channel(
   result->open();
   // The account of troupe may write despite `read_only`, so the server would not refuse it.
   if (!slave && result->value("SELECT @@global.read_only IN ('0', 'OFF') LIMIT 1") != "1")
-    sql_throw(ec::unreachable, "the master of {} is read-only", group);
+    fail_task(ec::unreachable, "the master of {} is read-only", group);
   return result;
 }
 
 std::unique_ptr<server_link>
-connect_sql_link(const link_environment& environment, const std::string& group) {
+connect_link(const link_environment& environment, const std::string& group) {
   require_group(*environment.roles, group);
   auto result = std::unique_ptr<server_link>{};
-  const auto why = sql_attempt([&] {
-    result = connect_sql_channel(environment, group, {}, {});
+  const auto why = try_call([&] {
+    result = connect_channel(environment, group, {}, {});
     result->run(std::string{link_settings}.append(
       result->server().is_mysql
         ? "max_execution_time = 0, information_schema_stats_expiry = 0, "
@@ -274,7 +274,7 @@ connect_sql_link(const link_environment& environment, const std::string& group) 
     result->run("SET SESSION TRANSACTION READ WRITE");
   });
   if (why)
-    sql_throw(ec::unreachable, sentence_of(why));
+    fail_task(ec::unreachable, sentence_of(why));
   return result;
 }
 

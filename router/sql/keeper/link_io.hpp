@@ -34,10 +34,10 @@ struct link_environment {
 /// As `world::connect`.
 /// @pre `environment` outlives the link.
 [[nodiscard]] std::unique_ptr<server_link>
-connect_sql_link(const link_environment& environment, const std::string& group);
+connect_link(const link_environment& environment, const std::string& group);
 
 /// As `channel_opener`, with the same precondition. `check_in` may be empty.
-[[nodiscard]] std::unique_ptr<channel> connect_sql_channel(
+[[nodiscard]] std::unique_ptr<channel> connect_channel(
   const link_environment& environment, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in);
 

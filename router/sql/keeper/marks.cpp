@@ -21,18 +21,18 @@ std::map<std::string, mark> marks_at(server_link& link) {
          link, "SELECT db, version, grp, part FROM mysql.troupe_map ORDER BY version"))
     result[x.at(0).value_or("")] = {
       count_in(x.at(1).value_or("")), x.at(2).value_or(""),
-      sql_value_of(read_sql_map(x.at(3).value_or("")))};
+      or_throw(read_sql_map(x.at(3).value_or("")))};
   return result;
 }
 
 } // namespace
 
-sql_survey survey_sql_groups(sql::world& world) {
-  auto result = sql_survey{};
+group_survey survey_groups(sql::world& world) {
+  auto result = group_survey{};
   auto tasks = std::vector<std::function<void()>>{};
   for (const auto& x : world.groups())
     tasks.emplace_back([&world, group = x.first, &info = result[x.first]] {
-      const auto why = sql_attempt([&] {
+      const auto why = try_call([&] {
         const auto link = world.connect(group);
         info.is_mysql = link->server().is_mysql;
         info.keeps_case = link->value("SELECT @@lower_case_table_names") == "0";
@@ -41,11 +41,11 @@ sql_survey survey_sql_groups(sql::world& world) {
       });
       info.failure = why ? sentence_of(why) : std::string{};
     });
-  world.side_by_side(std::move(tasks));
+  world.run_concurrently(std::move(tasks));
   return result;
 }
 
-std::vector<std::string> groups_with(const sql_survey& all, const std::string& schema) {
+std::vector<std::string> groups_with(const group_survey& all, const std::string& schema) {
   auto result = std::vector<std::string>{};
   for (const auto& [group, info] : all)
     if (has_element(info.databases, schema))
@@ -53,7 +53,7 @@ std::vector<std::string> groups_with(const sql_survey& all, const std::string& s
   return result;
 }
 
-void write_sql_marks(sql::world& world, server_link& link, std::string_view renewed) {
+void write_marks(sql::world& world, server_link& link, std::string_view renewed) {
   const auto& group = link.server().group;
   auto marks = marks_at(link);
   const auto map = current_map(world);
@@ -80,10 +80,10 @@ void write_sql_marks(sql::world& world, server_link& link, std::string_view rene
   }
 }
 
-void check_sql_marks(sql::world& world, server_link& link, const std::string& schema) {
+void check_marks(sql::world& world, server_link& link, const std::string& schema) {
   for (const auto& [name, mark] : marks_at(link))
     if (mark.part.groups.contains(schema) && current_map(world).lags(name, mark.version))
-      sql_throw(ec::wrong_state, text_for_outdated(name));
+      fail_task(ec::wrong_state, text_for_outdated(name));
 }
 
 } // namespace troupe::sql

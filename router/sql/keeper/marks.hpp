@@ -37,20 +37,20 @@ struct group_info {
   bool keeps_case = true; ///< `lower_case_table_names` is 0.
 };
 
-using sql_survey = std::map<std::string, group_info>;
+using group_survey = std::map<std::string, group_info>;
 
-/// Asks all groups side by side.
-[[nodiscard]] sql_survey survey_sql_groups(sql::world& world);
+/// Asks all groups concurrently.
+[[nodiscard]] group_survey survey_groups(sql::world& world);
 
 /// The groups that have answered, and have this schema.
 [[nodiscard]] std::vector<std::string>
-groups_with(const sql_survey& all, const std::string& schema);
+groups_with(const group_survey& all, const std::string& schema);
 
 /// Brings the marks of a group up to the map, except those that are newer. That of `renewed` gets
 /// the map's version even if nothing else has changed.
-void write_sql_marks(sql::world& world, server_link& link, std::string_view renewed = {});
+void write_marks(sql::world& world, server_link& link, std::string_view renewed = {});
 
 /// Throws ec::wrong_state if the group has a newer mark for the database of `schema`.
-void check_sql_marks(sql::world& world, server_link& link, const std::string& schema);
+void check_marks(sql::world& world, server_link& link, const std::string& schema);
 
 } // namespace troupe::sql

@@ -11,9 +11,9 @@ namespace troupe::sql {
 
 namespace {
 
-using sql::v1::SqlNodeQuery;
-using sql::v1::SqlNodesQuery;
-using sql::v1::SqlUsersQuery;
+using v1::SqlNodeQuery;
+using v1::SqlNodesQuery;
+using v1::SqlUsersQuery;
 
 void answer_for_node(
   const parts::rpc_context& in, const SqlNodeQuery& query,
@@ -61,10 +61,10 @@ parts::admin_request nodes_request(duration deadline, const id_wish& ids) {
     parts::method_of(SqlNodesQuery::descriptor()), query.SerializeAsString(), deadline};
 }
 
-std::vector<node_state> read_sql_nodes(const std::string& reply) {
+std::vector<node_state> read_nodes(const std::string& reply) {
   auto all = SqlNodesQuery::Reply{};
   if (!parts::parse(reply, all))
-    sql_throw(ec::malformed, "the reply does not parse");
+    fail_task(ec::malformed, "the reply does not parse");
   auto result = std::vector<node_state>{};
   for (const auto& x : all.nodes())
     result.push_back(

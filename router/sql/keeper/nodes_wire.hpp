@@ -1,4 +1,4 @@
-/// The keeper's question to all nodes.
+/// The keeper's rpc to all nodes.
 #pragma once
 
 #include "actors/parts/rpc.hpp"
@@ -13,7 +13,7 @@ namespace troupe::sql {
 [[nodiscard]] parts::admin_request nodes_request(duration deadline, const id_wish& ids);
 
 /// Reads the reply to it. Throws ec::malformed.
-[[nodiscard]] std::vector<node_state> read_sql_nodes(const std::string& reply);
+[[nodiscard]] std::vector<node_state> read_nodes(const std::string& reply);
 
 [[nodiscard]] std::vector<parts::rpc> node_rpcs();
 

@@ -23,7 +23,7 @@ void check_name(std::string_view what, const std::string& name) {
   if (
     name.empty() || name.size() > name_bytes_max
     || std::ranges::any_of(name, [](char x) { return x <= ' ' || x > '~'; }))
-    sql_throw(
+    fail_task(
       ec::invalid_argument,
 
       "'{}' cannot be the name of a {}; use 1 to 64 ASCII characters without spaces",
@@ -33,26 +33,26 @@ void check_name(std::string_view what, const std::string& name) {
 void check_not_system(const std::string& database) {
   for (const auto* x : {"mysql", "information_schema", "performance_schema", "sys"})
     if (sql_id(database) == sql_id(x))
-      sql_throw(
+      fail_task(
         ec::invalid_argument, "each server has its own '{}'; name a database of yours",
         database);
 }
 
-sql_survey info_of_all(sql::world& world, const std::string& database) {
-  auto result = survey_sql_groups(world);
+group_survey info_of_all(sql::world& world, const std::string& database) {
+  auto result = survey_groups(world);
   if (result.empty())
-    sql_throw(ec::not_found, "there is no group of database servers; see 'sql init'");
+    fail_task(ec::not_found, "there is no group of database servers; see 'sql init'");
   for (const auto& x : result)
     if (!x.second.failure.empty())
-      sql_throw(ec::unreachable, x.second.failure);
+      fail_task(ec::unreachable, x.second.failure);
   require_adopted(world, result, database);
   return result;
 }
 
-std::string owner_of(const sql_survey& all, const std::string& database) {
+std::string owner_of(const group_survey& all, const std::string& database) {
   const auto found = groups_with(all, database);
   if (found.size() > 1)
-    sql_throw(
+    fail_task(
       ec::already_exists,
 
       "the groups {} and {} both have a database '{}'; wait for its move, or rename one of them by a dump",
@@ -61,13 +61,13 @@ std::string owner_of(const sql_survey& all, const std::string& database) {
 }
 
 void check_alike(
-  const sql_survey& all, const std::string& home, const std::string& group) {
+  const group_survey& all, const std::string& home, const std::string& group) {
   for (const auto& x : {home, group})
     if (!all.at(x).keeps_case)
-      sql_throw(
+      fail_task(
         ec::wrong_state, "the group {} needs lower_case_table_names = 0 for that", x);
   if (all.at(home).is_mysql != all.at(group).is_mysql)
-    sql_throw(
+    fail_task(
       ec::wrong_state,
 
       "one of the groups {} and {} has MariaDB and the other one MySQL; name groups of "
@@ -79,7 +79,7 @@ void check_accounts(
   sql::world& world, const std::string& database, const std::string& home,
   const std::string& group) {
   auto links = sql::links{world};
-  const auto grants = read_sql_grants(links.to(home));
+  const auto grants = read_grants(links.to(home));
   const auto none = sql::grants{};
   rights_copy{links.to(home), links.to(group), database, {}, grants, none}.check();
 }
@@ -89,7 +89,7 @@ void await_map(sql::world& world, const std::string& database) {
   const auto map = current_map(world);
   for (const auto& [group, roles] : world.groups())
     if (group == map.group_of(database) || (roles.master && map.uses(database, group)))
-      write_sql_marks(world, *world.connect(group));
+      write_marks(world, *world.connect(group));
   await_nodes(world, map.version, follow_deadline);
 }
 
@@ -99,14 +99,14 @@ void await_map(sql::world& world, const std::string& database) {
 void check_prefix(
   const sharding_map& map, const std::string& database, const std::string& name) {
   if (name.starts_with(database + "__"))
-    sql_throw(
+    fail_task(
       ec::already_exists,
 
       "the names that begin with '{}__' are needed for the slots, but there is a "
       "database '{}'; if it is a slot, use 'sql adopt', and otherwise choose another name",
       database, name);
   if (const auto other = map.database_of(database); !other.empty())
-    sql_throw(
+    fail_task(
       ec::invalid_argument, "the names that begin with '{}__' belong to its slots",
       other);
 }
@@ -129,7 +129,7 @@ void write_slots(
     home = std::ranges::min(
       groups, {}, [&all](const std::string& x) { return all.at(x).databases.size(); });
   if (!owner.empty() && owner != home)
-    sql_throw(
+    fail_task(
       ec::already_exists,
 
       "'{0}' is placed in {1}, but {2} has it; use 'sql place {0} {2}'", database, home,
@@ -140,11 +140,11 @@ void write_slots(
   }
   if (owner.empty())
     world.connect(home)->run("CREATE DATABASE IF NOT EXISTS " + quoted_name(database));
-  sql_change_map(world, [&](sharding_map& next) {
+  update_map(world, [&](sharding_map& next) {
     if (next.find(database) != nullptr)
       return;
     if (next.group_of(database) != placed || next.held.contains(database))
-      sql_throw(ec::busy, "'{}' is being moved; try again later", database);
+      fail_task(ec::busy, "'{}' is being moved; try again later", database);
     for (const auto& x : next.groups)
       check_prefix(next, database, x.first);
     next.sharded[database].slots = slots;
@@ -186,7 +186,7 @@ std::string schema_apart(const spread& database, const std::string& group) {
 /// Such code would see only the model.
 void check_users_of_table(server_link& home, const declaration& x) {
   const auto refuse = [&x](std::string_view what, const std::vector<std::string>& row) {
-    sql_throw(
+    fail_task(
       ec::wrong_state,
 
       "the {} {}.{} names '{}', and would not see its rows; drop it first", what,
@@ -227,7 +227,7 @@ void check_children(server_link& home, const spread& database, const declaration
     if (
       row.at(3) == x.table && database.map.database_of(row[0]).empty()
       && (row[0] != x.database || (row[1] != x.table && !database.sharded().tables.contains(row[1]))))
-      sql_throw(
+      fail_task(
         ec::wrong_state,
 
         "the foreign key '{}' of the ordinary table {}.{} refers to '{}'; drop it, or "
@@ -243,7 +243,7 @@ job_for_table(sql::world& world, const spread& database, const declaration& x) {
   if (is_repeated && database.sharded().job == 0)
     return std::nullopt;
   if (!is_repeated && old != nullptr && !old->columns.empty())
-    sql_throw(
+    fail_task(
       ec::wrong_state,
 
       "{}.{} exists, and is declared otherwise. Dump it through the port, drop it, repeat "
@@ -262,20 +262,20 @@ job_for_table(sql::world& world, const spread& database, const declaration& x) {
     const auto home = world.connect(database.home);
     check_users_of_table(*home, x);
     check_children(*home, database, x);
-    if (const auto why = judge_sql_model(*home, database, x.table, *job.layout))
-      sql_throw(ec::wrong_state, why->text);
+    if (const auto why = judge_model(*home, database, x.table, *job.layout))
+      fail_task(ec::wrong_state, why->text);
   }
   return job;
 }
 
 } // namespace
 
-std::string sql_owner_of(sql::world& world, const std::string& database) {
+std::string owning_group(sql::world& world, const std::string& database) {
   return owner_of(info_of_all(world, database), database);
 }
 
-std::string place_sql_database(
-  sql::world& world, const std::string& database, const std::string& group) {
+std::string
+place_database(sql::world& world, const std::string& database, const std::string& group) {
   check_name("placed database", database);
   check_not_system(database);
   require_group(world.groups(), group);
@@ -290,15 +290,15 @@ std::string place_sql_database(
     if (is_part && owner.empty())
       check_prefix(map, database, {});
     if (!owner.empty() && owner != group)
-      sql_throw(
+      fail_task(
         ec::wrong_state,
 
         "the group {0} has '{1}'; use 'sql move {1} {2}'", owner, database, group);
-    sql_change_map(world, [&](sharding_map& next) {
+    update_map(world, [&](sharding_map& next) {
       if (
         next.group_of(database) != placed || next.held.contains(database)
         || next.find(database) != nullptr)
-        sql_throw(ec::busy, "somebody changes '{}'; try again", database);
+        fail_task(ec::busy, "somebody changes '{}'; try again", database);
       next.groups[database] = group;
     });
     world.tell(database, "it is placed in " + group);
@@ -307,20 +307,20 @@ std::string place_sql_database(
   return fmt::format("'{}' belongs to the group {}", database, group);
 }
 
-std::string shard_sql_database(
+std::string shard_database(
   sql::world& world, job_scheduler& jobs, const std::string& database,
   std::uint32_t slots, std::vector<std::string> groups) {
   check_name("sharded database", database);
   check_not_system(database);
   if (exact_pattern(trial_schema(database)).size() > name_bytes_max)
-    sql_throw(
+    fail_task(
       ec::invalid_argument,
 
       "'{}' is too long for the names of its slots; use at most 57 characters, and count "
       "each '_' twice",
       database);
   if (slots > slots_max)
-    sql_throw(ec::invalid_argument, "a database has 1 to 256 slots");
+    fail_task(ec::invalid_argument, "a database has 1 to 256 slots");
   for (const auto& x : groups)
     require_group(world.groups(), x);
   if (groups.empty())
@@ -336,7 +336,7 @@ std::string shard_sql_database(
   auto text = std::string{};
   jobs.perform(world, database, [&](const spread& x) {
     if (slots != 0 && slots != x.sharded().slots)
-      sql_throw(
+      fail_task(
         ec::already_exists, "'{}' has {} slots already, and that number is fixed",
         database, x.sharded().slots);
     text = fmt::format("'{}' has its home in {}; slots:", database, x.home);
@@ -354,14 +354,14 @@ std::string shard_sql_database(
                      : text;
 }
 
-std::string unshard_sql_database(
-  sql::world& world, job_scheduler& jobs, const std::string& database) {
+std::string
+unshard_database(sql::world& world, job_scheduler& jobs, const std::string& database) {
   if (current_map(world).find(database) != nullptr) {
     jobs.perform(world, database, [&world](const spread& x) {
       auto links = sql::links{world};
       for (const auto& schema : x.map.schemas_of(x.name))
-        for (const auto& table : sql_tables_in(links.to(x.group_of(schema)), schema))
-          sql_throw(
+        for (const auto& table : show_tables(links.to(x.group_of(schema)), schema))
+          fail_task(
             ec::wrong_state,
 
             "{} has the table '{}'; dump it through the port before you drop it", schema,
@@ -375,7 +375,7 @@ std::string unshard_sql_database(
 }
 
 std::string
-order_sql_table(sql::world& world, job_scheduler& jobs, const declaration& x) {
+request_declaration(sql::world& world, job_scheduler& jobs, const declaration& x) {
   check_name("declared table", x.table);
   if (x.what == table_layout::kind::split)
     check_name("key", x.key);

@@ -14,18 +14,18 @@ namespace troupe::sql {
 inline constexpr auto default_slots = std::uint32_t{32};
 
 /// The only group that has a database which is not sharded. Empty if none has it.
-[[nodiscard]] std::string sql_owner_of(sql::world& world, const std::string& database);
+[[nodiscard]] std::string owning_group(sql::world& world, const std::string& database);
 
-std::string place_sql_database(
-  sql::world& world, const std::string& database, const std::string& group);
+std::string
+place_database(sql::world& world, const std::string& database, const std::string& group);
 
 /// `slots` may be 0 and `groups` empty, for the defaults.
-std::string shard_sql_database(
+std::string shard_database(
   sql::world& world, job_scheduler& jobs, const std::string& database,
   std::uint32_t slots, std::vector<std::string> groups);
 
 std::string
-unshard_sql_database(sql::world& world, job_scheduler& jobs, const std::string& database);
+unshard_database(sql::world& world, job_scheduler& jobs, const std::string& database);
 
 struct declaration {
   std::string database;
@@ -35,6 +35,7 @@ struct declaration {
   std::string group{};
 };
 
-std::string order_sql_table(sql::world& world, job_scheduler& jobs, const declaration& x);
+std::string
+request_declaration(sql::world& world, job_scheduler& jobs, const declaration& x);
 
 } // namespace troupe::sql

@@ -238,7 +238,7 @@ verdict judge_tables_together(const change_of_tables& x) {
 
 } // namespace
 
-std::optional<sql_error> judge_sql_change(const change_of_tables& x) {
+std::optional<sql_error> judge_change(const change_of_tables& x) {
   if (auto why = judge_tables_together(x))
     return why;
   for (const auto& each : x.after)

@@ -12,7 +12,7 @@ namespace troupe::sql {
 spread::spread(sharding_map all, std::string database)
     : map{std::move(all)}, name{std::move(database)}, home{map.group_of(name)} {
   if (map.find(name) == nullptr)
-    sql_throw(
+    fail_task(
       ec::not_found,
 
       "the database '{0}' is not sharded; use 'sql shard {0}' first, or 'sql adopt' if it has slots already",
@@ -62,17 +62,15 @@ bool spread::is_held() const {
 job_work::job_work(sql::world& in, const std::string& name)
     : world{in}, database{current_map(in), name}, key_{std::string{job_prefix} + name} {
   const auto stored = world.read(key_);
-  job = read_sql_job(stored.value);
+  job = read_job(stored.value);
   first_version_ = stored.version;
 }
 
 /// Returns the version of the entry, if this keeper may replace it.
 std::uint64_t job_work::own_version() {
   const auto stored = world.read(key_);
-  if (
-    read_sql_job(stored.value).keeper != world.keeper()
-    && stored.version != first_version_)
-    sql_throw(ec::cancelled, "another node has taken the job over");
+  if (read_job(stored.value).keeper != world.keeper() && stored.version != first_version_)
+    fail_task(ec::cancelled, "another node has taken the job over");
   return stored.version;
 }
 
@@ -80,21 +78,20 @@ void job_work::save() {
   // The tasks of the groups write it too, one for each.
   constexpr auto attempts = 2 * slots_max;
   job.keeper = world.keeper();
-  while (job.outcomes.size() > 1 && print_sql_job(job).size() > entry_bytes_max)
+  while (job.outcomes.size() > 1 && print_job(job).size() > entry_bytes_max)
     job.outcomes.erase(job.outcomes.begin());
   for (auto i = 0U; i < attempts; ++i)
-    if (const auto version = own_version();
-        world.write(key_, print_sql_job(job), version))
+    if (const auto version = own_version(); world.write(key_, print_job(job), version))
       return;
-  sql_throw(ec::busy, "the job cannot be written to the catalog");
+  fail_task(ec::busy, "the job cannot be written to the catalog");
 }
 
 void job_work::change_map(
   const std::function<void(sharding_map&, sharded_database&)>& change) {
-  auto next = sql_change_map(world, [&](sharding_map& all) {
+  auto next = update_map(world, [&](sharding_map& all) {
     const auto found = all.sharded.find(database.name);
     if (found == all.sharded.end() || found->second.job != job.number)
-      sql_throw(ec::cancelled, "another node has ended the job");
+      fail_task(ec::cancelled, "another node has ended the job");
     change(all, found->second);
   });
   database = spread{std::move(next), database.name};
@@ -102,7 +99,7 @@ void job_work::change_map(
 
 std::unique_ptr<server_link> job_work::control(const std::string& group) {
   auto result = world.connect(group);
-  check_sql_marks(world, *result, database.name);
+  check_marks(world, *result, database.name);
   static_cast<void>(own_version());
   result->take_over("troupe/" + database.name);
   static_cast<void>(own_version());
@@ -115,7 +112,7 @@ void job_work::in_groups(
   auto tasks = std::vector<std::function<void()>>{};
   for (const auto& x : database.by_group(schemas))
     tasks.emplace_back([this, x, &each] { each(*control(x.first), x.second); });
-  for (const auto& why : world.side_by_side(std::move(tasks)))
+  for (const auto& why : world.run_concurrently(std::move(tasks)))
     throw_if(why);
 }
 

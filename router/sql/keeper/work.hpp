@@ -63,7 +63,7 @@ public:
   /// A connection on which the statements of former keepers have ended.
   [[nodiscard]] std::unique_ptr<server_link> control(const std::string& group);
 
-  /// Calls `each` with the groups of `schemas` side by side, and throws the first failure.
+  /// Calls `each` with the groups of `schemas` concurrently, and throws the first failure.
   void in_groups(
     const std::vector<std::string>& schemas,
     const std::function<void(server_link&, const std::vector<std::string>&)>& each);
@@ -81,29 +81,29 @@ private:
 // -- define.cpp
 
 /// Makes the trial schema a copy of the models, and sets `job.model`.
-void prepare_sql_trial(job_work& x);
+void prepare_trial(job_work& x);
 
 [[nodiscard]] sql_error refusal_for_stopped(const job_work& x);
 
 /// Returns a refusal, or fills `job.before`.
-[[nodiscard]] std::optional<sql_error> judge_sql_trial(job_work& x);
+[[nodiscard]] std::optional<sql_error> judge_trial(job_work& x);
 
 /// Executes the statement where it is missing. Returns the error of a server.
-[[nodiscard]] std::optional<sql_error> define_sql_tables(job_work& x);
+[[nodiscard]] std::optional<sql_error> define_tables(job_work& x);
 
 // -- layout.cpp
 
 /// Returns a refusal if the ordinary table of that name cannot get `layout`.
-[[nodiscard]] std::optional<sql_error> judge_sql_model(
+[[nodiscard]] std::optional<sql_error> judge_model(
   server_link& home, const spread& database, const std::string& table,
   const table_layout& layout);
 
-void spread_sql_database(job_work& x);
-[[nodiscard]] std::optional<sql_error> declare_sql_table(job_work& x);
-[[nodiscard]] std::optional<sql_error> empty_sql_database(job_work& x);
+void spread_database(job_work& x);
+[[nodiscard]] std::optional<sql_error> declare_table(job_work& x);
+[[nodiscard]] std::optional<sql_error> empty_slots(job_work& x);
 
 /// Drops the schemas, and removes the database from the map.
-void gather_sql_database(job_work& x);
+void gather_database(job_work& x);
 
 /// What to do about rows in the model of a table.
 [[nodiscard]] std::string text_for_hidden_rows(const spread& x, const std::string& table);
@@ -118,14 +118,14 @@ copy_sql_rights(job_work& x, grants& former, bool is_beside = false);
 
 /// Returns the slots whose copies of a global table differ from the home schema, and makes
 /// them equal if `mends`. Writers of the table wait meanwhile.
-std::vector<std::string> compare_sql_copies(
-  sql::world& world, const spread& x, const std::string& table, bool mends);
+std::vector<std::string>
+compare_copies(sql::world& world, const spread& x, const std::string& table, bool mends);
 
 // -- ids.cpp
 
 /// Raises the counter to `above`, reserves `count` ids, and returns the first.
 /// @param former gets the counter as it was before.
-std::uint64_t take_sql_ids(
+std::uint64_t reserve_ids(
   sql::world& world, const std::string& database, const std::string& table,
   std::uint64_t count, std::uint64_t above, std::uint64_t* former = nullptr);
 

@@ -38,11 +38,11 @@ reason_to_wait(const node_state& x, std::uint64_t version, bool until_unused) {
 
 } // namespace
 
-sql_texts server_link::run(std::string_view statement, duration deadline) {
+text_rows server_link::run(std::string_view statement, duration deadline) {
   auto answer = execute(statement, deadline);
   if (answer.failure)
     throw_error(*answer.failure);
-  auto result = sql_texts{};
+  auto result = text_rows{};
   for (auto& row : answer.rows) {
     auto& texts = result.emplace_back();
     for (auto& x : row)
@@ -57,7 +57,7 @@ std::string server_link::value(std::string_view query, duration deadline) {
 }
 
 void server_link::throw_error(const sql_error& x) const {
-  sql_throw(
+  fail_task(
     ec::wrong_state,
 
     "the master of {} answers with error {}: {}", server().group, x.code, x.text);
@@ -72,11 +72,11 @@ void server_link::take_over(std::string_view name) {
     if (const auto owner = count_in(value("SELECT IS_USED_LOCK(" + lock + ")")))
       execute(fmt::format("KILL {}", owner), statement_deadline);
   }
-  sql_throw(
+  fail_task(
     ec::busy, "a former statement at the master of {} has not ended", server().group);
 }
 
-void sql_throw(ec code, std::string text) {
+void fail_task(ec code, std::string text) {
   throw known_failure{fail(code, std::move(text))};
 }
 
@@ -85,7 +85,7 @@ void throw_if(const error& why) {
     throw known_failure{why};
 }
 
-error sql_attempt(const std::function<void()>& what) {
+error try_call(const std::function<void()>& what) {
   try {
     what();
   } catch (const known_failure& x) {
@@ -116,15 +116,15 @@ void require_group(const all_roles& all, const std::string& group) {
 }
 
 sharding_map current_map(sql::world& world) {
-  return sql_value_of(read_sql_map(world.read(std::string{map_key}).value));
+  return or_throw(read_sql_map(world.read(std::string{map_key}).value));
 }
 
 sharding_map
-sql_change_map(sql::world& world, const std::function<void(sharding_map&)>& change) {
+update_map(sql::world& world, const std::function<void(sharding_map&)>& change) {
   const auto key = std::string{map_key};
   for (auto i = 0; i < map_attempts; ++i) {
     const auto stored = world.read(key);
-    const auto before = sql_value_of(read_sql_map(stored.value));
+    const auto before = or_throw(read_sql_map(stored.value));
     auto after = before;
     change(after);
     if (after == before)
@@ -132,14 +132,14 @@ sql_change_map(sql::world& world, const std::function<void(sharding_map&)>& chan
     after.version = std::max(after.version, before.version + 1);
     auto bytes = print_sql_map(after);
     if (bytes.size() > map_bytes_max)
-      sql_throw(
+      fail_task(
         ec::too_large,
         "the map of SQL databases would exceed 48 KiB; use fewer slots, or "
         "fewer tables that 'sql table' has named");
     if (world.write(key, std::move(bytes), stored.version))
       return after;
   }
-  sql_throw(ec::busy, "others change the map of SQL databases; try again");
+  fail_task(ec::busy, "others change the map of SQL databases; try again");
 }
 
 void await_nodes(
@@ -154,21 +154,21 @@ void await_nodes(
     if (reason.empty())
       return;
     if (world.now() >= end)
-      sql_throw(ec::deadline_exceeded, std::move(reason));
+      fail_task(ec::deadline_exceeded, std::move(reason));
   }
 }
 
 void require_new_nodes(sql::world& world) {
   for (const auto& x : world.ask_nodes(3s, {}))
     if (x.is_old)
-      sql_throw(
+      fail_task(
         ec::version_mismatch,
 
         "the node {} has a release that does not know the map of SQL databases; upgrade "
         "it first",
         x.name);
     else if (!x.failure.empty())
-      sql_throw(
+      fail_task(
         ec::unreachable, "the node {} does not answer, so its release is unknown: {}",
         x.name, x.failure);
 }

@@ -4,7 +4,7 @@
 /// call of `world` or `server_link` returns when its result is there. Other tasks run
 /// meanwhile, and only then, so tasks need no mutex. Tests pass a model.
 ///
-/// - A call that fails throws `known_failure`. `sql_attempt` turns that into a value.
+/// - A call that fails throws `known_failure`. `try_call` turns that into a value.
 /// - When the node ceases to be the catalog's master, the stacks of all tasks are unwound.
 ///   So never catch `...`, and call nothing of this in a destructor or a `catch` block.
 #pragma once
@@ -36,7 +36,7 @@ namespace troupe::sql {
 inline constexpr auto statement_deadline = duration{std::chrono::seconds{30}};
 
 /// Rows in which NULL is an empty text.
-using sql_texts = std::vector<std::vector<std::string>>;
+using text_rows = std::vector<std::vector<std::string>>;
 
 struct linked_server {
   std::string group{};
@@ -65,7 +65,7 @@ public:
   virtual query_result execute(std::string_view statement, duration deadline) = 0;
 
   /// The same, but an error of the server throws ec::wrong_state.
-  sql_texts run(std::string_view statement, duration deadline = statement_deadline);
+  text_rows run(std::string_view statement, duration deadline = statement_deadline);
 
   /// The first value of the first row. Empty if there is none.
   std::string value(std::string_view query, duration deadline = statement_deadline);
@@ -80,7 +80,7 @@ public:
 };
 
 /// An entry of the catalog, or a counter.
-struct sql_stored {
+struct stored_value {
   std::string value{};
   std::uint64_t version = 0; ///< 0: there is none.
 };
@@ -122,7 +122,8 @@ public:
   virtual void start(std::function<void()> task) = 0;
 
   /// Runs the functions as tasks, and returns their failures when all have ended.
-  virtual std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) = 0;
+  virtual std::vector<error> run_concurrently(std::vector<std::function<void()>> tasks)
+    = 0;
 
   // -- servers
 
@@ -136,9 +137,9 @@ public:
 
   // -- the catalog. A value has at most 48 KiB.
 
-  [[nodiscard]] virtual sql_stored read(const std::string& key) = 0;
-  [[nodiscard]] virtual std::map<std::string, sql_stored> list(const std::string& prefix)
-    = 0;
+  [[nodiscard]] virtual stored_value read(const std::string& key) = 0;
+  [[nodiscard]] virtual std::map<std::string, stored_value>
+  list(const std::string& prefix) = 0;
 
   /// Returns false, and changes nothing, unless the entry has `version`. None deletes it.
   /// After a failure, the outcome is unknown.
@@ -147,7 +148,7 @@ public:
     = 0;
 
   /// The same for rows of the shards, which no node keeps in memory.
-  [[nodiscard]] virtual sql_stored read_row(const std::string& key) = 0;
+  [[nodiscard]] virtual stored_value read_row(const std::string& key) = 0;
   [[nodiscard]] virtual bool
   write_row(const std::string& key, std::string value, std::uint64_t version)
     = 0;
@@ -172,12 +173,12 @@ public:
 };
 
 /// Throws `known_failure`.
-[[noreturn]] void sql_throw(ec code, std::string text);
+[[noreturn]] void fail_task(ec code, std::string text);
 
 template <class First, class... Rest>
-[[noreturn]] void sql_throw(
+[[noreturn]] void fail_task(
   ec code, fmt::format_string<First, Rest...> text, First&& first, Rest&&... rest) {
-  sql_throw(
+  fail_task(
     code, fmt::format(text, std::forward<First>(first), std::forward<Rest>(rest)...));
 }
 
@@ -185,14 +186,14 @@ template <class First, class... Rest>
 void throw_if(const error& why);
 
 template <class T>
-T sql_value_of(expected<T> x) {
+T or_throw(expected<T> x) {
   if (!x)
     throw known_failure{x.error()};
   return std::move(*x);
 }
 
 /// Returns the failure that `what` throws, or none.
-[[nodiscard]] error sql_attempt(const std::function<void()>& what);
+[[nodiscard]] error try_call(const std::function<void()>& what);
 
 /// A text as a literal, for the session of a `server_link`.
 [[nodiscard]] std::string quoted_text(std::string_view text);
@@ -217,7 +218,7 @@ void require_group(const all_roles& all, const std::string& group);
 /// `change` must check its preconditions in the map that it gets, and throw if they do not
 /// hold. So a former keeper cannot undo anything.
 sharding_map
-sql_change_map(sql::world& world, const std::function<void(sharding_map&)>& change);
+update_map(sql::world& world, const std::function<void(sharding_map&)>& change);
 
 /// Asks the nodes until all ports follow at least `version` of the map and, with
 /// `until_unused`, have no users of held schemas. After `deadline`, throws

@@ -144,11 +144,10 @@ std::uint64_t log_number(std::string_view file) {
   return count_in(file.substr(file.rfind('.') + 1));
 }
 
-sql_binlog_filter::sql_binlog_filter(
-  std::string schema, log_place from, bool has_checksums)
+binlog_replayer::binlog_replayer(std::string schema, log_place from, bool has_checksums)
     : schema_{std::move(schema)}, place_{from}, has_checksums_{has_checksums} {}
 
-error sql_binlog_filter::take(std::string_view event, std::uint32_t seconds) {
+error binlog_replayer::take(std::string_view event, std::uint32_t seconds) {
   constexpr auto is_artificial = 0x20U;
   constexpr auto is_prepared_xa = 0x40U;
   if (
@@ -208,7 +207,7 @@ error sql_binlog_filter::take(std::string_view event, std::uint32_t seconds) {
   }
 }
 
-std::vector<log_statement> sql_binlog_filter::take_statements() {
+std::vector<log_statement> binlog_replayer::take_statements() {
   auto result = std::vector<log_statement>{};
   for (auto& x : std::exchange(pending_, {}))
     result.push_back(
@@ -221,7 +220,7 @@ std::vector<log_statement> sql_binlog_filter::take_statements() {
 // -- events
 
 /// It ends with the kind of the checksums, and always has room for one.
-void sql_binlog_filter::take_format(std::string_view event) {
+void binlog_replayer::take_format(std::string_view event) {
   constexpr auto created_at = event_header_bytes + 52;
   has_checksums_ = field_of(event, event.size() - crc_bytes - 1, 1) == 1;
   auto bytes = std::string{event.substr(0, event.size() - crc_bytes)};
@@ -237,7 +236,7 @@ void sql_binlog_filter::take_format(std::string_view event) {
     add({piece::kind::format, std::move(format)});
 }
 
-error sql_binlog_filter::take_table(std::string_view event) {
+error binlog_replayer::take_table(std::string_view event) {
   auto in = reader{event.substr(event_header_bytes)};
   const auto id = in.integer(table_id_bytes);
   in.integer(2);
@@ -254,7 +253,7 @@ error sql_binlog_filter::take_table(std::string_view event) {
 
 /// Each event becomes a statement of its own, because the event that ends the source's
 /// statement may belong to another schema.
-error sql_binlog_filter::take_rows(std::string_view event, std::uint32_t seconds) {
+error binlog_replayer::take_rows(std::string_view event, std::uint32_t seconds) {
   if (event.size() < row_flags_at + 2)
     return malformed_event();
   const auto table = tables_.find(field_of(event, event_header_bytes, table_id_bytes));
@@ -281,7 +280,7 @@ error sql_binlog_filter::take_rows(std::string_view event, std::uint32_t seconds
   return {};
 }
 
-error sql_binlog_filter::take_query(std::string_view event, bool is_compressed) {
+error binlog_replayer::take_query(std::string_view event, bool is_compressed) {
   auto in = reader{event};
   in.bytes(8);
   const auto name_bytes = in.integer(1);
@@ -298,8 +297,7 @@ error sql_binlog_filter::take_query(std::string_view event, bool is_compressed) 
 
 // -- statements
 
-error sql_binlog_filter::take_statement(
-  std::string_view database, std::string_view text) {
+error binlog_replayer::take_statement(std::string_view database, std::string_view text) {
   constexpr auto savepoint = std::string_view{"SAVEPOINT "};
   constexpr auto rollback = std::string_view{"ROLLBACK TO "};
   if (text == "ROLLBACK" && has_rows_)
@@ -330,7 +328,7 @@ error sql_binlog_filter::take_statement(
 }
 
 /// A server logs savepoints, and rollbacks to them only if it could not undo everything.
-error sql_binlog_filter::take_savepoint(std::string_view name, bool rolls_back) {
+error binlog_replayer::take_savepoint(std::string_view name, bool rolls_back) {
   auto plain = lower_case(name);
   std::erase_if(plain, [](char x) { return x == '`' || x == '"'; });
   if (!rolls_back) {
@@ -351,7 +349,7 @@ error sql_binlog_filter::take_savepoint(std::string_view name, bool rolls_back) 
 }
 
 /// The rows of a prepared transaction stay locked, so it can be applied when it commits.
-error sql_binlog_filter::take_xa(std::string_view text) {
+error binlog_replayer::take_xa(std::string_view text) {
   const auto xid = text.substr(text.find(' ') + 1);
   if (text.starts_with("START ")) {
     xa_.emplace();
@@ -374,21 +372,21 @@ error sql_binlog_filter::take_xa(std::string_view text) {
   return {};
 }
 
-void sql_binlog_filter::take_prepare(bool commits) {
+void binlog_replayer::take_prepare(bool commits) {
   prepared_[xid_] = std::exchange(xa_, std::nullopt).value_or(std::vector<piece>{});
   end_transaction();
   if (commits)
     static_cast<void>(take_xa("COMMIT " + xid_)); // It finds the transaction.
 }
 
-void sql_binlog_filter::end_transaction() {
+void binlog_replayer::end_transaction() {
   has_rows_ = false;
   savepoints_.clear();
   set_savepoints_ = 0;
   tables_.clear();
 }
 
-bool sql_binlog_filter::names_schema(std::string_view text) const {
+bool binlog_replayer::names_schema(std::string_view text) const {
   // The statement may have another character set, and doubles the quotes in a name.
   if (std::ranges::any_of(schema_, is_wide) && std::ranges::any_of(text, is_wide))
     return true;
@@ -409,7 +407,7 @@ bool sql_binlog_filter::names_schema(std::string_view text) const {
 
 // -- output
 
-void sql_binlog_filter::add(piece x) {
+void binlog_replayer::add(piece x) {
   auto& to = xa_ ? *xa_ : pending_;
   (xa_ ? xa_bytes_ : pending_bytes_) += x.bytes.size();
   if (
@@ -421,7 +419,7 @@ void sql_binlog_filter::add(piece x) {
 }
 
 /// @param event without a checksum.
-void sql_binlog_filter::add_event(
+void binlog_replayer::add_event(
   std::string event, std::uint32_t seconds, std::string& to) const {
   const auto has_crc = has_checksums_ || field_of(event, type_at, 1) == format_event;
   set_field(event, 0, seconds);

@@ -35,11 +35,11 @@ struct log_statement {
   bool is_format = false;
 };
 
-class sql_binlog_filter {
+class binlog_replayer {
 public:
   /// @param from where the events begin, between two transactions.
   /// @param has_checksums whether the first event has one.
-  sql_binlog_filter(std::string schema, log_place from, bool has_checksums);
+  binlog_replayer(std::string schema, log_place from, bool has_checksums);
 
   /// Fails if the statements cannot keep the copy equal, as after DDL.
   /// @param seconds since 1970. With the source's time, the target's slaves would seem late.
@@ -59,7 +59,7 @@ public:
   void expect(std::string statement) { expected_ = std::move(statement); }
 
   /// From now on no checksum would show that a transaction is missing.
-  void be_strict() { is_strict_ = true; }
+  void reject_unknown_xa() { is_strict_ = true; }
 
 private:
   struct piece {

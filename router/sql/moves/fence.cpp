@@ -21,7 +21,7 @@ fenced_schema read_fence(server_link& link, const std::string& schema) {
   auto result = fenced_schema{};
   for (const auto& x : link.run(
          "SELECT table_name FROM information_schema.tables WHERE "
-         + sql_is_named("table_schema", schema) + " AND table_type <> 'VIEW'"))
+         + name_equals("table_schema", schema) + " AND table_type <> 'VIEW'"))
     result.tables.insert(x.at(0));
   for (const auto& x : link.run(
          "SELECT fenced, name FROM mysql.troupe_fences WHERE db = "

@@ -13,7 +13,7 @@
 
 namespace troupe::sql {
 
-struct sql_move {
+struct schema_move {
   enum class phase : std::uint8_t {
     waiting,
     copying,
@@ -53,27 +53,27 @@ struct sql_move {
 
   /// The database that has the old tables at the source, once the move is done.
   [[nodiscard]] std::string archive() const;
-  bool operator==(const sql_move&) const = default;
+  bool operator==(const schema_move&) const = default;
 };
 
 inline constexpr auto archive_prefix = std::string_view{"troupe_moved_"};
 
-[[nodiscard]] std::string_view to_string(sql_move::phase x);
+[[nodiscard]] std::string_view to_string(schema_move::phase x);
 
 // -- the entries `sql-move/<id>` of the catalog
 
 [[nodiscard]] std::string move_key(std::uint64_t id);
 
 /// None if the value is malformed.
-[[nodiscard]] std::optional<sql_move> read_sql_move(std::string_view value);
-[[nodiscard]] std::string print_sql_move(const sql_move& x);
+[[nodiscard]] std::optional<schema_move> read_move(std::string_view value);
+[[nodiscard]] std::string print_move(const schema_move& x);
 
 /// The oldest first. Throws ec::malformed.
-[[nodiscard]] std::vector<sql_move> all_moves(sql::world& world);
+[[nodiscard]] std::vector<schema_move> all_moves(sql::world& world);
 
-/// As `sql_change_map`, for one move. Throws ec::not_found if its entry is gone.
-sql_move change_move(
-  sql::world& world, std::uint64_t id, const std::function<void(sql_move&)>& change);
+/// As `update_map`, for one move. Throws ec::not_found if its entry is gone.
+schema_move change_move(
+  sql::world& world, std::uint64_t id, const std::function<void(schema_move&)>& change);
 
 void forget_move(sql::world& world, std::uint64_t id);
 

@@ -14,10 +14,10 @@ namespace {
 constexpr auto move_key_prefix = "sql-move/";
 constexpr auto move_writes_max = 20;
 
-sql_move move_in(const sql_stored& x) {
-  auto result = read_sql_move(x.value);
+schema_move move_in(const stored_value& x) {
+  auto result = read_move(x.value);
   if (!result)
-    sql_throw(ec::malformed, "the entry of a move in the catalog cannot be read");
+    fail_task(ec::malformed, "the entry of a move in the catalog cannot be read");
   return std::move(*result);
 }
 
@@ -27,18 +27,18 @@ std::string move_key(std::uint64_t id) {
   return fmt::format("{}{:020}", move_key_prefix, id);
 }
 
-std::optional<sql_move> read_sql_move(std::string_view value) {
-  auto x = sql::v1::MoveRecord{};
+std::optional<schema_move> read_move(std::string_view value) {
+  auto x = v1::MoveRecord{};
   if (
     !x.ParseFromArray(value.data(), static_cast<int>(value.size())) || x.schema().empty()
-    || !sql::v1::MoveRecord::Phase_IsValid(x.phase()))
+    || !v1::MoveRecord::Phase_IsValid(x.phase()))
     return std::nullopt;
-  return sql_move{
+  return schema_move{
     .id = x.id(),
     .schema = x.schema(),
     .from = x.from(),
     .to = x.to(),
-    .now_in = static_cast<sql_move::phase>(x.phase()),
+    .now_in = static_cast<schema_move::phase>(x.phase()),
     .claim = x.claim(),
     .has_begun = x.has_begun(),
     .is_cancelled = x.is_cancelled(),
@@ -53,14 +53,14 @@ std::optional<sql_move> read_sql_move(std::string_view value) {
     .events = {x.events().begin(), x.events().end()}};
 }
 
-std::string print_sql_move(const sql_move& x) {
+std::string print_move(const schema_move& x) {
   using std::chrono::milliseconds;
-  auto to = sql::v1::MoveRecord{};
+  auto to = v1::MoveRecord{};
   to.set_id(x.id);
   to.set_schema(x.schema);
   to.set_from(x.from);
   to.set_to(x.to);
-  to.set_phase(static_cast<sql::v1::MoveRecord::Phase>(x.now_in));
+  to.set_phase(static_cast<v1::MoveRecord::Phase>(x.now_in));
   to.set_claim(x.claim);
   to.set_has_begun(x.has_begun);
   to.set_is_cancelled(x.is_cancelled);
@@ -77,38 +77,38 @@ std::string print_sql_move(const sql_move& x) {
   return to.SerializeAsString();
 }
 
-std::vector<sql_move> all_moves(sql::world& world) {
-  auto result = std::vector<sql_move>{};
+std::vector<schema_move> all_moves(sql::world& world) {
+  auto result = std::vector<schema_move>{};
   for (const auto& x : world.list(move_key_prefix))
     result.push_back(move_in(x.second));
   return result;
 }
 
-sql_move change_move(
-  sql::world& world, std::uint64_t id, const std::function<void(sql_move&)>& change) {
+schema_move change_move(
+  sql::world& world, std::uint64_t id, const std::function<void(schema_move&)>& change) {
   const auto key = move_key(id);
   for (auto i = 0; i < move_writes_max; ++i) {
     const auto stored = world.read(key);
     if (stored.version == 0)
-      sql_throw(ec::not_found, "the move has ended");
+      fail_task(ec::not_found, "the move has ended");
     auto result = move_in(stored);
     change(result);
-    auto value = print_sql_move(result);
+    auto value = print_move(result);
     if (value == stored.value || world.write(key, std::move(value), stored.version))
       return result;
   }
-  sql_throw(ec::busy, "others change the entry of the move all the time");
+  fail_task(ec::busy, "others change the entry of the move all the time");
 }
 
 void forget_move(sql::world& world, std::uint64_t id) {
   set_entry(world, move_key(id), std::nullopt);
 }
 
-std::string sql_move::archive() const {
+std::string schema_move::archive() const {
   return std::string{archive_prefix} + std::to_string(id);
 }
 
-std::string_view to_string(sql_move::phase x) {
+std::string_view to_string(schema_move::phase x) {
   constexpr auto names = std::array<std::string_view, 9>{
     "waiting",  "copying", "following", "comparing", "switching",
     "cleaning", "done",    "cancelled", "refused"};

@@ -67,15 +67,15 @@ private:
 
   void check_in();
   void check_jobs(const sharding_map& map) const;
-  void check_claim(const sql_move& stored) const;
+  void check_claim(const schema_move& stored) const;
   void confirm();
-  void enter(sql_move::phase next);
+  void enter(schema_move::phase next);
   void save();
   sharding_map change_map(const std::function<void(sharding_map&)>& change);
 
   sql::world& world_;
   move_config config_;
-  sql_move move_;
+  schema_move move_;
   std::unique_ptr<move_servers> servers_;
   std::optional<std::uint64_t> jobs_begun_; // None: the schema's database is not sharded.
   bool is_transferring_ = false;            // It can be cancelled, and jobs disturb it.
@@ -83,7 +83,7 @@ private:
   time_point saved_at_;
 };
 
-using move_phase = sql_move::phase;
+using move_phase = schema_move::phase;
 
 constexpr auto progress_interval = duration{1s};
 constexpr auto nodes_deadline = duration{10s};
@@ -106,7 +106,7 @@ move_attempt::move_attempt(
   sql::world& world, const move_config& config, const move_servers_maker& make,
   std::uint64_t id)
     : world_{world}, config_{config}, move_{change_move(
-                                        world, id, [](sql_move& x) { ++x.claim; })},
+                                        world, id, [](schema_move& x) { ++x.claim; })},
       servers_{make(move_, [this] { check_in(); })}, saved_at_{world.now()} {}
 
 void move_attempt::run() {
@@ -187,7 +187,7 @@ void move_attempt::transfer() {
     if (servers_->snapshot_stops_writes())
       with_pause(step);
     else if (!step())
-      sql_throw(ec::busy, "the source has given no snapshot");
+      fail_task(ec::busy, "the source has given no snapshot");
   };
   take_snapshot();
   servers_->copy();
@@ -229,7 +229,7 @@ void move_attempt::approach() {
       gained_at = world_.now();
     }
   }
-  sql_throw(ec::busy, "the target, or a slave of it, does not keep up with the writes");
+  fail_task(ec::busy, "the target, or a slave of it, does not keep up with the writes");
 }
 
 /// Repeats `step`, each time in a pause of its own, until it returns true.
@@ -246,7 +246,7 @@ void move_attempt::with_pause(const std::function<bool()>& step) {
     for (const auto until = world_.now() + rest; world_.now() < until; check_in())
       world_.sleep(100ms);
   }
-  sql_throw(ec::busy, move_.failure);
+  fail_task(ec::busy, move_.failure);
 }
 
 bool move_attempt::try_pause(duration timeout, const std::function<bool()>& step) {
@@ -255,8 +255,7 @@ bool move_attempt::try_pause(duration timeout, const std::function<bool()>& step
     check_jobs(x);
     x.held.insert(move_.schema);
   });
-  const auto users
-    = sql_attempt([&] { await_nodes(world_, map.version, timeout, true); });
+  const auto users = try_call([&] { await_nodes(world_, map.version, timeout, true); });
   const auto has_succeeded = !users && step();
   if (is_transferring_)
     change_map([this](sharding_map& x) { x.held.erase(move_.schema); });
@@ -279,7 +278,7 @@ void move_attempt::finish() {
   // A port with an older map repeats a statement whose table is missing, but not one whose
   // routine is. A node that does not answer must not keep the events from running.
   const auto version = current_map(world_).version;
-  static_cast<void>(sql_attempt([&] { await_nodes(world_, version, 2s); }));
+  static_cast<void>(try_call([&] { await_nodes(world_, version, 2s); }));
   // Somebody may have dropped the schema meanwhile, and made a new one at the source.
   auto map = current_map(world_);
   const auto is_back = [&] { return map.group_of(move_.schema) == move_.from; };
@@ -303,7 +302,7 @@ void move_attempt::finish() {
 void move_attempt::give_up() {
   if (move_.has_begun) {
     // A frozen mover's snapshot blocks DDL there. A source that is down is no obstacle.
-    static_cast<void>(sql_attempt([this] { servers_->take_source(); }));
+    static_cast<void>(try_call([this] { servers_->take_source(); }));
     servers_->take_target();
     confirm();
     servers_->discard(current_map(world_));
@@ -321,7 +320,7 @@ void move_attempt::give_up() {
 void move_attempt::check_in() {
   if (held_since_) {
     if (world_.now() - *held_since_ > config_.move_pause_max)
-      sql_throw(
+      fail_task(
         ec::deadline_exceeded, "the switch has taken longer than sql.move_pause_max");
   } else if (is_transferring_ && world_.now() - saved_at_ >= progress_interval) {
     save();
@@ -333,23 +332,23 @@ void move_attempt::check_in() {
 void move_attempt::check_jobs(const sharding_map& map) const {
   const auto group = map.group_of(move_.schema);
   if (!group.empty() && group != move_.from)
-    sql_throw(ec::invalid_argument, "{} is in {} now", move_.schema, group);
+    fail_task(ec::invalid_argument, "{} is in {} now", move_.schema, group);
   const auto* database = database_with(map, move_.schema);
   if (
     database == nullptr ? jobs_begun_.has_value()
                         : database->job != 0 || database->jobs_begun != jobs_begun_)
-    sql_throw(ec::busy, "a job has changed the tables of the database");
+    fail_task(ec::busy, "a job has changed the tables of the database");
 }
 
-void move_attempt::check_claim(const sql_move& stored) const {
+void move_attempt::check_claim(const schema_move& stored) const {
   if (stored.claim != move_.claim)
-    sql_throw(ec::in_use, "another mover has taken the move over");
+    fail_task(ec::in_use, "another mover has taken the move over");
   if (stored.is_cancelled && is_transferring_)
-    sql_throw(ec::cancelled, "the move is cancelled");
+    fail_task(ec::cancelled, "the move is cancelled");
 }
 
 void move_attempt::confirm() {
-  change_move(world_, move_.id, [this](const sql_move& x) { check_claim(x); });
+  change_move(world_, move_.id, [this](const schema_move& x) { check_claim(x); });
 }
 
 void move_attempt::enter(move_phase next) {
@@ -358,7 +357,7 @@ void move_attempt::enter(move_phase next) {
 }
 
 void move_attempt::save() {
-  change_move(world_, move_.id, [this](sql_move& x) {
+  change_move(world_, move_.id, [this](schema_move& x) {
     check_claim(x);
     move_.is_cancelled = x.is_cancelled;
     x = move_;
@@ -367,7 +366,7 @@ void move_attempt::save() {
 }
 
 sharding_map move_attempt::change_map(const std::function<void(sharding_map&)>& change) {
-  return sql_change_map(world_, [&](sharding_map& x) {
+  return update_map(world_, [&](sharding_map& x) {
     confirm();
     change(x);
   });
@@ -386,7 +385,7 @@ void mover::run() {
   for (;;) {
     const auto moves = all_moves(world_);
     std::erase_if(retries_, [&](const auto& x) {
-      const auto is_gone = std::ranges::count(moves, x.first, &sql_move::id) == 0;
+      const auto is_gone = std::ranges::count(moves, x.first, &schema_move::id) == 0;
       if (is_gone)
         world_.alert(move_alert, x.second.subject, {});
       return is_gone;
@@ -406,20 +405,21 @@ void mover::run() {
 /// A schema that is held comes first, and while it is held no other one begins to move. The
 /// same holds for the first tries of a clean-up, for which events wait. Old tables make room
 /// before their schema returns.
-const sql_move* mover::next_of(const std::vector<sql_move>& moves) {
-  const auto find = [&](const auto& is_wanted, bool is_held = false) -> const sql_move* {
+const schema_move* mover::next_of(const std::vector<schema_move>& moves) {
+  const auto find
+    = [&](const auto& is_wanted, bool is_held = false) -> const schema_move* {
     const auto found = std::ranges::find_if(
-      moves, [&](const sql_move& x) { return is_wanted(x) && is_rested(x, is_held); });
+      moves, [&](const schema_move& x) { return is_wanted(x) && is_rested(x, is_held); });
     return found == moves.end() ? nullptr : &*found;
   };
-  const auto is_active = [](const sql_move& x) { return !x.has_ended(); };
+  const auto is_active = [](const schema_move& x) { return !x.has_ended(); };
   if (std::ranges::any_of(moves, is_active)) {
     const auto map = current_map(world_);
     const auto is_held
-      = [&](const sql_move& x) { return is_active(x) && map.held.contains(x.schema); };
+      = [&](const schema_move& x) { return is_active(x) && map.held.contains(x.schema); };
     if (std::ranges::any_of(moves, is_held))
       return find(is_held, true);
-    const auto is_cleaning = [&](const sql_move& x) {
+    const auto is_cleaning = [&](const schema_move& x) {
       return is_active(x) && x.has_begun && map.group_of(x.schema) == x.to
              && find_or(retries_, x.id).failures < urgent_cleanings_max;
     };
@@ -427,44 +427,44 @@ const sql_move* mover::next_of(const std::vector<sql_move>& moves) {
       return find(is_cleaning);
   }
   if (const auto* next = find(is_active)) {
-    const auto* former = find([next](const sql_move& x) {
-      return x.now_in == sql_move::phase::done && x.schema == next->schema
+    const auto* former = find([next](const schema_move& x) {
+      return x.now_in == schema_move::phase::done && x.schema == next->schema
              && x.from == next->to;
     });
     return former != nullptr ? former : next;
   }
-  return find([this](const sql_move& x) {
+  return find([this](const schema_move& x) {
     return x.has_ended() && world_.wall_time() - x.ended >= config_.keep_moved;
   });
 }
 
-bool mover::is_rested(const sql_move& x, bool is_held) const {
+bool mover::is_rested(const schema_move& x, bool is_held) const {
   const auto found = retries_.find(x.id);
   if (found == retries_.end())
     return true;
   const auto failures = found->second.failures;
   const auto is_urgent
-    = is_held || (x.is_cancelled && x.now_in == sql_move::phase::waiting);
+    = is_held || (x.is_cancelled && x.now_in == schema_move::phase::waiting);
   const auto rest = is_held     ? mover_interval
                     : is_urgent ? duration{1s}
                                 : duration{500ms} * (1 << std::min(failures - 1, 7));
   return world_.now() - found->second.failed_at >= rest;
 }
 
-void mover::advance(const sql_move& x) {
-  const auto why = sql_attempt([&] { move_attempt{world_, config_, make_, x.id}.run(); });
+void mover::advance(const schema_move& x) {
+  const auto why = try_call([&] { move_attempt{world_, config_, make_, x.id}.run(); });
   // If this fails too, the next attempt begins with the same steps.
   if (why && why != ec::in_use)
-    static_cast<void>(sql_attempt([&] {
+    static_cast<void>(try_call([&] {
       move_attempt{world_, config_, make_, x.id}.recover(why);
     }));
   note(x, why == ec::cancelled ? error{} : why);
 }
 
-void mover::forget(const sql_move& x) {
-  note(x, sql_attempt([&] {
+void mover::forget(const schema_move& x) {
+  note(x, try_call([&] {
          auto copy = x;
-         if (x.now_in == sql_move::phase::done && world_.groups().contains(x.from)) {
+         if (x.now_in == schema_move::phase::done && world_.groups().contains(x.from)) {
            make_(copy, [] {})->drop_archive();
            world_.tell(x.schema, fmt::format("{} has dropped its old tables", x.from));
          }
@@ -472,7 +472,7 @@ void mover::forget(const sql_move& x) {
        }));
 }
 
-void mover::note(const sql_move& x, const error& why) {
+void mover::note(const schema_move& x, const error& why) {
   if (!why) {
     if (retries_.erase(x.id) > 0)
       world_.alert(move_alert, x.schema, {});
@@ -490,17 +490,17 @@ void mover::note(const sql_move& x, const error& why) {
     world_.alert(move_alert, entry.subject, text);
 }
 
-void watch_sql_archives(sql::world& world) {
+void watch_archives(sql::world& world) {
   for (;; world.sleep(20s)) {
     const auto before = all_moves(world);
-    auto all = survey_sql_groups(world);
+    auto all = survey_groups(world);
     const auto after = all_moves(world);
     for (auto& [group, info] : all) {
       auto& names = info.databases;
       std::erase_if(names, [&](const std::string& x) {
         return !x.starts_with(archive_prefix)
-               || std::ranges::count(before, x, &sql_move::archive) > 0
-               || std::ranges::count(after, x, &sql_move::archive) > 0;
+               || std::ranges::count(before, x, &schema_move::archive) > 0
+               || std::ranges::count(after, x, &schema_move::archive) > 0;
       });
       if (info.failure.empty())
         world.alert(

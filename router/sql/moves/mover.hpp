@@ -31,11 +31,11 @@ private:
     time_point failed_at{};
   };
 
-  [[nodiscard]] const sql_move* next_of(const std::vector<sql_move>& moves);
-  [[nodiscard]] bool is_rested(const sql_move& x, bool is_held) const;
-  void advance(const sql_move& x);
-  void forget(const sql_move& x);
-  void note(const sql_move& x, const error& why);
+  [[nodiscard]] const schema_move* next_of(const std::vector<schema_move>& moves);
+  [[nodiscard]] bool is_rested(const schema_move& x, bool is_held) const;
+  void advance(const schema_move& x);
+  void forget(const schema_move& x);
+  void note(const schema_move& x, const error& why);
 
   sql::world& world_;
   move_config config_;
@@ -45,6 +45,6 @@ private:
 
 /// A duty that raises an alert for old tables whose move the catalog has forgotten, as after a
 /// restore. It does not drop them, because nothing proves that their move has succeeded.
-[[noreturn]] void watch_sql_archives(sql::world& world);
+[[noreturn]] void watch_archives(sql::world& world);
 
 } // namespace troupe::sql

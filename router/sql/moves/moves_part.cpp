@@ -24,20 +24,20 @@ namespace {
 void prepare_moves(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no database servers.
     return;
-  add_sql_duty(*in.locator, watch_sql_archives);
-  add_sql_duty(*in.locator, [config = in.config_of<move_config>()](sql::world& world) {
-    mover{world, config, transfers(world, config, open_sql_channel)}.run();
+  add_duty(*in.locator, watch_archives);
+  add_duty(*in.locator, [config = in.config_of<move_config>()](sql::world& world) {
+    mover{world, config, transfers(world, config, open_channel)}.run();
   });
 }
 
 /// `handler` returns the text of the reply.
 template <class Query>
-parts::rpc move_query(std::string (*handler)(move_requests&, const Query&)) {
+parts::rpc move_rpc(std::string (*handler)(move_requests&, const Query&)) {
   return parts::answering<Query>(
     [handler](const parts::rpc_context& in, const Query& x, const auto& to) {
       const auto config = in.node->config_of<move_config>();
       answer_in_task(in, x, to, [=](sql::world& world, const Query& y) {
-        auto requests = move_requests{world, transfers(world, config, open_sql_channel)};
+        auto requests = move_requests{world, transfers(world, config, open_channel)};
         auto reply = typename Query::Reply{};
         reply.set_text(handler(requests, y));
         return reply;
@@ -45,26 +45,25 @@ parts::rpc move_query(std::string (*handler)(move_requests&, const Query&)) {
     });
 }
 
-std::string answer_move(move_requests& in, const sql::v1::MoveSqlSchema& x) {
+std::string answer_move(move_requests& in, const v1::MoveSqlSchema& x) {
   in.dead_nodes.assign(x.dead_nodes().begin(), x.dead_nodes().end());
   return in.move(x.schema(), x.group());
 }
 
-std::string answer_rebalance(move_requests& in, const sql::v1::RebalanceSqlSlots& x) {
+std::string answer_rebalance(move_requests& in, const v1::RebalanceSqlSlots& x) {
   in.dead_nodes.assign(x.dead_nodes().begin(), x.dead_nodes().end());
   return in.rebalance(x.database(), {x.groups().begin(), x.groups().end()});
 }
 
-std::string answer_cancel(move_requests& in, const sql::v1::CancelSqlMoves& x) {
+std::string answer_cancel(move_requests& in, const v1::CancelSqlMoves& x) {
   return in.cancel(x.database());
 }
 
-sql::v1::SqlMovesQuery::Reply
-list_moves(sql::world& world, const sql::v1::SqlMovesQuery&) {
-  auto result = sql::v1::SqlMovesQuery::Reply{};
+v1::SqlMovesQuery::Reply list_moves(sql::world& world, const v1::SqlMovesQuery&) {
+  auto result = v1::SqlMovesQuery::Reply{};
   for (const auto& x : all_moves(world)) {
     const auto gives_up
-      = (x.is_cancelled || x.is_refused) && x.now_in < sql_move::phase::cleaning;
+      = (x.is_cancelled || x.is_refused) && x.now_in < schema_move::phase::cleaning;
     auto& row = *result.add_moves();
     row.set_schema(x.schema);
     row.set_from(x.from);
@@ -76,7 +75,7 @@ list_moves(sql::world& world, const sql::v1::SqlMovesQuery&) {
     row.set_attempts(x.attempts);
     row.set_pause_seconds(to_seconds(x.pause));
     row.set_failure(x.failure);
-    if (x.now_in == sql_move::phase::done)
+    if (x.now_in == schema_move::phase::done)
       row.set_old_tables(x.archive());
   }
   return result;
@@ -95,11 +94,11 @@ void ask_with_dead_nodes(
   in.ask(MembersQuery{}, [in, x, to](const expected<MembersQuery::Reply>& reply) {
     if (!reply)
       return to(reply.error());
-    auto question = x;
+    auto query = x;
     for (const auto& member : reply->members())
       if (member.state() == "dead")
-        question.add_dead_nodes(member.name());
-    in.ask(question, [to](const expected<typename Query::Reply>& y) {
+        query.add_dead_nodes(member.name());
+    in.ask(query, [to](const expected<typename Query::Reply>& y) {
       return y ? to(shown_text(y->text())) : to(y.error());
     });
   });
@@ -109,10 +108,10 @@ error run_move(
   const parts::rpc_context& in, const parts::invocation& x, const move_receiver& to) {
   if (x.arguments.size() != 3)
     return fail(ec::invalid_argument, "use 'sql move DATABASE GROUP'");
-  auto question = sql::v1::MoveSqlSchema{};
-  question.set_schema(x.arguments[1]);
-  question.set_group(x.arguments[2]);
-  ask_with_dead_nodes(in, question, to);
+  auto query = v1::MoveSqlSchema{};
+  query.set_schema(x.arguments[1]);
+  query.set_group(x.arguments[2]);
+  ask_with_dead_nodes(in, query, to);
   return {};
 }
 
@@ -121,22 +120,22 @@ error run_rebalance(
   const auto groups = names_in(x.value_of(move_groups_flag));
   if (x.arguments.size() != 2 || (x.has_flag(move_groups_flag) && groups.empty()))
     return fail(ec::invalid_argument, "use 'sql rebalance DATABASE [--groups G1,G2]'");
-  auto question = sql::v1::RebalanceSqlSlots{};
-  question.set_database(x.arguments[1]);
-  question.mutable_groups()->Assign(groups.begin(), groups.end());
-  ask_with_dead_nodes(in, question, to);
+  auto query = v1::RebalanceSqlSlots{};
+  query.set_database(x.arguments[1]);
+  query.mutable_groups()->Assign(groups.begin(), groups.end());
+  ask_with_dead_nodes(in, query, to);
   return {};
 }
 
 expected<v1::CancelSqlMoves> ask_cancel(const parts::invocation& x) {
   if (x.arguments.size() != 2)
     return fail(ec::invalid_argument, "use 'sql cancel DATABASE'");
-  auto question = sql::v1::CancelSqlMoves{};
-  question.set_database(x.arguments[1]);
-  return question;
+  auto query = v1::CancelSqlMoves{};
+  query.set_database(x.arguments[1]);
+  return query;
 }
 
-parts::tone tone_of_move(const sql::v1::SqlMoveRow& x) {
+parts::tone tone_of_move(const v1::SqlMoveRow& x) {
   if (x.phase() == "done")
     return parts::tone::good;
   if (x.phase() == "refused")
@@ -144,8 +143,7 @@ parts::tone tone_of_move(const sql::v1::SqlMoveRow& x) {
   return x.failure().empty() ? parts::tone::plain : parts::tone::warning;
 }
 
-parts::shown
-view_moves(const sql::v1::SqlMovesQuery::Reply& reply, const parts::invocation&) {
+parts::shown view_moves(const v1::SqlMovesQuery::Reply& reply, const parts::invocation&) {
   const auto size = [](std::uint64_t x) {
     return x == 0 ? std::string{} : parts::readable_bytes(static_cast<double>(x));
   };
@@ -182,10 +180,10 @@ parts::part sql_moves_part() {
     .config = {schema_of<move_config>()},
     .prepare = prepare_moves,
     .rpcs = {
-      move_query(answer_move),
-      move_query(answer_rebalance),
-      move_query(answer_cancel),
-      parts::for_viewers(task_query(list_moves)),
+      move_rpc(answer_move),
+      move_rpc(answer_rebalance),
+      move_rpc(answer_cancel),
+      parts::for_viewers(task_rpc(list_moves)),
     }};
 }
 

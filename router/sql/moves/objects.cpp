@@ -38,21 +38,21 @@ std::vector<stored_program> programs_in(server_link& link, const std::string& qu
 std::vector<stored_program> routines_in(server_link& link, const std::string& schema) {
   return programs_in(
     link, "SELECT routine_type, routine_name FROM information_schema.routines WHERE "
-            + sql_is_named("routine_schema", schema)
+            + name_equals("routine_schema", schema)
             + " ORDER BY CHAR_LENGTH(routine_type), routine_name");
 }
 
 std::vector<stored_program> views_in(server_link& link, const std::string& schema) {
   return programs_in(
     link, "SELECT 'VIEW', table_name FROM information_schema.tables WHERE "
-            + sql_is_named("table_schema", schema)
+            + name_equals("table_schema", schema)
             + " AND table_type = 'VIEW' ORDER BY table_name");
 }
 
 std::vector<stored_program> triggers_in(server_link& link, const std::string& schema) {
   return programs_in(
     link, "SELECT 'TRIGGER', trigger_name FROM information_schema.triggers WHERE "
-            + sql_is_named("event_object_schema", schema) + " ORDER BY action_order");
+            + name_equals("event_object_schema", schema) + " ORDER BY action_order");
 }
 
 std::vector<stored_program> events_in(
@@ -60,7 +60,7 @@ std::vector<stored_program> events_in(
   return programs_in(
     link, fmt::format(
             "SELECT 'EVENT', event_name FROM information_schema.events WHERE {} AND {}",
-            sql_is_named("event_schema", schema), condition));
+            name_equals("event_schema", schema), condition));
 }
 
 program_text text_of(channel& from, const std::string& schema, const stored_program& x) {
@@ -80,7 +80,7 @@ program_text text_of(channel& from, const std::string& schema, const stored_prog
       result.settings += fmt::format(", {} = {}", column, quoted_text(value));
   }
   if (!result.text.starts_with(create_word))
-    sql_throw(ec::wrong_state, "the server does not show the {} {}", x.kind, x.name);
+    fail_task(ec::wrong_state, "the server does not show the {} {}", x.kind, x.name);
   return result;
 }
 
@@ -105,7 +105,7 @@ define_program(channel& at, const std::string& schema, const program_text& x) {
 
 [[noreturn]] void
 throw_undefined(const channel& at, const stored_program& x, const sql_error& why) {
-  sql_throw(
+  fail_task(
     ec::wrong_state, "the master of {} refuses the {} {} with error {}: {}",
     at.server().group, x.kind, x.name, why.code, why.text);
 }
@@ -153,7 +153,7 @@ void drop_all(
 std::vector<stored_program> tables_in(server_link& link, const std::string& schema) {
   return programs_in(
     link, "SELECT 'TABLE', table_name FROM information_schema.tables WHERE "
-            + sql_is_named("table_schema", schema) + " AND table_type <> 'VIEW'");
+            + name_equals("table_schema", schema) + " AND table_type <> 'VIEW'");
 }
 
 /// DEFAULT() would need a row of the table. A temporary table is not logged.
@@ -170,11 +170,11 @@ default_of(server_link& link, const std::string& table, const std::string& colum
 
 } // namespace
 
-bool sql_has_schema(server_link& link, const std::string& schema) {
+bool schema_exists(server_link& link, const std::string& schema) {
   return has_element(databases_at(link), schema);
 }
 
-bool sql_is_empty(server_link& link, const std::string& schema) {
+bool is_empty_schema(server_link& link, const std::string& schema) {
   return tables_in(link, schema).empty() && views_in(link, schema).empty()
          && routines_in(link, schema).empty() && events_in(link, schema).empty();
 }
@@ -182,7 +182,7 @@ bool sql_is_empty(server_link& link, const std::string& schema) {
 void copy_schema(channel& from, channel& to, const std::string& schema) {
   const auto name = quoted_name(schema);
   auto text = from.run("SHOW CREATE DATABASE " + name).at(0).at(1);
-  if (sql_has_schema(to, schema))
+  if (schema_exists(to, schema))
     text.replace(0, create_word.size(), "ALTER");
   to.run(text);
 }
@@ -197,10 +197,10 @@ void copy_tables(
     if (const auto failure = to.execute(text, long_deadline).failure)
       throw_undefined(to, program, *failure);
   }
-  const auto made = sql_read_tables(to, schema);
+  const auto made = read_moved_tables(to, schema);
   for (auto i = std::size_t{0}; i < tables.size(); ++i)
     if (i >= made.size() || made[i] != tables[i])
-      sql_throw(
+      fail_task(
         ec::wrong_state, "the table {} has got other columns at the target",
         tables[i].name);
 }
@@ -208,7 +208,7 @@ void copy_tables(
 void copy_defaults(server_link& from, server_link& to, const std::string& schema) {
   for (const auto& x : from.run(
          "SELECT table_name, column_name FROM information_schema.columns WHERE "
-           + sql_is_named("table_schema", schema)
+           + name_equals("table_schema", schema)
            + " AND data_type LIKE '%char' AND column_default LIKE '''%?%'''",
          long_deadline)) {
     const auto table = qualified(schema, x.at(0));

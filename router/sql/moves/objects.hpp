@@ -11,10 +11,10 @@
 
 namespace troupe::sql {
 
-[[nodiscard]] bool sql_has_schema(server_link& link, const std::string& schema);
+[[nodiscard]] bool schema_exists(server_link& link, const std::string& schema);
 
 /// Whether it has no table, view, routine or event.
-[[nodiscard]] bool sql_is_empty(server_link& link, const std::string& schema);
+[[nodiscard]] bool is_empty_schema(server_link& link, const std::string& schema);
 
 /// Creates it at `to` if it is missing, and gives it the options that it has at `from`.
 void copy_schema(channel& from, channel& to, const std::string& schema);

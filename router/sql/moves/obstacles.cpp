@@ -57,7 +57,7 @@ sql_wrong_settings wrong_settings_at(server_link& link) {
         binlog_query(dialect, link.server().version)}) {
     const auto found = link.execute(query, statement_deadline);
     if (found.failure)
-      sql_throw(ec::wrong_state, found.failure->text);
+      fail_task(ec::wrong_state, found.failure->text);
     for (auto i = std::size_t{0}; i < found.columns.size() && !found.rows.empty(); ++i)
       values[found.columns[i].name] = found.rows.front().at(i).value_or("");
   }
@@ -90,7 +90,7 @@ void check_servers(server_link& source, server_link& target, obstacle_list& to) 
 void check_tables(server_link& source, const std::string& schema, obstacle_list& to) {
   for (const auto& x : source.run(
          "SELECT table_name, table_type, engine FROM information_schema.tables WHERE "
-           + sql_is_named("table_schema", schema),
+           + name_equals("table_schema", schema),
          long_deadline)) {
     const auto& name = x.at(0);
     if (x.at(1) == "VIEW") {
@@ -122,7 +122,7 @@ void check_tables(server_link& source, const std::string& schema, obstacle_list&
       x.at(3)));
   for (const auto& x : source.run(
          "SELECT table_name, column_name FROM information_schema.columns WHERE "
-           + sql_is_named("table_schema", schema)
+           + name_equals("table_schema", schema)
            + " AND data_type IN ('enum', 'set') AND INSTR(column_type, '?') AND "
              "character_set_name IN ('utf8mb4', 'utf16', 'utf16le', 'utf32')",
          long_deadline))
@@ -132,7 +132,7 @@ void check_tables(server_link& source, const std::string& schema, obstacle_list&
       x.at(0), x.at(1)));
   const auto event_bytes = source.value(
     "SELECT SUM(LENGTH(event_name) + 4) FROM information_schema.events WHERE "
-    + sql_is_named("event_schema", schema));
+    + name_equals("event_schema", schema));
   if (count_in(event_bytes) > event_name_bytes_max)
     to.emplace_back("it has too many events");
 }
@@ -143,8 +143,8 @@ bool is_object(server_link& link, const std::string& schema, const std::string& 
             .run(fmt::format(
               "SELECT 1 FROM information_schema.tables WHERE {} AND table_name = {} UNION "
               "SELECT 1 FROM information_schema.routines WHERE {} AND routine_name = {}",
-              sql_is_named("table_schema", schema), quoted_text(name),
-              sql_is_named("routine_schema", schema), quoted_text(name)))
+              name_equals("table_schema", schema), quoted_text(name),
+              name_equals("routine_schema", schema), quoted_text(name)))
             .empty();
 }
 
@@ -176,17 +176,17 @@ void check_references(server_link& source, const std::string& schema, obstacle_l
 
 /// Each group with a slot has an empty database with the name of the home schema.
 void check_names(
-  server_link& target, const sharding_map& map, const sql_move& x, obstacle_list& to) {
+  server_link& target, const sharding_map& map, const schema_move& x, obstacle_list& to) {
   if (
-    !x.has_begun && sql_has_schema(target, x.schema)
-    && (map.find(x.schema) == nullptr || !sql_is_empty(target, x.schema)))
+    !x.has_begun && schema_exists(target, x.schema)
+    && (map.find(x.schema) == nullptr || !is_empty_schema(target, x.schema)))
     to.push_back(fmt::format(
       "{} has a database of that name, which may have rows that exist nowhere else; rename it by a dump",
       x.to));
   const auto home = std::string{map.database_of(x.schema)};
   // This may be the copy of a move that has not ended, so the refusal is not final.
-  if (!home.empty() && map.group_of(home) != x.to && !sql_is_empty(target, home))
-    sql_throw(
+  if (!home.empty() && map.group_of(home) != x.to && !is_empty_schema(target, home))
+    fail_task(
       ec::already_exists,
 
       "{} cannot move while {} has a database {} with tables", x.schema, x.to, home);
@@ -195,9 +195,10 @@ void check_names(
 } // namespace
 
 void check_move(
-  server_link& source, server_link& target, const sharding_map& map, const sql_move& x) {
+  server_link& source, server_link& target, const sharding_map& map,
+  const schema_move& x) {
   auto found = obstacle_list{};
-  if (!sql_has_schema(source, x.schema))
+  if (!schema_exists(source, x.schema))
     found.push_back(fmt::format("{} has no such database", x.from));
   check_servers(source, target, found);
   check_names(target, map, x, found);
@@ -212,7 +213,7 @@ void check_move(
   for (auto& each : found)
     if (&each != found.data() && each.starts_with("the "))
       each.front() = 'T';
-  sql_throw(ec::invalid_argument, "{} cannot move: {}", x.schema, fmt::join(found, ". "));
+  fail_task(ec::invalid_argument, "{} cannot move: {}", x.schema, fmt::join(found, ". "));
 }
 
 std::set<std::pair<std::string, std::string>> dotted_names(std::string_view text) {

@@ -13,7 +13,8 @@ namespace troupe::sql {
 
 /// Throws ec::invalid_argument with the names of what is in the way.
 void check_move(
-  server_link& source, server_link& target, const sharding_map& map, const sql_move& x);
+  server_link& source, server_link& target, const sharding_map& map,
+  const schema_move& x);
 
 /// The first two parts of each name with dots in a statement, outside its literals.
 [[nodiscard]] std::set<std::pair<std::string, std::string>>

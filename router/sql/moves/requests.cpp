@@ -22,27 +22,28 @@ std::string
 present_group(sql::world& world, const sharding_map& map, const std::string& schema) {
   if (const auto group = map.group_of(schema); !group.empty())
     return std::string{group};
-  auto found = sql_owner_of(world, schema);
+  auto found = owning_group(world, schema);
   if (found.empty())
-    sql_throw(ec::not_found, "no database '{}'; 'sql databases' lists them", schema);
+    fail_task(ec::not_found, "no database '{}'; 'sql databases' lists them", schema);
   return found;
 }
 
 /// A node that is cut off may still believe that the schema is at the target, and would write
 /// into the unfinished copy.
 void check_former_moves(
-  const sql_move& x, const std::vector<sql_move>& former,
+  const schema_move& x, const std::vector<schema_move>& former,
   const std::vector<std::string>& dead_nodes) {
   for (const auto& other : former) {
     if (other.schema != x.schema)
       continue;
     if (!other.has_ended())
-      sql_throw(
+      fail_task(
         ec::busy, "{0} is moving to {1}; wait for that, or use 'sql cancel {0}'",
         x.schema, other.to);
     if (
-      other.now_in == sql_move::phase::done && other.from == x.to && !dead_nodes.empty())
-      sql_throw(
+      other.now_in == schema_move::phase::done && other.from == x.to
+      && !dead_nodes.empty())
+      fail_task(
         ec::wrong_state,
 
         "the dead node {} may not know that {} has left {}; start the node, or remove it "
@@ -53,13 +54,13 @@ void check_former_moves(
 
 /// The slots of a database are alike, so one of them is checked for each pair of groups.
 void enqueue_moves(
-  const move_requests& in, const sharding_map& map, std::vector<sql_move> moves) {
+  const move_requests& in, const sharding_map& map, std::vector<schema_move> moves) {
   auto& world = in.world;
   require_new_nodes(world);
   auto checked = std::set<std::pair<std::string, std::string>>{};
   const auto former = all_moves(world);
   if (former.size() + moves.size() > stored_moves_max)
-    sql_throw(ec::busy, "there are too many moves; wait, or shorten sql.keep_moved");
+    fail_task(ec::busy, "there are too many moves; wait, or shorten sql.keep_moved");
   for (const auto& x : moves)
     check_former_moves(x, former, in.dead_nodes);
   for (auto& x : moves)
@@ -74,16 +75,16 @@ void enqueue_moves(
   for (auto& x : moves) {
     check_former_moves(x, present, in.dead_nodes);
     x.id = id++;
-    if (!world.write(move_key(x.id), print_sql_move(x), 0))
-      sql_throw(ec::busy, "somebody else has asked for a move just now; try again");
+    if (!world.write(move_key(x.id), print_move(x), 0))
+      fail_task(ec::busy, "somebody else has asked for a move just now; try again");
     for (const auto& other : present)
-      if (other.schema == x.schema && other.now_in > sql_move::phase::done)
+      if (other.schema == x.schema && other.now_in > schema_move::phase::done)
         forget_move(world, other.id);
     world.tell(x.schema, fmt::format("it is to move from {} to {}", x.from, x.to));
   }
 }
 
-bool belongs_to(const sharding_map& map, const sql_move& x, const std::string& name) {
+bool belongs_to(const sharding_map& map, const schema_move& x, const std::string& name) {
   return x.schema == name || map.database_of(x.schema) == name;
 }
 
@@ -113,11 +114,11 @@ move_requests::move(const std::string& schema, const std::string& group) const {
   if (
     schema.starts_with(archive_prefix)
     || (!database.empty() && !has_element(map.schemas_of(database), schema)))
-    sql_throw(
+    fail_task(
       ec::invalid_argument, "'{}' is neither a database nor a slot that can move",
       schema);
-  const auto x
-    = sql_move{.schema = schema, .from = present_group(world, map, schema), .to = group};
+  const auto x = schema_move{
+    .schema = schema, .from = present_group(world, map, schema), .to = group};
   if (x.from == group) {
     check_former_moves(x, all_moves(world), {});
     return fmt::format("{} is in {} already", schema, group);
@@ -136,25 +137,25 @@ std::string move_requests::rebalance(
   for (const auto& x : groups) {
     require_group(world.groups(), x);
     if (std::ranges::count(groups, x) > 1)
-      sql_throw(ec::invalid_argument, "the group {} is named twice", x);
+      fail_task(ec::invalid_argument, "the group {} is named twice", x);
   }
   const auto former = all_moves(world);
   const auto map = current_map(world);
   const auto* sharded = map.find(database);
   if (sharded == nullptr || groups.empty())
-    sql_throw(
+    fail_task(
       ec::not_found, "'{}' is no sharded database; 'sql move' moves other ones",
       database);
   for (const auto& x : former)
     if (!x.has_ended() && map.database_of(x.schema) == database)
-      sql_throw(
+      fail_task(
         ec::busy,
 
         "{} is moving; wait for that, or use 'sql cancel {}'", x.schema, database);
   auto slots = std::vector<std::string>{};
   for (auto i = std::uint32_t{0}; i < sharded->slots; ++i)
     slots.emplace_back(map.group_of(slot_schema(database, i, sharded->slots)));
-  auto moves = std::vector<sql_move>{};
+  auto moves = std::vector<schema_move>{};
   for (const auto& [slot, group] : even_out(slots, groups))
     moves.push_back(
       {.schema = slot_schema(database, slot, sharded->slots),
@@ -175,13 +176,13 @@ std::string move_requests::cancel(const std::string& name) const {
   auto count = 0;
   std::ranges::reverse(moves); // Otherwise the mover would begin the next one.
   for (const auto& each : moves) {
-    if (each.now_in >= sql_move::phase::cleaning || !belongs_to(map, each, name))
+    if (each.now_in >= schema_move::phase::cleaning || !belongs_to(map, each, name))
       continue;
-    change_move(world, each.id, [](sql_move& x) { x.is_cancelled = true; });
+    change_move(world, each.id, [](schema_move& x) { x.is_cancelled = true; });
     ++count;
   }
   if (count == 0)
-    sql_throw(ec::not_found, "'{}' has no move that can still be cancelled", name);
+    fail_task(ec::not_found, "'{}' has no move that can still be cancelled", name);
   return fmt::format(
     "{} cancelled, unless the map changes just now; 'sql moves' shows the outcome",
     count == 1 ? "the move is" : fmt::format("{} moves are", count));

@@ -82,7 +82,7 @@ public:
 /// The servers write their progress and the events into `move`, which outlives them. They call
 /// `check_in` often while they wait, and it may throw.
 using move_servers_maker = std::function<std::unique_ptr<move_servers>(
-  sql_move& move, std::function<void()> check_in)>;
+  schema_move& move, std::function<void()> check_in)>;
 
 /// The steps of a move in SQL, for MariaDB and MySQL.
 ///

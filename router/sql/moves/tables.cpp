@@ -40,8 +40,8 @@ std::string exact_value(const moved_column& x) {
 
 } // namespace
 
-std::vector<moved_table> sql_read_tables(server_link& link, const std::string& schema) {
-  const auto condition = sql_is_named("table_schema", schema);
+std::vector<moved_table> read_moved_tables(server_link& link, const std::string& schema) {
+  const auto condition = name_equals("table_schema", schema);
   auto tables = std::map<std::string, moved_table>{};
   for (const auto& x : link.run(
          "SELECT table_name, table_type FROM information_schema.tables WHERE " + condition

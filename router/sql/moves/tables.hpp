@@ -28,7 +28,7 @@ struct moved_table {
 
 /// Without views. Sequences come first, because other tables may name them.
 [[nodiscard]] std::vector<moved_table>
-sql_read_tables(server_link& link, const std::string& schema);
+read_moved_tables(server_link& link, const std::string& schema);
 
 /// Selects the rows in a form that loses nothing.
 /// @param from the table's present name, quoted.

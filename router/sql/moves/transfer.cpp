@@ -54,7 +54,7 @@ public:
   void apply(const std::vector<log_statement>& statements, bool commits);
 
   /// Connects to those that it has not tried yet.
-  void meet_slaves(const std::vector<actors::address>& slaves);
+  void connect_slaves(const std::vector<actors::address>& slaves);
 
   /// Waits until those that replicate have all that the master has. Ports read from them.
   void await_slaves();
@@ -97,14 +97,14 @@ void await_position(channel& slave, const std::string& position) {
   for (auto i = 0; i < slave_waits_max; ++i)
     if (!is_replicating(slave) || slave.value(query) == "0")
       return;
-  sql_throw(
+  fail_task(
     ec::deadline_exceeded, "the slave {} does not catch up",
     to_string(slave.server().address));
 }
 
 /// Returns false if the server is out of reach or refuses. Other failures are not the slave's.
 bool with_slave(const std::function<void()>& what) {
-  const auto why = sql_attempt(what);
+  const auto why = try_call(what);
   if (why && why != ec::link_lost && why != ec::wrong_state)
     throw known_failure{why};
   return !why;
@@ -121,7 +121,7 @@ void move_target::open_writer() {
   writer_ = connect_(std::nullopt);
   writer_->seize(writer_lock);
   if (writer_->server().epoch != control_->server().epoch)
-    sql_throw(ec::link_lost, "the target has got another master");
+    fail_task(ec::link_lost, "the target has got another master");
   control_->run("DO 1");
   statement_bytes_max_ = count_in(writer_->value("SELECT @@max_allowed_packet")) - 16;
 }
@@ -132,7 +132,7 @@ void move_target::widen_writer() {
   commit();
   const auto usual = count_in(control_->value("SELECT @@global.max_allowed_packet"));
   control_->run("SET GLOBAL max_allowed_packet = 1073741824");
-  const auto why = sql_attempt([this] { open_writer(); });
+  const auto why = try_call([this] { open_writer(); });
   control_->run(fmt::format("SET GLOBAL max_allowed_packet = {}", usual));
   throw_if(why);
   describe_events();
@@ -177,7 +177,7 @@ void move_target::commit() {
     writer_->run("COMMIT", long_deadline);
 }
 
-void move_target::meet_slaves(const std::vector<actors::address>& slaves) {
+void move_target::connect_slaves(const std::vector<actors::address>& slaves) {
   for (const auto& x : slaves)
     if (auto entry = slaves_.try_emplace(to_string(x)); entry.second)
       with_slave([&] { entry.first->second = connect_(x); });
@@ -214,7 +214,7 @@ binlog_end end_of_binlog(server_link& link) {
   const auto dialect = server.is_mysql ? sql_dialect::mysql : sql_dialect::mariadb;
   const auto rows = link.run(binlog_query(dialect, server.version));
   if (rows.empty())
-    sql_throw(ec::wrong_state, "the master of {} has no binlog", server.group);
+    fail_task(ec::wrong_state, "the master of {} has no binlog", server.group);
   return {rows.front().at(0), count_in(rows.front().at(1))};
 }
 
@@ -223,7 +223,7 @@ counters_of(server_link& link, const std::string& schema) {
   auto result = std::map<std::string, std::uint64_t>{};
   for (const auto& x : link.run(
          "SELECT table_name, auto_increment FROM information_schema.tables WHERE "
-         + sql_is_named("table_schema", schema) + " AND table_type = 'BASE TABLE'"))
+         + name_equals("table_schema", schema) + " AND table_type = 'BASE TABLE'"))
     result[x.at(0)] = count_in(x.at(1));
   return result;
 }
@@ -231,7 +231,7 @@ counters_of(server_link& link, const std::string& schema) {
 class transfer final : public move_servers {
 public:
   transfer(
-    sql::world& world, const move_config& config, channel_opener open, sql_move& move,
+    sql::world& world, const move_config& config, channel_opener open, schema_move& move,
     std::function<void()> check_in)
       : world_{world}, config_{config}, open_{std::move(open)}, move_{move},
         schema_{move.schema}, check_in_{std::move(check_in)} {}
@@ -247,7 +247,7 @@ public:
     if (source_)
       return;
     source_ = connect(move_.from);
-    check_sql_marks(world_, *source_, schema_);
+    check_marks(world_, *source_, schema_);
     source_->seize(move_lock);
     source_id_ = count_in(source_->value("SELECT CONNECTION_ID()"));
   }
@@ -255,18 +255,18 @@ public:
   void take_target() override {
     if (target_)
       return;
-    check_sql_marks(world_, *connect(move_.to), schema_);
+    check_marks(world_, *connect(move_.to), schema_);
     target_.emplace([this](const auto& slave) { return connect(move_.to, slave); });
   }
 
   void prepare(const sharding_map& map) override {
     prepare_fences(*source_);
-    write_sql_marks(world_, *source_); // Its DDL must come before the snapshot.
+    write_marks(world_, *source_); // Its DDL must come before the snapshot.
     helper_ = connect(move_.from);
     discard(map);
     copy_schema(*source_, target_->control(), schema_);
     make_fit(map);
-    tables_ = sql_read_tables(*source_, schema_);
+    tables_ = read_moved_tables(*source_, schema_);
   }
 
   /// Only MariaDB knows the position of a snapshot.
@@ -293,8 +293,8 @@ public:
 
   void copy() override {
     // From the snapshot on, the binlog shows DDL.
-    if (sql_read_tables(*source_, schema_) != tables_)
-      sql_throw(ec::busy, "the tables have changed");
+    if (read_moved_tables(*source_, schema_) != tables_)
+      fail_task(ec::busy, "the tables have changed");
     copy_tables(*source_, target_->control(), schema_, tables_);
     try_fence();
     for (const auto& x : tables_)
@@ -309,7 +309,7 @@ public:
     follow_to(end_of_binlog(*source_));
     const auto groups = world_.groups();
     if (const auto found = groups.find(move_.to); found != groups.end())
-      target_->meet_slaves(found->second.readers);
+      target_->connect_slaves(found->second.readers);
     target_->await_slaves();
   }
 
@@ -324,10 +324,10 @@ public:
       copy.send_query(query);
       const auto wanted = source_->receive_well(long_deadline).rows;
       if (copy.receive_well(long_deadline).rows != wanted)
-        sql_throw(ec::corrupt, "the checksums of the table {} differ", x.name);
+        fail_task(ec::corrupt, "the checksums of the table {} differ", x.name);
     }
     end_snapshot();
-    filter_->be_strict();
+    filter_->reject_unknown_xa();
   }
 
   void get_ready(const sharding_map& map) override {
@@ -346,7 +346,7 @@ public:
       return true;
     }
     if (counters_of(*source_, schema_).contains(fenced_name(tables_.size() - 1)))
-      sql_throw(ec::wrong_state, "the fence has failed halfway");
+      fail_task(ec::wrong_state, "the fence has failed halfway");
     return false;
   }
 
@@ -367,12 +367,12 @@ public:
 
   void discard(const sharding_map& map) override {
     if (map.group_of(schema_) == move_.to) // As after an adoption.
-      sql_throw(ec::busy, "the map names the target now");
+      fail_task(ec::busy, "the map names the target now");
     auto& copy = target_->control();
     if (map.find(schema_) != nullptr) { // Slots need it as their current database.
       drop_programs(copy, schema_);
       drop_tables(copy, schema_);
-    } else if (sql_has_schema(copy, schema_)) {
+    } else if (schema_exists(copy, schema_)) {
       copy.run("DROP DATABASE " + quoted_name(schema_), long_deadline);
     }
   }
@@ -387,9 +387,9 @@ public:
 
   void retire(const sharding_map& map) override {
     // Until both have their marks, the fence shows an adoption that the source may be outdated.
-    write_sql_marks(world_, *source_);
-    write_sql_marks(world_, target_->control());
-    if (sql_has_schema(*source_, schema_)) {
+    write_marks(world_, *source_);
+    write_marks(world_, target_->control());
+    if (schema_exists(*source_, schema_)) {
       drop_programs(*source_, schema_);
       tell_strays(archive_tables(*source_, schema_, move_.archive()));
       // Slots need the name of their home schema. The keeper makes the trial schema anew.
@@ -420,9 +420,9 @@ private:
       = world_.connect(sharded.empty() ? move_.from : std::string{map.group_of(sharded)});
     auto& copy = target_->control(); // A successor ends this connection.
     if (sharded.empty())
-      sql_make_fit(*home, copy, schema_, {});
+      provision(*home, copy, schema_, {});
     else
-      sql_make_fit(*home, copy, sharded, {schema_});
+      provision(*home, copy, sharded, {schema_});
   }
 
   void tell_strays(const std::vector<std::string>& tables) {
@@ -493,7 +493,7 @@ private:
       quoted_text(schema_)));
     if (!waiters.empty()) {
       helper_->run(fmt::format("KILL {}", source_id_));
-      sql_throw(
+      fail_task(
         ec::busy, "it has made way for a statement that locks a table, such as DDL");
     }
     next_look_ = world_.now() + waiters_interval;
@@ -510,7 +510,7 @@ private:
       least = std::min(least, world_.now() - began);
     }
     if (least > config_.move_pause_max / 2)
-      sql_throw(
+      fail_task(
         ec::too_large,
 
         "the fence of its {} tables would take {} ms; raise sql.move_pause_max to more than "
@@ -534,7 +534,7 @@ private:
         continue;
       }
       if (!inserts.add(*packet))
-        sql_throw(ec::malformed, "a row of {} cannot be read", x.name);
+        fail_task(ec::malformed, "a row of {} cannot be read", x.name);
       move_.rows += x.is_sequence ? 0 : 1;
       move_.bytes += packet->size();
       if (inserts.bytes() >= batch_bytes)
@@ -561,7 +561,7 @@ private:
   /// MariaDB leaves no event out.
   void read_binlog() {
     if (snapshot_.offset > 0xffff'ffffU)
-      sql_throw(ec::too_large, "the binlog of the source is longer than 4 GiB");
+      fail_task(ec::too_large, "the binlog of the source is longer than 4 GiB");
     binlog_ = connect(move_.from);
     binlog_->run("SET @master_binlog_checksum = @@global.binlog_checksum, "
                  "@source_binlog_checksum = @@global.binlog_checksum, "
@@ -582,7 +582,7 @@ private:
     while (filter_->place() < goal) {
       const auto packet = binlog_->next_packet(statement_deadline);
       if (!packet || !packet->starts_with('\0'))
-        sql_throw(ec::link_lost, "the source sends its binlog no more");
+        fail_task(ec::link_lost, "the source sends its binlog no more");
       const auto seconds
         = static_cast<std::uint32_t>(world_.wall_time().time_since_epoch() / 1s);
       throw_if(filter_->take(std::string_view{*packet}.substr(1), seconds));
@@ -608,7 +608,7 @@ private:
   sql::world& world_;
   move_config config_;
   channel_opener open_;
-  sql_move& move_;
+  schema_move& move_;
   std::string schema_;
   std::function<void()> check_in_;
 
@@ -622,7 +622,7 @@ private:
   binlog_end snapshot_;
   bool has_snapshot_ = false;
   time_point next_look_{};
-  std::optional<sql_binlog_filter> filter_;
+  std::optional<binlog_replayer> filter_;
 };
 
 } // namespace
@@ -630,7 +630,7 @@ private:
 move_servers_maker
 transfers(sql::world& world, const move_config& config, channel_opener open) {
   return [&world, config,
-          opener = std::move(open)](sql_move& move, std::function<void()> check_in) {
+          opener = std::move(open)](schema_move& move, std::function<void()> check_in) {
     return std::make_unique<transfer>(world, config, opener, move, std::move(check_in));
   };
 }

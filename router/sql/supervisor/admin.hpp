@@ -1,4 +1,4 @@
-/// The questions about groups of database servers.
+/// The rpcs about groups of database servers.
 #pragma once
 
 #include "actors/parts/command.hpp"

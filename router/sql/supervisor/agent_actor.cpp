@@ -23,7 +23,7 @@ constexpr auto script_deadline = std::chrono::minutes{1};
 
 // -- the worker
 
-void worker_state::on(const sql_work& x) {
+void worker_state::on(const work_request& x) {
   if (x.what != sql_job_kind::copy)
     return end(x, do_sql_job(x.what, x.on, x.domain, environment_->owner));
   if (x.on.process.dialect == sql_dialect::mysql)
@@ -36,20 +36,20 @@ void worker_state::on(const sql_work& x) {
 }
 
 /// The server fetches the data itself. The node of the source only says whether it may.
-void worker_state::clone(const sql_work& x) {
+void worker_state::clone(const work_request& x) {
   environment_->read_part(
     self_, x.from.node, {x.ticket, 0, x.from.process},
-    [=, this](const expected<sql_copy_part>& part) {
+    [=, this](const expected<copy_part>& part) {
       end(
         x,
         part ? clone_mysql(x.on, x.from, x.domain, environment_->owner) : part.error());
     });
 }
 
-void worker_state::copy(const sql_work& x, std::uint64_t number) {
+void worker_state::copy(const work_request& x, std::uint64_t number) {
   environment_->read_part(
     self_, x.from.node, {x.ticket, number, x.from.process},
-    [=, this](const expected<sql_copy_part>& part) {
+    [=, this](const expected<copy_part>& part) {
       if (!part)
         return end(x, part.error());
       if (part->bytes.empty())
@@ -60,21 +60,21 @@ void worker_state::copy(const sql_work& x, std::uint64_t number) {
     });
 }
 
-void worker_state::end(const sql_work& x, error why) {
+void worker_state::end(const work_request& x, error why) {
   target_.reset();
   // mariadb-backup would keep its lock at the source, and the next attempt would wait for it.
   if (why && x.what == sql_job_kind::copy)
     environment_->read_part(
       self_, x.from.node, {x.ticket, no_more_parts, x.from.process},
-      [](const expected<sql_copy_part>&) {});
+      [](const expected<copy_part>&) {});
   self_->send(agent_, work_ended{x.ticket, x.on.own_port, std::move(why)});
 }
 
-caf::result<sql_copy_part> worker_state::on(const copy_read& x) {
+caf::result<copy_part> worker_state::on(const copy_read& x) {
   if (x.number == 0 && x.from.dialect == sql_dialect::mysql) {
     if (auto why = check_mysql_donor(x.from))
       return why;
-    return sql_copy_part{};
+    return copy_part{};
   }
   if (x.number == 0) {
     auto source = copy_source::open(x.from);
@@ -93,7 +93,7 @@ caf::result<sql_copy_part> worker_state::on(const copy_read& x) {
     source_.reset();
   if (!bytes)
     return bytes.error();
-  return sql_copy_part{std::move(*bytes)};
+  return copy_part{std::move(*bytes)};
 }
 
 void worker_state::on(const run_script& x) {
@@ -104,20 +104,20 @@ void worker_state::on(const run_script& x) {
       done.error());
 }
 
-worker_actor::behavior_type make_sql_worker(
+worker_actor::behavior_type make_worker(
   worker_pointer self, const agent_environment* environment, agent_actor agent) {
   actors::install_defaults(self, environment->context);
   self->state.start(environment, std::move(agent));
   return {
-    [self](const sql_work& x) { self->state.on(x); },
+    [self](const work_request& x) { self->state.on(x); },
     [self](const copy_read& x) { return self->state.on(x); },
-    [](const sql_inspect& x) -> caf::result<instance> {
-      auto found = find_sql_server(x.port);
+    [](const inspect_port& x) -> caf::result<instance> {
+      auto found = inspect_server(x.port);
       if (found)
         return std::move(*found);
       return found.error();
     },
-    [](const sql_measure& x) -> caf::result<sql_disk> {
+    [](const disk_query& x) -> caf::result<sql_disk> {
       const auto free = free_disk_of(x.of);
       if (free)
         return sql_disk{*free};
@@ -133,9 +133,9 @@ worker_actor agent_state::worker_of(const std::string& key) {
   auto& result = workers_[key];
   if (!result && environment_->has_threads)
     result = self_->spawn<caf::detached + caf::linked>(
-      make_sql_worker, environment_, agent_actor{self_});
+      make_worker, environment_, agent_actor{self_});
   else if (!result)
-    result = self_->spawn<caf::linked>(make_sql_worker, environment_, agent_actor{self_});
+    result = self_->spawn<caf::linked>(make_worker, environment_, agent_actor{self_});
   return result;
 }
 
@@ -163,7 +163,7 @@ void agent_state::tick(std::uint64_t number) {
   }
 }
 
-caf::result<work_state> agent_state::on(const sql_work& x) {
+caf::result<work_state> agent_state::on(const work_request& x) {
   auto& last = (*environment_->works)[x.on.own_port];
   if (!last.has_ended && !caf::actor_cast<caf::strong_actor_ptr>(last.worker)) {
     last.has_ended = true;
@@ -197,19 +197,19 @@ void agent_state::on(const work_ended& x) {
       "the work on a database server has failed", "port", x.port, "why", x.failure);
 }
 
-agent_actor::behavior_type make_sql_agent(
+agent_actor::behavior_type make_agent(
   agent_actor::stateful_pointer<agent_state> self, const agent_environment* environment) {
   actors::install_defaults(self, environment->context);
   self->state.start(environment);
   return {
-    [self](const sql_work& x) { return self->state.on(x); },
+    [self](const work_request& x) { return self->state.on(x); },
     [self](const copy_read& x) {
       return self->delegate(self->state.reader_of(x.ticket), x);
     },
-    [self](const sql_inspect& x) {
+    [self](const inspect_port& x) {
       return self->delegate(self->state.worker_of(std::to_string(x.port)), x);
     },
-    [self](const sql_measure& x) {
+    [self](const disk_query& x) {
       return self->delegate(self->state.worker_of("disks"), x);
     },
     [self](const run_script& x) { self->send(self->state.worker_of("script"), x); },

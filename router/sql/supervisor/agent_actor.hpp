@@ -24,7 +24,7 @@
 
 namespace troupe::sql {
 
-struct sql_work {
+struct work_request {
   std::string ticket;     ///< The same in each repetition.
   std::uint64_t term = 0; ///< Of the supervisor. Work of former ones is refused.
   sql_job_kind what = sql_job_kind::start;
@@ -44,15 +44,15 @@ struct copy_read {
   process from{};
 };
 
-struct sql_copy_part {
+struct copy_part {
   std::string bytes; ///< Empty: the copy is complete.
 };
 
-struct sql_inspect {
+struct inspect_port {
   std::uint16_t port = 0;
 };
 
-struct sql_measure {
+struct disk_query {
   process of{};
 };
 
@@ -73,16 +73,16 @@ struct work_ended {
 };
 
 using worker_actor = caf::typed_actor<
-  caf::reacts_to<sql_work>, caf::replies_to<copy_read>::with<sql_copy_part>,
-  caf::replies_to<sql_inspect>::with<instance>,
-  caf::replies_to<sql_measure>::with<sql_disk>, caf::reacts_to<run_script>>;
+  caf::reacts_to<work_request>, caf::replies_to<copy_read>::with<copy_part>,
+  caf::replies_to<inspect_port>::with<instance>,
+  caf::replies_to<disk_query>::with<sql_disk>, caf::reacts_to<run_script>>;
 
 using agent_actor = caf::typed_actor<
   // Begins the work, or says whether it is done. Fails if it has failed.
-  caf::replies_to<sql_work>::with<work_state>,
-  caf::replies_to<copy_read>::with<sql_copy_part>,
-  caf::replies_to<sql_inspect>::with<instance>,
-  caf::replies_to<sql_measure>::with<sql_disk>,
+  caf::replies_to<work_request>::with<work_state>,
+  caf::replies_to<copy_read>::with<copy_part>,
+  caf::replies_to<inspect_port>::with<instance>,
+  caf::replies_to<disk_query>::with<sql_disk>,
   // Runs one after the other.
   caf::reacts_to<run_script>,
   // From its workers.
@@ -103,7 +103,7 @@ struct work_progress {
 };
 
 /// The last work for each server, by port. It outlives a restart of the agent.
-using sql_works = std::map<std::uint16_t, work_progress>;
+using work_by_port = std::map<std::uint16_t, work_progress>;
 
 struct agent_environment {
   const actors::actor_context* context = nullptr;
@@ -112,11 +112,11 @@ struct agent_environment {
   /// Asks the node of a server for a part of its data. `done` runs in `self`.
   std::function<void(
     worker_pointer self, const std::string& node, const copy_read& x,
-    std::function<void(expected<sql_copy_part>)> done)>
+    std::function<void(expected<copy_part>)> done)>
     read_part;
 
   bool has_threads = true; ///< For its workers. Tests in virtual time have none.
-  std::shared_ptr<sql_works> works = std::make_shared<sql_works>();
+  std::shared_ptr<work_by_port> works = std::make_shared<work_by_port>();
 };
 
 class worker_state {
@@ -129,14 +129,14 @@ public:
     agent_ = std::move(agent);
   }
 
-  void on(const sql_work& x);
-  caf::result<sql_copy_part> on(const copy_read& x);
+  void on(const work_request& x);
+  caf::result<copy_part> on(const copy_read& x);
   void on(const run_script& x);
 
 private:
-  void clone(const sql_work& x);
-  void copy(const sql_work& x, std::uint64_t number);
-  void end(const sql_work& x, error why);
+  void clone(const work_request& x);
+  void copy(const work_request& x, std::uint64_t number);
+  void end(const work_request& x, error why);
 
   worker_pointer self_;
   const agent_environment* environment_ = nullptr;
@@ -154,7 +154,7 @@ public:
   explicit agent_state(pointer self) : self_{self} {}
   void start(const agent_environment* environment) { environment_ = environment; }
 
-  caf::result<work_state> on(const sql_work& x);
+  caf::result<work_state> on(const work_request& x);
   void on(const work_ended& x);
 
   /// Ends the workers of copies that nobody reads any more.
@@ -176,20 +176,20 @@ private:
 
 /// Spawn functions.
 /// @pre `environment` outlives the actor.
-agent_actor::behavior_type make_sql_agent(
+agent_actor::behavior_type make_agent(
   agent_actor::stateful_pointer<agent_state> self, const agent_environment* environment);
-worker_actor::behavior_type make_sql_worker(
-  worker_pointer self, const agent_environment* environment, agent_actor agent);
+worker_actor::behavior_type
+make_worker(worker_pointer self, const agent_environment* environment, agent_actor agent);
 
 } // namespace troupe::sql
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::sql_work)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::work_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::work_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::copy_read)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::sql_copy_part)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::sql_inspect)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::copy_part)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::inspect_port)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::instance)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::sql_measure)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::disk_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::sql_disk)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::run_script)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::work_ended)

@@ -22,8 +22,8 @@ using boost::asio::ip::tcp;
 constexpr auto sweep_interval = 50ms;
 constexpr auto connect_interval = 200ms;
 
-// Longer than any order of a healthy server, even if it stops a large transaction.
-constexpr auto order_deadline = duration{30s};
+// Longer than any command of a healthy server, even if it stops a large transaction.
+constexpr auto command_deadline = duration{30s};
 
 // The server goes on with the commit. Later heartbeats wait for its lock, and fail.
 constexpr auto heartbeat_deadline = duration{1min};
@@ -33,10 +33,10 @@ constexpr auto many_results = std::uint64_t{1} << 17;
 
 constexpr auto charset = std::uint8_t{45}; // utf8mb4
 
-const auto lock_name = sql_text(control_lock);
+const auto lock_name = quote_text(control_lock);
 
 bool may_fail(const std::string& statement) {
-  return statement.starts_with("KILL ") || statement.starts_with(sql_may_fail);
+  return statement.starts_with("KILL ") || statement.starts_with(may_fail_mark);
 }
 
 /// An error ends the whole text, and only the first result of a text is read.
@@ -47,7 +47,7 @@ bool is_sent_alone(const std::string& statement) {
 } // namespace
 
 /// A statement that may wait as long as commits do. It has a connection of its own, so that
-/// checks and orders go on.
+/// checks and commands go on.
 class control::side_query final : public connection_user {
 public:
   side_query(control& all, std::function<void(const expected<sql_row>&)> done)
@@ -124,7 +124,7 @@ class control::link final : public connection_user,
 public:
   using rows_callback = std::function<void(const std::vector<sql_row>& rows)>;
 
-  link(control& all, sql_server_id id, actors::address where)
+  link(control& all, member_id id, actors::address where)
       : all_{all}, id_{id}, where_{std::move(where)}, name_{*all.environment_.context},
         heartbeat_{
           all, [this](const auto& x) { tell(beat_done{x ? error{} : x.error()}); }},
@@ -163,8 +163,8 @@ public:
     });
   }
 
-  void run(sql_script script) {
-    deadline_ = all_.now() + order_deadline;
+  void run(command_script script) {
+    deadline_ = all_.now() + command_deadline;
     script_ = std::move(script);
     next_statement_ = 0;
     run_next();
@@ -272,13 +272,13 @@ private:
     if (!script_.last_command.empty())
       return send_last_command();
     if (script_.until_zero.empty())
-      return end_order({});
+      return end_command({});
     may_fail_ = false;
     ask(script_.until_zero, [this](const auto& rows) {
       if (!rows.empty() && value_of(rows.front(), "count") != "0")
         run_next();
       else
-        end_order({});
+        end_command({});
     });
   }
 
@@ -286,7 +286,7 @@ private:
     auto found = std::vector<std::string>{};
     for (const auto& row : rows)
       if (const auto text = value_of(row, "statement"); !text.empty())
-        found.push_back(fmt::format("{}{}", sql_may_fail, text));
+        found.push_back(fmt::format("{}{}", may_fail_mark, text));
     auto& all = script_.statements;
     all.insert(
       all.begin() + static_cast<std::ptrdiff_t>(next_statement_), found.begin(),
@@ -302,11 +302,11 @@ private:
         });
   }
 
-  void end_order(error why) {
+  void end_command(error why) {
     deadline_ = time_point::max();
     may_fail_ = false;
     script_ = {};
-    tell(order_done{std::move(why)});
+    tell(command_done{std::move(why)});
   }
 
   /// An error ends the order, or the connection if there is none.
@@ -329,7 +329,7 @@ private:
     if (script_.statements.empty())
       fail(false, why.text);
     else
-      end_order(troupe::fail(ec::wrong_state, why.text));
+      end_command(troupe::fail(ec::wrong_state, why.text));
   }
 
   void connection_lost(client_connection&, const sql_error& why) override {
@@ -350,7 +350,7 @@ private:
   }
 
   control& all_;
-  sql_server_id id_;
+  member_id id_;
   actors::address where_;
   actors::name_query name_;
   side_query heartbeat_;
@@ -359,7 +359,7 @@ private:
   bool knows_binlog_ = false;                     // Only a restart changes its filters.
   tcp::endpoint endpoint_;                        // As it was looked up last.
   std::shared_ptr<client_connection> connection_; // Null while there is none.
-  sql_script script_;                             // Empty unless an order is in progress.
+  command_script script_; // Empty unless a command is in progress.
   std::size_t next_statement_ = 0;
   time_point deadline_ = time_point::max();
   time_point connect_at_{};
@@ -404,11 +404,11 @@ void control::release() {
     x->close();
 }
 
-void control::order(const server_command& x, const record& group) {
+void control::send(const server_command& x, const record& group) {
   const auto found = links_.find(x.to);
   if (found == links_.end())
     return;
-  if (x.what == order_kind::check)
+  if (x.what == command_kind::check)
     found->second->check();
   else
     found->second->run(script_of(
@@ -416,7 +416,7 @@ void control::order(const server_command& x, const record& group) {
           environment_.tls != nullptr}));
 }
 
-void control::beat(sql_server_id id) {
+void control::beat(member_id id) {
   if (const auto found = links_.find(id); found != links_.end())
     found->second->beat();
 }

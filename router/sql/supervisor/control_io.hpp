@@ -41,8 +41,8 @@ struct uncontrolled {
   std::string why;
 };
 
-/// An order other than `check` has ended.
-struct order_done {
+/// A command other than `check` has ended.
+struct command_done {
   error failure;
 };
 
@@ -52,8 +52,8 @@ struct beat_done {
 };
 
 struct server_event {
-  sql_server_id server = 0;
-  std::variant<controlled, uncontrolled, order_done, member_info, beat_done> what;
+  member_id server = 0;
+  std::variant<controlled, uncontrolled, command_done, member_info, beat_done> what;
 };
 
 struct control_environment {
@@ -63,7 +63,7 @@ struct control_environment {
   std::string password;
   duration silent_max{}; ///< For answers to checks, and for connecting.
   duration drain_max{};
-  std::function<void(server_event)> tell;  ///< May be called by `order`.
+  std::function<void(server_event)> tell;  ///< May be called by `command`.
   std::shared_ptr<const server_tls> tls{}; ///< Null: no TLS.
 };
 
@@ -80,12 +80,12 @@ public:
   /// Controls nothing more.
   void release();
 
-  /// @pre the server is under control, and has no other order.
-  void order(const server_command& x, const record& group);
+  /// @pre the server is under control, and has no other command.
+  void send(const server_command& x, const record& group);
 
   /// Commits a write through a second connection.
   /// @pre the server is under control, and has no other heartbeat.
-  void beat(sql_server_id id);
+  void beat(member_id id);
 
 private:
   class side_query;
@@ -103,7 +103,7 @@ private:
   actors::socket_poller poller_;
   boost::asio::steady_timer timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(); // Handlers watch it expire.
-  std::map<sql_server_id, std::shared_ptr<link>> links_;
+  std::map<member_id, std::shared_ptr<link>> links_;
   std::uint64_t last_number_ = 0;
 };
 

@@ -19,10 +19,10 @@ struct group_change {
 
   std::uint64_t ticket = 0; ///< Returned with the answer.
   kind what = kind::switchover;
-  sql_server_id server = 0; ///< 0: the best one, for `switchover`.
+  member_id server = 0; ///< 0: the best one, for `switchover`.
   bool accepts_loss = false;
   sql::member member{};     ///< For `add`.
-  sql_server_id former = 0; ///< The master before a `switchover`. The supervisor sets it.
+  member_id former = 0;     ///< The master before a `switchover`. The supervisor sets it.
   std::uint32_t domain = 0; ///< For `domain`.
 };
 
@@ -54,10 +54,10 @@ kept_holders(const observed_group& in, const record& x, time_point now);
 void replace_master(const observed_group& in, record& next, time_point now);
 
 /// Returns what a lost master has to do before it follows the next one.
-[[nodiscard]] sql_task task_of_lost_master(const observed_group& in, const record& x);
+[[nodiscard]] member_task task_of_lost_master(const observed_group& in, const record& x);
 
 /// Deposes the master, and begins a new epoch.
-void begin_switch(const observed_group& in, record& next, sql_task of_former);
+void begin_switch(const observed_group& in, record& next, member_task of_former);
 
 /// Whether a planned switch still has to close the old master. A former supervisor may have
 /// made that server read-only, and no more.
@@ -85,14 +85,13 @@ void finish_switch(const observed_group& in, record& next, time_point now);
 void find_master(const observed_group& in, record& next, time_point now);
 
 /// Replaces all that the record says about roles. It orders no copy, so nothing is erased.
-void take_master(
-  const observed_group& in, record& next, sql_server_id id, bool accepts_loss);
+void take_master(const observed_group& in, record& next, member_id id, bool accepts_loss);
 
 // -- next_commands.cpp: the steps that bring each server to its role
 
 /// Returns the next command for a server, or none if nothing has to change.
 [[nodiscard]] std::optional<server_command>
-order_for(const observed_group& in, const member& x, time_point now);
+command_for(const observed_group& in, const member& x, time_point now);
 
 /// Returns the next job for the node on the server's machine, if any.
 [[nodiscard]] std::optional<job>

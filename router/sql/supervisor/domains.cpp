@@ -17,7 +17,7 @@ bool is_own_domain(std::uint32_t x) {
   return x >= first_domain && x < first_domain + domain_count;
 }
 
-expected<std::uint32_t> domain_for(const std::string& group, const sql_records& all) {
+expected<std::uint32_t> domain_for(const std::string& group, const record_map& all) {
   const auto is_free = [&](std::uint32_t domain) {
     return std::ranges::none_of(
       all, [&](const auto& x) { return x.first != group && x.second.domain == domain; });
@@ -35,7 +35,7 @@ expected<std::uint32_t> domain_for(const std::string& group, const sql_records& 
     ec::wrong_state, fmt::format("a cluster can have at most {} groups", domain_count));
 }
 
-std::string warn_of_domain(const std::string& group, const sql_records& all) {
+std::string warn_of_domain(const std::string& group, const record_map& all) {
   const auto own = all.find(group);
   if (own == all.end() || own->second.dialect == sql_dialect::mysql)
     return {};
@@ -59,8 +59,7 @@ std::string warn_of_extra_domain(const position& slave, const position& master) 
 }
 
 // In decimal digits: 3 of the domain, 4 of the epoch, and 3 of the member.
-std::uint32_t
-server_id_of(std::uint32_t domain, sql_server_id member, std::uint64_t epoch) {
+std::uint32_t server_id_of(std::uint32_t domain, member_id member, std::uint64_t epoch) {
   if (!is_own_domain(domain)) // As releases count.
     return static_cast<std::uint32_t>(epoch * 10'000 + member);
   const auto turn = static_cast<std::uint32_t>(epoch == 0 ? 0 : 1 + (epoch - 1) % 9'999);
@@ -68,7 +67,7 @@ server_id_of(std::uint32_t domain, sql_server_id member, std::uint64_t epoch) {
 }
 
 std::optional<std::uint64_t>
-epoch_in(std::uint32_t server_id, std::uint32_t domain, sql_server_id member) {
+epoch_in(std::uint32_t server_id, std::uint32_t domain, member_id member) {
   const auto epoch
     = is_own_domain(domain) ? server_id / 1'000 % 10'000 : server_id / 10'000;
   if (server_id_of(domain, member, epoch) != server_id)

@@ -20,11 +20,10 @@ namespace troupe::sql {
 /// begins at a hash of the name, so that groups that are made at the same time differ.
 /// Fails with ec::wrong_state if all are taken.
 [[nodiscard]] expected<std::uint32_t>
-domain_for(const std::string& group, const sql_records& all);
+domain_for(const std::string& group, const record_map& all);
 
 /// A sentence with a remedy if another group has the domain of `group`, else empty.
-[[nodiscard]] std::string
-warn_of_domain(const std::string& group, const sql_records& all);
+[[nodiscard]] std::string warn_of_domain(const std::string& group, const record_map& all);
 
 /// The same if a slave has a domain that its master lacks. It replicates, but is no holder.
 [[nodiscard]] std::string
@@ -33,10 +32,10 @@ warn_of_extra_domain(const position& slave, const position& master);
 /// The `server_id` of a member. It differs for each of 9,999 epochs in a row.
 /// @param epoch 0 for the value in its options.
 [[nodiscard]] std::uint32_t
-server_id_of(std::uint32_t domain, sql_server_id member, std::uint64_t epoch);
+server_id_of(std::uint32_t domain, member_id member, std::uint64_t epoch);
 
 /// The reverse. None if the member cannot have got this `server_id` from troupe.
 [[nodiscard]] std::optional<std::uint64_t>
-epoch_in(std::uint32_t server_id, std::uint32_t domain, sql_server_id member);
+epoch_in(std::uint32_t server_id, std::uint32_t domain, member_id member);
 
 } // namespace troupe::sql

@@ -18,23 +18,23 @@ constexpr auto catch_up_max = duration{4s};
 
 using state = record::state;
 
-bool is_missing(const observed_group& in, sql_server_id id, time_point now) {
+bool is_missing(const observed_group& in, member_id id, time_point now) {
   const auto* x = in.find(id);
   return in.is_down(id, now) || (x != nullptr && x->cannot_replay);
 }
 
 /// Whether the position of a server is final: it receives nothing more, and nothing that it
 /// has received is only in its relay log from before a restart.
-bool is_sealed(const observed_group& in, sql_server_id id) {
+bool is_sealed(const observed_group& in, member_id id) {
   const auto* x = in.info_of(id);
   return x != nullptr && x->is_read_only && !x->receives
          && (x->applies || !x->master || in.find(id)->is_replayed);
 }
 
 /// The server that has applied everything. 0: none has, yet.
-sql_server_id
+member_id
 best_candidate(const observed_group& in, const record& next, const position& all) {
-  const auto is_able = [&](sql_server_id id) {
+  const auto is_able = [&](member_id id) {
     return next.holders.contains(id) && is_sealed(in, id)
            && in.info_of(id)->applied.covers(all);
   };
@@ -57,14 +57,14 @@ void give_back(record& next) {
   next.failure.clear();
   next.holders.insert(next.master);
   auto& master = *next.find(next.master);
-  master.task = sql_task::none;
+  master.task = member_task::none;
   master.was_master = false;
   master.why.clear();
 }
 
 /// Says what is missing, and what an operator can do.
 void report_missing(const observed_group& in, record& next, const server_ids& missing) {
-  auto text = join(missing, ", ", [&](sql_server_id id) {
+  auto text = join(missing, ", ", [&](member_id id) {
     return next.name_of(id) + (in.is_short_of_disk(id) ? " (its disk is full)" : "");
   });
   text += missing.size() == 1 ? " does not answer" : " do not answer";
@@ -91,9 +91,8 @@ void report_missing(const observed_group& in, record& next, const server_ids& mi
 /// received more from the master. Returns whether that is so.
 /// @pre all holders are sealed, and `all` is what they have together.
 bool report_conflict(const observed_group& in, record& next, const position& all) {
-  if (std::ranges::any_of(next.holders, [&](sql_server_id id) {
-        return in.info_of(id)->received.covers(all);
-      }))
+  if (std::ranges::any_of(
+        next.holders, [&](member_id id) { return in.info_of(id)->received.covers(all); }))
     return false;
   next.what = record::state::lost;
   next.failure = "each server lacks writes that another one has. ";
@@ -129,14 +128,14 @@ void replace_master(const observed_group& in, record& next, time_point now) {
   begin_switch(in, next, task_of_lost_master(in, next));
 }
 
-sql_task task_of_lost_master(const observed_group& in, const record& x) {
+member_task task_of_lost_master(const observed_group& in, const record& x) {
   // A restart has closed it, and MariaDB has dropped what nobody had confirmed.
   if (const auto* info = in.info_of(x.master); info != nullptr && info->is_read_only)
-    return sql_task::none;
-  return in.rules.rejoins ? sql_task::restart : sql_task::ask_restart;
+    return member_task::none;
+  return in.rules.rejoins ? member_task::restart : member_task::ask_restart;
 }
 
-void begin_switch(const observed_group& in, record& next, sql_task of_former) {
+void begin_switch(const observed_group& in, record& next, member_task of_former) {
   ++next.epoch;
   next.what = state::switching;
   next.failure.clear();
@@ -148,8 +147,8 @@ void begin_switch(const observed_group& in, record& next, sql_task of_former) {
     const auto* server = in.find(former->id);
     const auto was_right = server == nullptr || server->wrong_at < server->checked_at;
     former->was_master = in.is_mysql() && was_right
-                         && (in.rules.rejoins || of_former == sql_task::ask_restart);
-    former->why = of_former == sql_task::ask_restart
+                         && (in.rules.rejoins || of_former == member_task::ask_restart);
+    former->why = of_former == member_task::ask_restart
                     ? with_rejoin_advice("it was the master before")
                     : std::string{};
   }
@@ -165,14 +164,14 @@ void choose_master(const observed_group& in, record& next, time_point now) {
   auto* former = next.find(next.former);
   const auto* old = in.info_of(next.former);
   const auto is_open = old != nullptr && !old->is_read_only;
-  const auto is_planned = former->task == sql_task::none;
+  const auto is_planned = former->task == member_task::none;
   const auto fails
     = is_planned && old != nullptr
       && (now - in.phase_since >= in.rules.drain_max + catch_up_max || in.find(next.former)->has_refused_close);
   // Commits that wait for room on the disk never end.
   const auto is_stuck = is_open && fails && in.is_short_of_disk(next.former);
   if (is_planned && (is_stuck || in.is_down(next.former, now))) {
-    former->task = in.rules.rejoins ? sql_task::restart : sql_task::ask_restart;
+    former->task = in.rules.rejoins ? member_task::restart : member_task::ask_restart;
     return;
   }
   auto missing = server_ids{};
@@ -199,18 +198,18 @@ void choose_master(const observed_group& in, record& next, time_point now) {
     return;
   next.master = best_candidate(in, next, all);
   if (auto* chosen = next.find(next.master)) {
-    chosen->task = sql_task::none;
+    chosen->task = member_task::none;
     chosen->was_master = false;
     next.newest = all;
   }
 }
 
 void finish_switch(const observed_group& in, record& next, time_point now) {
-  if (in.is_down(next.master, now) && next.find(next.master)->task == sql_task::none)
+  if (in.is_down(next.master, now) && next.find(next.master)->task == member_task::none)
     return report_missing(in, next, {next.master});
   const auto* info = in.info_of(next.master);
   // A server of a former group answers before its installation has restarted it.
-  if (info == nullptr || next.find(next.master)->task == sql_task::install)
+  if (info == nullptr || next.find(next.master)->task == member_task::install)
     return;
   next.failure.clear();
   next.what = state::switching;

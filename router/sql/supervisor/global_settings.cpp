@@ -55,7 +55,7 @@ constexpr auto global_prefix = std::string_view{"@@global."};
 std::string literal_of_global(const std::string& value) {
   const auto is_number
     = !value.empty() && value.find_first_not_of("0123456789.") == std::string::npos;
-  return is_number ? value : sql_text(value);
+  return is_number ? value : quote_text(value);
 }
 
 std::string set_global(const std::string& name, const std::string& value) {
@@ -71,15 +71,16 @@ std::string global_columns(sql_dialect x) {
     fmt::join(fixed_globals, ", @@global."));
 }
 
-sql_globals read_globals(const sql_row& row) {
-  auto result = sql_globals{};
+global_values read_globals(const sql_row& row) {
+  auto result = global_values{};
   for (const auto& [column, value] : row)
     if (column.starts_with(global_prefix))
       result.emplace(column.substr(global_prefix.size()), value);
   return result;
 }
 
-sql_globals differing_globals(const sql_globals& present, const sql_globals& wanted) {
+global_values
+differing_globals(const global_values& present, const global_values& wanted) {
   auto result = wanted;
   for (const auto& [name, value] : present)
     if (const auto found = result.find(name);
@@ -88,7 +89,7 @@ sql_globals differing_globals(const sql_globals& present, const sql_globals& wan
   return result;
 }
 
-std::vector<std::string> set_globals(const sql_globals& x) {
+std::vector<std::string> set_globals(const global_values& x) {
   auto result = std::vector<std::string>{};
   for (const auto& [name, value] : x)
     result.push_back(set_global(name, value));
@@ -96,7 +97,7 @@ std::vector<std::string> set_globals(const sql_globals& x) {
 }
 
 std::vector<std::string>
-warn_of_globals(const sql_globals& slave, const sql_globals& master) {
+warn_of_globals(const global_values& slave, const global_values& master) {
   auto result = std::vector<std::string>{};
   for (const auto& [name, value] : differing_globals(slave, master)) {
     const auto is_fixed = has_element(fixed_globals, name);

@@ -12,23 +12,23 @@
 namespace troupe::sql {
 
 /// Values by name.
-using sql_globals = std::map<std::string, std::string>;
+using global_values = std::map<std::string, std::string>;
 
 /// The columns of a `SELECT` that returns them, each after a comma.
 [[nodiscard]] std::string global_columns(sql_dialect x);
 
 /// Reads these columns.
-[[nodiscard]] sql_globals read_globals(const sql_row& row);
+[[nodiscard]] global_values read_globals(const sql_row& row);
 
 /// The values of `wanted` that `present` does not have.
-[[nodiscard]] sql_globals
-differing_globals(const sql_globals& present, const sql_globals& wanted);
+[[nodiscard]] global_values
+differing_globals(const global_values& present, const global_values& wanted);
 
 /// `SET GLOBAL` for each of them.
-[[nodiscard]] std::vector<std::string> set_globals(const sql_globals& x);
+[[nodiscard]] std::vector<std::string> set_globals(const global_values& x);
 
 /// One sentence with a remedy for each value of a slave that is not that of the master.
 [[nodiscard]] std::vector<std::string>
-warn_of_globals(const sql_globals& slave, const sql_globals& master);
+warn_of_globals(const global_values& slave, const global_values& master);
 
 } // namespace troupe::sql

@@ -37,13 +37,13 @@ handlers(Handlers...) -> handlers<Handlers...>;
 
 group_state::~group_state() {
   for (const auto& x : raised_)
-    troubles_->end(x.condition, x.subject);
+    alert_sink_->end(x.condition, x.subject);
 }
 
-void group_state::start(std::string group, const sql_group_environment* environment) {
+void group_state::start(std::string group, const group_environment* environment) {
   environment_ = environment;
   group_ = std::move(group);
-  troubles_ = environment->troubles;
+  alert_sink_ = environment->alerts;
   core_.emplace(group_, environment_->process + "/" + group_, environment_->rules);
   control_ = std::make_unique<control>(control_environment{
     environment_->sockets, environment_->context->clock, environment_->owner.user,
@@ -76,8 +76,8 @@ void group_state::on(const server_event& x) {
   const auto take = handlers{
     [&](const controlled&) { return core_->connected(id, at); },
     [&](const uncontrolled& y) { return core_->lost(id, y.is_refused, y.why, at); },
-    [&](const order_done& y) { return core_->ordered(id, y.failure, at); },
-    [&](const beat_done& y) { return core_->beaten(id, y.failure, at); },
+    [&](const command_done& y) { return core_->ordered(id, y.failure, at); },
+    [&](const beat_done& y) { return core_->heartbeat_ended(id, y.failure, at); },
     [&](const member_info& y) { return core_->checked(id, y, at); }};
   perform(std::visit(take, x.what));
 }
@@ -90,8 +90,8 @@ void group_state::perform(output out) {
     write(*out.put);
   if (out.read)
     read();
-  for (const auto& x : out.orders)
-    control_->order(x, *core_->record());
+  for (const auto& x : out.commands)
+    control_->send(x, *core_->record());
   if (out.heartbeat != 0)
     control_->beat(out.heartbeat);
   for (const auto& x : out.jobs)
@@ -106,7 +106,7 @@ void group_state::perform(output out) {
         found.mapped().deliver(std::move(x.text));
     }
   tell_news();
-  report_troubles();
+  report_alerts();
   alarm_.plan(self_, *environment_->context->clock, core_->wakes_at());
 }
 
@@ -147,7 +147,7 @@ void group_state::read() {
       return perform(core_->not_written(now()));
     if (entry->version == 0)
       return perform(core_->seen(std::nullopt, now()));
-    if (auto record = decode_sql_record(entry->value))
+    if (auto record = decode_record(entry->value))
       return perform(
         core_->seen(stored_record{std::move(*record), entry->version}, now()));
     environment_->context->log.error(
@@ -160,7 +160,7 @@ void group_state::read() {
 
 void group_state::begin(const job& x) {
   const auto& record = *core_->record();
-  auto work = sql_work{
+  auto work = work_request{
     environment_->process + "/" + std::to_string(++last_ticket_),
     record.term,
     x.what,
@@ -172,7 +172,7 @@ void group_state::begin(const job& x) {
   on(work);
 }
 
-void group_state::on(const sql_work& x) {
+void group_state::on(const work_request& x) {
   environment_->work(self_, x, [this, x](const expected<work_state>& state) {
     if (state && !state->is_done)
       return environment_->context->clock->after(self_, work_interval, x);
@@ -181,7 +181,7 @@ void group_state::on(const sql_work& x) {
   });
 }
 
-void group_state::measure(sql_server_id id) {
+void group_state::measure(member_id id) {
   const auto member = *core_->record()->find(id);
   environment_->measure(
     self_, member, [this, member](std::optional<std::uint64_t> free_bytes) {
@@ -219,7 +219,7 @@ void group_state::tell(const std::string& text) const {
   environment_->tell(group_, text);
 }
 
-void group_state::report_troubles() {
+void group_state::report_alerts() {
   auto standing = std::vector<parts::alert>{};
   for (const auto& x : core_->outages(now()))
     standing.push_back({x.condition, x.subject, x.text, x.is_critical});
@@ -238,9 +238,9 @@ void group_state::report_troubles() {
     if (std::ranges::none_of(standing, [&x](const parts::alert& y) {
           return x.condition == y.condition && x.subject == y.subject;
         }))
-      troubles_->end(x.condition, x.subject);
+      alert_sink_->end(x.condition, x.subject);
   for (const auto& x : standing)
-    troubles_->raise(x);
+    alert_sink_->raise(x);
   raised_ = std::move(standing);
 }
 
@@ -272,8 +272,8 @@ void group_state::tell_news() {
         tell(to_string(x.address) + ": " + x.why);
 }
 
-group_actor::behavior_type make_sql_group(
-  group_pointer self, std::string group, const sql_group_environment* environment) {
+group_actor::behavior_type
+make_group(group_pointer self, std::string group, const group_environment* environment) {
   actors::install_defaults(self, environment->context);
   auto* state = &self->state;
   state->start(std::move(group), environment);
@@ -282,7 +282,7 @@ group_actor::behavior_type make_sql_group(
     [state](const group_query& x) { return state->on(x); },
     [state](const group_request& x) { return state->on(x); },
     [state](const server_event& x) { state->on(x); },
-    [state](const sql_work& x) { state->on(x); },
+    [state](const work_request& x) { state->on(x); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
   };
 }

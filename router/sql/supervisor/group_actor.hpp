@@ -35,7 +35,7 @@ struct group_query {
 struct group_view {
   std::string group;
   sql::record record;
-  std::map<sql_server_id, server_view> servers;
+  std::map<member_id, server_view> servers;
   std::optional<sql::commit_wait> commit_wait{};
 };
 
@@ -51,14 +51,14 @@ using group_actor = caf::typed_actor<
   caf::replies_to<group_query>::with<group_view>,
   caf::replies_to<group_request>::with<std::string>,
   // Private: from the connections to the servers, and about the work of other nodes.
-  caf::reacts_to<server_event>, caf::reacts_to<sql_work>,
+  caf::reacts_to<server_event>, caf::reacts_to<work_request>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 class group_state;
 using group_pointer = group_actor::stateful_pointer<group_state>;
 
-struct sql_group_environment {
+struct group_environment {
   const actors::actor_context* context = nullptr;
   node_id node;
   std::string process; ///< Differs for each process.
@@ -70,7 +70,7 @@ struct sql_group_environment {
 
   /// Passes work to the node of the server. `done` runs in `self`.
   std::function<void(
-    group_pointer self, const sql_work& x,
+    group_pointer self, const work_request& x,
     std::function<void(expected<work_state>)> done)>
     work;
 
@@ -83,7 +83,7 @@ struct sql_group_environment {
   /// For the journal.
   std::function<void(const std::string& group, const std::string& text)> tell;
 
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> alerts;
   std::shared_ptr<const server_tls> tls; ///< To the servers. Null: none.
 
   /// Drops the handles of actors, or the engine could not end.
@@ -101,13 +101,13 @@ public:
   ~group_state();
   group_state(const group_state&) = delete;
   group_state& operator=(const group_state&) = delete;
-  void start(std::string group, const sql_group_environment* environment);
+  void start(std::string group, const group_environment* environment);
 
   void on(const router::data_changed& x);
   [[nodiscard]] caf::result<group_view> on(const group_query& x) const;
   caf::result<std::string> on(const group_request& x);
   void on(const server_event& x);
-  void on(const sql_work& x);
+  void on(const work_request& x);
   void tick(std::uint64_t number);
 
 private:
@@ -118,31 +118,31 @@ private:
   void write(const supervisor::write& x);
   void read();
   void begin(const job& x);
-  void measure(sql_server_id x);
+  void measure(member_id x);
   void tell(const std::string& text) const;
   void tell_news();
-  void report_troubles();
+  void report_alerts();
   [[nodiscard]] time_point now() const { return environment_->context->clock->now(); }
 
   group_pointer self_;
-  const sql_group_environment* environment_ = nullptr;
+  const group_environment* environment_ = nullptr;
   std::string group_;
   std::optional<supervisor> core_;
   std::unique_ptr<control> control_;
-  std::vector<sql_server_id> controlled_;
+  std::vector<member_id> controlled_;
   actors::wake_timer alarm_;
   std::uint64_t last_ticket_ = 0;
   std::map<std::uint64_t, caf::typed_response_promise<std::string>> asked_;
   std::optional<record> told_; // What the log and the journal know.
   server_ids short_of_disk_;   // The same.
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alert_sink_;
   std::vector<parts::alert> raised_;
 };
 
 /// Spawn function.
 /// @pre `environment` outlives the actor.
-group_actor::behavior_type make_sql_group(
-  group_pointer self, std::string group, const sql_group_environment* environment);
+group_actor::behavior_type
+make_group(group_pointer self, std::string group, const group_environment* environment);
 
 } // namespace troupe::sql
 

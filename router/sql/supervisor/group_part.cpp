@@ -35,7 +35,7 @@ namespace troupe::sql {
 namespace {
 
 using namespace std::chrono_literals;
-using namespace sql::v1;
+using namespace v1;
 
 enum class rejoin : std::uint8_t { automatic, manual };
 
@@ -104,7 +104,7 @@ void pass_on(
       is_known ? "" : "a server is named by its node, as in n1:3307; ")));
 }
 
-/// Sends a message to the agent of `node`. If that is another one, it gets the question.
+/// Sends a message to the agent of `node`. If that is another one, it gets the rpc.
 template <class Query, class Message, class Found>
 void ask_agent(
   const parts::rpc_context& in, const std::string& node, const Query& x,
@@ -118,7 +118,7 @@ void inspect(
   const parts::rpc_context& in, const InspectServer& x,
   const parts::answer<InspectServer>& to) {
   ask_agent(
-    in, x.node(), x, to, sql_inspect{static_cast<std::uint16_t>(x.port())},
+    in, x.node(), x, to, inspect_port{static_cast<std::uint16_t>(x.port())},
     [to](const instance& found) {
       auto reply = InspectServer::Reply{};
       to_wire(found.process, *reply.mutable_process());
@@ -140,7 +140,7 @@ void work(
   const parts::answer<WorkOnServer>& to) {
   ask_agent(
     in, x.on().node(), x, to,
-    sql_work{
+    work_request{
       x.ticket(), x.term(), static_cast<sql_job_kind>(x.job() % mysql_jobs),
       from_wire(x.on()), from_wire(x.from()), x.domain()},
     [to](const work_state& state) {
@@ -154,7 +154,7 @@ void answer_copy(
   const parts::rpc_context& in, const ReadCopy& x, const parts::answer<ReadCopy>& to) {
   ask_agent(
     in, x.node(), x, to, copy_read{x.ticket(), x.number(), from_wire(x.from())},
-    [to](sql_copy_part& part) {
+    [to](copy_part& part) {
       auto reply = ReadCopy::Reply{};
       reply.set_part(std::move(part.bytes));
       to(std::move(reply));
@@ -165,7 +165,7 @@ void measure(
   const parts::rpc_context& in, const MeasureDisk& x,
   const parts::answer<MeasureDisk>& to) {
   ask_agent(
-    in, x.node(), x, to, sql_measure{from_wire(x.of())}, [to](const sql_disk& disk) {
+    in, x.node(), x, to, disk_query{from_wire(x.of())}, [to](const sql_disk& disk) {
       auto reply = MeasureDisk::Reply{};
       reply.set_free_bytes(disk.free_bytes);
       to(std::move(reply));
@@ -200,18 +200,18 @@ supervisor_rules rules_of(const parts::environment& in) {
 // -- messages to the nodes of the servers
 
 void pass_work(
-  const actors::directory& names, group_pointer self, const sql_work& x,
+  const actors::directory& names, group_pointer self, const work_request& x,
   const std::function<void(expected<work_state>)>& done) {
-  auto question = WorkOnServer{};
-  question.set_ticket(x.ticket);
-  question.set_term(x.term);
-  question.set_domain(x.domain);
+  auto query = WorkOnServer{};
+  query.set_ticket(x.ticket);
+  query.set_term(x.term);
+  query.set_domain(x.domain);
   const auto is_mysql = x.on.process.dialect == sql_dialect::mysql;
-  question.set_job(static_cast<std::uint32_t>(x.what) + (is_mysql ? mysql_jobs : 0));
-  to_wire(x.on, *question.mutable_on());
-  to_wire(x.from, *question.mutable_from());
+  query.set_job(static_cast<std::uint32_t>(x.what) + (is_mysql ? mysql_jobs : 0));
+  to_wire(x.on, *query.mutable_on());
+  to_wire(x.from, *query.mutable_from());
   parts::ask_admin(
-    self, names, question, work_deadline,
+    self, names, query, work_deadline,
     [done](const expected<WorkOnServer::Reply>& reply) {
       if (reply)
         done(work_state{reply->done()});
@@ -222,16 +222,16 @@ void pass_work(
 
 void read_copy(
   const actors::directory& names, worker_pointer self, const std::string& node,
-  const copy_read& x, const std::function<void(expected<sql_copy_part>)>& done) {
-  auto question = ReadCopy{};
-  question.set_node(node);
-  question.set_ticket(x.ticket);
-  question.set_number(x.number);
-  to_wire(x.from, *question.mutable_from());
+  const copy_read& x, const std::function<void(expected<copy_part>)>& done) {
+  auto query = ReadCopy{};
+  query.set_node(node);
+  query.set_ticket(x.ticket);
+  query.set_number(x.number);
+  to_wire(x.from, *query.mutable_from());
   parts::ask_admin(
-    self, names, question, part_deadline, [done](expected<ReadCopy::Reply> reply) {
+    self, names, query, part_deadline, [done](expected<ReadCopy::Reply> reply) {
       if (reply)
-        done(sql_copy_part{std::move(*reply->mutable_part())});
+        done(copy_part{std::move(*reply->mutable_part())});
       else
         done(reply.error());
     });
@@ -240,12 +240,11 @@ void read_copy(
 void measure_disk(
   const actors::directory& names, group_pointer self, const member& x,
   const std::function<void(std::optional<std::uint64_t> free_bytes)>& done) {
-  auto question = MeasureDisk{};
-  question.set_node(x.node);
-  to_wire(x.process, *question.mutable_of());
+  auto query = MeasureDisk{};
+  query.set_node(x.node);
+  to_wire(x.process, *query.mutable_of());
   parts::ask_admin(
-    self, names, question, work_deadline,
-    [done](const expected<MeasureDisk::Reply>& reply) {
+    self, names, query, work_deadline, [done](const expected<MeasureDisk::Reply>& reply) {
       done(reply ? std::optional{reply->free_bytes()} : std::nullopt);
     });
 }
@@ -253,7 +252,7 @@ void measure_disk(
 // -- actors
 
 expected<actors::child_handle>
-start_agent(parts::environment& in, std::shared_ptr<sql_works> works) {
+start_agent(parts::environment& in, std::shared_ptr<work_by_port> works) {
   const auto& config = in.config_of<sql::config>();
   const auto password = read_sql_password(config.password_file);
   if (!password)
@@ -264,7 +263,7 @@ start_agent(parts::environment& in, std::shared_ptr<sql_works> works) {
     std::bind_front(read_copy, std::cref(*in.names)),
     true,
     std::move(works)});
-  const auto agent = in.engine->spawn(make_sql_agent, environment);
+  const auto agent = in.engine->spawn(make_agent, environment);
   in.locator->put(agent);
   return actors::child_handle{agent};
 }
@@ -282,7 +281,7 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
     tls = std::move(*loaded);
   }
   const auto& identity = in.get<cluster::stored_identity>();
-  const auto* environment = in.make<sql_group_environment>(sql_group_environment{
+  const auto* environment = in.make<group_environment>(group_environment{
     &in.context,
     identity.id,
     to_string(identity.id) + "/" + std::to_string(identity.incarnation.value())
@@ -303,7 +302,7 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
     parts::alerts_of(*in.locator),
     std::move(tls)});
   const auto actor = in.engine->spawn(
-    make_sql_groups,
+    make_groups,
     groups_environment{
       &in.context, environment, in.get<registry::registry_actor>(), in.get<agent_actor>(),
       identity.name.value(), in.config_of<group_config>().script});
@@ -315,7 +314,7 @@ std::vector<actors::child_spec> group_children(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no database servers.
     return {};
   return {
-    {"sql-agent", [&in, works = std::make_shared<sql_works>()](
+    {"sql-agent", [&in, works = std::make_shared<work_by_port>()](
                     auto&) { return start_agent(in, works); }},
     {"sql-groups", [&in](auto&) { return start_groups(in); }}};
 }
@@ -323,15 +322,15 @@ std::vector<actors::child_spec> group_children(parts::environment& in) {
 } // namespace
 
 parts::part sql_group_part() {
-  auto questions = group_rpcs();
-  std::ranges::move(server_rpcs(), std::back_inserter(questions));
+  auto rpcs = group_rpcs();
+  std::ranges::move(server_rpcs(), std::back_inserter(rpcs));
   return {
     .name = "sql-groups",
     .stage = parts::part_stage::member,
     .needs = {"data", "journal"},
     .config = {schema_of<group_config>()},
     .children = group_children,
-    .rpcs = std::move(questions),
+    .rpcs = std::move(rpcs),
     .commands = {sql_command()},
   };
 }

@@ -27,7 +27,7 @@ namespace troupe::sql {
 namespace {
 
 using namespace std::chrono_literals;
-using namespace sql::v1;
+using namespace v1;
 
 using known_groups = std::vector<group_view>;
 
@@ -37,7 +37,7 @@ router::data_map_ptr map_of(const parts::rpc_context& in) {
   return in.get<const router::snapshot_cell*>()->read()->map;
 }
 
-/// Passes a question to the node that supervises.
+/// Passes an rpc to the node that supervises.
 template <class Query>
 void forward(const parts::rpc_context& in, Query x, const parts::answer<Query>& to) {
   const auto supervisor = map_of(in)->master_of(storage::catalog_shard);
@@ -48,8 +48,8 @@ void forward(const parts::rpc_context& in, Query x, const parts::answer<Query>& 
   cluster::ask_peer(in, *supervisor, x, in.deadline, router::or_fail(to, to));
 }
 
-sql_records records_of(const known_groups& known) {
-  auto result = sql_records{};
+record_map records_of(const known_groups& known) {
+  auto result = record_map{};
   for (const auto& x : known)
     result.emplace(x.group, x.record);
   return result;
@@ -70,7 +70,7 @@ error check_upgraded(const parts::rpc_context& in) {
 // -- the groups
 
 std::string state_of(const record& group, const member& x, const server_view& server) {
-  using enum sql_task;
+  using enum member_task;
   switch (group.is_outdated ? none : x.task) {
     case install:
       return "installing";
@@ -96,7 +96,7 @@ std::string state_of(const record& group, const member& x, const server_view& se
 }
 
 /// What differs between the master and the others.
-void compare_with_master(const group_view& x, sql_server_id id, GroupServer& row) {
+void compare_with_master(const group_view& x, member_id id, GroupServer& row) {
   const auto master = x.servers.find(x.record.master);
   const auto& info = x.servers.at(id).info;
   if (!info || master == x.servers.end() || !master->second.info)
@@ -110,7 +110,7 @@ void compare_with_master(const group_view& x, sql_server_id id, GroupServer& row
 }
 
 /// For the row of the master.
-void warn_of_domains(const group_view& x, const sql_records& all, GroupServer& row) {
+void warn_of_domains(const group_view& x, const record_map& all, GroupServer& row) {
   const auto& info = x.servers.at(x.record.master).info;
   if (auto text = warn_of_domain(x.group, all); !text.empty())
     row.add_warnings(std::move(text));
@@ -122,7 +122,7 @@ void warn_of_domains(const group_view& x, const sql_records& all, GroupServer& r
       info->domain, x.record.domain, x.group));
 }
 
-GroupView view_of(const group_view& x, const sql_records& all) {
+GroupView view_of(const group_view& x, const record_map& all) {
   auto result = GroupView{};
   result.set_group(x.group);
   result.set_state(std::string{to_string(x.record.what)});
@@ -193,7 +193,7 @@ void list(
   const auto groups = in.get<groups_actor>();
   if (!groups)
     return to({});
-  in.request<groups_actor>(to, list_sql_groups{}, [=](const known_groups& known) {
+  in.request<groups_actor>(to, list_groups{}, [=](const known_groups& known) {
     if (known.empty())
       return to({});
     if (!x.forwarded()) {
@@ -206,7 +206,7 @@ void list(
     }
     const auto all = parts::gathering<GroupsQuery::Reply>::make(
       known.size(), [to](GroupsQuery::Reply& reply) { to(std::move(reply)); });
-    const auto records = std::make_shared<const sql_records>(records_of(known));
+    const auto records = std::make_shared<const record_map>(records_of(known));
     for (const auto& group : known)
       in.self->request(groups, in.deadline, group_query{group.group})
         .then(
@@ -244,9 +244,8 @@ expected<server_place> read_place(const std::string& text) {
 template <class Query, class Done>
 void with_records(
   const parts::rpc_context& in, const parts::answer<Query>& to, Done done) {
-  in.request<groups_actor>(to, list_sql_groups{}, [done](const known_groups& known) {
-    done(records_of(known));
-  });
+  in.request<groups_actor>(
+    to, list_groups{}, [done](const known_groups& known) { done(records_of(known)); });
 }
 
 error group_exists(const std::string& group) {
@@ -262,10 +261,10 @@ void find_member(
   const auto place = read_place(text);
   if (!place)
     return done(place.error());
-  auto question = InspectServer{};
-  question.set_node(place->node);
-  question.set_port(place->port);
-  in.ask(question, [=, map = map_of(in)](const expected<InspectServer::Reply>& found) {
+  auto query = InspectServer{};
+  query.set_node(place->node);
+  query.set_port(place->port);
+  in.ask(query, [=, map = map_of(in)](const expected<InspectServer::Reply>& found) {
     const auto refuse
       = [&](ec code, const std::string& why) { done(fail(code, text + ": " + why)); };
     if (!found)
@@ -313,8 +312,8 @@ sql::record first_record(const std::vector<sql_newcomer>& servers, std::uint32_t
   record.domain = domain;
   for (const auto& each : servers) {
     auto& member = record.members.emplace_back(each.member);
-    member.id = static_cast<sql_server_id>(record.members.size());
-    member.task = member.id == 1 ? sql_task::install : sql_task::copy;
+    member.id = static_cast<member_id>(record.members.size());
+    member.task = member.id == 1 ? member_task::install : member_task::copy;
   }
   record.epoch = 1;
   record.what = sql::record::state::switching;
@@ -328,7 +327,7 @@ sql::record first_record(const std::vector<sql_newcomer>& servers, std::uint32_t
 }
 
 void found_beside(
-  const sql_records& groups, const parts::rpc_context& in, const FoundGroup& x,
+  const record_map& groups, const parts::rpc_context& in, const FoundGroup& x,
   const parts::answer<FoundGroup>& to) {
   if (groups.contains(x.group()))
     return to.fail(group_exists(x.group()));
@@ -386,14 +385,14 @@ void found(
           "a drill supervises no servers, because the original cluster may still do that; "
           "'troupe restore --release' ends the drill"));
       with_records(
-        in, to, [=](const sql_records& groups) { found_beside(groups, in, x, to); });
+        in, to, [=](const record_map& groups) { found_beside(groups, in, x, to); });
     }));
 }
 
 // -- changes
 
 /// The server with this address, or on this node and port. 0: there is none.
-sql_server_id find_server(const record& x, const std::string& text) {
+member_id find_server(const record& x, const std::string& text) {
   for (const auto& each : x.members)
     if (
       to_string(each.address) == text
@@ -411,7 +410,7 @@ std::string text_for_removed(const member& x) {
 }
 
 /// What an operator gives up by choosing `next` while servers are missing.
-std::string text_for_loss(const group_view& x, sql_server_id next) {
+std::string text_for_loss(const group_view& x, member_id next) {
   auto kept = position{};
   for (const auto& [id, server] : x.servers)
     if (server.info && (id == next || x.record.holders.contains(id)))
@@ -437,8 +436,8 @@ void ask_group(
     request.member = from_wire(x.member());
     for (const auto& each : group.record.members)
       request.member.id = std::max(request.member.id, each.id + 1);
-    if (request.member.task != sql_task::ask_copy)
-      request.member.task = sql_task::copy;
+    if (request.member.task != member_task::ask_copy)
+      request.member.task = member_task::copy;
   } else if (!x.server().empty()) {
     request.server = find_server(group.record, x.server());
     if (request.server == 0)
@@ -459,7 +458,7 @@ void ask_group(
 }
 
 void add_beside(
-  const sql_records& groups, const parts::rpc_context& in, const ChangeGroup& x,
+  const record_map& groups, const parts::rpc_context& in, const ChangeGroup& x,
   const parts::answer<ChangeGroup>& to) {
   // The address that `sql status` shows names no node, and a member may be down.
   for (const auto& [group, record] : groups)
@@ -478,16 +477,16 @@ void add_beside(
         return to.fail(why);
       if (const auto why = check_newcomers({&*added, 1}, groups))
         return to.fail(why);
-      auto question = x;
-      to_wire(added->member, *question.mutable_member());
+      auto query = x;
+      to_wire(added->member, *query.mutable_member());
       if (keeps_data)
-        question.mutable_member()->set_task(GroupMember::ASK_COPY);
-      forward(in, question, to);
+        query.mutable_member()->set_task(GroupMember::ASK_COPY);
+      forward(in, query, to);
     });
 }
 
 void take_domain_beside(
-  const sql_records& groups, const parts::rpc_context& in, ChangeGroup x,
+  const record_map& groups, const parts::rpc_context& in, ChangeGroup x,
   const parts::answer<ChangeGroup>& to) {
   if (!groups.contains(x.group()))
     return to.fail(no_such_group(x.group()));
@@ -511,10 +510,10 @@ void change(
       [=](const group_view& group) { ask_group(in, x, group, to); });
   if (x.action() == ChangeGroup::OWN_DOMAIN)
     return with_records(
-      in, to, [=](const sql_records& all) { take_domain_beside(all, in, x, to); });
+      in, to, [=](const record_map& all) { take_domain_beside(all, in, x, to); });
   if (x.action() != ChangeGroup::ADD)
     return forward(in, x, to);
-  with_records(in, to, [=](const sql_records& all) { add_beside(all, in, x, to); });
+  with_records(in, to, [=](const record_map& all) { add_beside(all, in, x, to); });
 }
 
 } // namespace

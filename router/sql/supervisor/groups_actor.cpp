@@ -52,8 +52,8 @@ std::uint64_t groups_state::on(const registry::push& x) {
     }
     auto& known = groups_[group];
     if (!known.actor)
-      known.actor = self_->spawn<caf::linked>(make_sql_group, group, environment_.group);
-    if (auto record = decode_sql_record(as_text(entry.value))) {
+      known.actor = self_->spawn<caf::linked>(make_group, group, environment_.group);
+    if (auto record = decode_record(as_text(entry.value))) {
       known.record = std::move(*record);
       tell_script(group, known.record);
     }
@@ -92,13 +92,13 @@ const group_actor* groups_state::find(const std::string& group) const {
 }
 
 groups_actor::behavior_type
-make_sql_groups(groups_state::pointer self, groups_environment environment) {
+make_groups(groups_state::pointer self, groups_environment environment) {
   actors::install_defaults(self, environment.context);
   auto* state = &self->state;
   state->start(std::move(environment));
   return {
     [state](const registry::push& x) { return state->on(x); },
-    [state](const list_sql_groups&) { return state->list(); },
+    [state](const list_groups&) { return state->list(); },
     [self](const group_query& x) -> caf::result<group_view> {
       if (const auto* group = self->state.find(x.group))
         return self->delegate(*group, x);

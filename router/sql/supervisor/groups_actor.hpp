@@ -21,19 +21,19 @@
 namespace troupe::sql {
 
 /// All groups, as the catalog has them. Nothing is known about their servers.
-struct list_sql_groups {};
+struct list_groups {};
 
 using groups_actor = caf::typed_actor<
   // From the registry.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  caf::replies_to<list_sql_groups>::with<std::vector<group_view>>,
+  caf::replies_to<list_groups>::with<std::vector<group_view>>,
   // For the group that it names. Fails with ec::not_found if there is none.
   caf::replies_to<group_query>::with<group_view>,
   caf::replies_to<group_request>::with<std::string>>;
 
 struct groups_environment {
   const actors::actor_context* context = nullptr;
-  const sql_group_environment* group = nullptr;
+  const group_environment* group = nullptr;
   registry::registry_actor registry;
   agent_actor agent;
   std::string node;   ///< The name of this node.
@@ -63,15 +63,15 @@ private:
   pointer self_;
   groups_environment environment_;
   std::map<std::string, known_group> groups_;
-  std::map<std::pair<std::string, sql_server_id>, bool> is_master_; // As told.
+  std::map<std::pair<std::string, member_id>, bool> is_master_; // As told.
 };
 
 /// Spawn function.
 /// @pre what `environment` points to outlives the actor.
 groups_actor::behavior_type
-make_sql_groups(groups_state::pointer self, groups_environment environment);
+make_groups(groups_state::pointer self, groups_environment environment);
 
 } // namespace troupe::sql
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::list_sql_groups)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::list_groups)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<troupe::sql::group_view>)

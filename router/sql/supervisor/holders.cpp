@@ -23,7 +23,7 @@ void reopen_master(const observed_group& in, record& next) {
     return;
   next.holders.insert(next.master);
   const auto stays_alone = next.is_alone && next.holders.size() == 1;
-  begin_switch(in, next, sql_task::none);
+  begin_switch(in, next, member_task::none);
   next.is_alone = stays_alone;
 }
 
@@ -32,25 +32,25 @@ void reopen_master(const observed_group& in, record& next) {
 void leave_full_disk(const observed_group& in, record& next, time_point now) {
   if (!in.is_short_of_disk(next.master) || now - in.phase_since < disk_pause)
     return;
-  const auto found = std::ranges::find_if(next.holders, [&](sql_server_id id) {
+  const auto found = std::ranges::find_if(next.holders, [&](member_id id) {
     return in.is_confirming(next, id)
            && in.find(id)->disk_free_bytes.value_or(0) >= 2 * in.rules.disk_free_min;
   });
   if (found == next.holders.end())
     return;
   next.wanted = *found;
-  begin_switch(in, next, sql_task::none);
+  begin_switch(in, next, member_task::none);
 }
 
-/// @pre the facts of the server and of the master are known.
+/// @pre the state of the server and of the master are known.
 void judge_own_writes(const observed_group& in, member& x) {
   if (!in.find(x.id)->has_own_writes) {
     x.was_master = x.was_master && !in.may_follow(x.id);
   } else if (x.was_master) {
-    x.task = sql_task::copy;
+    x.task = member_task::copy;
     x.why = "it has commits that were never acknowledged, so it gets a copy";
   } else {
-    x.task = sql_task::ask_copy;
+    x.task = member_task::ask_copy;
     x.why = with_rejoin_advice("it has writes of its own");
   }
 }
@@ -58,18 +58,19 @@ void judge_own_writes(const observed_group& in, member& x) {
 void judge_slaves(const observed_group& in, record& next) {
   for (auto& x : next.members) {
     const auto* info = in.info_of(x.id);
-    if (x.id == next.master || x.task != sql_task::none || info == nullptr)
+    if (x.id == next.master || x.task != member_task::none || info == nullptr)
       continue;
     judge_own_writes(in, x);
     if (
-      x.task != sql_task::none || info->obstacle == obstacle::none
+      x.task != member_task::none || info->obstacle == obstacle::none
       || info->master != next.find(next.master)->address)
       continue;
     // The next check of the master tells whether a copy would erase writes of its own.
     if (info->obstacle == obstacle::purged && !in.may_follow(x.id))
       continue;
     x.why = info->failure;
-    x.task = info->obstacle == obstacle::purged ? sql_task::copy : sql_task::ask_copy;
+    x.task
+      = info->obstacle == obstacle::purged ? member_task::copy : member_task::ask_copy;
     if (info->obstacle == obstacle::diverged)
       x.why = with_rejoin_advice(
         "it has writes of its own, up to " + to_string(info->applied));
@@ -78,7 +79,7 @@ void judge_slaves(const observed_group& in, record& next) {
   }
 }
 
-bool is_long_gone(const observed_group& in, sql_server_id id, time_point now) {
+bool is_long_gone(const observed_group& in, member_id id, time_point now) {
   const auto* x = in.find(id);
   return x == nullptr || (!x->is_connected && now - x->answered_at >= drop_after);
 }
@@ -87,7 +88,7 @@ bool is_long_gone(const observed_group& in, sql_server_id id, time_point now) {
 bool may_keep_only(const observed_group& in, const record& x, const server_ids& kept) {
   const auto& master = *in.info_of(x.master);
   const auto changes = std::ranges::any_of(in.servers, [](const auto& each) {
-    return each.second.busy && each.second.busy != order_kind::check;
+    return each.second.busy && each.second.busy != command_kind::check;
   });
   const auto is_unsure = master.has_given_up || in.find(x.master)->unconfirmed
                          || in.find(x.master)->stranger_since;
@@ -95,7 +96,7 @@ bool may_keep_only(const observed_group& in, const record& x, const server_ids& 
     return false;
   const auto nobody_else_confirms = std::ranges::all_of(
     *in.admitted, [&](auto id) { return kept.contains(id) || in.is_silent_slave(id); });
-  return nobody_else_confirms && std::ranges::any_of(kept, [&](sql_server_id id) {
+  return nobody_else_confirms && std::ranges::any_of(kept, [&](member_id id) {
            return in.is_confirming(x, id)
                   && in.info_of(id)->received.covers(master.applied);
          });
@@ -110,7 +111,7 @@ bool add_holders(const observed_group& in, record& next) {
   const auto& newest = in.info_of(next.master)->applied;
   for (const auto& x : next.members) {
     if (
-      x.id == next.master || next.holders.contains(x.id) || x.task != sql_task::none
+      x.id == next.master || next.holders.contains(x.id) || x.task != member_task::none
       || in.info_of(x.id) == nullptr)
       continue;
     const auto& info = *in.info_of(x.id);
@@ -133,16 +134,16 @@ bool add_holders(const observed_group& in, record& next) {
 void drop_holders(const observed_group& in, record& next, time_point now) {
   // A MySQL master keeps all writes, and as a holder it is asked before the next is chosen.
   if (in.is_mysql() && in.record->holders.contains(next.master))
-    std::erase_if(next.holders, [&](sql_server_id id) {
+    std::erase_if(next.holders, [&](member_id id) {
       const auto* member = next.find(id);
-      return member != nullptr && member->task == sql_task::copy;
+      return member != nullptr && member->task == member_task::copy;
     });
   const auto kept = kept_holders(in, next, now);
   if (kept != next.holders && may_keep_only(in, next, kept)) {
     next.holders = kept;
     next.is_alone = false;
   } else if (next.is_alone) { // The master has everything.
-    std::erase_if(next.holders, [&](sql_server_id id) {
+    std::erase_if(next.holders, [&](member_id id) {
       return id != next.master && is_long_gone(in, id, now);
     });
   } else if (wants_alone(in, next, now) && in.find(next.master)->cuts_log == false) {
@@ -172,7 +173,7 @@ void keep_serving(const observed_group& in, record& next, time_point now) {
     drop_holders(in, next, now);
   std::erase_if(next.members, [&](const member& x) {
     const auto* info = in.info_of(x.id);
-    return x.task == sql_task::leave && !next.holders.contains(x.id)
+    return x.task == member_task::leave && !next.holders.contains(x.id)
            && in.is_locked_out(x.id)
            && (info != nullptr ? !info->master : is_long_gone(in, x.id, now));
   });
@@ -189,7 +190,7 @@ server_ids kept_holders(const observed_group& in, const record& x, time_point no
   for (const auto id : x.holders) {
     const auto* member = x.find(id);
     if (
-      id != x.master && member != nullptr && member->task == sql_task::none
+      id != x.master && member != nullptr && member->task == member_task::none
       && (in.is_confirming(x, id) || now - in.find(id)->confirmed_at < drop_after))
       result.insert(id);
   }
@@ -197,12 +198,12 @@ server_ids kept_holders(const observed_group& in, const record& x, time_point no
 }
 
 bool needs_master_as_holder(const observed_group& in, const record& x) {
-  return std::ranges::any_of(x.holders, [&](sql_server_id id) {
+  return std::ranges::any_of(x.holders, [&](member_id id) {
     const auto* member = x.find(id);
     if (id == x.master || member == nullptr)
       return false;
-    return member->task == sql_task::copy
-           || (member->task == sql_task::none && in.info_of(id) != nullptr && !in.is_attached(x, id));
+    return member->task == member_task::copy
+           || (member->task == member_task::none && in.info_of(id) != nullptr && !in.is_attached(x, id));
   });
 }
 
@@ -210,7 +211,7 @@ bool wants_alone(const observed_group& in, const record& x, time_point now) {
   if (x.is_alone)
     return !in.has_confirming_slave(x);
   const auto has_slaves = std::ranges::any_of(x.members, [&](const member& each) {
-    return each.id != x.master && each.task != sql_task::leave;
+    return each.id != x.master && each.task != member_task::leave;
   });
   return !has_slaves
          || (in.rules.alone_after > duration{0} && now - in.had_slave_at >= in.rules.alone_after && !in.has_confirming_slave(x));

@@ -37,7 +37,7 @@ std::string persisted_options() {
   auto names
     = std::string{"'read_only', 'super_read_only', 'server_id', 'event_scheduler'"};
   for (const auto& x : preconditions(sql_dialect::mysql))
-    names += ", " + sql_text(x.name);
+    names += ", " + quote_text(x.name);
   return fmt::format(
     "FROM performance_schema.persisted_variables WHERE variable_name LIKE 'rpl_semi_sync%' "
     "OR variable_name IN ({})",
@@ -74,13 +74,13 @@ std::string create_if_missing(const own_table& x) {
   return fmt::format(
     "SET @troupe = IF(EXISTS (SELECT 1 FROM information_schema.tables WHERE table_schema = "
     "'mysql' AND table_name = {}), 'DO 0', {}); PREPARE troupe FROM @troupe; EXECUTE troupe",
-    sql_text(x.name), sql_text(creation_of(x)));
+    quote_text(x.name), quote_text(creation_of(x)));
 }
 
-// -- orders
+// -- commands
 
 std::string optional_statement(std::string_view x) {
-  return fmt::format("{}{}", sql_may_fail, x);
+  return fmt::format("{}{}", may_fail_mark, x);
 }
 
 std::string set_waiting(bool yes) {
@@ -102,7 +102,8 @@ std::string_view replica_password(std::string_view x) {
 
 /// Not in the binlog: it is about connections to this server only.
 /// @pre `super_read_only` is off.
-void admit_replicas(const server_command& x, const order_context& in, sql_script& out) {
+void admit_replicas(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   all.insert(all.end(), {limit_lock_waits(in), "SET SESSION sql_log_bin = 0"});
   const auto identified = mysql_identified_by(replica_password(in.password));
@@ -130,7 +131,8 @@ void admit_replicas(const server_command& x, const order_context& in, sql_script
 
 /// Accounts and events change only without `super_read_only`. Then administrators can write,
 /// so the server has to wait for slaves before.
-void open_source(const server_command& x, const order_context& in, sql_script& out) {
+void open_source(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   all = {stop_replica, reset_replica, format_of_rows, take_new_id(x, in)};
   correct_settings(x, out);
@@ -145,7 +147,8 @@ void open_source(const server_command& x, const order_context& in, sql_script& o
 }
 
 /// `super_read_only` waits for the commits in progress, and stops administrators too.
-void close_source(const server_command& x, const order_context& in, sql_script& out) {
+void close_source(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   all.push_back(limit_lock_waits(in));
   if (x.ends_clients)
@@ -157,7 +160,8 @@ void close_source(const server_command& x, const order_context& in, sql_script& 
 
 /// A server that has only `read_only` may have commits of administrators that wait. They
 /// would get OK when it stops waiting, and until then they hold up `super_read_only`.
-void follow_source(const server_command& x, const order_context& in, sql_script& out) {
+void follow_source(
+  const server_command& x, const command_context& in, command_script& out) {
   const auto& master = in.group->find(x.master)->address;
   auto& all = out.statements;
   all = {limit_lock_waits(in), stop_replica, "SET GLOBAL read_only = 1"};
@@ -171,12 +175,12 @@ void follow_source(const server_command& x, const order_context& in, sql_script&
        "CHANGE REPLICATION SOURCE TO SOURCE_HOST = {}, SOURCE_PORT = {}, SOURCE_USER = {}, "
        "SOURCE_PASSWORD = {}, SOURCE_AUTO_POSITION = 1, SOURCE_CONNECT_RETRY = 1, "
        "SOURCE_RETRY_COUNT = 0, GET_SOURCE_PUBLIC_KEY = 1, SOURCE_SSL = {:d} FOR CHANNEL ''",
-       sql_text(master.host), master.port, replication_user(in, x.to),
-       sql_text(replica_password(in.password)), in.uses_tls),
+       quote_text(master.host), master.port, replication_user(in, x.to),
+       quote_text(replica_password(in.password)), in.uses_tls),
      "START REPLICA FOR CHANNEL ''"});
 }
 
-// -- facts
+// -- state
 
 /// `gtid_owned` has `#THREAD` after each number.
 position without_owners(std::string_view owned) {
@@ -208,9 +212,9 @@ obstacle obstacle_in(const sql_row& replica, const member_info& info) {
 
 } // namespace
 
-sql_script mysql_script_of(const server_command& x, const order_context& in) {
-  using enum order_kind;
-  auto result = sql_script{};
+command_script mysql_script_of(const server_command& x, const command_context& in) {
+  using enum command_kind;
+  auto result = command_script{};
   auto& all = result.statements;
   switch (x.what) {
     case check:
@@ -333,7 +337,7 @@ std::string mysql_identified_by(std::string_view password) {
   return fmt::format(
     "IDENTIFIED WITH caching_sha2_password BY {} PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 "
     "PASSWORD REUSE INTERVAL 0 DAY",
-    sql_text(password));
+    quote_text(password));
 }
 
 } // namespace troupe::sql

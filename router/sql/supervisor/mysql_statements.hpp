@@ -1,4 +1,4 @@
-/// The SQL behind a supervisor's orders for MySQL 8.0.26 to 8.4, and what it answers.
+/// The SQL behind a supervisor's commands for MySQL 8.0.26 to 8.4, and what it answers.
 #pragma once
 
 #include "router/sql/protocol/table.hpp"
@@ -10,8 +10,8 @@
 
 namespace troupe::sql {
 
-[[nodiscard]] sql_script
-mysql_script_of(const server_command& x, const order_context& in);
+[[nodiscard]] command_script
+mysql_script_of(const server_command& x, const command_context& in);
 [[nodiscard]] queries mysql_queries();
 [[nodiscard]] member_info
 read_mysql_info(const sql_row& variables, const sql_row& replica);

@@ -23,7 +23,7 @@ struct sql_newcomer {
   std::uint64_t supervisor = 0; ///< The connection that controls it. 0: none.
 };
 
-using sql_records = std::map<std::string, record>; ///< By the name of the group.
+using record_map = std::map<std::string, record>; ///< By the name of the group.
 
 /// Fails if `x` is a member of the group, under whatever name.
 [[nodiscard]] error
@@ -34,6 +34,6 @@ check_not_member(const member& x, const std::string& group, const sql::record& r
 
 /// Advises `--overwrite` only if nothing else is wrong. The first server says the dialect.
 [[nodiscard]] error
-check_newcomers(std::span<const sql_newcomer> all, const sql_records& groups);
+check_newcomers(std::span<const sql_newcomer> all, const record_map& groups);
 
 } // namespace troupe::sql

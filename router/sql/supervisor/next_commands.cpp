@@ -8,14 +8,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-using enum order_kind;
+using enum command_kind;
 
 // A service manager may start a crashed server by itself.
 constexpr auto start_after = duration{1s};
 
 constexpr auto restart_after = duration{3s};
 
-bool contains(const std::optional<server_ids>& x, sql_server_id id) {
+bool contains(const std::optional<server_ids>& x, member_id id) {
   return x && x->contains(id);
 }
 
@@ -24,7 +24,7 @@ bool contains(const std::optional<server_ids>& x, sql_server_id id) {
 bool must_take_domain(const observed_group& in, const member& x) {
   const auto& info = *in.info_of(x.id);
   return !in.is_mysql() && in.record->domain != 0 && info.domain != in.record->domain
-         && info.is_read_only && in.record->master != 0 && x.task == sql_task::none;
+         && info.is_read_only && in.record->master != 0 && x.task == member_task::none;
 }
 
 /// The slaves that the master lets connect. Those that are no holders must not confirm.
@@ -33,7 +33,7 @@ server_ids admissible(const observed_group& in, const record& x, time_point now)
   const auto kept = kept_holders(in, x, now);
   for (const auto& member : x.members)
     if (
-      member.id != x.master && member.task == sql_task::none
+      member.id != x.master && member.task == member_task::none
       && (kept.contains(member.id)
           || (!x.holders.contains(member.id) && in.is_silent_slave(member.id))))
       result.insert(member.id);
@@ -41,7 +41,7 @@ server_ids admissible(const observed_group& in, const record& x, time_point now)
 }
 
 std::optional<server_command>
-order_for_switch(const observed_group& in, const member& x, time_point now) {
+command_for_switch(const observed_group& in, const member& x, time_point now) {
   const auto& r = *in.record;
   const auto& info = *in.info_of(x.id);
   if (r.master == x.id) {
@@ -55,7 +55,7 @@ order_for_switch(const observed_group& in, const member& x, time_point now) {
   if (r.master != 0)
     return std::nullopt;
   const auto* former = in.info_of(r.former);
-  const auto is_planned = r.find(r.former)->task == sql_task::none;
+  const auto is_planned = r.find(r.former)->task == member_task::none;
   if (x.id == r.former && is_planned && must_close_former(in)) {
     // An earlier count misses transactions that began before the ports knew of the switch.
     const auto is_idle = info.transactions == 0
@@ -79,7 +79,7 @@ order_for_switch(const observed_group& in, const member& x, time_point now) {
 /// its connection, or if the slave did not confirm at that time, the commit waits for good.
 /// Later commits cannot help, because they wait behind it.
 std::optional<server_command>
-order_for_stalled(const observed_group& in, const record& x, time_point now) {
+command_for_stalled(const observed_group& in, const record& x, time_point now) {
   const auto& master = *in.find(x.master);
   if (!master.stalled_since || now < master.acknowledge_at)
     return std::nullopt;
@@ -89,13 +89,13 @@ order_for_stalled(const observed_group& in, const record& x, time_point now) {
     const auto& slave = *in.info_of(id);
     if (slave.received.covers(master.info->applied) && !slave.read_up_to.file.empty())
       return server_command{
-        .to = x.master, .what = order_kind::acknowledge, .up_to = slave.read_up_to};
+        .to = x.master, .what = command_kind::acknowledge, .up_to = slave.read_up_to};
   }
   return std::nullopt;
 }
 
 std::optional<server_command>
-order_for_master(const observed_group& in, const member& x, time_point now) {
+command_for_master(const observed_group& in, const member& x, time_point now) {
   const auto& r = *in.record;
   const auto& info = *in.info_of(x.id);
   const auto waits = !r.is_alone || in.has_confirming_slave(r);
@@ -106,32 +106,33 @@ order_for_master(const observed_group& in, const member& x, time_point now) {
     return server_command{.to = x.id, .what = go_alone};
   const auto wanted = admissible(in, r, now);
   const auto kept = kept_holders(in, r, now);
-  const auto has_newcomer = std::ranges::any_of(wanted, [&](sql_server_id id) {
+  const auto has_newcomer = std::ranges::any_of(wanted, [&](member_id id) {
     return !r.holders.contains(id) && !contains(in.admitted, id);
   });
   // They could confirm writes, and are about to lose their part in the choice of masters.
   const auto has_intruder
     = kept != r.holders
-      && (!in.admitted || std::ranges::any_of(*in.admitted, [&](sql_server_id id) {
+      && (!in.admitted || std::ranges::any_of(*in.admitted, [&](member_id id) {
            return !kept.contains(id) && !in.is_silent_slave(id);
          }));
   const auto has_leaver = std::ranges::any_of(r.members, [&](const member& y) {
-    return y.task == sql_task::leave && !r.holders.contains(y.id)
+    return y.task == member_task::leave && !r.holders.contains(y.id)
            && !in.is_locked_out(y.id);
   });
   if ((has_newcomer || has_intruder || has_leaver) && in.admitted != wanted)
     return server_command{.to = x.id, .what = admit, .slaves = wanted};
-  return order_for_stalled(in, r, now);
+  return command_for_stalled(in, r, now);
 }
 
-std::optional<server_command> order_for_slave(const observed_group& in, const member& x) {
+std::optional<server_command>
+command_for_slave(const observed_group& in, const member& x) {
   const auto& r = *in.record;
   const auto& info = *in.info_of(x.id);
-  if (x.task == sql_task::leave && !r.holders.contains(x.id) && info.master)
+  if (x.task == member_task::leave && !r.holders.contains(x.id) && info.master)
     return server_command{.to = x.id, .what = dismiss};
   if (info.runs_events)
     return server_command{.to = x.id, .what = stop_events};
-  if (x.task != sql_task::none)
+  if (x.task != member_task::none)
     return std::nullopt;
   if (!info.is_read_only)
     return server_command{.to = x.id, .what = close};
@@ -159,17 +160,17 @@ std::optional<server_command> order_for_slave(const observed_group& in, const me
 /// Before there is a master, it may still turn out to be the only one that has everything.
 /// Then clients wait for a slave that confirms their writes. A start beside it, on the same
 /// machine, would delay that.
-bool may_restart_former(const observed_group& in, sql_server_id id, time_point now) {
+bool may_restart_former(const observed_group& in, member_id id, time_point now) {
   const auto& r = *in.record;
-  const auto is_other_slave = [&](sql_server_id x) { return x != r.master && x != id; };
+  const auto is_other_slave = [&](member_id x) { return x != r.master && x != id; };
   return r.master != 0 && r.master != id
          && (std::ranges::none_of(r.holders, is_other_slave) || in.has_confirming_slave(r) || now - in.phase_since >= restart_after);
 }
 
 /// Rather a slave, because a copy costs the server time. MySQL gives one copy at a time.
-sql_server_id donor_for(const observed_group& in, sql_server_id id) {
+member_id donor_for(const observed_group& in, member_id id) {
   const auto& r = *in.record;
-  const auto is_free = [&in](sql_server_id donor) {
+  const auto is_free = [&in](member_id donor) {
     return !in.is_mysql() || std::ranges::none_of(in.servers, [donor](const auto& x) {
       return x.second.job && x.second.job_source == donor;
     });
@@ -183,12 +184,12 @@ sql_server_id donor_for(const observed_group& in, sql_server_id id) {
 } // namespace
 
 std::optional<server_command>
-order_for(const observed_group& in, const member& x, time_point now) {
+command_for(const observed_group& in, const member& x, time_point now) {
   // What is being written may forbid what the present record allows.
-  const auto may_wait = x.task == sql_task::restart || x.task == sql_task::copy
-                        || x.task == sql_task::install;
+  const auto may_wait = x.task == member_task::restart || x.task == member_task::copy
+                        || x.task == member_task::install;
   const auto takes_part
-    = in.record->former != 0 && x.task != sql_task::install
+    = in.record->former != 0 && x.task != member_task::install
       && (x.id == in.record->former || in.record->holders.contains(x.id));
   if (
     in.pending || in.info_of(x.id) == nullptr || (may_wait && !takes_part)
@@ -197,15 +198,15 @@ order_for(const observed_group& in, const member& x, time_point now) {
   if (must_take_domain(in, x))
     return server_command{.to = x.id, .what = take_domain};
   if (in.record->former != 0)
-    return order_for_switch(in, x, now);
+    return command_for_switch(in, x, now);
   if (in.record->what != record::state::serving)
     return std::nullopt;
   if (
-    auto order
-    = x.id == in.record->master ? order_for_master(in, x, now) : order_for_slave(in, x))
-    return order;
+    auto found = x.id == in.record->master ? command_for_master(in, x, now)
+                                           : command_for_slave(in, x))
+    return found;
   if (
-    !in.info_of(x.id)->conforms && x.task == sql_task::none
+    !in.info_of(x.id)->conforms && x.task == member_task::none
     && now >= in.find(x.id)->conform_at)
     return server_command{.to = x.id, .what = conform};
   return std::nullopt;
@@ -218,7 +219,7 @@ std::optional<job> job_for(const observed_group& in, const member& x, time_point
   const auto must_start = server.is_refused && now - server.answered_at >= start_after;
   // The record is from before the first server got its account, and it still has none.
   if (
-    r.is_outdated && r.what == record::state::lost && x.task == sql_task::install
+    r.is_outdated && r.what == record::state::lost && x.task == member_task::install
     && !server.is_connected && !server.is_refused)
     return job{x.id, install};
   if (!trusts_record(in, now))
@@ -226,22 +227,22 @@ std::optional<job> job_for(const observed_group& in, const member& x, time_point
   if (server.unconfirmed && server.cuts_log != false) // Also if it has crashed meanwhile.
     return job{x.id, keep_log};
   const auto is_served = r.former == 0 && r.what == record::state::serving;
-  if (x.task == sql_task::install && (is_served || x.id == r.master))
+  if (x.task == member_task::install && (is_served || x.id == r.master))
     return job{x.id, install};
   const auto is_holder = r.holders.contains(x.id);
-  if (x.task == sql_task::copy && is_served) {
+  if (x.task == member_task::copy && is_served) {
     // What only it has confirmed must not be replaced. MySQL erases its data first, and must
     // not be chosen then.
     const auto from = is_holder && (in.is_mysql() || !r.holders.contains(r.master))
-                        ? sql_server_id{}
+                        ? member_id{}
                         : donor_for(in, x.id);
     return from == 0 ? std::nullopt : std::optional{job{x.id, copy, from}};
   }
-  if (x.task == sql_task::restart && may_restart_former(in, x.id, now))
+  if (x.task == member_task::restart && may_restart_former(in, x.id, now))
     return job{x.id, restart};
   // Without a holder, no master can be chosen, whatever else the holder waits for.
-  const auto is_needed = is_holder && (x.task == sql_task::restart || !is_served);
-  if (x.task != sql_task::none && !is_needed)
+  const auto is_needed = is_holder && (x.task == member_task::restart || !is_served);
+  if (x.task != member_task::none && !is_needed)
     return std::nullopt;
   if (must_start)
     return job{x.id, start};

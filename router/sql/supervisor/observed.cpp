@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // After a failure.
-constexpr auto order_pause = duration{100ms};
+constexpr auto command_pause = duration{100ms};
 constexpr auto job_pause = duration{5s};
 
 // While a master is chosen, clients wait.
@@ -90,7 +90,7 @@ void observed_group::note_record_written(time_point now) {
   }
 }
 
-void observed_group::note_connected(sql_server_id id, time_point now) {
+void observed_group::note_connected(member_id id, time_point now) {
   auto& x = servers[id];
   x.is_connected = true;
   x.is_controlled = x.is_refused = x.is_fresh = x.is_beating = false;
@@ -104,7 +104,7 @@ void observed_group::note_connected(sql_server_id id, time_point now) {
 }
 
 void observed_group::note_lost(
-  sql_server_id id, bool is_refused, std::string why, time_point now) {
+  member_id id, bool is_refused, std::string why, time_point now) {
   auto& x = servers[id];
   if (x.answered_at == time_point{})
     x.answered_at = now;
@@ -115,7 +115,7 @@ void observed_group::note_lost(
   x.busy.reset();
 }
 
-void observed_group::note_check(sql_server_id id, member_info info, time_point now) {
+void observed_group::note_check(member_id id, member_info info, time_point now) {
   auto& x = servers[id];
   x.busy.reset();
   x.answered_at = now;
@@ -144,7 +144,7 @@ void observed_group::note_check(sql_server_id id, member_info info, time_point n
 }
 
 void observed_group::note_command_start(const server_command& x, time_point now) {
-  using enum order_kind;
+  using enum command_kind;
   auto& server = servers[x.to];
   server.busy = x.what;
   server.asked_at = now;
@@ -157,28 +157,28 @@ void observed_group::note_command_start(const server_command& x, time_point now)
   if (x.what == adopt)
     server.to_adopt.clear();
   if (x.what == open || x.what == admit) {
-    admitted.reset(); // Not known until the order has ended.
+    admitted.reset(); // Not known until the command has ended.
     admitting = x.slaves;
   }
 }
 
 void observed_group::note_command_end(
-  sql_server_id id, const error& failure, time_point now) {
+  member_id id, const error& failure, time_point now) {
   auto& x = servers[id];
   const auto what = std::exchange(x.busy, std::nullopt);
   x.is_fresh = false;
   x.answered_at = x.check_at = now;
   x.failure = failure ? sentence_of(failure) : std::string{};
-  x.order_at = failure ? now + order_pause : now;
-  if (what == order_kind::follow)
+  x.command_at = failure ? now + command_pause : now;
+  if (what == command_kind::follow)
     x.start.reset();
-  if (what == order_kind::close)
+  if (what == command_kind::close)
     (failure ? x.has_refused_close : x.has_ended_clients) = true;
-  if (what == order_kind::admit || what == order_kind::open)
+  if (what == command_kind::admit || what == command_kind::open)
     admitted = failure ? std::nullopt : std::exchange(admitting, std::nullopt);
 }
 
-void observed_group::note_heartbeat_end(sql_server_id id, const error& failure) {
+void observed_group::note_heartbeat_end(member_id id, const error& failure) {
   auto& x = servers[id];
   x.is_beating = false;
   x.beat_failure = failure ? sentence_of(failure) : std::string{};
@@ -199,11 +199,11 @@ void observed_group::note_job_end(
     x.cannot_replay = !!failure;
   if (!failure) {
     if (job.what == install)
-      x.finished = sql_task::install;
+      x.finished = member_task::install;
     if (job.what == restart)
-      x.finished = sql_task::restart;
+      x.finished = member_task::restart;
     if (job.what == copy)
-      x.finished = sql_task::copy;
+      x.finished = member_task::copy;
     if (job.what == replay)
       x.is_replayed = true;
     if (job.what != start && job.what != replay)
@@ -231,7 +231,7 @@ void observed_group::watch_outages(time_point now) {
 
 /// Only changes are passed on. If slaves got all values of the master, no change of the
 /// options could be made by restarting one server after the other.
-void observed_group::pass_on_globals(sql_server_id id, const member_info& info) {
+void observed_group::pass_on_globals(member_id id, const member_info& info) {
   const auto& before = servers[id].info;
   if (!is_in_charge() || id != record->master || !before)
     return;
@@ -261,7 +261,7 @@ void observed_group::compare_positions(const member_info& master) {
 }
 
 /// Notes after a check whether the master may have acknowledged commits that no holder has.
-void observed_group::watch_confirmations(sql_server_id id, time_point now) {
+void observed_group::watch_confirmations(member_id id, time_point now) {
   if (!is_in_charge() || record->is_outdated)
     return;
   const auto& r = *record;
@@ -292,9 +292,9 @@ void observed_group::watch_confirmations(sql_server_id id, time_point now) {
     x.unconfirmed_at = now;
 }
 
-/// Compares the facts of a check with those of the check before.
+/// Compares the state of a check with those of the check before.
 void observed_group::watch_commits(
-  sql_server_id id, const member_info& info, time_point now) {
+  member_id id, const member_info& info, time_point now) {
   auto& x = servers[id];
   const auto has_stalled = x.info && x.info->waiting_commits > 0
                            && info.waiting_commits > 0
@@ -323,7 +323,7 @@ bool observed_group::awaits_disk_of_master(const member_info& slave) const {
   const auto* master = info_of(record->master);
   if (master == nullptr || !master->waits_for_slaves || master->waiting_commits > 0)
     return false;
-  return std::ranges::all_of(record->holders, [&](sql_server_id id) {
+  return std::ranges::all_of(record->holders, [&](member_id id) {
     const auto* other = info_of(id);
     return id == record->master || other == nullptr
            || slave.received.covers(other->received);
@@ -333,7 +333,7 @@ bool observed_group::awaits_disk_of_master(const member_info& slave) const {
 /// The state alone does not tell: it stays `serving` if no server answers at all.
 bool observed_group::lacks_master() const {
   const auto* member = record->find(record->master);
-  if (member != nullptr && member->task == sql_task::install)
+  if (member != nullptr && member->task == member_task::install)
     return is_out(*member);
   return record->what != sql::record::state::serving || member == nullptr
          || !find(member->id)->is_connected;
@@ -341,47 +341,47 @@ bool observed_group::lacks_master() const {
 
 bool observed_group::is_out(const member& x) const {
   const auto& server = *find(x.id);
-  if (x.task == sql_task::none || x.task == sql_task::restart)
+  if (x.task == member_task::none || x.task == member_task::restart)
     return !server.is_connected;
   // These take as long as the data need, so only a failure counts.
-  return (x.task == sql_task::install || x.task == sql_task::copy)
+  return (x.task == member_task::install || x.task == member_task::copy)
          && !server.job_failure.empty();
 }
 
 // -- queries
 
-const observed_server* observed_group::find(sql_server_id id) const {
+const observed_server* observed_group::find(member_id id) const {
   return find_or_null(servers, id);
 }
 
-const member_info* observed_group::info_of(sql_server_id id) const {
+const member_info* observed_group::info_of(member_id id) const {
   const auto* x = find(id);
   return x != nullptr && x->is_controlled && x->is_fresh ? &*x->info : nullptr;
 }
 
-bool observed_group::is_down(sql_server_id id, time_point now) const {
+bool observed_group::is_down(member_id id, time_point now) const {
   const auto* x = find(id);
   return x != nullptr && !x->is_connected
          && (x->is_refused || now - x->answered_at >= rules.silent_max);
 }
 
-bool observed_group::is_short_of_disk(sql_server_id id) const {
+bool observed_group::is_short_of_disk(member_id id) const {
   const auto* x = find(id);
   return x != nullptr && x->disk_free_bytes && *x->disk_free_bytes < rules.disk_free_min;
 }
 
-bool observed_group::is_attached(const sql::record& x, sql_server_id id) const {
+bool observed_group::is_attached(const sql::record& x, member_id id) const {
   const auto* info = info_of(id);
   const auto* master = x.find(x.master);
   return info != nullptr && master != nullptr && info->master == master->address
          && info->receives && info->applies;
 }
 
-bool observed_group::is_confirming(const sql::record& x, sql_server_id id) const {
+bool observed_group::is_confirming(const sql::record& x, member_id id) const {
   const auto* member = x.find(id);
   if (
-    member == nullptr || member->task == sql_task::ask_copy
-    || member->task == sql_task::copy)
+    member == nullptr || member->task == member_task::ask_copy
+    || member->task == member_task::copy)
     return false;
   return x.holders.contains(id) && is_attached(x, id) && info_of(id)->is_connected
          && info_of(id)->confirms && !find(id)->receives_nothing;
@@ -389,19 +389,19 @@ bool observed_group::is_confirming(const sql::record& x, sql_server_id id) const
 
 bool observed_group::has_confirming_slave(const sql::record& x) const {
   return std::ranges::any_of(
-    x.holders, [&](sql_server_id id) { return is_confirming(x, id); });
+    x.holders, [&](member_id id) { return is_confirming(x, id); });
 }
 
-bool observed_group::is_silent_slave(sql_server_id id) const {
+bool observed_group::is_silent_slave(member_id id) const {
   const auto* info = info_of(id);
   return info != nullptr && !(info->receives && info->confirms);
 }
 
-bool observed_group::is_locked_out(sql_server_id id) const {
+bool observed_group::is_locked_out(member_id id) const {
   return admitted && !admitted->contains(id);
 }
 
-bool observed_group::may_follow(sql_server_id id) const {
+bool observed_group::may_follow(member_id id) const {
   const auto* master = find(record->master);
   return !is_mysql()
          || (master != nullptr && master->info && master->info->applied.covers(info_of(id)->applied));

@@ -38,17 +38,17 @@ struct observed_server {
   std::string failure;
   time_point answered_at{};
   std::optional<member_info> info;
-  bool is_fresh = false; // No order has changed the facts.
-  std::optional<order_kind> busy;
+  bool is_fresh = false; // No command has changed the state.
+  std::optional<command_kind> busy;
   time_point check_at{};
-  time_point order_at{};         // Not before.
-  time_point asked_at{};         // When the last order was sent.
-  time_point checked_at{};       // When the check that has found the facts was sent.
+  time_point command_at{};       // Not before.
+  time_point asked_at{};         // When the last command was sent.
+  time_point checked_at{};       // When the check that has found the state was sent.
   time_point confirmed_at{};     // When it replicated and confirmed last.
   std::optional<position> start; // What it had when it began to follow.
   bool has_refused_close = false;
   bool has_ended_clients = false; // In this switch.
-  sql_globals to_adopt;           // What has changed at the master.
+  global_values to_adopt;         // What has changed at the master.
   std::optional<std::uint64_t> disk_free_bytes;
   time_point disk_at{}; // When it is measured next.
   std::optional<time_point> out_since;
@@ -77,8 +77,8 @@ struct observed_server {
   time_point job_at{}; // Not before.
   std::string job_failure;
   std::uint32_t job_domain = 0; // That the job writes into the options.
-  sql_server_id job_source = 0; // Of a copy.
-  std::optional<sql_task> finished;
+  member_id job_source = 0;     // Of a copy.
+  std::optional<member_task> finished;
   bool is_replayed = false;
   bool cannot_replay = false;
   std::optional<bool> cuts_log;
@@ -102,7 +102,7 @@ public:
   std::optional<sql::record> pending{}; ///< The record that is being written.
   std::uint64_t catalog_operations = 0; ///< Counts the reads and writes that have begun.
 
-  std::map<sql_server_id, observed_server> servers{};
+  std::map<member_id, observed_server> servers{};
   std::optional<server_ids> admitted{};  ///< The slaves that may connect. None: unknown.
   std::optional<server_ids> admitting{}; ///< Those that a command in progress admits.
   position newest{};         ///< The newest acknowledged writes that were seen.
@@ -118,12 +118,12 @@ public:
 
   void note_record_read(sql::record x, time_point now);
   void note_record_written(time_point now);
-  void note_connected(sql_server_id id, time_point now);
-  void note_lost(sql_server_id id, bool is_refused, std::string why, time_point now);
-  void note_check(sql_server_id id, member_info info, time_point now);
+  void note_connected(member_id id, time_point now);
+  void note_lost(member_id id, bool is_refused, std::string why, time_point now);
+  void note_check(member_id id, member_info info, time_point now);
   void note_command_start(const server_command& x, time_point now);
-  void note_command_end(sql_server_id id, const error& failure, time_point now);
-  void note_heartbeat_end(sql_server_id id, const error& failure);
+  void note_command_end(member_id id, const error& failure, time_point now);
+  void note_heartbeat_end(member_id id, const error& failure);
   void note_job_end(const sql::job& job, const error& failure, time_point now);
 
   /// Notes since when the group has no master, and since when each server is out of service.
@@ -136,39 +136,39 @@ public:
     return is_leading && record && record->supervisor == self;
   }
   [[nodiscard]] bool is_mysql() const { return record->dialect == sql_dialect::mysql; }
-  [[nodiscard]] const observed_server* find(sql_server_id id) const;
+  [[nodiscard]] const observed_server* find(member_id id) const;
 
   /// Returns the result of the server's last check, or null if it may be stale.
-  [[nodiscard]] const member_info* info_of(sql_server_id id) const;
+  [[nodiscard]] const member_info* info_of(member_id id) const;
 
-  [[nodiscard]] bool is_down(sql_server_id id, time_point now) const;
-  [[nodiscard]] bool is_short_of_disk(sql_server_id id) const;
+  [[nodiscard]] bool is_down(member_id id, time_point now) const;
+  [[nodiscard]] bool is_short_of_disk(member_id id) const;
 
   /// Whether the server replicates from the master of `x`.
-  [[nodiscard]] bool is_attached(const sql::record& x, sql_server_id id) const;
+  [[nodiscard]] bool is_attached(const sql::record& x, member_id id) const;
 
   /// Whether the slave is a holder and confirms writes now. A MySQL slave with writes of its
   /// own goes on, but does not count: it must not become a master or be copied.
-  [[nodiscard]] bool is_confirming(const sql::record& x, sql_server_id id) const;
+  [[nodiscard]] bool is_confirming(const sql::record& x, member_id id) const;
 
   [[nodiscard]] bool has_confirming_slave(const sql::record& x) const;
 
   /// Whether the server confirms nothing until it is told to.
-  [[nodiscard]] bool is_silent_slave(sql_server_id id) const;
+  [[nodiscard]] bool is_silent_slave(member_id id) const;
 
   /// Whether the master refuses the slave. Otherwise it could confirm writes after leaving.
-  [[nodiscard]] bool is_locked_out(sql_server_id id) const;
+  [[nodiscard]] bool is_locked_out(member_id id) const;
 
   /// Whether the master has all writes of a MySQL slave. MariaDB checks that itself.
   /// @pre `info_of(id)` is not null.
-  [[nodiscard]] bool may_follow(sql_server_id id) const;
+  [[nodiscard]] bool may_follow(member_id id) const;
 
 private:
-  void pass_on_globals(sql_server_id id, const member_info& info);
+  void pass_on_globals(member_id id, const member_info& info);
   void note_positions();
   void compare_positions(const member_info& master);
-  void watch_confirmations(sql_server_id id, time_point now);
-  void watch_commits(sql_server_id id, const member_info& info, time_point now);
+  void watch_confirmations(member_id id, time_point now);
+  void watch_commits(member_id id, const member_info& info, time_point now);
   [[nodiscard]] bool awaits_disk_of_master(const member_info& slave) const;
   [[nodiscard]] bool lacks_master() const;
   [[nodiscard]] bool is_out(const member& x) const;

@@ -28,7 +28,7 @@ struct options_place {
 [[nodiscard]] expected<options_place> options_place_of(const process& x);
 
 struct options {
-  sql_server_id id = 0;
+  member_id id = 0;
   std::uint32_t domain = 0; ///< Of the group.
   std::string binlog{};     ///< The option log-bin.
   bool cuts_log = false;    ///< A restart drops transactions that no slave has confirmed.

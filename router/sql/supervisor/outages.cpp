@@ -23,10 +23,10 @@ std::string_view advice_for(remedy x) {
 }
 
 bool waits_for_operator(const member& x) {
-  return x.task == sql_task::ask_copy || x.task == sql_task::ask_restart;
+  return x.task == member_task::ask_copy || x.task == member_task::ask_restart;
 }
 
-std::vector<outage> risks_at(const observed_group& in, sql_server_id id, time_point now) {
+std::vector<outage> risks_at(const observed_group& in, member_id id, time_point now) {
   auto result = std::vector<outage>{};
   const auto* x = in.find(id);
   if (x == nullptr)
@@ -63,7 +63,7 @@ std::vector<outage> risks_at(const observed_group& in, sql_server_id id, time_po
 
 } // namespace
 
-server_view view_server(const observed_group& in, sql_server_id id, time_point now) {
+server_view view_server(const observed_group& in, member_id id, time_point now) {
   const auto* x = in.find(id);
   if (x == nullptr)
     return {};
@@ -71,7 +71,7 @@ server_view view_server(const observed_group& in, sql_server_id id, time_point n
   const auto* member = in.record ? in.record->find(id) : nullptr;
   const auto is_in_work
     = x->job
-      || (member != nullptr && (member->task == sql_task::install || member->task == sql_task::copy));
+      || (member != nullptr && (member->task == member_task::install || member->task == member_task::copy));
   return {
     x->is_connected,
     x->info,

@@ -36,7 +36,7 @@ struct server_view {
 };
 
 [[nodiscard]] server_view
-view_server(const observed_group& in, sql_server_id id, time_point now);
+view_server(const observed_group& in, member_id id, time_point now);
 
 /// Returns none unless commits have waited for `silent_max`.
 [[nodiscard]] std::optional<commit_wait>

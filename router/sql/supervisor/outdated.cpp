@@ -16,7 +16,7 @@ namespace {
 constexpr auto unseen_epochs = std::uint64_t{100};
 
 bool is_newcomer(const member& x) {
-  return x.task == sql_task::install || x.task == sql_task::copy;
+  return x.task == member_task::install || x.task == member_task::copy;
 }
 
 bool acts_as_master(const member_info* x) {
@@ -29,7 +29,7 @@ bool follows_stranger(const record& group, const member_info& x) {
 
 /// Returns the epoch in which the server has got its role. None: it does not answer, or its
 /// server_id is foreign.
-std::optional<std::uint64_t> epoch_at(const observed_group& in, sql_server_id id) {
+std::optional<std::uint64_t> epoch_at(const observed_group& in, member_id id) {
   const auto* x = in.info_of(id);
   if (x == nullptr)
     return std::nullopt;
@@ -66,7 +66,7 @@ bool is_contradicted(const observed_group& in) {
       return true;
     if (x.id == r.master)
       return r.former == 0 && info->is_read_only && info->master.has_value();
-    return !is_open && x.id != r.former && x.task == sql_task::none
+    return !is_open && x.id != r.former && x.task == member_task::none
            && acts_as_master(info);
   });
 }
@@ -119,7 +119,7 @@ void find_master(const observed_group& in, record& next, time_point now) {
 }
 
 void take_master(
-  const observed_group& in, record& next, sql_server_id id, bool accepts_loss) {
+  const observed_group& in, record& next, member_id id, bool accepts_loss) {
   const auto& master = *in.info_of(id);
   const auto source = master.master.value_or(next.find(id)->address);
   next.holders = {id};
@@ -137,11 +137,12 @@ void take_master(
       = info == nullptr ? in.find(x.id) == nullptr || !in.find(x.id)->is_refused
                         : !info->is_read_only
                             || (info->master != source && follows_stranger(next, *info));
-    if (info == nullptr && (is_newcomer(x) || x.task == sql_task::ask_copy))
-      x.task = sql_task::ask_copy;
+    if (info == nullptr && (is_newcomer(x) || x.task == member_task::ask_copy))
+      x.task = member_task::ask_copy;
     else
-      x.task = x.id != id && may_be_in_use ? sql_task::ask_restart : sql_task::none;
-    x.why = x.task == sql_task::none ? "" : with_rejoin_advice("its role is not known");
+      x.task = x.id != id && may_be_in_use ? member_task::ask_restart : member_task::none;
+    x.why
+      = x.task == member_task::none ? "" : with_rejoin_advice("its role is not known");
     x.was_master = false;
   }
   next.epoch += unseen_epochs;
@@ -152,7 +153,7 @@ void take_master(
   next.is_outdated = false;
   next.is_alone = !master.waits_for_slaves;
   if (!acts_as_master(&master))
-    begin_switch(in, next, sql_task::none);
+    begin_switch(in, next, member_task::none);
 }
 
 } // namespace troupe::sql

@@ -31,7 +31,7 @@ std::string own_account() {
   const auto name = own_user();
   const auto is_plain
     = std::ranges::all_of(name, [](char x) { return x >= 'a' && x <= 'z'; });
-  return (is_plain ? name : sql_text(name)) + "@localhost";
+  return (is_plain ? name : quote_text(name)) + "@localhost";
 }
 
 expected<std::string> run_client(
@@ -80,11 +80,11 @@ std::string program_beside(const process& x, const std::string& name) {
 }
 
 expected<std::string>
-ask_sql_server(const process& x, std::string_view statements, duration deadline) {
+query_locally(const process& x, std::string_view statements, duration deadline) {
   return run_client(x, statements, deadline, false);
 }
 
-expected<sql_row> ask_sql_row(const process& x, std::string_view query) {
+expected<sql_row> query_local_row(const process& x, std::string_view query) {
   const auto answer = run_client(x, query, std::chrono::minutes{1}, true);
   if (!answer)
     return answer.error();
@@ -129,7 +129,7 @@ error explain_refusal(sql_dialect x, std::uint16_t port, const error& why) {
 }
 
 error execute_locally(const process& x, const std::string& statements) {
-  const auto done = ask_sql_server(x, statements);
+  const auto done = query_locally(x, statements);
   return done ? error{} : done.error();
 }
 

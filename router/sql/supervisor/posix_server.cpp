@@ -255,7 +255,7 @@ bool is_sql_server(const std::vector<std::string>& command) {
          && (command.front().ends_with("mariadbd") || command.front().ends_with("mysqld"));
 }
 
-constexpr auto questions = std::string_view{
+constexpr auto inspection_query = std::string_view{
   "SELECT @@datadir, @@pid_file, @@server_id, @@version, IFNULL(@@report_host, ''), "
   "@@report_port, IFNULL(@@log_bin_basename, ''), IFNULL((SELECT GROUP_CONCAT(schema_name) "
   "FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', 'sys', "
@@ -266,7 +266,7 @@ expected<std::string> ask_at_any_socket(const fs::path& process, sql::process& x
   auto result = expected<std::string>{fail(ec::not_found, "it has none")};
   for (const auto& socket : unix_sockets_of(process)) {
     x.socket = socket;
-    result = ask_sql_server(x, questions);
+    result = query_locally(x, inspection_query);
     if (result || is_refused_login(result.error()))
       break;
   }
@@ -275,10 +275,10 @@ expected<std::string> ask_at_any_socket(const fs::path& process, sql::process& x
 
 /// Finds what would keep a MySQL server from working in a group.
 error inspect_mysql(instance& x) {
-  const auto plugins = ask_sql_server(
+  const auto plugins = query_locally(
     x.process, "SELECT plugin_name FROM information_schema.plugins WHERE plugin_name IN "
                "('rpl_semi_sync_master', 'rpl_semi_sync_slave')");
-  const auto tables = ask_sql_server(x.process, mysql_uncopyable_query);
+  const auto tables = query_locally(x.process, mysql_uncopyable_query);
   if (!plugins || !tables)
     return plugins ? tables.error() : plugins.error();
   if (!plugins->empty())
@@ -312,8 +312,9 @@ error inspect_settings(const instance& server) {
   };
   if (const auto wrong = wrong_arguments_in(x.dialect, x.command); !wrong.empty())
     return refuse(wrong, "command line");
-  const auto filters = ask_sql_row(x, "SELECT " + precondition_columns(x.dialect, true));
-  const auto binlog = ask_sql_row(x, binlog_query(x.dialect, server.version));
+  const auto filters
+    = query_local_row(x, "SELECT " + precondition_columns(x.dialect, true));
+  const auto binlog = query_local_row(x, binlog_query(x.dialect, server.version));
   if (!filters || !binlog)
     return filters ? binlog.error() : filters.error();
   auto wrong = wrong_settings_in(x.dialect, {*filters, *binlog});
@@ -327,7 +328,7 @@ error inspect_settings(const instance& server) {
 }
 
 error inspect_role(instance& server) {
-  auto row = ask_sql_row(
+  auto row = query_local_row(
     server.process, fmt::format(
                       "SELECT {} AS gtids, IFNULL(IS_USED_LOCK('{}'), 0) AS supervisor",
                       server.process.dialect == sql_dialect::mysql
@@ -373,7 +374,7 @@ std::string provide_certificate(const process& x) {
 
 } // namespace
 
-expected<instance> find_sql_server(std::uint16_t port) {
+expected<instance> inspect_server(std::uint16_t port) {
   const auto process = process_with(listening_sockets(port));
   auto result = instance{};
   if (process)
@@ -440,15 +441,15 @@ expected<std::uint64_t> free_disk_of(const process& x) {
   return failure ? data.available : std::min(data.available, binlogs.available);
 }
 
-error end_sql_server(const sql::process& x, bool at_once) {
+error end_server(const sql::process& x, bool at_once) {
   const auto process = process_id(x);
   if (process == 0)
     return {};
   ::kill(process, at_once ? SIGKILL : SIGTERM);
-  return await_sql_end(x, process);
+  return await_exit(x, process);
 }
 
-error await_sql_end(const sql::process& x, int process) {
+error await_exit(const sql::process& x, int process) {
   for (auto left = end_deadline; process != 0 && process_id(x) == process;
        left -= poll_time) {
     if (left <= duration{0})
@@ -458,7 +459,7 @@ error await_sql_end(const sql::process& x, int process) {
   return {};
 }
 
-error start_sql_server(const process& x) {
+error start_server(const process& x) {
   if (!is_sql_server(x.command))
     return fail(ec::invalid_argument, "it is not known how the server was started");
   if (!is_running(x)) {
@@ -480,12 +481,12 @@ error start_sql_server(const process& x) {
       return begun.error();
     }
   }
-  return await_sql_server(x);
+  return await_server(x);
 }
 
-error await_sql_server(const process& x) {
+error await_server(const process& x) {
   auto silent = duration{0};
-  for (auto left = start_deadline; !ask_sql_server(x, "SELECT 1"); left -= poll_time) {
+  for (auto left = start_deadline; !query_locally(x, "SELECT 1"); left -= poll_time) {
     silent = is_running(x) ? duration{0} : silent + poll_time;
     if (left <= duration{0} || silent > duration{30s})
       return fail(
@@ -496,7 +497,7 @@ error await_sql_server(const process& x) {
   return {};
 }
 
-error write_sql_options(const process& x, sql::options options) {
+error write_options(const process& x, sql::options options) {
   const auto place = options_place_of(x);
   if (!place)
     return place.error();
@@ -518,9 +519,9 @@ error write_sql_options(const process& x, sql::options options) {
 }
 
 // Other wrong settings raise an alert. They must not fail the copies of an existing group.
-error check_sql_options(const member& on, std::uint32_t domain) {
+error check_options(const member& on, std::uint32_t domain) {
   const auto& x = on.process;
-  const auto found = ask_sql_row(
+  const auto found = query_local_row(
     x, fmt::format(
          "SELECT @@read_only AND @@log_bin AND @@server_id = {} AS is_member, {}",
          server_id_of(domain, on.id, 0), precondition_columns(x.dialect)));

@@ -16,7 +16,7 @@ namespace troupe::sql {
 /// What `sql init` has to know of a server.
 struct instance {
   sql::process process{};
-  sql_server_id id = 0;
+  member_id id = 0;
   std::string version{};
   std::string report_host{}; ///< Its option, for servers behind another address.
   std::uint16_t report_port = 0;
@@ -29,7 +29,7 @@ struct instance {
 
 /// Fails with ec::not_found if none listens on this port, and with ec::unauthorized if it
 /// refuses the node's login. Fails with ec::wrong_state if troupe cannot override a setting.
-[[nodiscard]] expected<instance> find_sql_server(std::uint16_t port);
+[[nodiscard]] expected<instance> inspect_server(std::uint16_t port);
 
 /// 0 unless it is running.
 [[nodiscard]] int process_id(const process& x);
@@ -43,19 +43,19 @@ struct instance {
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
 /// Ends it with SIGKILL if `at_once`, else in its own order. Returns when it has ended.
-[[nodiscard]] error end_sql_server(const process& x, bool at_once);
+[[nodiscard]] error end_server(const process& x, bool at_once);
 
 /// Returns when it answers. Does nothing if it is running.
-[[nodiscard]] error start_sql_server(const process& x);
+[[nodiscard]] error start_server(const process& x);
 
 /// For an end and a start that somebody else has caused.
-[[nodiscard]] error await_sql_end(const sql::process& x, int process);
-[[nodiscard]] error await_sql_server(const sql::process& x);
+[[nodiscard]] error await_exit(const sql::process& x, int process);
+[[nodiscard]] error await_server(const sql::process& x);
 
 /// Also makes a certificate, unless the operator has decided about TLS.
-[[nodiscard]] error write_sql_options(const process& x, sql::options options);
+[[nodiscard]] error write_options(const process& x, sql::options options);
 
 /// After a start with these options. Its command line or a later file can contradict them.
-[[nodiscard]] error check_sql_options(const member& on, std::uint32_t domain);
+[[nodiscard]] error check_options(const member& on, std::uint32_t domain);
 
 } // namespace troupe::sql

@@ -75,23 +75,23 @@ backup_command(const process& x, const std::vector<std::string>& arguments) {
 
 error restart_with(const member& on, std::uint32_t domain, bool cuts_log, bool at_once) {
   const auto& x = on.process;
-  if (auto why = write_sql_options(x, {on.id, domain, x.binlog, cuts_log}))
+  if (auto why = write_options(x, {on.id, domain, x.binlog, cuts_log}))
     return why;
-  if (auto why = end_sql_server(x, at_once))
+  if (auto why = end_server(x, at_once))
     return why;
-  return start_sql_server(x);
+  return start_server(x);
 }
 
 error install(const member& on, std::uint32_t domain, const sql::owner& owner) {
   if (auto why = restart_with(on, domain, false, false))
     return why;
-  if (auto why = check_sql_options(on, domain))
+  if (auto why = check_options(on, domain))
     return why;
-  const auto account = sql_text(owner.user) + "@'%'";
+  const auto account = quote_text(owner.user) + "@'%'";
   return execute_locally(
     on.process, "SET sql_log_bin = 0, sql_mode = ''; CREATE USER IF NOT EXISTS " + account
                   + "; ALTER USER " + account + " IDENTIFIED BY "
-                  + sql_text(owner.password) + "; GRANT ALL ON *.* TO " + account
+                  + quote_text(owner.password) + "; GRANT ALL ON *.* TO " + account
                   + " WITH GRANT OPTION;" + create_tables());
 }
 
@@ -127,8 +127,8 @@ private:
 
 /// What a slave has received and not applied.
 expected<std::optional<sql_relay_part>> unapplied_by(const process& x) {
-  const auto logged = ask_sql_server(x, "SELECT @@global.gtid_binlog_pos");
-  const auto replicated = ask_sql_server(x, "SELECT @@global.gtid_slave_pos");
+  const auto logged = query_locally(x, "SELECT @@global.gtid_binlog_pos");
+  const auto replicated = query_locally(x, "SELECT @@global.gtid_slave_pos");
   if (!logged || !replicated)
     return logged ? replicated.error() : logged.error();
   auto applied = position{*logged};
@@ -157,10 +157,10 @@ error replay(const member& on, std::uint32_t domain) {
     return {};
   const auto& [begin, end, last] = **part;
   const auto place = [](const relay_place& at) {
-    return "RELAY_LOG_FILE = " + sql_text(at.file)
+    return "RELAY_LOG_FILE = " + quote_text(at.file)
            + ", RELAY_LOG_POS = " + std::to_string(at.offset);
   };
-  const auto begun = ask_sql_server(
+  const auto begun = query_locally(
     x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(replay_id)
          + "; CHANGE MASTER TO MASTER_USE_GTID = no, " + place(begin)
          + "; START SLAVE SQL_THREAD UNTIL " + place(end) + ";");
@@ -168,10 +168,10 @@ error replay(const member& on, std::uint32_t domain) {
     return begun.error();
   const auto wait = "SELECT COUNT(*) FROM information_schema.processlist "
                     "WHERE command = 'Slave_SQL'; SELECT MASTER_GTID_WAIT("
-                    + sql_text(to_string(last)) + ", 1);";
+                    + quote_text(to_string(last)) + ", 1);";
   auto progress = expected<std::string>{std::string{}};
   do
-    progress = ask_sql_server(x, wait);
+    progress = query_locally(x, wait);
   while (progress && *progress == "1\n-1\n");
   if (!progress)
     return progress.error();
@@ -218,17 +218,17 @@ constexpr auto mysql_work_deadline = std::chrono::hours{24};
 /// The next start uses the options of troupe.
 error configure_mysql(const member& on, std::uint32_t domain) {
   const auto& x = on.process;
-  if (auto why = write_sql_options(x, {on.id, domain, x.binlog}))
+  if (auto why = write_options(x, {on.id, domain, x.binlog}))
     return why;
-  if (auto why = start_sql_server(x))
+  if (auto why = start_server(x))
     return why;
-  const auto resets = ask_sql_server(x, mysql_persisted_query());
+  const auto resets = query_locally(x, mysql_persisted_query());
   return resets ? execute_locally(x, *resets) : resets.error();
 }
 
 error restart_mysql(const process& x) {
-  auto why = end_sql_server(x, false);
-  return why ? why : start_sql_server(x);
+  auto why = end_server(x, false);
+  return why ? why : start_server(x);
 }
 
 /// Waits while the server applies its relay log. MySQL 8.0 then stops with an error if a
@@ -237,7 +237,7 @@ error await_relay_log(const process& x) {
   const auto query = mysql_queries().slave;
   auto was_idle = false;
   for (auto left = std::chrono::seconds{mysql_work_deadline}.count(); left > 0; --left) {
-    const auto row = ask_sql_row(x, query);
+    const auto row = query_local_row(x, query);
     if (!row)
       return row.error();
     const auto received = position{value_of(*row, "Retrieved_Gtid_Set")};
@@ -252,7 +252,7 @@ error await_relay_log(const process& x) {
     if (
       auto why = execute_locally(
         x, fmt::format(
-             "DO WAIT_FOR_EXECUTED_GTID_SET({}, 1)", sql_text(to_string(received)))))
+             "DO WAIT_FOR_EXECUTED_GTID_SET({}, 1)", quote_text(to_string(received)))))
       return why;
   }
   return fail(
@@ -262,24 +262,24 @@ error await_relay_log(const process& x) {
 /// Returns when the server runs with the data of `from`.
 error fetch_clone(const sql::process& x, const member& from, const sql::owner& owner) {
   const auto process = process_id(x);
-  const auto done = ask_sql_server(
+  const auto done = query_locally(
     x,
     fmt::format(
       "SET sql_mode = ''; STOP REPLICA; SET GLOBAL read_only = 1; "
       "SET GLOBAL super_read_only = 0; SET GLOBAL clone_valid_donor_list = {};\n"
       "CLONE INSTANCE FROM {}@{}:{} IDENTIFIED BY {};",
-      sql_text(fmt::format("{}:{}", from.address.host, from.address.port)),
-      sql_text(owner.user), sql_text(from.address.host), from.address.port,
-      sql_text(owner.password)),
+      quote_text(fmt::format("{}:{}", from.address.host, from.address.port)),
+      quote_text(owner.user), quote_text(from.address.host), from.address.port,
+      quote_text(owner.password)),
     mysql_work_deadline);
   // The copy is complete, and the server ends, but no systemd or mysqld_safe restarts it.
   const auto needs_start
     = !done && has_substring(sentence_of(done.error()), "ERROR 3707 ");
   if (!done && !needs_start)
     return fail(ec::system, "CLONE: " + sentence_of(done.error()));
-  if (auto why = await_sql_end(x, process))
+  if (auto why = await_exit(x, process))
     return why;
-  return needs_start ? start_sql_server(x) : await_sql_server(x);
+  return needs_start ? start_server(x) : await_server(x);
 }
 
 } // namespace
@@ -294,7 +294,7 @@ error do_sql_job(
                       : sql::install(on, domain, owner);
     case start:
       if (is_running(on.process) || has_crashed(on.process))
-        return start_sql_server(on.process);
+        return start_server(on.process);
       return fail(
         ec::wrong_state,
         "somebody has stopped it; start it, or remove it from the group");
@@ -309,7 +309,7 @@ error do_sql_job(
       return is_mysql ? replay_mysql(on, domain) : sql::replay(on, domain);
     case cut_log:
     case keep_log:
-      return write_sql_options(
+      return write_options(
         on.process, {on.id, domain, on.process.binlog, what == cut_log});
     case copy:
       break;
@@ -421,7 +421,7 @@ error copy_target::finish(std::uint32_t domain) {
   if (auto why = run("--prepare"))
     return why;
   const auto position = position_in(folder);
-  if (auto why = end_sql_server(x, true))
+  if (auto why = end_server(x, true))
     return why;
   auto ignored = std::error_code{};
   for (const auto& entry : fs::directory_iterator{folder_of(x), ignored})
@@ -431,18 +431,18 @@ error copy_target::finish(std::uint32_t domain) {
   fs::remove_all(folder, ignored);
   if (auto why = give_to(folder_of(x), x))
     return why;
-  if (auto why = write_sql_options(x, {to_.id, domain, x.binlog, false}))
+  if (auto why = write_options(x, {to_.id, domain, x.binlog, false}))
     return why;
-  if (auto why = start_sql_server(x))
+  if (auto why = start_server(x))
     return why;
-  if (auto why = check_sql_options(to_, domain))
+  if (auto why = check_options(to_, domain))
     return why;
   // As a master, it would not check the position of slaves in domains that its binlog lacks.
   return execute_locally(
     x,
     fmt::format(
       "RESET MASTER; SET GLOBAL gtid_binlog_state = {0}; SET GLOBAL gtid_slave_pos = {0};",
-      sql_text(position)));
+      quote_text(position)));
 }
 
 // A supervisor of 0.3 opens the server as soon as it can log in. So the account is unlocked
@@ -452,7 +452,7 @@ error install_mysql(const member& on, std::uint32_t domain, const sql::owner& ow
     return why;
   if (auto why = restart_mysql(on.process))
     return why;
-  if (auto why = check_sql_options(on, domain))
+  if (auto why = check_options(on, domain))
     return why;
   return execute_locally(
     on.process,
@@ -460,7 +460,7 @@ error install_mysql(const member& on, std::uint32_t domain, const sql::owner& ow
       "SET sql_log_bin = 0, sql_mode = ''; SET GLOBAL super_read_only = 0; {0} "
       "CREATE USER IF NOT EXISTS {1}@'%' {2} ACCOUNT LOCK; "
       "GRANT ALL ON *.* TO {1}@'%' WITH GRANT OPTION; ALTER USER {1}@'%' {2} ACCOUNT UNLOCK;",
-      create_tables(), sql_text(owner.user), mysql_identified_by(owner.password)));
+      create_tables(), quote_text(owner.user), mysql_identified_by(owner.password)));
 }
 
 error replay_mysql(const member& on, std::uint32_t domain) {
@@ -479,7 +479,7 @@ error replay_mysql(const member& on, std::uint32_t domain) {
 }
 
 error check_mysql_donor(const process& x) {
-  const auto found = ask_sql_server(x, mysql_uncopyable_query);
+  const auto found = query_locally(x, mysql_uncopyable_query);
   if (!found)
     return found.error();
   const auto tables = found->substr(0, found->find('\n'));
@@ -492,7 +492,7 @@ error clone_mysql(
   if (auto why = configure_mysql(on, domain))
     return why;
   // A new server lacks the plugins.
-  if (!ask_sql_server(x, "DO @@clone_valid_donor_list, @@rpl_semi_sync_source_enabled"))
+  if (!query_locally(x, "DO @@clone_valid_donor_list, @@rpl_semi_sync_source_enabled"))
     if (auto why = restart_mysql(x))
       return why;
   // It starts with a new server_uuid. With the former one, it would use the GTIDs of the
@@ -505,7 +505,7 @@ error clone_mysql(
       fmt::format("cannot delete auto.cnf in {}: {}", x.data, failure.message()));
   if (auto why = fetch_clone(x, from, owner))
     return why;
-  if (auto why = check_sql_options(on, domain))
+  if (auto why = check_options(on, domain))
     return why;
   return execute_locally(x, "RESET REPLICA ALL"); // The copy has the channels of `from`.
 }

@@ -4,20 +4,20 @@
 
 namespace troupe::sql {
 
-std::string_view to_string(sql_task x) {
+std::string_view to_string(member_task x) {
   switch (x) {
-    case sql_task::none:
+    case member_task::none:
       return "none";
-    case sql_task::install:
+    case member_task::install:
       return "install";
-    case sql_task::restart:
+    case member_task::restart:
       return "restart";
-    case sql_task::copy:
+    case member_task::copy:
       return "copy";
-    case sql_task::ask_copy:
-    case sql_task::ask_restart:
+    case member_task::ask_copy:
+    case member_task::ask_restart:
       return "waits for an operator";
-    case sql_task::leave:
+    case member_task::leave:
       return "leaves";
   }
   return "?";
@@ -29,17 +29,17 @@ std::string with_rejoin_advice(std::string_view why) {
            "master lacks, so save those first";
 }
 
-const member* record::find(sql_server_id id) const {
+const member* record::find(member_id id) const {
   const auto found = std::ranges::find(members, id, &member::id);
   return found == members.end() ? nullptr : &*found;
 }
 
-member* record::find(sql_server_id id) {
+member* record::find(member_id id) {
   const auto found = std::ranges::find(members, id, &member::id);
   return found == members.end() ? nullptr : &*found;
 }
 
-std::string record::name_of(sql_server_id id) const {
+std::string record::name_of(member_id id) const {
   const auto* x = find(id);
   return x != nullptr ? to_string(x->address) : std::to_string(id);
 }

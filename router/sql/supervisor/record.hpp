@@ -17,11 +17,11 @@
 namespace troupe::sql {
 
 /// The number of a server in its group. 0: no server.
-using sql_server_id = std::uint32_t;
-using server_ids = std::set<sql_server_id>;
+using member_id = std::uint32_t;
+using server_ids = std::set<member_id>;
 
 /// What has to be done before a server can be used. The numbers are stored.
-enum class sql_task : std::uint8_t {
+enum class member_task : std::uint8_t {
   none = 0,
   install = 1,     ///< It has never been in the group.
   restart = 2,     ///< It was the master, and may have writes that nobody else has.
@@ -31,7 +31,7 @@ enum class sql_task : std::uint8_t {
   leave = 6,       ///< It leaves the group.
 };
 
-[[nodiscard]] std::string_view to_string(sql_task x);
+[[nodiscard]] std::string_view to_string(member_task x);
 
 /// Why a server waits, and what `sql rejoin` would cost.
 [[nodiscard]] std::string with_rejoin_advice(std::string_view why);
@@ -54,11 +54,11 @@ struct process {
 };
 
 struct member {
-  sql_server_id id = 0;
+  member_id id = 0;
   actors::address address{};  ///< Where others reach it.
   std::string node{};         ///< The node on the same machine, which looks after it.
   std::uint16_t own_port = 0; ///< Where it listens on that machine.
-  sql_task task = sql_task::none;
+  member_task task = member_task::none;
   std::string why{}; ///< Of the task, for people.
   sql::process process{};
   /// Of a MySQL group. Writes that only it has were never acknowledged, so a copy may
@@ -72,7 +72,7 @@ struct record {
 
   std::uint64_t epoch = 0; ///< Increases with each switch of the master.
   state what = state::serving;
-  sql_server_id master = 0; ///< 0: none has been chosen yet.
+  member_id master = 0; ///< 0: none has been chosen yet.
   std::vector<member> members{};
   std::string failure{}; ///< For people, if `lost`.
 
@@ -82,8 +82,8 @@ struct record {
 
   std::string supervisor{};  ///< Who makes the decisions.
   std::uint64_t term = 0;    ///< Increases with each new supervisor.
-  sql_server_id wanted = 0;  ///< The next master, if an operator has chosen it.
-  sql_server_id former = 0;  ///< The master before the switch.
+  member_id wanted = 0;      ///< The next master, if an operator has chosen it.
+  member_id former = 0;      ///< The master before the switch.
   bool is_alone = false;     ///< The master does not wait for slaves.
   position newest{};         ///< Of the acknowledged transactions that were seen.
   bool checks_hosts = false; ///< The default of `sql.check_hosts`.
@@ -95,11 +95,11 @@ struct record {
 
   bool operator==(const record&) const = default;
 
-  [[nodiscard]] const member* find(sql_server_id id) const;
-  [[nodiscard]] member* find(sql_server_id id);
+  [[nodiscard]] const member* find(member_id id) const;
+  [[nodiscard]] member* find(member_id id);
 
   /// Returns the address of a server, or its number if it is no member.
-  [[nodiscard]] std::string name_of(sql_server_id id) const;
+  [[nodiscard]] std::string name_of(member_id id) const;
 };
 
 } // namespace troupe::sql

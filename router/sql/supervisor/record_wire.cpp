@@ -7,10 +7,10 @@
 
 namespace troupe::sql {
 
-using sql::v1::GroupMember;
-using sql::v1::GroupRecord;
+using v1::GroupMember;
+using v1::GroupRecord;
 
-void to_wire(const process& x, sql::v1::ServerProcess& out) {
+void to_wire(const process& x, v1::ServerProcess& out) {
   out.mutable_command()->Assign(x.command.begin(), x.command.end());
   out.set_folder(x.folder);
   out.set_user(x.user);
@@ -24,7 +24,7 @@ void to_wire(const process& x, sql::v1::ServerProcess& out) {
   out.set_options(x.options);
 }
 
-process from_wire(const sql::v1::ServerProcess& x) {
+process from_wire(const v1::ServerProcess& x) {
   return {
     {x.command().begin(), x.command().end()},
     x.folder(),
@@ -57,7 +57,7 @@ member from_wire(const GroupMember& x) {
     {x.host(), static_cast<std::uint16_t>(x.port())},
     x.node(),
     static_cast<std::uint16_t>(x.own_port()),
-    static_cast<sql_task>(x.task()),
+    static_cast<member_task>(x.task()),
     x.why(),
     from_wire(x.process()),
     x.was_master()};
@@ -90,7 +90,7 @@ std::string encode(const record& x) {
   return out.SerializeAsString();
 }
 
-expected<record> decode_sql_record(std::string_view bytes) {
+expected<record> decode_record(std::string_view bytes) {
   const auto roles = read_sql_roles(bytes);
   if (!roles)
     return roles.error();

@@ -17,13 +17,13 @@ namespace troupe::sql {
 [[nodiscard]] std::string encode(const record& x);
 
 /// Fails with ec::malformed.
-[[nodiscard]] expected<record> decode_sql_record(std::string_view bytes);
+[[nodiscard]] expected<record> decode_record(std::string_view bytes);
 
-void to_wire(const member& x, sql::v1::GroupMember& out);
-[[nodiscard]] member from_wire(const sql::v1::GroupMember& x);
+void to_wire(const member& x, v1::GroupMember& out);
+[[nodiscard]] member from_wire(const v1::GroupMember& x);
 
-void to_wire(const process& x, sql::v1::ServerProcess& out);
-[[nodiscard]] process from_wire(const sql::v1::ServerProcess& x);
+void to_wire(const process& x, v1::ServerProcess& out);
+[[nodiscard]] process from_wire(const v1::ServerProcess& x);
 
 /// Is added to the number of a job on a MySQL server. A node of a release would give the
 /// server the options of MariaDB, but refuses unknown jobs.

@@ -26,7 +26,7 @@ error switch_to(const observed_group& in, const group_change& x, record& next) {
   auto chosen = x.server;
   if (chosen == 0) {
     const auto best = std::ranges::find_if(
-      next.holders, [&](sql_server_id id) { return in.is_confirming(next, id); });
+      next.holders, [&](member_id id) { return in.is_confirming(next, id); });
     chosen = best == next.holders.end() ? 0 : *best;
   }
   if (chosen == 0 || !in.is_confirming(next, chosen))
@@ -35,7 +35,7 @@ error switch_to(const observed_group& in, const group_change& x, record& next) {
         ? "no slave is ready to become the master; see 'sql status'"
         : next.name_of(chosen) + " is not ready to become the master; see 'sql status'");
   next.wanted = chosen;
-  begin_switch(in, next, sql_task::none);
+  begin_switch(in, next, member_task::none);
   return {};
 }
 
@@ -71,7 +71,7 @@ error accept_loss(const observed_group& in, const group_change& x, record& next)
     return {};
   }
   if (const auto task = next.find(x.server)->task;
-      in.is_mysql() && (task == sql_task::copy || task == sql_task::leave))
+      in.is_mysql() && (task == member_task::copy || task == member_task::leave))
     return refuse(next.name_of(x.server) + " may have only a part of its copy");
   auto present = server_ids{x.server};
   for (const auto id : next.holders) {
@@ -84,7 +84,7 @@ error accept_loss(const observed_group& in, const group_change& x, record& next)
   if (next.former == 0)
     begin_switch(in, next, task_of_lost_master(in, next));
   else if (const auto lost = std::exchange(next.master, 0); lost != 0) {
-    next.find(lost)->task = sql_task::restart;
+    next.find(lost)->task = member_task::restart;
     ++next.epoch;
     next.former = lost;
   }
@@ -137,16 +137,16 @@ error apply_change(const observed_group& in, const group_change& x, record& next
       next.former != 0 ? "the group is choosing a master; try again later"
                        : name + " is the master; use 'sql switchover' first");
   if (x.what == remove) {
-    member->task = sql_task::leave;
+    member->task = member_task::leave;
     return {};
   }
-  if (member->task == sql_task::none && in.is_attached(next, member->id))
+  if (member->task == member_task::none && in.is_attached(next, member->id))
     return refuse(name + " follows the master already");
-  member->was_master = member->was_master && member->task == sql_task::ask_restart;
-  if (member->task == sql_task::ask_restart)
-    member->task = sql_task::restart;
-  else if (member->task == sql_task::ask_copy)
-    member->task = sql_task::copy;
+  member->was_master = member->was_master && member->task == member_task::ask_restart;
+  if (member->task == member_task::ask_restart)
+    member->task = member_task::restart;
+  else if (member->task == member_task::ask_copy)
+    member->task = member_task::copy;
   else
     return refuse(name + " rejoins by itself; see 'sql status'");
   member->why.clear();

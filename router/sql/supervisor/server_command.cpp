@@ -4,7 +4,7 @@
 
 namespace troupe::sql {
 
-std::string_view to_string(order_kind x) {
+std::string_view to_string(command_kind x) {
   constexpr auto names = std::to_array<std::string_view>(
     {"check", "seal", "open", "close", "admit", "follow", "confirm", "wait for slaves",
      "go alone", "dismiss", "acknowledge", "stop events", "adopt", "take domain",

@@ -47,7 +47,7 @@ struct member_info {
   std::uint64_t waiting_commits = 0; ///< For a slave's confirmation.
   std::uint64_t confirmed_commits = 0; ///< Increases when such a wait ends.
   bool runs_events = false;
-  sql_globals globals{};
+  global_values globals{};
   std::uint32_t domain = 0; ///< `gtid_domain_id`
   bool conforms = true;     ///< It has the settings that `conform` makes.
   sql_wrong_settings wrong_settings{};
@@ -57,8 +57,8 @@ struct member_info {
   bool has_given_up = false; ///< In spite of `waits_for_slaves`, as after a time-out.
 };
 
-enum class order_kind : std::uint8_t {
-  check, ///< Tell the facts.
+enum class command_kind : std::uint8_t {
+  check, ///< Tell the state.
   seal,  ///< Receive nothing more, but apply what has been received.
   open,  ///< Become the master: follow nobody, wait for slaves, accept writes.
   close, ///< Accept no writes, and run no events.
@@ -77,20 +77,20 @@ enum class order_kind : std::uint8_t {
   conform, ///< Undo changes of settings on which supervision and moves depend.
 };
 
-[[nodiscard]] std::string_view to_string(order_kind x);
+[[nodiscard]] std::string_view to_string(command_kind x);
 
 /// Sent to a server through the connection that the supervisor has to it.
 struct server_command {
-  sql_server_id to = 0;
-  order_kind what = order_kind::check;
-  server_ids slaves{};      ///< For `open` and `admit`.
-  sql_server_id master = 0; ///< For `follow`.
-  bool flag = false; ///< `follow`: confirm what is received. `open`: wait for slaves.
+  member_id to = 0;
+  command_kind what = command_kind::check;
+  server_ids slaves{};  ///< For `open` and `admit`.
+  member_id master = 0; ///< For `follow`.
+  bool flag = false;    ///< `follow`: confirm what is received. `open`: wait for slaves.
   /// For `close` and `follow`: it was the master, so end the connections of its clients.
   /// `read_only` does not stop administrators, and `follow` answers commits that wait.
   bool ends_clients = false;
   binlog_place up_to{};                ///< For `acknowledge`.
-  sql_globals globals{};               ///< For `adopt`.
+  global_values globals{};             ///< For `adopt`.
   sql_wrong_settings wrong_settings{}; ///< `open` and `conform` correct what they can.
   bool operator==(const server_command&) const = default;
 };
@@ -111,9 +111,9 @@ enum class sql_job_kind : std::uint8_t {
 
 /// Done by the node on the server's machine.
 struct job {
-  sql_server_id to = 0;
+  member_id to = 0;
   sql_job_kind what = sql_job_kind::start;
-  sql_server_id from = 0; ///< For `copy`.
+  member_id from = 0; ///< For `copy`.
   bool operator==(const job&) const = default;
 };
 

@@ -21,7 +21,7 @@ namespace troupe::sql {
 
 namespace {
 
-using namespace sql::v1;
+using namespace v1;
 using parts::tone;
 using receiver = parts::receiver<parts::shown>;
 
@@ -119,7 +119,7 @@ void add_group(const GroupView& group, std::vector<ServerRow>& rows) {
 /// Adds a row for each job that has stopped.
 void show_with_jobs(
   const parts::rpc_context& in, std::vector<ServerRow> rows, const receiver& to) {
-  ask_stopped_sql_jobs(
+  ask_stopped_jobs(
     in, [to, rows = std::move(rows)](const std::vector<std::string>& texts) mutable {
       for (const auto& text : texts) {
         rows.emplace_back().set_state("job stopped");
@@ -162,11 +162,11 @@ error run_status(
 expected<FoundGroup> ask_init(const parts::invocation& x) {
   if (x.arguments.size() < 3)
     return fail(ec::invalid_argument, "use 'sql init GROUP NODE:PORT...'");
-  auto question = FoundGroup{};
-  question.set_group(x.arguments[1]);
-  question.mutable_servers()->Assign(x.arguments.begin() + 2, x.arguments.end());
-  question.set_overwrite(x.has_flag(overwrite_flag));
-  return question;
+  auto query = FoundGroup{};
+  query.set_group(x.arguments[1]);
+  query.mutable_servers()->Assign(x.arguments.begin() + 2, x.arguments.end());
+  query.set_overwrite(x.has_flag(overwrite_flag));
+  return query;
 }
 
 parts::shown view_init(const FoundGroup::Reply&, const parts::invocation&) {
@@ -184,14 +184,14 @@ expected<ChangeGroup> ask_change(const parts::invocation& x) {
     return fail(
       ec::invalid_argument, "use 'sql " + x.arguments.front() + " GROUP "
                               + (may_choose ? "[SERVER]'" : "SERVER'"));
-  auto question = ChangeGroup{};
-  question.set_group(x.arguments[1]);
-  question.set_action(Action);
+  auto query = ChangeGroup{};
+  query.set_group(x.arguments[1]);
+  query.set_action(Action);
   if (count == 3)
-    question.set_server(x.arguments[2]);
-  question.set_accept_loss(x.has_flag(accept_loss_flag));
-  question.set_overwrite(x.has_flag(overwrite_flag));
-  return question;
+    query.set_server(x.arguments[2]);
+  query.set_accept_loss(x.has_flag(accept_loss_flag));
+  query.set_overwrite(x.has_flag(overwrite_flag));
+  return query;
 }
 
 // -- the command

@@ -22,7 +22,8 @@ constexpr auto stop_scheduler
   = "IF @@global.event_scheduler = 'ON' THEN SET GLOBAL event_scheduler = OFF; END IF";
 
 /// Not in the binlog: it is about connections to this server only.
-void admit_slaves(const server_command& x, const order_context& in, sql_script& out) {
+void admit_slaves(
+  const server_command& x, const command_context& in, command_script& out) {
   out.statements.emplace_back("SET SESSION sql_log_bin = 0");
   for (const auto& member : in.group->members) {
     if (member.id == x.to)
@@ -32,7 +33,7 @@ void admit_slaves(const server_command& x, const order_context& in, sql_script& 
     // Creates it if it is missing.
     out.statements.push_back(
       "GRANT REPLICATION SLAVE ON *.* TO " + account + " IDENTIFIED BY "
-      + sql_text(in.password));
+      + quote_text(in.password));
     out.statements.push_back(
       "ALTER USER " + account + " ACCOUNT " + (is_admitted ? "UNLOCK" : "LOCK"));
     if (!is_admitted)
@@ -49,7 +50,8 @@ constexpr auto take_position
     "CONCAT(@@global.gtid_slave_pos, ',', @@global.gtid_binlog_pos), "
     R"('(?<![^,])([0-9]+)-[0-9]+-[0-9]+,(?=(.*,)?\\1-)', '')))";
 
-void follow_master(const server_command& x, const order_context& in, sql_script& out) {
+void follow_master(
+  const server_command& x, const command_context& in, command_script& out) {
   const auto& master = in.group->find(x.master)->address;
   out.statements = {
     "STOP SLAVE",
@@ -59,17 +61,18 @@ void follow_master(const server_command& x, const order_context& in, sql_script&
     std::string{"SET GLOBAL rpl_semi_sync_slave_enabled = "} + (x.flag ? "1" : "0"),
     sync_received(x.flag),
     take_position,
-    "CHANGE MASTER TO MASTER_HOST = " + sql_text(master.host) + ", MASTER_PORT = "
+    "CHANGE MASTER TO MASTER_HOST = " + quote_text(master.host) + ", MASTER_PORT = "
       + std::to_string(master.port) + ", MASTER_USER = " + replication_user(in, x.to)
-      + ", MASTER_PASSWORD = " + sql_text(in.password)
+      + ", MASTER_PASSWORD = " + quote_text(in.password)
       + ", MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1"
       + (in.uses_tls ? ", MASTER_SSL = 1" : ""),
     "START SLAVE"};
   if (x.ends_clients) // After `read_only`, and before commits stop waiting.
-    out.statements.insert(out.statements.begin() + 2, sql_end_clients());
+    out.statements.insert(out.statements.begin() + 2, end_clients_script());
 }
 
-void open_server(const server_command& x, const order_context& in, sql_script& out) {
+void open_server(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   // mariadb-backup writes this position into a copy until the master has a transaction of
   // its own. After a replay or a restart, it can be too old.
@@ -88,7 +91,8 @@ void open_server(const server_command& x, const order_context& in, sql_script& o
 }
 
 /// The events stop after `read_only`, because that can fail and the server stay the master.
-void close_server(const server_command& x, const order_context& in, sql_script& out) {
+void close_server(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   all.push_back(limit_lock_waits(in));
   if (x.ends_clients)
@@ -96,7 +100,7 @@ void close_server(const server_command& x, const order_context& in, sql_script& 
   all.emplace_back("SET GLOBAL read_only = 1");
   all.emplace_back(stop_scheduler);
   if (x.ends_clients)
-    all.push_back(sql_end_clients());
+    all.push_back(end_clients_script());
 }
 
 /// The errors of MariaDB with these numbers stop replication for good.
@@ -117,9 +121,9 @@ void read_obstacle(const sql_row& slave, member_info& out) {
     out.obstacle = sql::obstacle::broken;
 }
 
-sql_script mariadb_script_of(const server_command& x, const order_context& in) {
-  using enum order_kind;
-  auto result = sql_script{};
+command_script mariadb_script_of(const server_command& x, const command_context& in) {
+  using enum command_kind;
+  auto result = command_script{};
   auto& all = result.statements;
   switch (x.what) {
     case check:
@@ -171,7 +175,7 @@ sql_script mariadb_script_of(const server_command& x, const order_context& in) {
         fmt::format(
           "SET GLOBAL gtid_domain_id = {0}, SESSION gtid_domain_id = {0}",
           in.group->domain),
-        sql_end_clients()};
+        end_clients_script()};
       break;
     case conform:
       correct_settings(x, result);
@@ -215,7 +219,7 @@ member_info read_mariadb_info(const sql_row& variables, const sql_row& slave) {
 
 } // namespace
 
-std::string sql_text(std::string_view x) {
+std::string quote_text(std::string_view x) {
   auto result = std::string{"'"};
   for (const auto character : x) {
     if (character == '\'' || character == '\\')
@@ -225,7 +229,7 @@ std::string sql_text(std::string_view x) {
   return result + "'";
 }
 
-sql_script script_of(const server_command& x, const order_context& in) {
+command_script script_of(const server_command& x, const command_context& in) {
   return in.group->dialect == sql_dialect::mysql ? mysql_script_of(x, in)
                                                  : mariadb_script_of(x, in);
 }
@@ -235,7 +239,7 @@ queries queries_of(sql_dialect x) {
     return mysql_queries();
   return {
     std::string{session_settings}, mariadb_variables_query(), "SHOW SLAVE STATUS",
-    sql_heartbeat()};
+    heartbeat_script()};
 }
 
 member_info read_info(
@@ -250,11 +254,11 @@ member_info read_info(
 
 // -- common to MariaDB and MySQL
 
-std::string replication_user(const order_context& in, sql_server_id id) {
-  return sql_text(fmt::format("{}_{}", in.user, id));
+std::string replication_user(const command_context& in, member_id id) {
+  return quote_text(fmt::format("{}_{}", in.user, id));
 }
 
-std::string count_refused(const server_command& x, const order_context& in) {
+std::string count_refused(const server_command& x, const command_context& in) {
   auto refused = std::vector<std::string>{};
   for (const auto& member : in.group->members)
     if (member.id != x.to && !x.slaves.contains(member.id))
@@ -270,12 +274,12 @@ std::string sync_received(bool at_once) {
   return fmt::format("SET GLOBAL sync_relay_log = {}", at_once ? 1 : 10'000);
 }
 
-std::string take_new_id(const server_command& x, const order_context& in) {
+std::string take_new_id(const server_command& x, const command_context& in) {
   return fmt::format(
     "SET GLOBAL server_id = {}", server_id_of(in.group->domain, x.to, in.group->epoch));
 }
 
-std::string limit_lock_waits(const order_context& in) {
+std::string limit_lock_waits(const command_context& in) {
   using std::chrono::seconds;
   const auto timeout
     = std::clamp(std::chrono::ceil<seconds>(in.timeout), seconds{1}, seconds{3});
@@ -293,8 +297,8 @@ std::string binlog_request(const binlog_place& place) {
   return result + std::string{1, 0, 0, 0, 0, 0} + place.file;
 }
 
-void correct_settings(const server_command& x, sql_script& out) {
-  auto values = sql_globals{};
+void correct_settings(const server_command& x, command_script& out) {
+  auto values = global_values{};
   for (const auto& each : x.wrong_settings)
     if (each.wanted.remedy == sql::remedy::set)
       values.emplace(each.wanted.name, each.wanted.value);

@@ -1,4 +1,4 @@
-/// The SQL behind a supervisor's orders, and what servers answer.
+/// The SQL behind a supervisor's commands, and what servers answer.
 /// `statements.cpp` has that of MariaDB 10.11, and `mysql_statements.cpp` that of MySQL.
 #pragma once
 
@@ -13,12 +13,12 @@
 
 namespace troupe::sql {
 
-/// The lock that a supervisor's connection has on a server. Only its owner sends orders.
+/// The lock that a supervisor's connection has on a server. Only its owner sends commands.
 /// A server releases it when the connection has ended, and with it its last statement.
 inline constexpr auto control_lock = std::string_view{"troupe.control"};
 
 /// What the statements need besides the order.
-struct order_context {
+struct command_context {
   const record* group = nullptr;
   std::string user;      ///< Accounts for replication are called `<user>_<server_id>`.
   std::string password;  ///< Of all these accounts.
@@ -27,9 +27,9 @@ struct order_context {
 };
 
 /// Stands before a statement whose failure does not end its script. KILL needs none.
-inline constexpr auto sql_may_fail = std::string_view{"/* may fail */ "};
+inline constexpr auto may_fail_mark = std::string_view{"/* may fail */ "};
 
-struct sql_script {
+struct command_script {
   /// MySQL has no loops outside of stored programs. So the rows of a SELECT are further
   /// statements, in the column `statement`. They are executed next, and may fail.
   std::vector<std::string> statements{};
@@ -42,9 +42,10 @@ struct sql_script {
 };
 
 /// @pre `x` is no `check`.
-[[nodiscard]] sql_script script_of(const server_command& x, const order_context& in);
+[[nodiscard]] command_script
+script_of(const server_command& x, const command_context& in);
 
-/// What a supervisor sends besides orders.
+/// What a supervisor sends besides commands.
 struct queries {
   std::string settings;  ///< Makes a session independent of the global settings.
   std::string variables; ///< Of a check. Its first row goes to `read_info`.
@@ -61,7 +62,7 @@ struct queries {
   const sql_row& binlog = {});
 
 /// Quotes a text.
-[[nodiscard]] std::string sql_text(std::string_view x);
+[[nodiscard]] std::string quote_text(std::string_view x);
 
 // -- what the statements for MariaDB and for MySQL have in common
 
@@ -70,11 +71,12 @@ struct queries {
 inline constexpr auto replay_id = std::uint32_t{4'294'967'295};
 
 /// The quoted user with which the server `id` replicates.
-[[nodiscard]] std::string replication_user(const order_context& in, sql_server_id id);
+[[nodiscard]] std::string replication_user(const command_context& in, member_id id);
 
-/// The query for `sql_script::until_zero`: the connections of slaves that `x` does not admit.
+/// The query for `command_script::until_zero`: the connections of slaves that `x` does not admit.
 /// Empty if it admits all.
-[[nodiscard]] std::string count_refused(const server_command& x, const order_context& in);
+[[nodiscard]] std::string
+count_refused(const server_command& x, const command_context& in);
 
 /// Only a slave that confirms writes has to have them on its disk at once. Others could not
 /// catch up with a busy master.
@@ -83,17 +85,17 @@ inline constexpr auto replay_id = std::uint32_t{4'294'967'295};
 /// A server ignores transactions that have its own server_id. A former master may have lost
 /// some of its own, which it now gets back. So it has a new one whenever it follows.
 /// A master gets one too, because it shows the epoch.
-[[nodiscard]] std::string take_new_id(const server_command& x, const order_context& in);
+[[nodiscard]] std::string take_new_id(const server_command& x, const command_context& in);
 
 /// Limits the session's waits for locks.
-[[nodiscard]] std::string limit_lock_waits(const order_context& in);
+[[nodiscard]] std::string limit_lock_waits(const command_context& in);
 
 /// A semi-synchronous slave that asks for the binlog from a place on confirms all before
 /// that place. Returns the payload of this command.
 [[nodiscard]] std::string binlog_request(const binlog_place& place);
 
 /// Adds the statements that correct `x.wrong_settings`.
-void correct_settings(const server_command& x, sql_script& out);
+void correct_settings(const server_command& x, command_script& out);
 
 /// The columns that the queries of variables have for both servers, and their `FROM`.
 [[nodiscard]] std::string common_columns(sql_dialect x);

@@ -29,7 +29,7 @@ std::string create_tables() {
 }
 
 // The account of troupe may write on a read-only server, so the statement has to look.
-std::string sql_heartbeat() {
+std::string heartbeat_script() {
   return fmt::format(
     R"(BEGIN NOT ATOMIC
 IF @@global.read_only = 0 THEN
@@ -82,7 +82,7 @@ END)";
 
 // A commit that has begun goes on, and the slaves should get it. So the statement waits for
 // the end of the connections, but only for a second, because a rollback can take long.
-std::string sql_end_clients() {
+std::string end_clients_script() {
   return R"(BEGIN NOT ATOMIC
 DECLARE rounds INT DEFAULT 0;
 DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;

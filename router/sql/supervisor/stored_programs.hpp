@@ -36,7 +36,7 @@ inline constexpr auto own_tables = std::to_array<own_table>(
 
 /// Commits a write that is replicated, and lists the disabled events. Does nothing on a
 /// read-only server.
-[[nodiscard]] std::string sql_heartbeat();
+[[nodiscard]] std::string heartbeat_script();
 
 /// Only lists the disabled events, and ignores errors.
 [[nodiscard]] std::string list_events();
@@ -47,6 +47,6 @@ inline constexpr auto own_tables = std::to_array<own_table>(
 
 /// Ends all connections except the own one and those of replication. Their clients get no
 /// further answer.
-[[nodiscard]] std::string sql_end_clients();
+[[nodiscard]] std::string end_clients_script();
 
 } // namespace troupe::sql

@@ -22,7 +22,7 @@ constexpr auto requests_max = std::size_t{100};
 void finish_tasks(const observed_group& in, record& next) {
   for (auto& x : next.members)
     if (const auto* server = in.find(x.id); server && server->finished == x.task) {
-      x.task = sql_task::none;
+      x.task = member_task::none;
       x.why.clear();
     }
 }
@@ -118,31 +118,30 @@ supervisor::output supervisor::not_written(time_point now) {
 
 // -- servers and nodes
 
-supervisor::output supervisor::connected(sql_server_id id, time_point now) {
+supervisor::output supervisor::connected(member_id id, time_point now) {
   observed_.note_connected(id, now);
   return tick(now);
 }
 
 supervisor::output
-supervisor::lost(sql_server_id id, bool is_refused, std::string why, time_point now) {
+supervisor::lost(member_id id, bool is_refused, std::string why, time_point now) {
   observed_.note_lost(id, is_refused, std::move(why), now);
   return tick(now);
 }
 
-supervisor::output
-supervisor::checked(sql_server_id id, member_info info, time_point now) {
+supervisor::output supervisor::checked(member_id id, member_info info, time_point now) {
   observed_.note_check(id, std::move(info), now);
   return tick(now);
 }
 
 supervisor::output
-supervisor::ordered(sql_server_id id, const error& failure, time_point now) {
+supervisor::ordered(member_id id, const error& failure, time_point now) {
   observed_.note_command_end(id, failure, now);
   return tick(now);
 }
 
 supervisor::output
-supervisor::beaten(sql_server_id id, const error& failure, time_point now) {
+supervisor::heartbeat_ended(member_id id, const error& failure, time_point now) {
   observed_.note_heartbeat_end(id, failure);
   return tick(now);
 }
@@ -154,7 +153,7 @@ supervisor::finished(const sql::job& job, const error& failure, time_point now) 
 }
 
 supervisor::output supervisor::measured(
-  sql_server_id id, std::optional<std::uint64_t> free_bytes, time_point now) {
+  member_id id, std::optional<std::uint64_t> free_bytes, time_point now) {
   observed_.servers[id].disk_free_bytes = free_bytes;
   return tick(now);
 }
@@ -199,7 +198,7 @@ void supervisor::decide(output& out, time_point now) {
       for (const auto& x : observed_.record->members) {
         if (observed_.servers[x.id].finished != x.task)
           observed_.servers[x.id].finished.reset();
-        order_next(x, out, now);
+        command_next(x, out, now);
         job_next(x, out, now);
         if (auto& server = observed_.servers[x.id]; now >= server.disk_at) {
           server.disk_at = now + disk_interval;
@@ -269,24 +268,24 @@ void supervisor::put(output& out, sql::record next) {
   ++observed_.catalog_operations;
 }
 
-void supervisor::order_next(const member& x, output& out, time_point now) {
+void supervisor::command_next(const member& x, output& out, time_point now) {
   const auto found = observed_.servers.find(x.id);
   if (found == observed_.servers.end())
     return;
   auto& server = found->second;
   if (!server.is_controlled || server.busy)
     return;
-  auto order = now >= server.order_at ? order_for(observed_, x, now) : std::nullopt;
-  if (!order && now >= server.order_at && server.is_fresh && !observed_.pending)
-    server.failure.clear(); // An order that has failed is not needed any more.
-  if (!order && (!server.is_fresh || now >= server.check_at))
-    order = server_command{.to = x.id};
-  if (!order)
+  auto next = now >= server.command_at ? command_for(observed_, x, now) : std::nullopt;
+  if (!next && now >= server.command_at && server.is_fresh && !observed_.pending)
+    server.failure.clear(); // A command that has failed is not needed any more.
+  if (!next && (!server.is_fresh || now >= server.check_at))
+    next = server_command{.to = x.id};
+  if (!next)
     return;
-  if (order->what == order_kind::conform || order->what == order_kind::open)
-    order->wrong_settings = server.info->wrong_settings;
-  observed_.note_command_start(*order, now);
-  out.orders.push_back(std::move(*order));
+  if (next->what == command_kind::conform || next->what == command_kind::open)
+    next->wrong_settings = server.info->wrong_settings;
+  observed_.note_command_start(*next, now);
+  out.commands.push_back(std::move(*next));
 }
 
 void supervisor::job_next(const member& x, output& out, time_point now) {
@@ -296,8 +295,8 @@ void supervisor::job_next(const member& x, output& out, time_point now) {
   const auto job = job_for(observed_, x, now);
   // What has failed is not needed any more: somebody has started the server, for example.
   if (
-    !job && x.task == sql_task::none && observed_.info_of(x.id) != nullptr && !server.busy
-    && !observed_.pending)
+    !job && x.task == member_task::none && observed_.info_of(x.id) != nullptr
+    && !server.busy && !observed_.pending)
     server.job_failure.clear();
   if (job && now >= server.job_at) {
     server.job = job->what;

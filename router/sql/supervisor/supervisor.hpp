@@ -9,7 +9,7 @@
 /// of them is missing, the supervisor waits, or an operator accepts what may be lost.
 ///
 /// Each decision is first a conditional write in the catalog. A supervisor that has stood
-/// still cannot do harm afterwards: only one connection at a time may send orders to a
+/// still cannot do harm afterwards: only one connection at a time may send commands to a
 /// server (`control_io.hpp`), the next supervisor ends that of its predecessor, and a new
 /// connection counts only after its owner has seen in the catalog that it is still in
 /// charge.
@@ -17,7 +17,7 @@
 /// The record and what the servers say determine the next step, so a supervisor can take
 /// over at any time. This class passes each event to an `observed_group`, asks the pure
 /// functions of `decisions.hpp` what follows from it, and schedules that: operations of the
-/// catalog, orders, jobs and answers.
+/// catalog, commands, jobs and answers.
 ///
 /// Does no I/O and is not thread-safe.
 #pragma once
@@ -48,17 +48,17 @@ public:
     std::uint64_t expected = 0; ///< The version that it replaces.
   };
 
-  /// At most one operation of the catalog is in progress, and one order and one job for
+  /// At most one operation of the catalog is in progress, and one command and one job for
   /// each server.
   struct output {
     std::optional<write> put;
     bool read = false; ///< The record, from the catalog's master.
-    std::vector<server_command> orders;
-    /// Commit a write there, beside the orders, because it may wait. `beaten` or `lost`
+    std::vector<server_command> commands;
+    /// Commit a write there, beside the orders, because it may wait. `heartbeat_ended` or `lost`
     /// follows. 0: nowhere.
-    sql_server_id heartbeat = 0;
+    member_id heartbeat = 0;
     std::vector<sql::job> jobs;
-    std::vector<sql_server_id> disks; ///< Measure how much room they have.
+    std::vector<member_id> disks; ///< Measure how much room they have.
     std::vector<answer> answers;
   };
 
@@ -81,19 +81,20 @@ public:
 
   // -- from the servers
 
-  /// The only connection that may send orders to the server.
-  [[nodiscard]] output connected(sql_server_id id, time_point now);
+  /// The only connection that may send commands to the server.
+  [[nodiscard]] output connected(member_id id, time_point now);
 
   /// @param is_refused nothing listens there.
   [[nodiscard]] output
-  lost(sql_server_id id, bool is_refused, std::string why, time_point now);
-  [[nodiscard]] output checked(sql_server_id id, member_info info, time_point now);
+  lost(member_id id, bool is_refused, std::string why, time_point now);
+  [[nodiscard]] output checked(member_id id, member_info info, time_point now);
 
-  /// Any other order has ended.
-  [[nodiscard]] output ordered(sql_server_id id, const error& failure, time_point now);
+  /// Any other command has ended.
+  [[nodiscard]] output ordered(member_id id, const error& failure, time_point now);
 
   /// A heartbeat has been committed, or has failed.
-  [[nodiscard]] output beaten(sql_server_id id, const error& failure, time_point now);
+  [[nodiscard]] output
+  heartbeat_ended(member_id id, const error& failure, time_point now);
 
   // -- from the nodes
 
@@ -101,7 +102,7 @@ public:
 
   /// None: it is not known.
   [[nodiscard]] output
-  measured(sql_server_id id, std::optional<std::uint64_t> free_bytes, time_point now);
+  measured(member_id id, std::optional<std::uint64_t> free_bytes, time_point now);
 
   // -- others
 
@@ -118,7 +119,7 @@ public:
 
   /// It leads, and the catalog says so.
   [[nodiscard]] bool is_in_charge() const { return observed_.is_in_charge(); }
-  [[nodiscard]] server_view view(sql_server_id id, time_point now) const {
+  [[nodiscard]] server_view view(member_id id, time_point now) const {
     return view_server(observed_, id, now);
   }
   [[nodiscard]] std::optional<sql::commit_wait> commit_wait(time_point now) const {
@@ -132,7 +133,7 @@ private:
   void decide(output& out, time_point now);
   void decide_record(output& out, time_point now);
   void put(output& out, sql::record next);
-  void order_next(const member& x, output& out, time_point now);
+  void command_next(const member& x, output& out, time_point now);
   void job_next(const member& x, output& out, time_point now);
   void beat_next(output& out, time_point now);
   void answer_switches(output& out);

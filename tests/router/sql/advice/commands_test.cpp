@@ -18,11 +18,11 @@ using sql::v1::SqlBasisQuery;
 
 /// As a node without servers answers.
 SqlBasisQuery::Reply basis_for(const parts::invocation& x) {
-  const auto question = log_query(x);
-  REQUIRE(question);
+  const auto query = log_query(x);
+  REQUIRE(query);
   auto map = sharding_map{};
   auto result = SqlBasisQuery::Reply{};
-  for (const auto& note : sql_value_of(lay_sql_tables(map, question->overlay(), {})))
+  for (const auto& note : or_throw(overlay_tables(map, query->overlay(), {})))
     result.mutable_overlay()->add_notes(note);
   result.mutable_overlay()->set_map(print_sql_map(map));
   result.set_merge_bytes_max(1 << 20);
@@ -57,12 +57,12 @@ TEST_CASE("sql check: logs that servers have written") {
 }
 
 TEST_CASE("sql check: the flags name tables in several ways") {
-  const auto question = log_query(
+  const auto query = log_query(
     {{"check", "log", "shop", "b=y:text", "c,shop.d"},
      {{"--key", "a=x"}, {"--global", ""}, {"--slots", "7"}}});
-  REQUIRE(question);
+  REQUIRE(query);
   CHECK(
-    question->overlay().ShortDebugString()
+    query->overlay().ShortDebugString()
     == R"(database: "shop" slots: 7 tables { name: "a" key: "x" } )"
        R"(tables { name: "b" key: "y" has_text_key: true } tables { name: "c" } )"
        R"(tables { name: "d" })");
@@ -83,29 +83,26 @@ TEST_CASE("sql check: the flags name tables in several ways") {
 }
 
 TEST_CASE("sql check: a definition that cannot be split is named") {
-  auto question = log_query(check_of("log"))->overlay();
+  auto query = log_query(check_of("log"))->overlay();
   auto orders = sql::definition{.columns = {{{"user_id"}}, {{"mail"}}}};
   auto map = sharding_map{};
   CHECK(has(
-    sql_value_of(lay_sql_tables(map, question, {{"orders", orders}})).at(0),
-    "Use an integer"));
+    or_throw(overlay_tables(map, query, {{"orders", orders}})).at(0), "Use an integer"));
   orders.columns[0].routed.what = table_column::kind::integer;
-  CHECK(sql_value_of(lay_sql_tables(map, question, {{"orders", orders}})).empty());
+  CHECK(or_throw(overlay_tables(map, query, {{"orders", orders}})).empty());
   orders.unique_indexes["by_mail"] = {"mail"};
-  CHECK(has(
-    sql_value_of(lay_sql_tables(map, question, {{"orders", orders}})).at(0),
-    "'by_mail'"));
-  question.mutable_tables(0)->set_key("user");
   CHECK(
-    sql_attempt([&] {
-      static_cast<void>(
-        sql_value_of(lay_sql_tables(map, question, {{"orders", orders}})));
+    has(or_throw(overlay_tables(map, query, {{"orders", orders}})).at(0), "'by_mail'"));
+  query.mutable_tables(0)->set_key("user");
+  CHECK(
+    try_call([&] {
+      static_cast<void>(or_throw(overlay_tables(map, query, {{"orders", orders}})));
     })
     == ec::invalid_argument);
 }
 
 TEST_CASE("sql explain: the table shows a few pieces, and the JSON all") {
-  const auto basis = *read_sql_basis(basis_for(check_of("log")), "shop");
+  const auto basis = *read_basis(basis_for(check_of("log")), "shop");
   const auto all = explain_sql("select * from orders", basis, {});
   CHECK(has(all.json, "`shop__31`"));
   CHECK(all.text.rows.back().at(1).text == "and 28 more; --json has all");

@@ -114,14 +114,14 @@ TEST_CASE("sql advice: each connection has its database and its transaction") {
          {execute, 2, 11, write_1},
          {prepare, 2, 12, "select * from orders where user = 1 order by ?"}})
     tally.take(x);
-  CHECK(tally.count(sql_verdict::unchanged) == 2);
+  CHECK(tally.count(verdict_kind::unchanged) == 2);
   CHECK(tally.guessed_clients() == 1);
-  const auto keyed = tally.forms(sql_verdict::one_slot);
+  const auto keyed = tally.forms(verdict_kind::one_slot);
   REQUIRE(keyed.size() == 1);
   CHECK(keyed[0].count == 3);
   CHECK(keyed[0].line == 5);
-  CHECK(tally.forms(sql_verdict::several).at(0).line == 7);
-  CHECK(tally.forms(sql_verdict::refused).at(0).remedy == "Name the column there");
+  CHECK(tally.forms(verdict_kind::several).at(0).line == 7);
+  CHECK(tally.forms(verdict_kind::refused).at(0).remedy == "Name the column there");
 }
 
 TEST_CASE("sql advice: rare forms make room, and the frequent ones stay") {
@@ -132,9 +132,9 @@ TEST_CASE("sql advice: rare forms make room, and the frequent ones stay") {
       {.line = i,
        .text = fmt::format(
          "select c{} from orders where user = 1", i % 1'000 == 999 ? 999 : i)});
-  const auto forms = tally.forms(sql_verdict::one_slot);
+  const auto forms = tally.forms(verdict_kind::one_slot);
   CHECK(tally.has_dropped_forms());
-  CHECK(tally.count(sql_verdict::one_slot) == sql::tally::forms_max + 100);
+  CHECK(tally.count(verdict_kind::one_slot) == sql::tally::forms_max + 100);
   CHECK(forms.size() < sql::tally::forms_max);
   CHECK(forms.at(0).count == 10);
 }

@@ -24,13 +24,13 @@ struct adoption_fixture {
   sharding_map wanted;
 
   adoption_fixture() {
-    shard_sql_database(world, jobs, "shop", 2, {"g1"});
+    shard_database(world, jobs, "shop", 2, {"g1"});
     backup = print_sql_map(current_map(world));
     world.servers["g1"]["shop"]["bills"] = {{"k"}};
-    order_sql_table(world, jobs, {"shop", "bills", table_layout::kind::split, "k"});
+    request_declaration(world, jobs, {"shop", "bills", table_layout::kind::split, "k"});
     world.servers["g1"].erase("shop__01");
     world.servers["g2"]["shop__01"]["bills"] = {{"k"}, true};
-    wanted = sql_change_map(world, [](sharding_map& x) {
+    wanted = update_map(world, [](sharding_map& x) {
                x.groups["shop__01"] = "g2";
              }).part_of("shop");
     watch.tick(world);
@@ -47,7 +47,7 @@ struct adoption_fixture {
   }
 
   void check_refused(std::string_view part, const adoption_hints& hints = {}) {
-    const auto why = sql_attempt([&] { adopt_sql_databases(world, hints); });
+    const auto why = try_call([&] { adopt_databases(world, hints); });
     REQUIRE(why);
     CHECK_MESSAGE(sentence_of(why).find(part) != std::string::npos, sentence_of(why));
     CHECK(current_map(world).groups.empty());
@@ -55,7 +55,7 @@ struct adoption_fixture {
 
   void check_adopted() {
     CHECK(current_map(world).part_of("shop") == wanted);
-    CHECK(take_sql_ids(world, "shop", "bills", 1, 0) == 70);
+    CHECK(reserve_ids(world, "shop", "bills", 1, 0) == 70);
   }
 };
 
@@ -70,11 +70,11 @@ TEST_CASE("sql adoption: a restore gets the map of the servers, whichever step f
     for (auto step = 0, has_failed = 1; has_failed != 0; ++step) {
       x.world.copy(start.world);
       x.world.plan(step, what);
-      static_cast<void>(sql_attempt([&x] { mark_watch{}.tick(x.world); }));
+      static_cast<void>(try_call([&x] { mark_watch{}.tick(x.world); }));
       has_failed = x.world.has_failed() ? 1 : 0;
       x.world.plan(-1, what);
       if (!current_map(x.world).groups.empty())
-        CHECK(take_sql_ids(x.world, "shop", "bills", 0, 0) == 70);
+        CHECK(reserve_ids(x.world, "shop", "bills", 0, 0) == 70);
       mark_watch{}.tick(x.world);
       x.check_adopted();
       CHECK(x.world.read(sql_restored_entry_key).version == 0);
@@ -84,13 +84,12 @@ TEST_CASE("sql adoption: a restore gets the map of the servers, whichever step f
 TEST_CASE_FIXTURE(
   adoption_fixture, "sql adoption: a catalog that is set back waits for a person") {
   set_map(backup);
-  CHECK(
-    sql_attempt([this] { check_sql_marks(world, *world.connect("g2"), "shop__01"); }));
+  CHECK(try_call([this] { check_marks(world, *world.connect("g2"), "shop__01"); }));
   watch.tick(world);
   CHECK(current_map(world).groups.empty());
   CHECK(world.alerts.contains("sql_map_outdated"));
-  CHECK(sql_attempt([this] { place_sql_database(world, "shop", "g1"); }));
-  CHECK(adopt_sql_databases(world, {}) == "adopted: shop");
+  CHECK(try_call([this] { place_database(world, "shop", "g1"); }));
+  CHECK(adopt_databases(world, {}) == "adopted: shop");
   check_adopted();
   watch.tick(world);
   CHECK(world.alerts.empty());
@@ -146,7 +145,7 @@ TEST_CASE_FIXTURE(adoption_fixture, "sql adoption: what is unsure is refused") {
     check_refused("none of its slots", hints);
     hints.slots = 2;
   }
-  adopt_sql_databases(world, hints);
+  adopt_databases(world, hints);
   check_adopted();
 }
 

@@ -18,9 +18,9 @@ using statements = std::vector<std::string>;
 struct grants_fixture {
   sql::grants home{true, {{"app", {"native", "A"}}}};
   sql::grants target = home;
-  sql_holder& at_home = home.holders["app"];
-  sql_holder& at_target = target.holders["app"];
-  sql_objects objects;
+  principal& at_home = home.holders["app"];
+  principal& at_target = target.holders["app"];
+  object_set objects;
 
   statements plan(const std::string& schema = "shop__00") {
     return schema_grants(home, "shop", target, schema, objects, schema == "shop");
@@ -102,7 +102,7 @@ TEST_CASE_FIXTURE(grants_fixture, "sql grants: unrelated roles of one name stay 
   auto& role = target.holders["reader"];
   auto former = sql::grants{};
   const auto is_namesake = [&] {
-    mark_sql_namesakes(home, former, "shop", target);
+    mark_namesakes(home, former, "shop", target);
     return role.is_namesake;
   };
   CHECK_FALSE(is_namesake());

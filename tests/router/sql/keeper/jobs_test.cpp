@@ -32,10 +32,10 @@ struct shop_fixture {
   job_scheduler jobs;
   std::uint64_t last_ticket = 0;
 
-  void shard() { shard_sql_database(world, jobs, "shop", 4, {}); }
+  void shard() { shard_database(world, jobs, "shop", 4, {}); }
 
   void declare() {
-    order_sql_table(world, jobs, {"shop", "orders", table_layout::kind::split, "k"});
+    request_declaration(world, jobs, {"shop", "orders", table_layout::kind::split, "k"});
   }
 
   void create() {
@@ -51,7 +51,7 @@ struct shop_fixture {
   /// Returns false after a failure. A keeper that has died is replaced.
   bool survives(const std::function<void()>& what) {
     try {
-      return !sql_attempt(what);
+      return !try_call(what);
     } catch (const keeper_death&) {
       world.drop_started();
       world.alerts.clear();
@@ -153,7 +153,7 @@ void at_each_step(
 }
 
 std::string refusal_of(const std::function<void()>& what) {
-  const auto why = sql_attempt(what);
+  const auto why = try_call(what);
   return why ? sentence_of(why) : "none";
 }
 
@@ -202,7 +202,7 @@ TEST_CASE("sql jobs: sharding, declaring and unsharding can be repeated after an
   at_each_step(
     &shop_fixture::shard,
     [](shop_fixture& x) {
-      x.repeat([&x] { return !unshard_sql_database(x.world, x.jobs, "shop").empty(); });
+      x.repeat([&x] { return !unshard_database(x.world, x.jobs, "shop").empty(); });
     },
     [](shop_fixture& x) {
       CHECK(x.world.servers["g1"].size() == 1);
@@ -284,10 +284,10 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: nothing begins while a group has no m
 TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a job and a move exclude each other") {
   create();
   const auto begun = current_map(world).find("shop")->jobs_begun;
-  sql_change_map(world, [](sharding_map& x) { x.held = {"shop__01"}; });
+  update_map(world, [](sharding_map& x) { x.held = {"shop__01"}; });
   CHECK(
     jobs.open(world, "shop", {.what = table_job::kind::rights, .ticket = 9}).job == 0);
-  sql_change_map(world, [](sharding_map& x) { x.held.clear(); });
+  update_map(world, [](sharding_map& x) { x.held.clear(); });
   const auto job = open("TRUNCATE orders").job;
   CHECK(current_map(world).find("shop")->job == job);
   CHECK(current_map(world).find("shop")->jobs_begun > begun);
@@ -309,9 +309,9 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a former keeper cannot go on") {
   ++world.term;
   CHECK(open("TRUNCATE orders").job != 0);
   --world.term;
-  CHECK(sql_attempt([&] { former.save(); }) == ec::cancelled);
-  CHECK(sql_attempt([&] { static_cast<void>(former.control("g1")); }) == ec::cancelled);
-  CHECK(sql_attempt([&] { former.change_map([](auto&, auto&) {}); }) == ec::cancelled);
+  CHECK(try_call([&] { former.save(); }) == ec::cancelled);
+  CHECK(try_call([&] { static_cast<void>(former.control("g1")); }) == ec::cancelled);
+  CHECK(try_call([&] { former.change_map([](auto&, auto&) {}); }) == ec::cancelled);
 }
 
 TEST_CASE_FIXTURE(shop_fixture, "sql jobs: rows in any slot protect the key") {
@@ -352,14 +352,13 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: what is in the way is named") {
     CHECK_REFUSED(shard(), "n2 has a release");
   }
   SUBCASE("names") {
-    CHECK_REFUSED(shard_sql_database(world, jobs, "b\xc3\xa4r", 4, {}), "ASCII");
-    CHECK_REFUSED(
-      shard_sql_database(world, jobs, std::string(58, 'x'), 4, {}), "too long");
-    CHECK_REFUSED(shard_sql_database(world, jobs, "shop", 4, {"g9"}), "no group 'g9'");
+    CHECK_REFUSED(shard_database(world, jobs, "b\xc3\xa4r", 4, {}), "ASCII");
+    CHECK_REFUSED(shard_database(world, jobs, std::string(58, 'x'), 4, {}), "too long");
+    CHECK_REFUSED(shard_database(world, jobs, "shop", 4, {"g9"}), "no group 'g9'");
   }
   SUBCASE("a database in another group") {
     world.servers["g1"]["shop"];
-    CHECK_REFUSED(place_sql_database(world, "shop", "g2"), "sql move shop g2");
+    CHECK_REFUSED(place_database(world, "shop", "g2"), "sql move shop g2");
   }
   CHECK(current_map(world).version == 0);
 }
@@ -367,9 +366,10 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: what is in the way is named") {
 TEST_CASE_FIXTURE(
   shop_fixture, "sql orders: a declaration changes only without a table") {
   shard();
-  order_sql_table(world, jobs, {"shop", "orders", table_layout::kind::apart, {}, "g2"});
+  request_declaration(
+    world, jobs, {"shop", "orders", table_layout::kind::apart, {}, "g2"});
   CHECK(current_map(world).group_of("shop__t1") == "g2");
-  order_sql_table(world, jobs, {"shop", "orders"});
+  request_declaration(world, jobs, {"shop", "orders"});
   CHECK(current_map(world).find("shop", "orders") == nullptr);
   CHECK(current_map(world).group_of("shop__t1").empty());
   CHECK_FALSE(world.servers["g2"].contains("shop__t1"));
@@ -378,8 +378,9 @@ TEST_CASE_FIXTURE(
   schema("shop")["orders"].has_rows = false;
   declare();
   declare();
-  CHECK_REFUSED(order_sql_table(world, jobs, {"shop", "orders"}), "declared otherwise");
-  CHECK_REFUSED(unshard_sql_database(world, jobs, "shop"), "has the table 'orders'");
+  CHECK_REFUSED(
+    request_declaration(world, jobs, {"shop", "orders"}), "declared otherwise");
+  CHECK_REFUSED(unshard_database(world, jobs, "shop"), "has the table 'orders'");
 }
 
 TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a late start does not begin another attempt") {
@@ -450,11 +451,11 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a copy is committed only under the lo
         .rows = {sql_values{text.find("__03") == text.npos ? "0" : "1"}}};
     has_lock = has_lock && !text.starts_with("DELETE");
     if (text == "SELECT 1" && !has_lock)
-      sql_throw(ec::link_lost, "the home has another master");
+      fail_task(ec::link_lost, "the home has another master");
     return text.starts_with("SELECT GET_LOCK") ? interception{} : query_result{};
   };
   const auto shop = spread{current_map(world), "shop"};
-  CHECK_REFUSED(compare_sql_copies(world, shop, "orders", true), "another master");
+  CHECK_REFUSED(compare_copies(world, shop, "orders", true), "another master");
   CHECK(std::ranges::count(seen, "COMMIT") == 0);
   CHECK(std::ranges::count(seen, "SET SESSION wait_timeout = 60") == 2);
   CHECK(std::ranges::count(seen, "SELECT GET_LOCK('copies/shop', 1)") == 2);
@@ -481,7 +482,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table changes while it is declare
       return interception{};
     };
     declare();
-    CHECK(take_sql_ids(world, "shop", "orders", 1, 0) == 8);
+    CHECK(reserve_ids(world, "shop", "orders", 1, 0) == 8);
   }
 }
 
@@ -493,7 +494,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table with a view cannot become g
     return query_result{.rows = {sql_values{"shop", "v", "select k from `lands`", ""}}};
   };
   CHECK_REFUSED(
-    order_sql_table(world, jobs, {"shop", "lands", table_layout::kind::global}),
+    request_declaration(world, jobs, {"shop", "lands", table_layout::kind::global}),
     "the view shop.v");
 }
 
@@ -507,7 +508,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: only utf8mb4 makes a text a key") {
         .rows
         = {sql_values{"t", "k", "varchar", "", "9", set, set + "_nopad_bin", "", ""}}};
     };
-    const auto all = read_sql_definitions(*world.connect("g1"), "shop");
+    const auto all = read_definitions(*world.connect("g1"), "shop");
     CHECK(
       (all.at("t").columns.at(0).routed.what == table_column::kind::text)
       == (set == "utf8mb4"));
@@ -517,9 +518,9 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: only utf8mb4 makes a text a key") {
 TEST_CASE("sql orders: a command waits for a node that follows an old map") {
   auto world = world_model{};
   world.nodes.push_back({.name = "n2", .has_port = true});
-  CHECK_REFUSED(place_sql_database(world, "blog", "g2"), "n2 does not follow");
+  CHECK_REFUSED(place_database(world, "blog", "g2"), "n2 does not follow");
   world.nodes.back().map_version = 1;
-  CHECK(place_sql_database(world, "blog", "g2") == "'blog' belongs to the group g2");
+  CHECK(place_database(world, "blog", "g2") == "'blog' belongs to the group g2");
 }
 
 TEST_CASE("sql ids: none is given twice, whichever step fails") {
@@ -529,18 +530,18 @@ TEST_CASE("sql ids: none is given twice, whichever step fails") {
     for (auto step = 0; step < 4; ++step) {
       world.plan(step, what);
       for (auto i = 0; i < 3; ++i)
-        static_cast<void>(sql_attempt([&] {
-          const auto first = take_sql_ids(world, "shop", "orders", 10, 0);
+        static_cast<void>(try_call([&] {
+          const auto first = reserve_ids(world, "shop", "orders", 10, 0);
           CHECK(first > highest);
           highest = first + 9;
         }));
     }
-  CHECK(take_sql_ids(world, "shop", "orders", 0, 5'000) == 5'001);
-  CHECK(take_sql_ids(world, "shop", "orders", 2, 7) == 5'001);
-  CHECK(take_sql_ids(world, "shop", "orders", 0, 0) == 5'003);
-  CHECK(take_sql_ids(world, "shop", "items", 1, 0) == 1);
+  CHECK(reserve_ids(world, "shop", "orders", 0, 5'000) == 5'001);
+  CHECK(reserve_ids(world, "shop", "orders", 2, 7) == 5'001);
+  CHECK(reserve_ids(world, "shop", "orders", 0, 0) == 5'003);
+  CHECK(reserve_ids(world, "shop", "items", 1, 0) == 1);
   constexpr auto last = std::numeric_limits<std::uint64_t>::max();
-  CHECK_REFUSED(take_sql_ids(world, "shop", "orders", 2, last - 1), "used up");
+  CHECK_REFUSED(reserve_ids(world, "shop", "orders", 2, last - 1), "used up");
 }
 
 } // namespace troupe::router::test

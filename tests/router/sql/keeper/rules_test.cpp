@@ -28,17 +28,18 @@ struct rules_fixture {
      {"log", {table_kind::apart, {}, "shop__t1"}}}};
   std::vector<std::string> tables{"orders"};
   std::string statement;
-  sql_definitions before{
+  definition_map before{
     {"orders", {.columns = {integer_column("k"), integer_column("n")}}}};
-  sql_definitions after = before;
+  definition_map after = before;
   sql::definition& orders = after["orders"];
   bool has_rows = true;
 
   /// The text of the refusal.
   std::string verdict() {
-    const auto why = judge_sql_change(
-      {database, tables, statement, before, after,
-       [this](const auto&) { return has_rows; }});
+    const auto why
+      = judge_change({database, tables, statement, before, after, [this](const auto&) {
+                        return has_rows;
+                      }});
     CHECK((!why || why->code == 1235));
     return why ? why->text : "";
   }

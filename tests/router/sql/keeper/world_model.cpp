@@ -36,7 +36,7 @@ public:
 
   query_result execute(std::string_view statement, duration) override {
     if (std::exchange(is_lost_, true))
-      sql_throw(ec::link_lost, "lost before");
+      fail_task(ec::link_lost, "lost before");
     auto result = query_result{};
     const auto text = std::string{statement};
     // SELECT, SET and USE change nothing, so it suffices that the next step fails.
@@ -195,14 +195,14 @@ void world_model::step(const std::function<void()>& effect) {
     effect();
   if (fault_ == fault::death_before || fault_ == fault::death_after)
     throw keeper_death{};
-  sql_throw(ec::link_lost, "the connection is broken");
+  fail_task(ec::link_lost, "the connection is broken");
 }
 
 void world_model::run_started() {
   while (!started_.empty()) {
     const auto task = std::move(started_.front());
     started_.pop_front();
-    static_cast<void>(sql_attempt(task));
+    static_cast<void>(try_call(task));
   }
 }
 
@@ -210,29 +210,30 @@ wall_point world_model::wall_time() const {
   return wall_point{} + std::chrono::duration_cast<wall_point::duration>(elapsed_);
 }
 
-std::vector<error> world_model::side_by_side(std::vector<std::function<void()>> tasks) {
+std::vector<error>
+world_model::run_concurrently(std::vector<std::function<void()>> tasks) {
   auto result = std::vector<error>{};
   result.reserve(tasks.size());
   for (const auto& x : tasks)
-    result.push_back(sql_attempt(x));
+    result.push_back(try_call(x));
   return result;
 }
 
 std::unique_ptr<server_link> world_model::connect(const std::string& group) {
   if (down.contains(group)) {
     sleep(std::chrono::seconds{5});
-    sql_throw(ec::unreachable, group + " has no master");
+    fail_task(ec::unreachable, group + " has no master");
   }
   return std::make_unique<link>(*this, group);
 }
 
-sql_stored world_model::read(const std::string& key) {
-  auto result = sql_stored{};
-  step([&] { result = catalog_.contains(key) ? catalog_.at(key) : sql_stored{}; });
+stored_value world_model::read(const std::string& key) {
+  auto result = stored_value{};
+  step([&] { result = catalog_.contains(key) ? catalog_.at(key) : stored_value{}; });
   return result;
 }
 
-std::map<std::string, sql_stored> world_model::list(const std::string& prefix) {
+std::map<std::string, stored_value> world_model::list(const std::string& prefix) {
   auto result = catalog_;
   std::erase_if(
     result, [&prefix](const auto& x) { return !x.first.starts_with(prefix); });

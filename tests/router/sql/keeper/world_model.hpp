@@ -66,15 +66,15 @@ public:
   void sleep(duration length) override { elapsed_ += length; }
   [[nodiscard]] std::string keeper() const override { return std::to_string(term); }
   void start(std::function<void()> task) override { started_.push_back(std::move(task)); }
-  std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) override;
+  std::vector<error> run_concurrently(std::vector<std::function<void()>> tasks) override;
   [[nodiscard]] all_roles groups() const override { return {{"g1", {}}, {"g2", {}}}; }
   std::unique_ptr<server_link> connect(const std::string& group) override;
-  sql_stored read(const std::string& key) override;
-  std::map<std::string, sql_stored> list(const std::string& prefix) override;
+  stored_value read(const std::string& key) override;
+  std::map<std::string, stored_value> list(const std::string& prefix) override;
   bool write(
     const std::string& key, std::optional<std::string> value,
     std::uint64_t version) override;
-  sql_stored read_row(const std::string& key) override { return read(key); }
+  stored_value read_row(const std::string& key) override { return read(key); }
   bool
   write_row(const std::string& key, std::string value, std::uint64_t version) override {
     return write(key, std::move(value), version);
@@ -90,7 +90,7 @@ private:
 
   void step(const std::function<void()>& effect);
 
-  std::map<std::string, sql_stored> catalog_;
+  std::map<std::string, stored_value> catalog_;
   std::uint64_t last_version_ = 0;
   duration elapsed_{};
   std::deque<std::function<void()>> started_;

@@ -51,7 +51,7 @@ std::string logged(const std::string& text, const std::string& database = "other
 }
 
 struct filtering {
-  sql_binlog_filter filter{"shop", {1, 100}, true};
+  binlog_replayer filter{"shop", {1, 100}, true};
 
   void take(const lines& events) {
     for (const auto& x : events)
@@ -154,7 +154,7 @@ TEST_CASE_FIXTURE(filtering, "sql binlog: an XA transaction passes when it commi
   take(
     {logged("XA ROLLBACK X'01'"), logged("XA COMMIT X'02'"), logged("XA COMMIT X'04'")});
   CHECK(output() == lines{"X'02'"});
-  filter.be_strict();
+  filter.reject_unknown_xa();
   CHECK(filter.take(logged("XA COMMIT X'05'"), 0) == ec::wrong_state);
 }
 
@@ -168,7 +168,7 @@ TEST_CASE_FIXTURE(filtering, "sql binlog: a statement that may change the schema
   take(
     {logged("DROP TABLE shop__01.t, workshop.t"), logged("ANALYZE TABLE t", "shop"),
      logged("RENAME TABLE shop.t TO shop.u")});
-  filter = sql_binlog_filter{"a`b", {}, true};
+  filter = binlog_replayer{"a`b", {}, true};
   CHECK(filter.take(logged("DROP DATABASE `a``b`"), 0) == ec::wrong_state);
 }
 
@@ -176,7 +176,7 @@ TEST_CASE("sql binlog: damaged events do no harm") {
   auto random = random_source{1};
   auto refused = 0;
   for (auto i = 0; i < 5000; ++i) {
-    auto filter = sql_binlog_filter{"shop", {}, i % 2 == 0};
+    auto filter = binlog_replayer{"shop", {}, i % 2 == 0};
     static_cast<void>(filter.take(table_map(0, "shop"), 0));
     auto body = std::string(random.below(40), '\0');
     for (auto& x : body)

@@ -26,7 +26,7 @@ bool accepts_writes(const modelled_schema& x) { return x.exists && !x.is_fenced;
 
 class move_model::connections final : public move_servers {
 public:
-  connections(move_model& model, sql_move& move, std::function<void()> check_in)
+  connections(move_model& model, schema_move& move, std::function<void()> check_in)
       : model_{model}, from_{move.from}, to_{move.to}, check_in_{std::move(check_in)} {}
 
   void check(const sharding_map&) override {
@@ -130,7 +130,7 @@ private:
 
   void require(const std::string& group) {
     if (model_.at[group].owner != ids_.at(group))
-      sql_throw(ec::link_lost, "the connection has ended");
+      fail_task(ec::link_lost, "the connection has ended");
     check_in_();
   }
 
@@ -147,7 +147,7 @@ private:
 };
 
 move_servers_maker move_model::servers() {
-  return [this](sql_move& move, std::function<void()> check_in) {
+  return [this](schema_move& move, std::function<void()> check_in) {
     return std::make_unique<connections>(*this, move, std::move(check_in));
   };
 }
@@ -170,7 +170,7 @@ error move_model::perform(const std::function<void()>& what) {
   tasks_.clear();
   first_owner_ = map_.group_of(schema);
   auto result = error{};
-  tasks_.add([&] { result = sql_attempt(what); });
+  tasks_.add([&] { result = try_call(what); });
   for (auto next = tasks_.run(now_); tasks_.count() > 0; next = tasks_.run(now_))
     now_ = next;
   return result;
@@ -197,7 +197,7 @@ void move_model::start_mover() {
     movers_[tasks_.current()] = {number, static_cast<int>(random.below(60))};
     try {
       for (sleep(random.between(0ms, 20ms));; sleep(1s))
-        static_cast<void>(sql_attempt([this] {
+        static_cast<void>(try_call([this] {
           sql::mover{*this, config, servers()}.run();
         }));
     } catch (const mover_death&) {
@@ -229,7 +229,7 @@ void move_model::step(const std::function<void()>& effect) {
     effect();
   check();
   if (fault >= move_fault::fails_before && fault <= move_fault::arrives_late)
-    sql_throw(ec::link_lost, "the step has failed");
+    fail_task(ec::link_lost, "the step has failed");
 }
 
 void move_model::disturb(move_fault x) {
@@ -244,7 +244,7 @@ void move_model::disturb(move_fault x) {
   } else if (x == move_fault::cancel) {
     for (auto each : moves()) {
       each.is_cancelled = true;
-      catalog_[move_key(each.id)] = {print_sql_move(each), ++last_number_};
+      catalog_[move_key(each.id)] = {print_move(each), ++last_number_};
     }
   }
 }
@@ -304,9 +304,9 @@ std::string move_model::verdict() const {
   const auto owner = std::string{map_.group_of(schema)};
   if (!last.has_ended())
     return "the move has not ended: " + last.failure;
-  if ((last.now_in == sql_move::phase::done) != (owner == last.to))
+  if ((last.now_in == schema_move::phase::done) != (owner == last.to))
     return "the map contradicts the phase";
-  if (last.now_in != sql_move::phase::done && !last.is_cancelled && !last.is_refused)
+  if (last.now_in != schema_move::phase::done && !last.is_cancelled && !last.is_refused)
     return "the move has given up";
   if (!map_.held.empty())
     return "the schema is still held";
@@ -315,11 +315,11 @@ std::string move_model::verdict() const {
   return at.at(owner).master.runs_events ? "" : "events do not run";
 }
 
-std::vector<sql_move> move_model::moves() const {
-  auto result = std::vector<sql_move>{};
+std::vector<schema_move> move_model::moves() const {
+  auto result = std::vector<schema_move>{};
   for (const auto& x : catalog_)
     if (x.first != map_key)
-      result.push_back(read_sql_move(x.second.value).value());
+      result.push_back(read_move(x.second.value).value());
   return result;
 }
 
@@ -332,25 +332,26 @@ wall_point move_model::wall_time() const {
 
 void move_model::sleep(duration length) { tasks_.wait(now_ + length); }
 
-std::vector<error> move_model::side_by_side(std::vector<std::function<void()>> tasks) {
+std::vector<error>
+move_model::run_concurrently(std::vector<std::function<void()>> tasks) {
   auto result = std::vector<error>(tasks.size());
-  std::ranges::transform(tasks, result.begin(), sql_attempt);
+  std::ranges::transform(tasks, result.begin(), try_call);
   return result;
 }
 
 all_roles move_model::groups() const { return {{"g1", {}}, {"g2", {}}}; }
 
 std::unique_ptr<server_link> move_model::connect(const std::string&) {
-  sql_throw(ec::unreachable, "the model has no SQL");
+  fail_task(ec::unreachable, "the model has no SQL");
 }
 
-sql_stored move_model::read(const std::string& key) {
+stored_value move_model::read(const std::string& key) {
   step([] {});
   const auto found = catalog_.find(key);
-  return found == catalog_.end() ? sql_stored{} : found->second;
+  return found == catalog_.end() ? stored_value{} : found->second;
 }
 
-std::map<std::string, sql_stored> move_model::list(const std::string& prefix) {
+std::map<std::string, stored_value> move_model::list(const std::string& prefix) {
   step([] {});
   auto result = catalog_;
   std::erase_if(result, [&](const auto& x) { return !x.first.starts_with(prefix); });
@@ -372,7 +373,7 @@ bool move_model::write(
     if (key == map_key)
       map_ = *read_sql_map(value.value());
     else
-      have_all_ended_ = std::ranges::all_of(moves(), &sql_move::has_ended);
+      have_all_ended_ = std::ranges::all_of(moves(), &schema_move::has_ended);
   });
   return *is_written;
 }

@@ -72,7 +72,7 @@ public:
 
   [[nodiscard]] move_servers_maker servers();
   [[nodiscard]] const sharding_map& map() const { return map_; }
-  [[nodiscard]] std::vector<sql_move> moves() const;
+  [[nodiscard]] std::vector<schema_move> moves() const;
 
   /// What is wrong, if a move should have ended by now. Or empty.
   [[nodiscard]] std::string verdict() const;
@@ -96,16 +96,18 @@ public:
   void sleep(duration length) override;
   [[nodiscard]] std::string keeper() const override { return "n1"; }
   void start(std::function<void()> task) override { tasks_.add(std::move(task)); }
-  std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) override;
+  std::vector<error> run_concurrently(std::vector<std::function<void()>> tasks) override;
   [[nodiscard]] all_roles groups() const override;
   [[nodiscard]] std::unique_ptr<server_link> connect(const std::string& group) override;
-  [[nodiscard]] sql_stored read(const std::string& key) override;
-  [[nodiscard]] std::map<std::string, sql_stored>
+  [[nodiscard]] stored_value read(const std::string& key) override;
+  [[nodiscard]] std::map<std::string, stored_value>
   list(const std::string& prefix) override;
   [[nodiscard]] bool write(
     const std::string& key, std::optional<std::string> value,
     std::uint64_t version) override;
-  [[nodiscard]] sql_stored read_row(const std::string& key) override { return read(key); }
+  [[nodiscard]] stored_value read_row(const std::string& key) override {
+    return read(key);
+  }
   [[nodiscard]] bool
   write_row(const std::string& key, std::string value, std::uint64_t version) override {
     return write(key, std::move(value), version);
@@ -129,7 +131,7 @@ private:
   void check();
 
   time_point now_{};
-  std::map<std::string, sql_stored> catalog_;
+  std::map<std::string, stored_value> catalog_;
   sharding_map map_;
   std::uint64_t last_number_ = 0; // Of versions and connections.
   std::uint64_t acknowledged_ = 0;

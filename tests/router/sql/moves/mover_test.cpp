@@ -17,7 +17,7 @@ using namespace troupe::sql;
 namespace {
 
 using namespace std::chrono_literals;
-using move_phase = sql_move::phase;
+using move_phase = schema_move::phase;
 
 error ask_move(
   move_model& model, const std::string& group,
@@ -263,7 +263,8 @@ TEST_CASE("sql mover: a rebalance is cancelled as a whole") {
   CHECK(model.perform([&] { text = requests.rebalance("shop", {}); }) == ec::busy);
   REQUIRE_FALSE(model.perform([&] { text = requests.cancel("shop"); }));
   model.run_for(1min);
-  CHECK(std::ranges::count(model.moves(), move_phase::cancelled, &sql_move::now_in) == 4);
+  CHECK(
+    std::ranges::count(model.moves(), move_phase::cancelled, &schema_move::now_in) == 4);
   CHECK(model.perform([&] { text = requests.cancel("shop"); }) == ec::not_found);
 }
 
@@ -297,11 +298,11 @@ TEST_CASE("sql mover: no plan evens the groups out with fewer moves") {
 }
 
 TEST_CASE("sql mover: the entry of a move keeps all its fields") {
-  const auto x = sql_move{
+  const auto x = schema_move{
     7, "a`b", "g1", "g2", move_phase::cleaning, 3,         true, true, true, 2, "why",
     4, 5,     6,    7ms,  wall_point{8s},       {"e", "f"}};
-  CHECK((read_sql_move(print_sql_move(x)) == x));
-  CHECK_FALSE(read_sql_move("\xff"));
+  CHECK((read_move(print_move(x)) == x));
+  CHECK_FALSE(read_move("\xff"));
   CHECK(move_key(9) < move_key(10));
 }
 

@@ -119,7 +119,7 @@ void fuzz_binlog(random_source& random) {
     "\x13\1\0\0\0\0\0\0\0\4shop\0"s,
     "\x17\1\0\0\0\0\0\1\0\1\1row"s,
     "\x10\1\0\0\0\0\0\0\0"s};
-  auto filter = sql_binlog_filter{"shop", {1, 100}, false};
+  auto filter = binlog_replayer{"shop", {1, 100}, false};
   for (auto i = 0; i < 6; ++i) {
     const auto& sample = events.at(random.below(events.size()));
     const auto x = damaged(sample, sql_bits, random) + ' ';

@@ -19,7 +19,7 @@ TEST_CASE("sql agent: it outlives the worker of a copy that nobody reads any mor
   auto system = deterministic_system{};
   auto context = test_context{system};
   environment.context = &context;
-  const auto agent = system.spawn(sql::make_sql_agent, &environment);
+  const auto agent = system.spawn(sql::make_agent, &environment);
   const auto running = [&system] { return system.engine().registry().running(); };
   // Only part 0 starts a program.
   const auto read_part = [&] {
@@ -27,7 +27,7 @@ TEST_CASE("sql agent: it outlives the worker of a copy that nobody reads any mor
       = system.self()->request(agent, caf::infinite, sql::copy_read{"a/1", 1, {}});
     system.settle();
     answer.receive(
-      [](const sql::sql_copy_part&) { FAIL("expected an error"); },
+      [](const sql::copy_part&) { FAIL("expected an error"); },
       [](const caf::error& why) { CHECK(why == ec::wrong_state); });
   };
   system.settle();
@@ -48,9 +48,9 @@ TEST_CASE("sql agent: the next one knows the term and the work of one that has e
   auto system = deterministic_system{};
   auto context = test_context{system};
   environment.context = &context;
-  auto agent = system.spawn(sql::make_sql_agent, &environment);
-  const auto trouble_of = [&](const char* ticket, std::uint64_t term) {
-    auto work = sql::sql_work{ticket, term, sql::sql_job_kind::copy};
+  auto agent = system.spawn(sql::make_agent, &environment);
+  const auto failure_of = [&](const char* ticket, std::uint64_t term) {
+    auto work = sql::work_request{ticket, term, sql::sql_job_kind::copy};
     work.on.process.dialect = sql::sql_dialect::mysql; // It first waits for the source.
     auto answer = system.self()->request(agent, caf::infinite, work);
     system.settle();
@@ -58,13 +58,13 @@ TEST_CASE("sql agent: the next one knows the term and the work of one that has e
     answer.receive([](sql::work_state) {}, [&](const error& why) { result = why; });
     return result;
   };
-  CHECK_FALSE(trouble_of("a", 2));
+  CHECK_FALSE(failure_of("a", 2));
   caf::anon_send_exit(agent, caf::exit_reason::kill);
   system.settle();
-  agent = system.spawn(sql::make_sql_agent, &environment);
-  CHECK(trouble_of("b", 1) == ec::wrong_state);
-  CHECK(trouble_of("a", 2) == ec::stopping);
-  CHECK_FALSE(trouble_of("c", 2));
+  agent = system.spawn(sql::make_agent, &environment);
+  CHECK(failure_of("b", 1) == ec::wrong_state);
+  CHECK(failure_of("a", 2) == ec::stopping);
+  CHECK_FALSE(failure_of("c", 2));
   caf::anon_send_exit(agent, caf::exit_reason::kill);
   system.settle();
 }

@@ -19,7 +19,7 @@ TEST_CASE("sql domains: a slave with a domain that the master lacks gets a warni
 }
 
 TEST_CASE("sql domains: each group gets another one, until none is left") {
-  auto all = sql_records{};
+  auto all = record_map{};
   auto taken = std::set<std::uint32_t>{};
   for (auto i = 0; i < 399; ++i) {
     const auto group = "g" + std::to_string(i);
@@ -38,7 +38,7 @@ TEST_CASE("sql domains: groups that do not know of each other differ") {
 }
 
 TEST_CASE("sql domains: groups that share one get a warning and another one") {
-  auto all = sql_records{{"a", {}}};
+  auto all = record_map{{"a", {}}};
   CHECK(warn_of_domain("a", all).empty());
   for (const auto shared : {0U, 1200U}) {
     all["a"].domain = all["b"].domain = shared;

@@ -28,7 +28,7 @@ group_world::group_world(
   record.master = record.former = 1;
   record.holders = {1};
   for (std::size_t i = 1; i <= servers; ++i) {
-    const auto id = static_cast<sql_server_id>(i);
+    const auto id = static_cast<member_id>(i);
     servers_.emplace_back(id, dialect);
     auto member = sql::member{};
     member.id = id;
@@ -154,7 +154,7 @@ void group_world::step_node(std::size_t i) {
   }
 }
 
-void group_world::lose(std::size_t i, sql_server_id id, bool is_refused) {
+void group_world::lose(std::size_t i, member_id id, bool is_refused) {
   nodes_[i].channels[id].number = 0;
   tell(i, [=, this](sql::supervisor& x) { return x.lost(id, is_refused, "lost", now_); });
 }
@@ -166,7 +166,7 @@ void group_world::perform(std::size_t i, output out) {
     after(some(1ms, 30ms), [this, i] {
       tell(i, [this, now = stored_](sql::supervisor& x) { return x.seen(now, now_); });
     });
-  for (const auto& x : out.orders)
+  for (const auto& x : out.commands)
     send(i, x);
   if (out.heartbeat != 0)
     after(
@@ -211,7 +211,7 @@ void group_world::send(std::size_t i, const server_command& x) {
 
 /// @param place of the write in the log. 0: it is not there yet.
 void group_world::beat(
-  std::size_t i, sql_server_id id, std::uint64_t number, std::size_t place) {
+  std::size_t i, member_id id, std::uint64_t number, std::size_t place) {
   auto& to = server(id);
   if (number == 0 || nodes_[i].channels[id].number != number)
     return;
@@ -219,7 +219,8 @@ void group_world::beat(
   if (is_reached && place == 0 && to.write(++last_write_))
     place = to.log().size();
   if (is_reached && (place == 0 ? to.is_read_only() : to.committed() >= place))
-    return tell(i, [=, this](sql::supervisor& y) { return y.beaten(id, {}, now_); });
+    return tell(
+      i, [=, this](sql::supervisor& y) { return y.heartbeat_ended(id, {}, now_); });
   after(step_time, [=, this] { beat(i, id, number, place); });
 }
 
@@ -233,30 +234,30 @@ void group_world::execute(
   };
   if (to.controller != number || to.is_isolated || !to.is_up)
     return after(check_deadline, give_up);
-  if (to.is_paused) { // The order waits there, and the supervisor does not.
+  if (to.is_paused) { // The command waits there, and the supervisor does not.
     after(check_deadline, give_up);
     return after(100ms, [=, this] { execute(i, x, number, group); });
   }
   const auto succeeds = to.execute(x, group);
-  if (x.what == order_kind::open)
+  if (x.what == command_kind::open)
     if (const auto [other, is_new] = opened_.emplace(group.epoch, x.to);
         !is_new && other->second != x.to)
       violations.push_back("two masters in epoch " + std::to_string(group.epoch));
-  if (x.what == order_kind::acknowledge)
+  if (x.what == command_kind::acknowledge)
     return; // The connection has ended.
-  if (x.what == order_kind::open) {
+  if (x.what == command_kind::open) {
     to.runs_events = stored_.record.runs_events;
     last_master_ = x.to;
   }
   to.confirming_slaves = 0;
   for (const auto& y : servers_)
     to.confirming_slaves += y.master() == x.to && y.is_confirming() ? 1 : 0;
-  const auto info = x.what == order_kind::check ? to.info(now_) : member_info{};
+  const auto info = x.what == command_kind::check ? to.info(now_) : member_info{};
   after(some(1ms, 20ms), [=, this] {
     if (nodes_[i].channels[x.to].number != number)
       return;
     tell(i, [=, this](sql::supervisor& y) {
-      if (x.what == order_kind::check)
+      if (x.what == command_kind::check)
         return y.checked(x.to, info, now_);
       return y.ordered(x.to, succeeds ? error{} : fail(ec::busy, "refused"), now_);
     });
@@ -338,9 +339,9 @@ error group_world::do_job(const sql::job& x, const sql::record& group) {
 
 // -- faults
 
-void group_world::crash(sql_server_id id) { server(id).crash(random_); }
+void group_world::crash(member_id id) { server(id).crash(random_); }
 
-void group_world::start(sql_server_id id) {
+void group_world::start(member_id id) {
   auto& x = server(id);
   if (!x.is_up)
     x.start();
@@ -373,7 +374,7 @@ void group_world::suffer(duration time) {
 }
 
 void group_world::fault() {
-  const auto id = static_cast<sql_server_id>(1 + random_.below(servers_.size()));
+  const auto id = static_cast<member_id>(1 + random_.below(servers_.size()));
   auto& x = server(id);
   const auto node = random_.below(nodes_.size());
   switch (random_.below(9)) {
@@ -426,13 +427,13 @@ bool group_world::recover(duration at_most) {
            && std::ranges::all_of(servers_, [&](const modelled_server& x) {
                 return x.log().size() + 20 >= server(r.master).log().size()
                        && (x.id() == r.master || x.master() == r.master)
-                       && r.find(x.id())->task == sql_task::none;
+                       && r.find(x.id())->task == member_task::none;
               });
   };
   for (const auto end = now_ + at_most; now_ < end && !is_done();) {
     run(1s);
     for (const auto& x : stored_.record.members)
-      if (x.task == sql_task::ask_copy || x.task == sql_task::ask_restart)
+      if (x.task == member_task::ask_copy || x.task == member_task::ask_restart)
         tell(0, [&, id = x.id](sql::supervisor& y) {
           return y.ask({0, group_change::kind::rejoin, id, false, {}}, now_);
         });

@@ -34,9 +34,9 @@ public:
   /// Runs without further faults.
   void run(duration time);
 
-  void crash(sql_server_id id);
-  void start(sql_server_id id);
-  [[nodiscard]] modelled_server& server(sql_server_id id) { return servers_.at(id - 1); }
+  void crash(member_id id);
+  void start(member_id id);
+  [[nodiscard]] modelled_server& server(member_id id) { return servers_.at(id - 1); }
   [[nodiscard]] const sql::record& record() const { return stored_.record; }
   [[nodiscard]] sql::supervisor::answer ask(group_change x, duration at_most);
 
@@ -48,7 +48,7 @@ public:
   void set_back(sql::record to, bool is_marked);
 
   /// The server that was opened last.
-  [[nodiscard]] sql_server_id last_master() const { return last_master_; }
+  [[nodiscard]] member_id last_master() const { return last_master_; }
 
   /// What the first supervisor says.
   [[nodiscard]] std::optional<sql::commit_wait> commit_wait() const {
@@ -58,7 +58,7 @@ public:
   [[nodiscard]] std::vector<outage> outages() const {
     return nodes_[0].core->outages(now_);
   }
-  [[nodiscard]] std::string remedy(sql_server_id id) const {
+  [[nodiscard]] std::string remedy(member_id id) const {
     return nodes_[0].core->view(id, now_).failure;
   }
 
@@ -88,7 +88,7 @@ private:
 
   struct supervising_node {
     std::optional<sql::supervisor> core;
-    std::map<sql_server_id, control_channel> channels;
+    std::map<member_id, control_channel> channels;
     bool is_paused = false;
     std::vector<std::function<void()>> held{}; // Events for a paused node.
   };
@@ -106,11 +106,11 @@ private:
   void execute(
     std::size_t i, const server_command& x, std::uint64_t number,
     const sql::record& group);
-  void beat(std::size_t i, sql_server_id id, std::uint64_t number, std::size_t place);
+  void beat(std::size_t i, member_id id, std::uint64_t number, std::size_t place);
   void work(std::size_t i, const sql::job& x);
   [[nodiscard]] error begin_job(const sql::job& x, const sql::record& group);
   [[nodiscard]] error do_job(const sql::job& x, const sql::record& group);
-  void lose(std::size_t i, sql_server_id id, bool is_refused);
+  void lose(std::size_t i, member_id id, bool is_refused);
   void lead(std::size_t i);
   [[nodiscard]] duration some(duration low, duration high) {
     return random_.between(low, high);
@@ -118,7 +118,7 @@ private:
 
   random_source random_;
   bool rejoins_;
-  sql_server_id last_master_ = 0;
+  member_id last_master_ = 0;
   time_point now_{std::chrono::hours{1}};
   std::vector<modelled_server> servers_;
   std::array<supervising_node, 2> nodes_;
@@ -128,7 +128,7 @@ private:
   std::uint64_t last_connection_ = 0;
   std::uint64_t last_write_ = 0;
   std::set<std::uint64_t> acknowledged_;
-  std::map<std::uint64_t, sql_server_id> opened_; // By epoch.
+  std::map<std::uint64_t, member_id> opened_; // By epoch.
   std::vector<sql::supervisor::answer> answers_;
 };
 

@@ -39,7 +39,7 @@ TEST_CASE("sql supervisor: with a filter in its binlog, it keeps its data") {
   world.server(1).wrong_settings = {binlog_filter};
   crash_with_unconfirmed(world);
   world.run(15s);
-  CHECK(world.record().find(1)->task == sql_task::ask_copy);
+  CHECK(world.record().find(1)->task == member_task::ask_copy);
   CHECK(world.record().find(1)->why.find("the only copy") != std::string::npos);
 }
 
@@ -68,7 +68,7 @@ TEST_CASE("sql supervisor: MySQL servers keep the writes that an operator has gi
   world.server(1).is_isolated = world.server(2).is_isolated = false;
   world.run(20s);
   for (const auto id : {1U, 2U})
-    CHECK(world.record().find(id)->task == sql_task::ask_copy);
+    CHECK(world.record().find(id)->task == member_task::ask_copy);
 }
 
 TEST_CASE("sql supervisor: a MySQL slave with a write of its own waits") {
@@ -76,7 +76,7 @@ TEST_CASE("sql supervisor: a MySQL slave with a write of its own waits") {
   world.run(10s);
   world.server(2).write_at_slave(0);
   world.run(3s);
-  CHECK(world.record().find(2)->task == sql_task::ask_copy);
+  CHECK(world.record().find(2)->task == member_task::ask_copy);
   CHECK(world.record().holders == server_ids{3});
 }
 
@@ -123,7 +123,7 @@ TEST_CASE("sql supervisor: a MySQL server gives one copy at a time") {
   for (auto at = duration{0}; at < 10s; at += 10ms)
     world.after(at, [&] {
       const auto is_erased
-        = [&](sql_server_id id) { return world.server(id).log().empty() ? 1 : 0; };
+        = [&](member_id id) { return world.server(id).log().empty() ? 1 : 0; };
       most = std::max(most, is_erased(2) + is_erased(3));
     });
   for (const auto id : {2U, 3U})

@@ -127,7 +127,7 @@ TEST_CASE("mysql facts: a slave that replays its relay log is not ready") {
   CHECK_FALSE(check.info().applies);
 }
 
-// -- orders
+// -- commands
 
 sql::record mysql_group() {
   auto result = sql::record{.epoch = 3, .master = 1, .runs_events = true, .domain = 1002};
@@ -143,13 +143,14 @@ sql::record mysql_group() {
   return result;
 }
 
-sql_script mysql_script(const server_command& x, const std::string& password = "it's") {
+command_script
+mysql_script(const server_command& x, const std::string& password = "it's") {
   const auto group = mysql_group();
   return script_of(x, {&group, "troupe", password, 3s});
 }
 
-/// Checks that the statements have these parts, in this order.
-void check_order(const sql_script& x, const std::vector<std::string>& parts) {
+/// Checks that the statements have these parts, in this command.
+void check_order(const command_script& x, const std::vector<std::string>& parts) {
   auto at = x.statements.begin();
   for (const auto& part : parts) {
     at = std::find_if(at, x.statements.end(), [&part](const std::string& each) {
@@ -162,7 +163,7 @@ void check_order(const sql_script& x, const std::vector<std::string>& parts) {
 
 TEST_CASE("mysql orders: a new master waits for slaves before anybody can write") {
   const auto all
-    = mysql_script({.to = 2, .what = order_kind::open, .slaves = {3}, .flag = true});
+    = mysql_script({.to = 2, .what = command_kind::open, .slaves = {3}, .flag = true});
   check_order(
     all,
     {"RESET REPLICA ALL", "rpl_semi_sync_source_enabled = 1", "super_read_only = 0",
@@ -174,28 +175,28 @@ TEST_CASE("mysql orders: a new master waits for slaves before anybody can write"
 TEST_CASE("mysql orders: clients are gone before their commits stop waiting") {
   check_order(
     mysql_script(
-      {.to = 1, .what = order_kind::follow, .master = 2, .ends_clients = true}),
+      {.to = 1, .what = command_kind::follow, .master = 2, .ends_clients = true}),
     {"GLOBAL read_only = 1", "'KILL '", "rpl_semi_sync_source_enabled = 0",
      "super_read_only = 1", "server_id = 20003001", "rpl_semi_sync_replica_enabled = 0",
      R"(SOURCE_PASSWORD = 'it\'s')", "START REPLICA"});
   check_order(
-    mysql_script({.to = 1, .what = order_kind::close, .ends_clients = true}),
+    mysql_script({.to = 1, .what = command_kind::close, .ends_clients = true}),
     {"lock_wait_timeout = 3", "super_read_only = 1", "event_scheduler = OFF", "'KILL '"});
 }
 
 TEST_CASE("mysql orders: a long password ends before the character that does not fit") {
   const auto start = std::string(31, 'x');
   check_order(
-    mysql_script({.to = 1, .what = order_kind::follow, .master = 2}, start + "ö"),
+    mysql_script({.to = 1, .what = command_kind::follow, .master = 2}, start + "ö"),
     {"SOURCE_PASSWORD = '" + start + "',"});
   check_order(
-    mysql_script({.to = 2, .what = order_kind::admit}, start + "ö"),
+    mysql_script({.to = 2, .what = command_kind::admit}, start + "ö"),
     {"BY '" + start + "' "});
 }
 
 TEST_CASE("mysql orders: only a slave is closed when its settings are corrected") {
-  const auto last = [](sql_server_id id) {
-    return mysql_script({.to = id, .what = order_kind::conform}).statements.back();
+  const auto last = [](member_id id) {
+    return mysql_script({.to = id, .what = command_kind::conform}).statements.back();
   };
   CHECK(last(1) == mysql_persisted_query());
   CHECK(last(2) == "SET GLOBAL super_read_only = 1");
@@ -211,7 +212,7 @@ TEST_CASE("mysql record: it has a state that releases refuse") {
   auto stored = sql::v1::GroupRecord{};
   REQUIRE(stored.ParseFromString(bytes));
   CHECK(stored.state() > sql::v1::GroupRecord::LOST);
-  const auto read = decode_sql_record(bytes);
+  const auto read = decode_record(bytes);
   REQUIRE(read);
   CHECK(*read == group);
 }

@@ -54,7 +54,7 @@ TEST_CASE_FIXTURE(
   "sql supervisor: an older record neither closes nor erases the present master") {
   auto backup = world.record();
   CHECK_FALSE(world.ask({.server = 3}, 10s).failure);
-  for (const auto task : {sql_task::none, sql_task::restart, sql_task::copy})
+  for (const auto task : {member_task::none, member_task::restart, member_task::copy})
     for (const auto is_marked : {false, true}) {
       world.run(2s);
       backup.find(3)->task = task;
@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(
   world.set_back(backup, true);
   world.run(5s);
   CHECK(world.record().failure.find("follows 10.0.0.3:3306") != std::string::npos);
-  added.task = sql_task::ask_copy;
+  added.task = member_task::ask_copy;
   CHECK_FALSE(world.ask({.what = group_change::kind::add, .member = added}, 5s).failure);
   world.run(2s);
   CHECK(world.record().master == 3);

@@ -40,7 +40,7 @@ sql::position gtid_set_of(const modelled_server::writes& log) {
 }
 
 sql::position position_of(const modelled_server::writes& log) {
-  auto last = std::map<std::uint32_t, std::pair<sql_server_id, std::size_t>>{};
+  auto last = std::map<std::uint32_t, std::pair<member_id, std::size_t>>{};
   for (auto at = log.begin(); at != log.end();) {
     const auto end = std::find_if(
       at, log.end(), [at](const modelled_write& x) { return x.domain != at->domain; });
@@ -57,7 +57,7 @@ sql::position position_of(const modelled_server::writes& log) {
 
 } // namespace
 
-actors::address address_of(sql_server_id id) {
+actors::address address_of(member_id id) {
   return {"10.0.0." + std::to_string(id), 3306};
 }
 
@@ -95,7 +95,7 @@ void modelled_server::end_clients() {
   told_ = log_.size();
 }
 
-// -- orders
+// -- commands
 
 void modelled_server::become_master(const server_command& x) {
   stop_threads();
@@ -111,7 +111,7 @@ void modelled_server::become_master(const server_command& x) {
 }
 
 bool modelled_server::execute(const server_command& x, const sql::record& group) {
-  using enum order_kind;
+  using enum command_kind;
   if (x.what == open || x.what == follow || x.what == take_domain)
     server_id_ = server_id_of(group.domain, id_, group.epoch);
   if (x.what == follow || x.what == go_alone)

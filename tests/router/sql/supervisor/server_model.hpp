@@ -18,8 +18,8 @@ using namespace troupe::sql;
 
 /// A transaction. In MariaDB, its number is its place among those of its domain.
 struct modelled_write {
-  sql_server_id server = 0; ///< Where it was made.
-  std::uint64_t id = 0;     ///< Its own in the whole simulation.
+  member_id server = 0; ///< Where it was made.
+  std::uint64_t id = 0; ///< Its own in the whole simulation.
   std::uint32_t domain = 0;
   std::uint32_t uuid = 0;   ///< Of MySQL.
   std::uint64_t number = 0; ///< The same.
@@ -30,7 +30,7 @@ class modelled_server {
 public:
   using writes = std::vector<modelled_write>;
 
-  modelled_server(sql_server_id id, sql_dialect dialect)
+  modelled_server(member_id id, sql_dialect dialect)
       : id_{id}, is_mysql_{dialect == sql_dialect::mysql}, uuid_{id} {}
 
   // -- its process
@@ -55,10 +55,10 @@ public:
     return a.answers() && b.answers() && !a.is_isolated && !b.is_isolated;
   }
 
-  // -- orders. False: it refuses.
+  // -- commands. False: it refuses.
   [[nodiscard]] bool execute(const server_command& x, const sql::record& group);
   [[nodiscard]] member_info info(time_point now);
-  std::uint64_t controller = 0; ///< The connection that may send orders.
+  std::uint64_t controller = 0; ///< The connection that may send commands.
 
   // -- jobs
   std::uint64_t newest_term = 0; ///< That its node has worked for.
@@ -79,7 +79,7 @@ public:
 
   std::uint64_t transactions = 0; ///< Of clients, in progress.
   bool runs_events = false;
-  sql_globals globals{};
+  global_values globals{};
   std::uint32_t domain = 0;
   std::uint32_t domain_in_options = 0;
   bool conforms = true;
@@ -98,13 +98,13 @@ public:
   void receive(modelled_server& master, random_source& random);
   void apply(random_source& random);
 
-  [[nodiscard]] sql_server_id id() const { return id_; }
+  [[nodiscard]] member_id id() const { return id_; }
   [[nodiscard]] const writes& log() const { return log_; }
   [[nodiscard]] bool has_waiting_commits() const { return committed_ < log_.size(); }
   [[nodiscard]] std::size_t committed() const { return committed_; }
   [[nodiscard]] bool is_read_only() const { return is_read_only_; }
-  [[nodiscard]] bool admits(sql_server_id id) const { return slaves_.contains(id); }
-  [[nodiscard]] sql_server_id master() const { return master_; }
+  [[nodiscard]] bool admits(member_id id) const { return slaves_.contains(id); }
+  [[nodiscard]] member_id master() const { return master_; }
 
 private:
   void commit(std::size_t count);
@@ -114,7 +114,7 @@ private:
   void stop_threads();
   [[nodiscard]] bool connect_to(const modelled_server& master);
 
-  sql_server_id id_;
+  member_id id_;
   bool is_mysql_;
   std::uint32_t uuid_;
   std::uint64_t last_number_ = 0; // Of its UUID.
@@ -130,7 +130,7 @@ private:
   std::uint64_t unconfirmed_ = 0;
   std::uint32_t server_id_ = 0;
   bool confirms_ = true;
-  sql_server_id master_ = 0;
+  member_id master_ = 0;
   bool receives_ = false;
   bool is_connected_ = false;
   bool applies_ = false;
@@ -143,6 +143,6 @@ private:
 };
 
 /// Where the others reach a modelled server.
-[[nodiscard]] actors::address address_of(sql_server_id id);
+[[nodiscard]] actors::address address_of(member_id id);
 
 } // namespace troupe::router

@@ -31,11 +31,11 @@ sql::record three_members() {
     member.process.command = {"/usr/sbin/mariadbd"};
     result.members.push_back(member);
   }
-  result.members[2].task = sql_task::copy;
+  result.members[2].task = member_task::copy;
   return result;
 }
 
-sql_script script(const server_command& x) {
+command_script script(const server_command& x) {
   const auto group = three_members();
   return script_of(x, {&group, "troupe", "it's", 3s});
 }
@@ -49,7 +49,8 @@ std::size_t place_of(const std::vector<std::string>& all, const std::string& wan
 
 TEST_CASE("sql orders: a new master waits for slaves before it accepts writes") {
   const auto all
-    = script({.to = 2, .what = order_kind::open, .slaves = {3}, .flag = true}).statements;
+    = script({.to = 2, .what = command_kind::open, .slaves = {3}, .flag = true})
+        .statements;
   const auto opened = place_of(all, "SET GLOBAL read_only = 0");
   CHECK(place_of(all, "SET GLOBAL rpl_semi_sync_master_enabled = 1") < opened);
   CHECK(place_of(all, "KILL USER 'troupe_1'@'%'") < opened);
@@ -59,34 +60,35 @@ TEST_CASE("sql orders: a new master waits for slaves before it accepts writes") 
 }
 
 TEST_CASE("sql orders: copies of a new master begin where it is") {
-  const auto all = script({.to = 2, .what = order_kind::open}).statements;
+  const auto all = script({.to = 2, .what = command_kind::open}).statements;
   const auto position = place_of(all, "SET GLOBAL gtid_slave_pos = ");
   CHECK(place_of(all, "STOP SLAVE") < position);
   CHECK(position < place_of(all, "SET GLOBAL read_only = 0"));
 }
 
 TEST_CASE("sql orders: a slave that is not admitted must be gone, not only locked") {
-  const auto all = script({.to = 1, .what = order_kind::admit, .slaves = {2}});
+  const auto all = script({.to = 1, .what = command_kind::admit, .slaves = {2}});
   CHECK(all.until_zero.find("('troupe_3')") != std::string::npos);
 }
 
 TEST_CASE("sql orders: a former master gets its own transactions back") {
-  const auto all = script({.to = 1, .what = order_kind::follow, .master = 2}).statements;
+  const auto all
+    = script({.to = 1, .what = command_kind::follow, .master = 2}).statements;
   CHECK(place_of(all, "SET GLOBAL server_id = 30001") < place_of(all, "START SLAVE"));
 }
 
 TEST_CASE("sql orders: clients are gone before their commits stop waiting") {
   const auto all
-    = script({.to = 1, .what = order_kind::follow, .master = 2, .ends_clients = true})
+    = script({.to = 1, .what = command_kind::follow, .master = 2, .ends_clients = true})
         .statements;
-  const auto ended = place_of(all, sql_end_clients());
+  const auto ended = place_of(all, end_clients_script());
   CHECK(place_of(all, "SET GLOBAL read_only = 1") < ended);
   CHECK(ended < place_of(all, "SET GLOBAL rpl_semi_sync_master_enabled = 0"));
 }
 
 TEST_CASE("sql orders: an acknowledgement asks for the binlog from its place on") {
   const auto all = script(
-    {.to = 1, .what = order_kind::acknowledge, .up_to = {"bin.000002", 0x1'02f3}});
+    {.to = 1, .what = command_kind::acknowledge, .up_to = {"bin.000002", 0x1'02f3}});
   CHECK(all.last_command == std::string{"\x12\xf3\2\1\0\1\0\0\0\0\0bin.000002", 21});
 }
 
@@ -117,7 +119,7 @@ TEST_CASE("sql options: the certificate of an operator stays") {
 }
 
 TEST_CASE("sql orders: texts are quoted") {
-  CHECK(sql_text(R"(it's \)") == R"('it\'s \\')");
+  CHECK(quote_text(R"(it's \)") == R"('it\'s \\')");
 }
 
 sql_row slave_row(const std::string& io_number, const std::string& io_error) {
@@ -174,7 +176,7 @@ TEST_CASE(
     == "binlog_do_db = a (needs none), sync_binlog = 0 (needs 1), replicate_do_db = b (needs none)");
   CHECK_FALSE(info.conforms);
   CHECK(
-    script({.what = order_kind::conform, .wrong_settings = info.wrong_settings})
+    script({.what = command_kind::conform, .wrong_settings = info.wrong_settings})
       .statements
     == std::vector<std::string>{"SET GLOBAL sync_binlog = 1"});
 }
@@ -197,7 +199,7 @@ TEST_CASE("sql record: the catalog gives back what was stored") {
   group.cluster = "own";
   group.is_outdated = true;
   group.what = sql::record::state::switching; // An outdated record never serves.
-  const auto read = decode_sql_record(encode(group));
+  const auto read = decode_record(encode(group));
   REQUIRE(read);
   CHECK(*read == group);
 }

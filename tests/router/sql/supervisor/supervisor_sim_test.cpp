@@ -142,7 +142,7 @@ TEST_CASE("sql supervisor: a first server that answers early opens after its res
   for (auto seed = 1U; seed <= 10; ++seed) {
     auto world = group_world{seed, 1, dialect};
     auto first = world.record();
-    first.members.front().task = sql_task::install;
+    first.members.front().task = member_task::install;
     first.is_alone = true;
     world.set_back(first, false);
     world.run(10s);
@@ -251,7 +251,7 @@ TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
       CHECK_FALSE(world.ask({}, 20s).failure);
       CHECK(world.record().master != former);
       world.run(10s);
-      CHECK(world.record().find(former)->task == sql_task::none);
+      CHECK(world.record().find(former)->task == member_task::none);
     }
     world.check_writes();
     check(world);
@@ -351,7 +351,7 @@ TEST_CASE_FIXTURE(
   world.run(2s);
   CHECK(
     world.server(2).globals
-    == sql_globals{{"sql_mode", "ANSI"}, {"time_zone", "+08:00"}});
+    == global_values{{"sql_mode", "ANSI"}, {"time_zone", "+08:00"}});
   CHECK(world.server(3).globals == world.server(1).globals);
 }
 
