@@ -2,8 +2,6 @@
 
 #include "router/sql/map/map_wire.hpp"
 
-#include <algorithm>
-#include <functional>
 #include <utility>
 
 #include <fmt/format.h>

@@ -6,9 +6,7 @@
 #include "router/sql/advice/verdict.hpp"
 #include "router/sql/keeper/definitions.hpp"
 
-#include <cstddef>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace troupe::sql {

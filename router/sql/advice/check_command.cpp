@@ -10,7 +10,6 @@
 #include <cerrno>
 #include <memory>
 #include <system_error>
-#include <utility>
 
 #include <fmt/format.h>
 #include <zlib.h>

@@ -3,7 +3,6 @@
 #include "router/sql/keeper/work.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -5,11 +5,9 @@
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 namespace troupe::sql {
 

@@ -8,8 +8,6 @@
 #include <chrono>
 #include <utility>
 
-#include <fmt/format.h>
-
 namespace troupe::sql {
 
 namespace {

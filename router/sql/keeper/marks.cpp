@@ -5,7 +5,6 @@
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/map/map_wire.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>

@@ -8,7 +8,6 @@
 #include "router/sql/keeper/world.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <string>
 #include <string_view>

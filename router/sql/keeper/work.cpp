@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
 namespace troupe::sql {
 
 spread::spread(sharding_map all, std::string database)

@@ -7,7 +7,6 @@
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>

@@ -18,7 +18,6 @@
 #include "router/sql/protocol/roles.hpp"
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>

@@ -3,7 +3,6 @@
 #include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>

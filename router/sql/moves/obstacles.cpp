@@ -9,7 +9,6 @@
 #include "router/sql/protocol/preconditions.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <vector>
 
 #include <fmt/format.h>

@@ -5,7 +5,6 @@
 #include "router/sql/moves/move.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <set>
 #include <utility>
 

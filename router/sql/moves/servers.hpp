@@ -10,8 +10,6 @@
 
 #include <functional>
 #include <memory>
-#include <string>
-#include <vector>
 
 namespace troupe::sql {
 

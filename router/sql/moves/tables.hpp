@@ -3,7 +3,6 @@
 
 #include "router/sql/keeper/world.hpp"
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>

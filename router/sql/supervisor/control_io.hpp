@@ -17,14 +17,11 @@
 #include "router/sql/supervisor/server_command.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <variant>
-#include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>

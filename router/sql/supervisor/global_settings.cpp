@@ -3,7 +3,6 @@
 #include "actors/base/containers.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
-#include <algorithm>
 #include <array>
 #include <string_view>
 

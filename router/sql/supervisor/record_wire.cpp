@@ -3,8 +3,6 @@
 #include "router/sql/protocol/record.pb.h"
 #include "router/sql/protocol/roles_wire.hpp"
 
-#include <utility>
-
 namespace troupe::sql {
 
 using v1::GroupMember;

@@ -6,7 +6,6 @@
 #include "router/sql/supervisor/server_command.hpp"
 
 #include <cstdint>
-#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
