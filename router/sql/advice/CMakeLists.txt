@@ -8,6 +8,5 @@ troupe_library(NAME router_sql_advice
     advice.proto
     advice_part.cpp
     basis_wire.cpp
-    check_command.cpp
-    explain_command.cpp
+    commands.cpp
   DEPS troupe::router_sql_keeper troupe::router_sql_port ZLIB::ZLIB)

@@ -1,9 +1,13 @@
 /// The move of one schema to another group, as the catalog stores it.
 #pragma once
 
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/sql/keeper/world.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -76,5 +80,13 @@ schema_move change_move(
   sql::world& world, std::uint64_t id, const std::function<void(schema_move&)>& change);
 
 void forget_move(sql::world& world, std::uint64_t id);
+
+/// The settings of moves.
+struct move_config {
+  std::chrono::milliseconds move_pause_max{2'000};
+  std::chrono::milliseconds keep_moved{86'400'000};
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
 
 } // namespace troupe::sql

@@ -6,7 +6,6 @@
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/marks.hpp"
 #include "router/sql/keeper/world.hpp"
-#include "router/sql/moves/config.hpp"
 #include "router/sql/moves/move.hpp"
 #include "router/sql/moves/servers.hpp"
 

@@ -4,7 +4,6 @@
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/sql/keeper/world.hpp"
-#include "router/sql/moves/config.hpp"
 #include "router/sql/moves/move.hpp"
 #include "router/sql/moves/servers.hpp"
 

@@ -3,7 +3,6 @@
 #include "cluster/membership/admin.pb.h"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/keeper_actor.hpp"
-#include "router/sql/moves/config.hpp"
 #include "router/sql/moves/move.hpp"
 #include "router/sql/moves/mover.hpp"
 #include "router/sql/moves/moves.pb.h"

@@ -5,7 +5,6 @@
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/keeper/world.hpp"
 #include "router/sql/map/map.hpp"
-#include "router/sql/moves/config.hpp"
 #include "router/sql/moves/move.hpp"
 
 #include <functional>

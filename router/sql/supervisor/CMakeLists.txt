@@ -21,12 +21,10 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     group_part.cpp
     group_rpcs.cpp
     groups.proto
-    groups_actor.cpp
     mysql_statements.cpp
     newcomers.cpp
     options_file.cpp
     outages.cpp
-    posix_client.cpp
     posix_server.cpp
     posix_server_work.cpp
     record_wire.cpp

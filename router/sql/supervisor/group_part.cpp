@@ -13,9 +13,9 @@
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/supervisor/admin.hpp"
 #include "router/sql/supervisor/agent_actor.hpp"
+#include "router/sql/supervisor/group_actor.hpp"
 #include "router/sql/supervisor/groups.pb.h"
-#include "router/sql/supervisor/groups_actor.hpp"
-#include "router/sql/supervisor/record_wire.hpp"
+#include "router/sql/supervisor/record.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -7,11 +7,11 @@
 #include "router/sql/protocol/roles_wire.hpp"
 #include "router/sql/supervisor/admin.hpp"
 #include "router/sql/supervisor/domains.hpp"
+#include "router/sql/supervisor/group_actor.hpp"
 #include "router/sql/supervisor/groups.pb.h"
-#include "router/sql/supervisor/groups_actor.hpp"
-#include "router/sql/supervisor/mysql_statements.hpp"
 #include "router/sql/supervisor/newcomers.hpp"
-#include "router/sql/supervisor/record_wire.hpp"
+#include "router/sql/supervisor/record.hpp"
+#include "router/sql/supervisor/statements.hpp"
 
 #include <algorithm>
 #include <chrono>

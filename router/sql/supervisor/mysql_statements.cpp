@@ -1,4 +1,3 @@
-#include "router/sql/supervisor/mysql_statements.hpp"
 
 #include "actors/base/text.hpp"
 #include "router/sql/supervisor/statements.hpp"

@@ -2,8 +2,6 @@
 
 #include "actors/base/text.hpp"
 #include "router/sql/supervisor/domains.hpp"
-#include "router/sql/supervisor/mysql_statements.hpp"
-#include "router/sql/supervisor/posix_client.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/relay_log.hpp"
 #include "router/sql/supervisor/statements.hpp"

@@ -1,9 +1,9 @@
 /// What the catalog stores about a supervised group of database servers. The supervisor
 /// changes it before each decision takes effect, and only if nobody else has changed it.
-/// `record_wire.hpp` converts it.
 #pragma once
 
 #include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
 #include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/gtid.hpp"
 #include "router/sql/protocol/roles.hpp"
@@ -15,6 +15,11 @@
 #include <vector>
 
 namespace troupe::sql {
+
+namespace v1 {
+class GroupMember;
+class ServerProcess;
+} // namespace v1
 
 /// The number of a server in its group. 0: no server.
 using member_id = std::uint32_t;
@@ -101,5 +106,22 @@ struct record {
   /// Returns the address of a server, or its number if it is no member.
   [[nodiscard]] std::string name_of(member_id id) const;
 };
+
+// -- conversions to the entry in the catalog, and to rpcs
+
+[[nodiscard]] std::string encode(const record& x);
+
+/// Fails with ec::malformed.
+[[nodiscard]] expected<record> decode_record(std::string_view bytes);
+
+void to_wire(const member& x, v1::GroupMember& out);
+[[nodiscard]] member from_wire(const v1::GroupMember& x);
+
+void to_wire(const process& x, v1::ServerProcess& out);
+[[nodiscard]] process from_wire(const v1::ServerProcess& x);
+
+/// Is added to the number of a job on a MySQL server. A node of a release would give the
+/// server the options of MariaDB, but refuses unknown jobs.
+inline constexpr auto mysql_jobs = std::uint32_t{100};
 
 } // namespace troupe::sql

@@ -1,7 +1,6 @@
-#include "router/sql/supervisor/record_wire.hpp"
-
 #include "router/sql/protocol/record.pb.h"
 #include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/supervisor/record.hpp"
 
 namespace troupe::sql {
 

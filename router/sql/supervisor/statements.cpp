@@ -3,7 +3,6 @@
 #include "actors/base/bytes.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/supervisor/domains.hpp"
-#include "router/sql/supervisor/mysql_statements.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
 #include <algorithm>

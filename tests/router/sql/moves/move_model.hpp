@@ -7,7 +7,7 @@
 #include "actors/base/random.hpp"
 #include "router/sql/keeper/tasks.hpp"
 #include "router/sql/keeper/world.hpp"
-#include "router/sql/moves/config.hpp"
+#include "router/sql/moves/move.hpp"
 #include "router/sql/moves/servers.hpp"
 
 #include <cstdint>

@@ -1,9 +1,9 @@
 #include "router/sql/protocol/record.pb.h"
 #include "router/sql/protocol/roles_wire.hpp"
-#include "router/sql/supervisor/mysql_statements.hpp"
 #include "router/sql/supervisor/newcomers.hpp"
 #include "router/sql/supervisor/options_file.hpp"
-#include "router/sql/supervisor/record_wire.hpp"
+#include "router/sql/supervisor/record.hpp"
+#include "router/sql/supervisor/statements.hpp"
 #include "tests/router/grpc/entities/notes_proto.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "router/sql/protocol/certificate.hpp"
 #include "router/sql/supervisor/options_file.hpp"
-#include "router/sql/supervisor/record_wire.hpp"
+#include "router/sql/supervisor/record.hpp"
 #include "router/sql/supervisor/statements.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
