@@ -60,8 +60,8 @@ private:
   }
 
   principal* find(const std::string& text) {
-    const auto found = names_.find(text);
-    return found == names_.end() ? nullptr : &result_.holders.at(found->second);
+    const auto* name = find_or_null(names_, text);
+    return name == nullptr ? nullptr : &result_.holders.at(*name);
   }
 
   void read_holders() {

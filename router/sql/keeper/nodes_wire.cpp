@@ -44,12 +44,7 @@ void answer_for_nodes(
         node.set_is_old(x.error() == ec::not_found);
       }
     },
-    [reply, to](const error& why) {
-      if (why)
-        to.fail(why);
-      else
-        to(std::move(*reply));
-    });
+    [reply, to](const error& why) { return why ? to.fail(why) : to(std::move(*reply)); });
 }
 
 } // namespace

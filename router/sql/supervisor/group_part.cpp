@@ -213,10 +213,7 @@ void pass_work(
   parts::ask_admin(
     self, names, query, work_deadline,
     [done](const expected<WorkOnServer::Reply>& reply) {
-      if (reply)
-        done(work_state{reply->done()});
-      else
-        done(reply.error());
+      return reply ? done(work_state{reply->done()}) : done(reply.error());
     });
 }
 

@@ -296,25 +296,12 @@ member_info read_mysql_info(const sql_row& variables, const sql_row& replica) {
   // Commits that wait for a slave are in the binlog, but do not count as executed.
   if (!result.is_read_only)
     result.applied.add(without_owners(value_of(variables, "owned")));
-  result.received = result.applied;
-  const auto host = value_of(replica, "Source_Host");
-  if (host.empty())
+  if (!read_slave_status(replica, "Source", "Replica", result))
     return result;
-  result.master
-    = actors::address{host, number_of<std::uint16_t>(replica, "Source_Port").value_or(0)};
-  const auto io = value_of(replica, "Replica_IO_Running");
-  result.receives = io != "No";
-  result.is_connected = io == "Yes";
   result.applies
     = value_of(replica, "Replica_SQL_Running") == "Yes" && result.server_id != replay_id;
   // It has only complete transactions, also after a crash.
   result.received.add(position{value_of(replica, "Retrieved_Gtid_Set")});
-  result.read_up_to = {
-    value_of(replica, "Source_Log_File"),
-    number_of<std::uint64_t>(replica, "Read_Source_Log_Pos").value_or(0)};
-  if (const auto lag = number_of<std::int64_t>(replica, "Seconds_Behind_Source"))
-    result.lag = std::chrono::seconds{*lag};
-  result.failure = replication_failure(replica);
   result.obstacle = obstacle_in(replica, result);
   return result;
 }

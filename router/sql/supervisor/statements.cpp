@@ -107,7 +107,6 @@ void read_obstacle(const sql_row& slave, member_info& out) {
   constexpr auto fatal_master_error = 1236;
   constexpr auto out_of_order = 1950;
   const auto io_error = value_of(slave, "Last_IO_Error");
-  out.failure = replication_failure(slave);
   const auto sql_number = number_of<int>(slave, "Last_SQL_Errno").value_or(0);
   if (!out.receives && number_of<int>(slave, "Last_IO_Errno") == fatal_master_error)
     out.obstacle = has_substring(io_error, "purged")
@@ -194,24 +193,13 @@ member_info read_mariadb_info(const sql_row& variables, const sql_row& slave) {
   result.domain = number_of<std::uint32_t>(variables, "domain").value_or(0);
   result.applied = position{value_of(variables, "binlog_position")};
   result.applied.add(position{value_of(variables, "slave_position")});
-  result.received = result.applied;
-  const auto host = value_of(slave, "Master_Host");
-  if (host.empty())
+
+  if (!read_slave_status(slave, "Master", "Slave", result))
     return result;
-  result.master
-    = actors::address{host, number_of<std::uint16_t>(slave, "Master_Port").value_or(0)};
-  const auto io = value_of(slave, "Slave_IO_Running");
-  result.receives = io != "No";
-  result.is_connected = io == "Yes";
   // Without GTIDs, its node replays what it had received before a restart.
   result.applies = value_of(slave, "Slave_SQL_Running") == "Yes"
                    && value_of(slave, "Using_Gtid") != "No";
   result.received.add(position{value_of(slave, "Gtid_IO_Pos")});
-  result.read_up_to = {
-    value_of(slave, "Master_Log_File"),
-    number_of<std::uint64_t>(slave, "Read_Master_Log_Pos").value_or(0)};
-  if (const auto lag = number_of<std::int64_t>(slave, "Seconds_Behind_Master"))
-    result.lag = std::chrono::seconds{*lag};
   read_obstacle(slave, result);
   return result;
 }
@@ -350,10 +338,28 @@ member_info read_common_info(const sql_row& variables) {
   return result;
 }
 
-std::string replication_failure(const sql_row& slave) {
-  constexpr auto bytes_max = std::size_t{300};
-  const auto text = value_of(slave, "Last_SQL_Error");
-  return (text.empty() ? value_of(slave, "Last_IO_Error") : text).substr(0, bytes_max);
+bool read_slave_status(
+  const sql_row& row, const std::string& master, const std::string& slave,
+  member_info& out) {
+  constexpr auto failure_bytes_max = std::size_t{300};
+  out.received = out.applied;
+  const auto host = value_of(row, master + "_Host");
+  if (host.empty())
+    return false;
+  out.master
+    = actors::address{host, number_of<std::uint16_t>(row, master + "_Port").value_or(0)};
+  const auto io = value_of(row, slave + "_IO_Running");
+  out.receives = io != "No";
+  out.is_connected = io == "Yes";
+  out.read_up_to = {
+    value_of(row, master + "_Log_File"),
+    number_of<std::uint64_t>(row, "Read_" + master + "_Log_Pos").value_or(0)};
+  if (const auto lag = number_of<std::int64_t>(row, "Seconds_Behind_" + master))
+    out.lag = std::chrono::seconds{*lag};
+  const auto text = value_of(row, "Last_SQL_Error");
+  out.failure
+    = (text.empty() ? value_of(row, "Last_IO_Error") : text).substr(0, failure_bytes_max);
+  return true;
 }
 
 } // namespace troupe::sql

@@ -100,8 +100,11 @@ void correct_settings(const server_command& x, command_script& out);
 [[nodiscard]] std::string common_columns(sql_dialect x);
 [[nodiscard]] member_info read_common_info(const sql_row& variables);
 
-/// The beginning of the last error of replication.
-[[nodiscard]] std::string replication_failure(const sql_row& slave);
+/// Reads the columns of SHOW SLAVE STATUS that differ only in the words for `master` and `slave`.
+/// Returns false if the server follows nobody.
+[[nodiscard]] bool read_slave_status(
+  const sql_row& row, const std::string& master, const std::string& slave,
+  member_info& out);
 
 // -- MySQL 8.0.26 to 8.4
 
