@@ -22,7 +22,7 @@ constexpr auto delimiter_command = std::string_view{"delimiter"};
 constexpr std::size_t delimiter_bytes_max = 16;
 
 /// Splits a script into statements as the client `mysql` does, also after DELIMITER.
-class script_format final : public sql_log_format {
+class script_format final : public query_log_format {
 public:
   explicit script_format(log_receiver to) : to_{std::move(to)} {}
 
@@ -232,7 +232,7 @@ std::optional<general_line> read_general_line(std::string_view line) {
 }
 
 /// A format that consists of lines.
-class line_format : public sql_log_format {
+class line_format : public query_log_format {
 public:
   explicit line_format(log_receiver to) : to_{std::move(to)} {}
 

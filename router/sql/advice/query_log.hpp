@@ -40,12 +40,12 @@ struct log_entry {
 using log_receiver = std::function<void(const log_entry&)>;
 
 /// Reads one format.
-class sql_log_format {
+class query_log_format {
 public:
-  sql_log_format() = default;
-  sql_log_format(const sql_log_format&) = delete;
-  sql_log_format& operator=(const sql_log_format&) = delete;
-  virtual ~sql_log_format() = default;
+  query_log_format() = default;
+  query_log_format(const query_log_format&) = delete;
+  query_log_format& operator=(const query_log_format&) = delete;
+  virtual ~query_log_format() = default;
 
   virtual void read(std::string_view bytes) = 0;
   virtual void finish() = 0;
@@ -69,7 +69,7 @@ private:
   log_receiver to_;
   std::string beginning_;
   std::string_view name_;
-  std::unique_ptr<sql_log_format> format_;
+  std::unique_ptr<query_log_format> format_;
 };
 
 } // namespace troupe::sql

@@ -226,7 +226,7 @@ void copy_inner_rights(job_work& x, server_link& home) {
     });
   });
   if (auto former = grants; is_needed)
-    copy_sql_rights(x, former);
+    sync_rights(x, former);
 }
 
 } // namespace

@@ -293,7 +293,7 @@ bool job_scheduler::copy_rights_beside(sql::world& world, const std::string& dat
     return false;
   auto copied = copied_rights(world, x.database);
   auto conflicts = std::vector<std::string>{};
-  const auto why = try_call([&] { conflicts = copy_sql_rights(x, copied, true); });
+  const auto why = try_call([&] { conflicts = sync_rights(x, copied, true); });
   world.alert(
     {"sql_rights_differ"}, database, why ? sentence_of(why) : join(conflicts, ". "));
   throw_if(why);
@@ -427,7 +427,7 @@ std::optional<sql_error> job_scheduler::step(job_work& x, table_job::kind what) 
     case job_kind::rights:
       world.alert(
         {"sql_rights_differ"}, x.database.name,
-        join(copy_sql_rights(x, copied_rights(world, x.database)), ". "));
+        join(sync_rights(x, copied_rights(world, x.database)), ". "));
       break;
     case job_kind::copies:
       for (const auto& [table, layout] : x.database.sharded().tables)

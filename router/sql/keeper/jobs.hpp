@@ -59,7 +59,7 @@ public:
   /// Copies the rights if a definition runs, which may take hours. Returns whether it has.
   bool copy_rights_beside(sql::world& world, const std::string& database);
 
-  /// What `copy_sql_rights` has copied last.
+  /// What `sync_rights` has copied last.
   [[nodiscard]] grants& copied_rights(sql::world& world, const spread& x);
 
   /// Drops what another keeper may have outdated.

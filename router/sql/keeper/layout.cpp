@@ -225,7 +225,7 @@ void gather_database(job_work& x) {
   });
 }
 
-std::vector<std::string> copy_sql_rights(job_work& x, grants& former, bool is_beside) {
+std::vector<std::string> sync_rights(job_work& x, grants& former, bool is_beside) {
   constexpr auto rounds_max = 3;
   const auto read = [&x] { return read_grants(*x.world.connect(x.database.home)); };
   auto present = read();

@@ -111,8 +111,7 @@ void gather_database(job_work& x);
 /// Gives all schemas the rights of the home schema. Returns the conflicts of accounts.
 /// @param former see `rights_copy`. Afterwards it is what was copied.
 /// @param is_beside another task runs the job, and must keep its connections.
-std::vector<std::string>
-copy_sql_rights(job_work& x, grants& former, bool is_beside = false);
+std::vector<std::string> sync_rights(job_work& x, grants& former, bool is_beside = false);
 
 // -- copies.cpp
 

@@ -24,8 +24,8 @@ constexpr auto script_deadline = std::chrono::minutes{1};
 // -- the worker
 
 void worker_state::on(const work_request& x) {
-  if (x.what != sql_job_kind::copy)
-    return end(x, do_sql_job(x.what, x.on, x.domain, environment_->owner));
+  if (x.what != server_job_kind::copy)
+    return end(x, run_server_job(x.what, x.on, x.domain, environment_->owner));
   if (x.on.process.dialect == sql_dialect::mysql)
     return clone(x);
   auto target = copy_target::open(x.on);
@@ -63,7 +63,7 @@ void worker_state::copy(const work_request& x, std::uint64_t number) {
 void worker_state::end(const work_request& x, error why) {
   target_.reset();
   // mariadb-backup would keep its lock at the source, and the next attempt would wait for it.
-  if (why && x.what == sql_job_kind::copy)
+  if (why && x.what == server_job_kind::copy)
     environment_->read_part(
       self_, x.from.node, {x.ticket, no_more_parts, x.from.process},
       [](const expected<copy_part>&) {});
@@ -117,10 +117,10 @@ worker_actor::behavior_type make_worker(
         return std::move(*found);
       return found.error();
     },
-    [](const disk_query& x) -> caf::result<sql_disk> {
+    [](const disk_query& x) -> caf::result<free_disk> {
       const auto free = free_disk_of(x.of);
       if (free)
-        return sql_disk{*free};
+        return free_disk{*free};
       return free.error();
     },
     [self](const run_script& x) { self->state.on(x); },

@@ -27,7 +27,7 @@ namespace troupe::sql {
 struct work_request {
   std::string ticket;     ///< The same in each repetition.
   std::uint64_t term = 0; ///< Of the supervisor. Work of former ones is refused.
-  sql_job_kind what = sql_job_kind::start;
+  server_job_kind what = server_job_kind::start;
   member on{};
   member from{};            ///< For `copy`.
   std::uint32_t domain = 0; ///< Of the group.
@@ -56,7 +56,7 @@ struct disk_query {
   process of{};
 };
 
-struct sql_disk {
+struct free_disk {
   std::uint64_t free_bytes = 0; ///< For data and binlogs.
 };
 
@@ -75,14 +75,14 @@ struct work_ended {
 using worker_actor = caf::typed_actor<
   caf::reacts_to<work_request>, caf::replies_to<copy_read>::with<copy_part>,
   caf::replies_to<inspect_port>::with<instance>,
-  caf::replies_to<disk_query>::with<sql_disk>, caf::reacts_to<run_script>>;
+  caf::replies_to<disk_query>::with<free_disk>, caf::reacts_to<run_script>>;
 
 using agent_actor = caf::typed_actor<
   // Begins the work, or says whether it is done. Fails if it has failed.
   caf::replies_to<work_request>::with<work_state>,
   caf::replies_to<copy_read>::with<copy_part>,
   caf::replies_to<inspect_port>::with<instance>,
-  caf::replies_to<disk_query>::with<sql_disk>,
+  caf::replies_to<disk_query>::with<free_disk>,
   // Runs one after the other.
   caf::reacts_to<run_script>,
   // From its workers.
@@ -190,6 +190,6 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::copy_part)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::inspect_port)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::instance)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::disk_query)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::sql_disk)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::free_disk)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::run_script)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::work_ended)

@@ -141,7 +141,7 @@ void work(
   ask_agent(
     in, x.on().node(), x, to,
     work_request{
-      x.ticket(), x.term(), static_cast<sql_job_kind>(x.job() % mysql_jobs),
+      x.ticket(), x.term(), static_cast<server_job_kind>(x.job() % mysql_jobs),
       from_wire(x.on()), from_wire(x.from()), x.domain()},
     [to](const work_state& state) {
       auto reply = WorkOnServer::Reply{};
@@ -165,7 +165,7 @@ void measure(
   const parts::rpc_context& in, const MeasureDisk& x,
   const parts::answer<MeasureDisk>& to) {
   ask_agent(
-    in, x.node(), x, to, disk_query{from_wire(x.of())}, [to](const sql_disk& disk) {
+    in, x.node(), x, to, disk_query{from_wire(x.of())}, [to](const free_disk& disk) {
       auto reply = MeasureDisk::Reply{};
       reply.set_free_bytes(disk.free_bytes);
       to(std::move(reply));

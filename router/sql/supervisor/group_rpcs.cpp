@@ -257,7 +257,7 @@ error group_exists(const std::string& group) {
 /// Finds the server. `done` gets it without a server_id.
 void find_member(
   const parts::rpc_context& in, const std::string& text, bool may_have_data,
-  const parts::receiver<sql_newcomer>& done) {
+  const parts::receiver<new_server>& done) {
   const auto place = read_place(text);
   if (!place)
     return done(place.error());
@@ -287,7 +287,7 @@ void find_member(
       if (node.name.value() == place->node && member.address.host.empty())
         if (const auto link = actors::parse_address(node.endpoints.link))
           member.address.host = link->host;
-    done(sql_newcomer{
+    done(new_server{
       text, std::move(member), may_have_data ? std::string{} : found->databases(),
       found->runs_events(), found->uncopyable(),
       sql::position{found->databases().empty() ? "" : found->position()},
@@ -307,7 +307,7 @@ void write_group(
     });
 }
 
-sql::record first_record(const std::vector<sql_newcomer>& servers, std::uint32_t domain) {
+sql::record first_record(const std::vector<new_server>& servers, std::uint32_t domain) {
   auto record = sql::record{};
   record.domain = domain;
   for (const auto& each : servers) {
@@ -334,10 +334,10 @@ void found_beside(
   const auto domain = domain_for(x.group(), groups);
   if (!domain)
     return to.fail(domain.error());
-  using members = std::vector<expected<sql_newcomer>>;
+  using members = std::vector<expected<new_server>>;
   const auto count = static_cast<std::size_t>(x.servers_size());
   const auto all = parts::gathering<members>::make(count, [=](members& found_all) {
-    auto servers = std::vector<sql_newcomer>{};
+    auto servers = std::vector<new_server>{};
     for (auto& each : found_all) {
       if (!each)
         return to.fail(each.error());
@@ -355,7 +355,7 @@ void found_beside(
   for (auto i = std::size_t{0}; i < count; ++i)
     find_member(
       in, x.servers(static_cast<int>(i)), i == 0 || x.overwrite(),
-      [all, i](expected<sql_newcomer> member) {
+      [all, i](expected<new_server> member) {
         all->state[i] = std::move(member);
         all->one_less();
       });
@@ -469,8 +469,7 @@ void add_beside(
   // It may be the master, which the record is too old to know.
   const auto keeps_data = groups.at(x.group()).is_outdated;
   find_member(
-    in, x.server(), x.overwrite() || keeps_data,
-    [=](const expected<sql_newcomer>& added) {
+    in, x.server(), x.overwrite() || keeps_data, [=](const expected<new_server>& added) {
       if (!added)
         return to.fail(added.error());
       if (const auto why = check_dialect(added->member, groups.at(x.group()).dialect))

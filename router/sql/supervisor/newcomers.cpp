@@ -38,7 +38,7 @@ error check_dialect(const member& x, sql_dialect of_group) {
       to_string(x.address), to_string(x.process.dialect), to_string(of_group)));
 }
 
-error check_newcomers(std::span<const sql_newcomer> all, const record_map& groups) {
+error check_newcomers(std::span<const new_server> all, const record_map& groups) {
   for (auto i = std::size_t{0}; i < all.size(); ++i) {
     for (const auto& other : all.first(i))
       if (is_same_server(all[i].member, other.member))

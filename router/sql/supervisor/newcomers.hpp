@@ -13,7 +13,7 @@
 namespace troupe::sql {
 
 /// A server that `sql init` or `sql add` names.
-struct sql_newcomer {
+struct new_server {
   std::string name{};              ///< As the operator has written it.
   sql::member member{};            ///< Without a server_id.
   std::string databases_at_risk{}; ///< That a copy would replace without consent.
@@ -34,6 +34,6 @@ check_not_member(const member& x, const std::string& group, const sql::record& r
 
 /// Advises `--overwrite` only if nothing else is wrong. The first server says the dialect.
 [[nodiscard]] error
-check_newcomers(std::span<const sql_newcomer> all, const record_map& groups);
+check_newcomers(std::span<const new_server> all, const record_map& groups);
 
 } // namespace troupe::sql

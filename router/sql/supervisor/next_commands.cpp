@@ -213,7 +213,7 @@ command_for(const observed_group& in, const member& x, time_point now) {
 }
 
 std::optional<job> job_for(const observed_group& in, const member& x, time_point now) {
-  using enum sql_job_kind;
+  using enum server_job_kind;
   const auto& r = *in.record;
   const auto& server = *in.find(x.id);
   const auto must_start = server.is_refused && now - server.answered_at >= start_after;

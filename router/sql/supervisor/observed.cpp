@@ -190,11 +190,11 @@ void observed_group::note_job_end(
   const sql::job& job, const error& failure, time_point now) {
   auto& x = servers[job.to];
   x.job.reset();
-  if (job.what == sql_job_kind::copy)
+  if (job.what == server_job_kind::copy)
     x.forget_writes();
   x.job_failure = failure ? sentence_of(failure) : std::string{};
   x.job_at = failure ? now + job_pause : now;
-  using enum sql_job_kind;
+  using enum server_job_kind;
   if (job.what == replay)
     x.cannot_replay = !!failure;
   if (!failure) {

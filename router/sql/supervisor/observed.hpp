@@ -73,7 +73,7 @@ struct observed_server {
   std::optional<position> had; // When the master's present check was sent.
   bool has_own_writes = false; // That check has not found them.
 
-  std::optional<sql_job_kind> job;
+  std::optional<server_job_kind> job;
   time_point job_at{}; // Not before.
   std::string job_failure;
   std::uint32_t job_domain = 0; // That the job writes into the options.

@@ -124,7 +124,7 @@ private:
 };
 
 /// What a slave has received and not applied.
-expected<std::optional<sql_relay_part>> unapplied_by(const process& x) {
+expected<std::optional<relay_range>> unapplied_by(const process& x) {
   const auto logged = query_locally(x, "SELECT @@global.gtid_binlog_pos");
   const auto replicated = query_locally(x, "SELECT @@global.gtid_slave_pos");
   if (!logged || !replicated)
@@ -282,12 +282,12 @@ error fetch_clone(const sql::process& x, const member& from, const sql::owner& o
 
 } // namespace
 
-error do_sql_job(
-  sql_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner) {
-  using enum sql_job_kind;
+error run_server_job(
+  server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner) {
+  using enum server_job_kind;
   const auto is_mysql = on.process.dialect == sql_dialect::mysql;
   switch (what) {
-    case sql_job_kind::install:
+    case server_job_kind::install:
       return is_mysql ? install_mysql(on, domain, owner)
                       : sql::install(on, domain, owner);
     case start:
@@ -303,7 +303,7 @@ error do_sql_job(
       // transactions. With its whole binlog, it follows the master or waits for an operator.
       return restart_with(on, domain, true, true) ? restart_with(on, domain, false, true)
                                                   : error{};
-    case sql_job_kind::replay:
+    case server_job_kind::replay:
       return is_mysql ? replay_mysql(on, domain) : sql::replay(on, domain);
     case cut_log:
     case keep_log:

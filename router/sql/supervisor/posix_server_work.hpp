@@ -22,8 +22,8 @@ struct owner {
 
 /// Every job except `copy`.
 /// @param domain of the group.
-[[nodiscard]] error do_sql_job(
-  sql_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
+[[nodiscard]] error run_server_job(
+  server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
 
 /// The data of a running MariaDB server, as a stream.
 class copy_source {

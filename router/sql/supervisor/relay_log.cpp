@@ -86,7 +86,7 @@ public:
     return {};
   }
 
-  [[nodiscard]] const std::optional<sql_relay_part>& found() const { return found_; }
+  [[nodiscard]] const std::optional<relay_range>& found() const { return found_; }
 
 private:
   static relay_event type_of(std::string_view event) {
@@ -108,7 +108,7 @@ private:
     if (applied_.covers(gtid_))
       return;
     if (!found_)
-      found_ = sql_relay_part{*from, {}, applied_};
+      found_ = relay_range{*from, {}, applied_};
     found_->end = std::move(at);
     found_->last.add(gtid_);
   }
@@ -122,7 +122,7 @@ private:
   }
 
   const position& applied_;
-  std::optional<sql_relay_part> found_;
+  std::optional<relay_range> found_;
   std::optional<relay_place> begun_at_; // None between transactions.
   position gtid_;
   bool is_alone_ = false; // One statement without a COMMIT.
@@ -130,7 +130,7 @@ private:
 
 } // namespace
 
-expected<std::optional<sql_relay_part>>
+expected<std::optional<relay_range>>
 find_unapplied(const std::vector<relay_file>& files, const position& applied) {
   auto scan = relay_scan{applied};
   for (const auto& x : files)

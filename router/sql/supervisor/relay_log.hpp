@@ -27,11 +27,11 @@ struct relay_place {
 };
 
 /// Complete transactions that follow each other.
-struct sql_relay_part {
+struct relay_range {
   relay_place begin;
   relay_place end;
   position last; ///< The position of a server that has applied them.
-  bool operator==(const sql_relay_part&) const = default;
+  bool operator==(const relay_range&) const = default;
 };
 
 /// Returns none if the server has applied everything. Fails with ec::wrong_state if the
@@ -42,7 +42,7 @@ struct sql_relay_part {
 ///
 /// @param files in the order in which they were written.
 /// @param applied by the server.
-[[nodiscard]] expected<std::optional<sql_relay_part>>
+[[nodiscard]] expected<std::optional<relay_range>>
 find_unapplied(const std::vector<relay_file>& files, const position& applied);
 
 } // namespace troupe::sql

@@ -13,7 +13,7 @@ std::string_view to_string(command_kind x) {
   return index < names.size() ? names[index] : "?";
 }
 
-std::string_view to_string(sql_job_kind x) {
+std::string_view to_string(server_job_kind x) {
   constexpr auto names = std::to_array<std::string_view>(
     {"install", "start", "restart", "replay", "copy", "cut log", "keep log"});
   const auto index = static_cast<std::size_t>(x);

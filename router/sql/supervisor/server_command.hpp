@@ -95,7 +95,7 @@ struct server_command {
   bool operator==(const server_command&) const = default;
 };
 
-enum class sql_job_kind : std::uint8_t {
+enum class server_job_kind : std::uint8_t {
   install, ///< Write its settings, restart it, and create the accounts.
   start,   ///< If it has crashed.
   restart, ///< End it at once. It is read-only. MariaDB drops what is unconfirmed.
@@ -107,12 +107,12 @@ enum class sql_job_kind : std::uint8_t {
   keep_log, ///< A restart keeps all writes.
 };
 
-[[nodiscard]] std::string_view to_string(sql_job_kind x);
+[[nodiscard]] std::string_view to_string(server_job_kind x);
 
 /// Done by the node on the server's machine.
 struct job {
   member_id to = 0;
-  sql_job_kind what = sql_job_kind::start;
+  server_job_kind what = server_job_kind::start;
   member_id from = 0; ///< For `copy`.
   bool operator==(const job&) const = default;
 };

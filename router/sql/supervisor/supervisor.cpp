@@ -135,7 +135,7 @@ supervisor::output supervisor::checked(member_id id, member_info info, time_poin
 }
 
 supervisor::output
-supervisor::ordered(member_id id, const error& failure, time_point now) {
+supervisor::command_ended(member_id id, const error& failure, time_point now) {
   observed_.note_command_end(id, failure, now);
   return tick(now);
 }

@@ -90,7 +90,7 @@ public:
   [[nodiscard]] output checked(member_id id, member_info info, time_point now);
 
   /// Any other command has ended.
-  [[nodiscard]] output ordered(member_id id, const error& failure, time_point now);
+  [[nodiscard]] output command_ended(member_id id, const error& failure, time_point now);
 
   /// A heartbeat has been committed, or has failed.
   [[nodiscard]] output

@@ -50,7 +50,7 @@ TEST_CASE("sql agent: the next one knows the term and the work of one that has e
   environment.context = &context;
   auto agent = system.spawn(sql::make_agent, &environment);
   const auto failure_of = [&](const char* ticket, std::uint64_t term) {
-    auto work = sql::work_request{ticket, term, sql::sql_job_kind::copy};
+    auto work = sql::work_request{ticket, term, sql::server_job_kind::copy};
     work.on.process.dialect = sql::sql_dialect::mysql; // It first waits for the source.
     auto answer = system.self()->request(agent, caf::infinite, work);
     system.settle();

@@ -259,7 +259,7 @@ void group_world::execute(
     tell(i, [=, this](sql::supervisor& y) {
       if (x.what == command_kind::check)
         return y.checked(x.to, info, now_);
-      return y.ordered(x.to, succeeds ? error{} : fail(ec::busy, "refused"), now_);
+      return y.command_ended(x.to, succeeds ? error{} : fail(ec::busy, "refused"), now_);
     });
   });
 }
@@ -268,7 +268,8 @@ void group_world::execute(
 
 void group_world::work(std::size_t i, const sql::job& x) {
   const auto group = *nodes_[i].core->record();
-  const auto erases = x.what == sql_job_kind::copy && group.dialect == sql_dialect::mysql;
+  const auto erases
+    = x.what == server_job_kind::copy && group.dialect == sql_dialect::mysql;
   if (erases)
     after(some(1ms, 20ms), [=, this] {
       if (!begin_job(x, group))
@@ -291,7 +292,7 @@ error group_world::begin_job(const sql::job& x, const sql::record& group) {
 }
 
 error group_world::do_job(const sql::job& x, const sql::record& group) {
-  using enum sql_job_kind;
+  using enum server_job_kind;
   if (auto why = begin_job(x, group))
     return why;
   auto& to = server(x.to);

@@ -229,7 +229,7 @@ TEST_CASE("mysql record: ports do not read from a former master before it is che
 TEST_CASE("mysql newcomers: the first server says the dialect") {
   const auto group = mysql_group();
   auto all
-    = std::vector<sql_newcomer>{{"a", group.members[0]}, {"b", group.members[1], "own"}};
+    = std::vector<new_server>{{"a", group.members[0]}, {"b", group.members[1], "own"}};
   all[1].member.process.dialect = sql_dialect::mariadb;
   CHECK(sentence_of(check_newcomers(all, {}))
           .starts_with("10.0.0.2:3306 is MariaDB, but the group has MySQL servers"));

@@ -11,7 +11,7 @@ using namespace troupe::sql;
 
 namespace {
 
-sql_newcomer
+new_server
 newcomer(const std::string& node, const std::string& host, std::uint16_t port) {
   return {
     .name = node,
@@ -19,7 +19,7 @@ newcomer(const std::string& node, const std::string& host, std::uint16_t port) {
     .databases_at_risk = "own"};
 }
 
-std::string refusal_of(const std::vector<sql_newcomer>& all) {
+std::string refusal_of(const std::vector<new_server>& all) {
   const auto shop
     = sql::record{.master = 1, .members = {newcomer("n1", "a", 3307).member}};
   return sentence_of(check_newcomers(all, {{"shop", shop}}));

@@ -48,7 +48,7 @@ const auto start = "\xfe"
                    "bin"
                    + format;
 
-std::optional<sql_relay_part>
+std::optional<relay_range>
 unapplied(const std::vector<std::string>& files, const std::string& applied) {
   auto all = std::vector<relay_file>{};
   for (const auto& x : files)
@@ -64,14 +64,14 @@ TEST_CASE("sql relay log: what the server has applied is left out") {
   CHECK_FALSE(unapplied({second}, "0-7-5"));
   CHECK(
     unapplied({second}, "0-7-4")
-    == sql_relay_part{
+    == relay_range{
       {"relay.1", first.size()}, {"relay.1", second.size()}, sql::position{"0-7-5"}});
 }
 
 TEST_CASE("sql relay log: a transaction that a crash has interrupted is left out") {
   const auto whole = start + gtid(5, in_transaction) + rows + commit;
   const auto next = gtid(6, in_transaction) + rows + commit;
-  const auto wanted = sql_relay_part{
+  const auto wanted = relay_range{
     {"relay.1", start.size()}, {"relay.1", whole.size()}, sql::position{"0-7-5"}};
   for (auto size = std::size_t{0}; size < next.size(); ++size)
     CHECK(unapplied({whole + next.substr(0, size), start}, "0-7-4") == wanted);
@@ -82,7 +82,7 @@ TEST_CASE("sql relay log: a transaction may continue in the next file") {
   const auto second = start + rows + commit;
   CHECK(
     unapplied({first, second}, "")
-    == sql_relay_part{
+    == relay_range{
       {"relay.1", start.size()}, {"relay.2", second.size()}, sql::position{"0-7-5"}});
 }
 
