@@ -1,4 +1,5 @@
-/// Conversions that both commands need.
+/// Builds and reads the input of `sql explain` and `sql check FILE`: the sharding map as it would
+/// be if further tables were sharded.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,5 @@
-/// Counts the verdicts on the statements of a log, by their forms. Its memory is bounded.
+/// Summarises a query log for `sql check FILE`: counts how its statements would be routed after
+/// sharding, by their normalised texts (*forms*). Its memory is bounded.
 #pragma once
 
 #include "router/sql/advice/query_log.hpp"
@@ -21,14 +22,14 @@ namespace troupe::sql {
 struct form_count {
   std::string form{};
   std::uint64_t count = 0;
-  std::uint64_t line = 0; ///< Of the first example, as `reason` and `remedy`.
+  std::uint64_t line = 0; ///< This and the next two are from the first example.
   std::string reason{};
   std::string remedy{};
 };
 
 class tally {
 public:
-  static constexpr std::size_t forms_max = 10'000; ///< Of each verdict.
+  static constexpr std::size_t forms_max = 10'000; ///< The limit for each verdict.
   static constexpr std::size_t clients_max = 100'000;
 
   /// @pre `basis` outlives it.

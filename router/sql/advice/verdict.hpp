@@ -1,4 +1,5 @@
-/// Says what a SQL port would do with the statements of one client. It asks no server.
+/// Predicts how a SQL port would route the statements of one client to the shards (slots), for
+/// `sql explain` and `sql check FILE`. It asks no server.
 #pragma once
 
 #include "router/sql/map/map.hpp"

@@ -1,7 +1,5 @@
-/// Lets a folder add actions to the shell command `sql`.
-///
-/// Declare a function that returns them, and add one line to `all_actions` in
-/// router/sql/supervisor/sql_commands.cpp.
+/// The actions (subcommands) of the shell command `sql`, and the texts that they share. To add
+/// some, return them from a function, and list that in `all_actions` of supervisor/sql_commands.cpp.
 #pragma once
 
 #include "actors/parts/command.hpp"

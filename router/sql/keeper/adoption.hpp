@@ -1,4 +1,5 @@
-/// Rebuilds the map and the counters of ids from the servers (`marks.hpp`).
+/// Rebuilds the SQL sharding map and the counters of ids from the *marks*: the copies of the map
+/// that the database servers store.
 ///
 /// A database whose marks are newer than the map leaves the map. So no port, job or move uses it
 /// until it is *adopted*: after a restore by the keeper itself, otherwise by `sql adopt`, because

@@ -1,5 +1,6 @@
-/// A connection of the mover. Beyond a `server_link`, it can read an answer of any size packet by
-/// packet, can let several servers work at once, and can lead to a slave.
+/// A streaming connection to a SQL server, for moves of schemas between groups. Beyond a
+/// `server_link`, it can read an answer of any size packet by packet, can let several servers work
+/// at once, and can lead to a slave.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -32,7 +33,7 @@ public:
   [[nodiscard]] virtual bool has_answered(duration timeout) = 0;
   [[nodiscard]] virtual query_result receive(duration deadline) = 0;
 
-  /// The same, but an error of the server throws.
+  /// Like `receive`, but an error of the server throws.
   query_result receive_well(duration deadline);
 
   /// The payload of the next packet, instead of `receive`. None: the answer has ended. An

@@ -1,4 +1,4 @@
-/// Finds what is wrong with a sharded database: for `sql check`, and now and then by itself.
+/// Consistency checks of a sharded SQL database: for `sql check`, and periodic ones with repairs.
 #pragma once
 
 #include "router/sql/keeper/jobs.hpp"

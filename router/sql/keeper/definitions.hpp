@@ -1,5 +1,5 @@
-/// The definitions of tables as a server reports them, and the rules for those that
-/// `sql table` has named.
+/// Reads the definitions of tables from a SQL server, and checks whether DDL keeps a sharded table
+/// valid: its shard key, unique indexes and foreign keys.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -43,7 +43,7 @@ struct definition {
 
 using definition_map = std::map<std::string, definition, std::less<>>;
 
-/// Of all tables in `schema`, or only of `tables`.
+/// Reads all tables in `schema`, or only `tables`.
 [[nodiscard]] definition_map read_definitions(
   server_link& link, const std::string& schema,
   const std::vector<std::string>& tables = {});

@@ -1,4 +1,5 @@
-/// Makes a group fit for a schema: gives it the accounts, and the schema the rights.
+/// Provisions a group of SQL servers for the schemas of a database: creates them, and copies
+/// accounts and grants from the database's *home*, the group that has its original schema.
 #pragma once
 
 #include "router/sql/keeper/grants.hpp"

@@ -1,4 +1,4 @@
-/// The accounts of a server and their rights, and the statements that copy them to another.
+/// The accounts of a SQL server and their rights, and the statements that copy them to another.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -22,7 +22,7 @@ struct grant_target {
 
   kind what = kind::global;
   std::string schema{}; ///< For `kind::schema`, a pattern.
-  std::string name{};   ///< Of a table or routine, or the grantee of a role.
+  std::string name{};   ///< A table or routine, or the grantee of a role.
   auto operator<=>(const grant_target&) const = default;
 };
 
@@ -31,11 +31,11 @@ struct grant_target {
 using privilege_set = std::set<std::pair<std::string, std::string>>;
 
 struct principal {
-  std::string method{}; ///< Of the login.
+  std::string method{}; ///< The authentication plugin.
   std::string hash{};
   bool is_role = false;
   bool is_restricted = false; ///< It has a partial revoke of MySQL.
-  std::string default_role{}; ///< Of MariaDB.
+  std::string default_role{}; ///< Only MariaDB reports it.
   std::map<grant_target, privilege_set> rights{};
   bool is_namesake = false; ///< See `mark_namesakes`.
   bool operator==(const principal&) const = default;

@@ -1,4 +1,5 @@
-/// The job of a sharded database, as the catalog has it under `sql-job/<database>`.
+/// The persistent state of a *job*: a change, such as DDL, that must reach all schemas of a sharded
+/// SQL database. The catalog has it under `sql-job/<database>`, so that another node can resume it.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -80,9 +81,9 @@ struct table_job {
 
   /// For `declare`. None makes the table an ordinary one.
   std::optional<table_layout> layout{};
-  std::string group{}; ///< Of `layout->schema`.
+  std::string group{}; ///< The group of `layout->schema`.
 
-  std::vector<job_outcome> outcomes{}; ///< Of the last jobs, the newest last.
+  std::vector<job_outcome> outcomes{}; ///< How the last jobs ended, the newest last.
 
   /// Above `number` if other work was done while the job was stopped.
   [[nodiscard]] std::uint64_t last_number() const;

@@ -1,5 +1,5 @@
-/// Decides when the jobs of sharded databases begin, go on and end. Its functions are called by
-/// tasks (`world.hpp`), and all that matters is in the catalog.
+/// Schedules the jobs of sharded SQL databases, such as DDL on all shards: one at a time for each
+/// database. Its functions run in fibers, and all state that matters is in the catalog.
 ///
 /// A job is written to its entry first, and then named in the map, which excludes moves. At
 /// its end, the entry is changed first too.
@@ -35,7 +35,7 @@ public:
   [[nodiscard]] std::optional<job_outcome>
   await(sql::world& world, const std::string& database, std::uint64_t job);
 
-  // -- for people
+  // -- for operators
 
   /// Waits until no other job runs, and then runs the one that `choose` returns, if any. A
   /// stopped job of the same kind and tables goes on instead. Throws its failure.
@@ -51,7 +51,7 @@ public:
     return stopped_;
   }
 
-  // -- by itself
+  // -- in the background
 
   /// Goes on with the jobs that nobody works on. Call it about once a second.
   void look_after(sql::world& world);

@@ -1,8 +1,8 @@
-/// Runs the tasks of the keeper (`world.hpp`). Each node has this actor, and publishes it on
-/// the locator. Only that of the catalog's master runs tasks.
+/// The actor of the *keeper*, which coordinates sharded SQL databases. It runs *tasks*, which are
+/// fibers. Each node has this actor, but only that of the catalog's master runs tasks.
 ///
-/// A folder with work of its own needs no actor. It adds a duty in `part::prepare`, and answers
-/// its rpcs with `task_rpc`.
+/// A folder with work of its own needs no actor. It adds a *duty*, a permanent task, in
+/// `part::prepare`, and answers its rpcs with `task_rpc`.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -46,7 +46,7 @@ using keeper_actor = caf::typed_actor<
   caf::reacts_to<router::data_changed>,
   caf::replies_to<registry::push>::with<std::uint64_t>, caf::reacts_to<keeper_call>>;
 
-/// Spawns it.
+/// Spawns the actor, and publishes it.
 [[nodiscard]] expected<actors::child_handle> start_keeper(parts::environment& in);
 
 /// The `channel_opener` for the `world` of this actor's tasks.

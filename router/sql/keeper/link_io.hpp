@@ -1,4 +1,5 @@
-/// The keeper's connections to the servers. They run on the loop of the node.
+/// The MySQL connections on which the keeper, the coordinator of sharded databases, runs
+/// statements. They suspend the calling fiber, and their sockets run on the loop of the node.
 #pragma once
 
 #include "actors/net/socket_poller_io.hpp"

@@ -1,4 +1,4 @@
-/// The *marks* by which the servers know their slots: the rows of `mysql.troupe_map`.
+/// A *mark* is a copy of one database's part of the SQL sharding map, in `mysql.troupe_map`.
 ///
 /// A group has a mark for each database of which it has, or had, a schema. Marks are written after
 /// the catalog. So a mark that is newer than the catalog's map proves that the catalog was set
@@ -23,7 +23,7 @@ inline constexpr auto version_leap = std::uint64_t{1} << 24;
 inline constexpr auto fence_prefix = std::string_view{"troupe_fence_"};
 
 struct mark {
-  std::uint64_t version = 0; ///< Of the map from which it was written.
+  std::uint64_t version = 0; ///< The version of the map from which it was written.
   std::string group{};       ///< The name that its group has in `part`.
   sharding_map part{};       ///< See `sharding_map::part_of`.
 };

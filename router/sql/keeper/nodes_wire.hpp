@@ -1,4 +1,5 @@
-/// The keeper's rpc to all nodes.
+/// The rpcs by which the coordinator of sharded SQL databases polls all nodes: which version of
+/// the sharding map their ports follow, and whether clients still use a schema or an id.
 #pragma once
 
 #include "actors/parts/rpc.hpp"

@@ -1,5 +1,5 @@
-/// What people order the keeper to do. Each function returns a sentence for them when all nodes
-/// follow the new map, and throws what is in the way.
+/// Executes `sql place`, `sql shard`, `sql unshard` and `sql table`. Each function returns a sentence
+/// for the operator when all nodes follow the new sharding map, or throws `known_failure`.
 #pragma once
 
 #include "router/sql/keeper/jobs.hpp"

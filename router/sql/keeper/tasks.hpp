@@ -1,4 +1,5 @@
-/// Runs functions that can wait, each on a stack of its own, one at a time. Not thread-safe.
+/// A cooperative scheduler of fibers, for the tasks that coordinate sharded SQL databases. Each
+/// task has a stack of its own, and one runs at a time. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"

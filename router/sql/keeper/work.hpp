@@ -1,5 +1,8 @@
-/// What the kinds of jobs do at the servers. Each function can be repeated after a failure at
-/// any step, also by the next keeper. `jobs.hpp` decides when they run.
+/// The steps of jobs, such as DDL, at the servers of a sharded SQL database. Each step can be
+/// repeated after any failure, also by the next keeper (the coordinating node).
+///
+/// A *slot* is a schema with one shard of the rows. The *home schema* has an empty *model* of each
+/// sharded table, and DDL is first tried on copies of the models in the *trial schema*.
 #pragma once
 
 #include "router/sql/keeper/grants.hpp"
@@ -72,7 +75,7 @@ private:
   [[nodiscard]] std::uint64_t own_version();
 
   std::string key_;
-  std::uint64_t first_version_ = 0; // Of the entry that was read.
+  std::uint64_t first_version_ = 0; // The entry had it when it was read.
 };
 
 /// Error 1105 with the sentence of `why`.
@@ -140,7 +143,7 @@ index_across_slots(sql::links& links, const spread& x, const std::string& table)
 /// Each keeper has one allocator for each table.
 class id_allocator {
 public:
-  /// As `TakeSqlIds`.
+  /// Answers the rpc `TakeSqlIds`.
   [[nodiscard]] keeper_reply take(sql::world& world, const id_wish& x);
 
 private:

@@ -1,6 +1,7 @@
-/// What a *task* of the keeper can use: the catalog, the masters of the groups, the nodes.
+/// The *keeper* coordinates sharded SQL databases. This is the interface of its *tasks* to the
+/// catalog, the masters of the replication groups, and the other nodes.
 ///
-/// A task is a plain function that runs at the catalog's master, on a stack of its own. A
+/// A task is a plain function that runs at the catalog's master, in a fiber of its own. A
 /// call of `world` or `server_link` returns when its result is there. Other tasks run
 /// meanwhile, and only then, so tasks need no mutex. Tests pass a model.
 ///
@@ -40,7 +41,7 @@ using text_rows = std::vector<std::vector<std::string>>;
 struct linked_server {
   std::string group{};
   actors::address address{};
-  std::uint64_t epoch = 0; ///< Of the group's roles.
+  std::uint64_t epoch = 0; ///< Increases with each switch of the master.
   std::string version{};   ///< From the greeting.
   bool is_mysql = false;   ///< Otherwise MariaDB.
   std::string own_user{};  ///< `sql.user`.
@@ -63,7 +64,7 @@ public:
   /// or after `deadline`. The outcome is then unknown, and all later calls throw too.
   virtual query_result execute(std::string_view statement, duration deadline) = 0;
 
-  /// The same, but an error of the server throws ec::wrong_state.
+  /// Like `execute`, but an error of the server throws ec::wrong_state.
   text_rows run(std::string_view statement, duration deadline = statement_deadline);
 
   /// The first value of the first row. Empty if there is none.
@@ -146,7 +147,7 @@ public:
   write(const std::string& key, std::optional<std::string> value, std::uint64_t version)
     = 0;
 
-  /// The same for rows of the shards, which no node keeps in memory.
+  /// Like `read` and `write`, for rows of the shards, which no node keeps in memory.
   [[nodiscard]] virtual stored_value read_row(const std::string& key) = 0;
   [[nodiscard]] virtual bool
   write_row(const std::string& key, std::string value, std::uint64_t version)

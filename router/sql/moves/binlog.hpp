@@ -90,10 +90,10 @@ private:
   std::vector<piece> pending_;
   std::size_t pending_bytes_ = 0;
 
-  // Of the present statement: the events that map the tables of the schema, by their ids.
+  // The present statement's events that map the tables of the schema, by their ids.
   std::map<std::uint64_t, std::string> tables_;
 
-  // Of the present transaction.
+  // The state of the present transaction.
   bool has_rows_ = false;
   std::vector<std::string> savepoints_;
   std::size_t set_savepoints_ = 0;       // The first ones, which rows have followed.

@@ -1,4 +1,4 @@
-/// Keeps everybody from the tables of a schema, by one `RENAME TABLE` of all of them.
+/// Fences the source of a moving SQL schema, by one `RENAME TABLE` of all its tables.
 ///
 /// That statement waits for open transactions, stops administrators too, is atomic, and is
 /// replicated. The table `mysql.troupe_fences` has the real names meanwhile.
@@ -13,7 +13,7 @@
 
 namespace troupe::sql {
 
-/// Of the table with this index.
+/// Returns the name that the table with this index has behind the fence.
 [[nodiscard]] std::string fenced_name(std::size_t table);
 
 /// Empty if there are no tables.

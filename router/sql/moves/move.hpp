@@ -1,4 +1,5 @@
-/// The move of one schema to another group, as the catalog stores it.
+/// The online migration of one SQL schema to another group of servers (`sql move`): its state in
+/// the catalog, and its settings.
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -45,10 +46,10 @@ struct schema_move {
   bool is_refused = false; ///< It ends as a cancelled one does. `failure` says why.
 
   std::uint32_t attempts = 0;
-  std::string failure{}; ///< The last one.
+  std::string failure{}; ///< Why the last attempt has failed.
   std::uint64_t rows = 0;
   std::uint64_t bytes = 0;
-  std::uint64_t behind_bytes = 0; ///< Of the source's binlog.
+  std::uint64_t behind_bytes = 0; ///< The part of the source's binlog that is left.
   duration pause{};               ///< The longest time for which the schema was held.
   wall_point ended{};
   std::vector<std::string> events{}; ///< Those that are enabled at the source.

@@ -1,4 +1,5 @@
-/// Works through the moves in the catalog, one at a time. It is a duty of the keeper.
+/// Executes the queued moves of SQL schemas between groups, one at a time, and retries those that
+/// fail. It runs in a fiber at the catalog's master.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,5 @@
-/// Creates and drops what a schema has: tables, views, triggers, routines and events.
+/// Copies and drops the objects of a SQL schema that moves to another group: tables, views,
+/// triggers, routines and events.
 #pragma once
 
 #include "router/sql/keeper/channel.hpp"
@@ -19,7 +20,7 @@ namespace troupe::sql {
 /// Creates it at `to` if it is missing, and gives it the options that it has at `from`.
 void copy_schema(channel& from, channel& to, const std::string& schema);
 
-/// Without their rows.
+/// Creates the tables at `to`, without their rows.
 void copy_tables(
   channel& from, channel& to, const std::string& schema,
   const std::vector<moved_table>& tables);

@@ -1,4 +1,4 @@
-/// Finds out beforehand why a schema cannot move.
+/// The preflight check of `sql move`: finds what keeps a schema from moving to another group.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"

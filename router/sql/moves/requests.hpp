@@ -1,5 +1,5 @@
-/// Puts moves into the catalog, and cancels them. These are tasks of the keeper. Each returns
-/// a sentence for the operator, or throws `known_failure`.
+/// Executes `sql move`, `sql rebalance` and `sql cancel`, which queue or cancel moves of schemas in
+/// the catalog. Each returns a sentence for the operator, or throws `known_failure`.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"

@@ -1,5 +1,5 @@
-/// What a mover does at the servers of the two groups. `transfers` does it in SQL, and
-/// tests have a model.
+/// The steps that move a SQL schema from the servers of a source group to those of a target
+/// group. `transfers` implements them in SQL, and tests have a model.
 #pragma once
 
 #include "router/sql/keeper/channel.hpp"

@@ -1,4 +1,4 @@
-/// The tables of a schema, and the statements that copy and compare their rows.
+/// The tables of a SQL schema that moves, and the statements that copy and checksum their rows.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -25,7 +25,7 @@ struct moved_table {
   bool operator==(const moved_table&) const = default;
 };
 
-/// Without views. Sequences come first, because other tables may name them.
+/// Leaves out views. Sequences come first, because other tables may name them.
 [[nodiscard]] std::vector<moved_table>
 read_moved_tables(server_link& link, const std::string& schema);
 
@@ -50,7 +50,7 @@ public:
 
 private:
   std::string head_;
-  std::vector<std::string_view> openings_; // Of the literals. Empty: a number.
+  std::vector<std::string_view> openings_; // How each literal begins. Empty: a number.
   std::string text_;
 };
 

@@ -1,4 +1,4 @@
-/// The rpcs about groups of database servers.
+/// The admin interface of supervised SQL replication groups: their rpcs, and the command `sql`.
 #pragma once
 
 #include "actors/parts/command.hpp"

@@ -1,6 +1,6 @@
-/// Looks after the database servers on the machine of this node: `job`.
+/// The *agent* installs, restarts and copies the SQL servers on this machine for their supervisor.
 ///
-/// Work can take hours, so nobody waits for an answer. Who wants something done sends the
+/// Work can take hours, so nobody waits for an answer. The supervisor sends the
 /// same message again and again until it is done. Each server has a worker with a thread
 /// of its own, which does one thing at a time.
 #pragma once
@@ -26,11 +26,11 @@ namespace troupe::sql {
 
 struct work_request {
   std::string ticket;     ///< The same in each repetition.
-  std::uint64_t term = 0; ///< Of the supervisor. Work of former ones is refused.
+  std::uint64_t term = 0; ///< Work from an older term is refused.
   server_job_kind what = server_job_kind::start;
   member on{};
   member from{};            ///< For `copy`.
-  std::uint32_t domain = 0; ///< Of the group.
+  std::uint32_t domain = 0; ///< The GTID domain of the group.
 };
 
 struct work_state {

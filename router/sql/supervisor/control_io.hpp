@@ -1,4 +1,4 @@
-/// The connections of a supervisor to the servers of its group.
+/// The connections of a SQL supervisor to its database servers, for checks and commands.
 ///
 /// Only one connection at a time controls a server: it has the server's lock
 /// `control_lock`. To get it, a new connection ends that of the former supervisor and
@@ -32,7 +32,7 @@ namespace troupe::sql {
 /// The server is under control.
 struct controlled {};
 
-/// It is not, or no longer.
+/// The server is not under control, or no longer.
 struct uncontrolled {
   bool is_refused = false; ///< Nothing listens there.
   std::string why;
@@ -95,7 +95,7 @@ private:
   [[nodiscard]] time_point now() const { return environment_.clock->now(); }
 
   control_environment environment_;
-  sql_dialect dialect_ = sql_dialect::mariadb; // Of the group.
+  sql_dialect dialect_ = sql_dialect::mariadb;
   queries queries_;
   actors::socket_poller poller_;
   boost::asio::steady_timer timer_;

@@ -1,4 +1,4 @@
-/// Each group has a *domain*: a number from 1001 to 1399 that is the `gtid_domain_id` of its
+/// Each SQL group has a *domain*: a number from 1001 to 1399 that is the `gtid_domain_id` of its
 /// servers, and selects the range of their `server_id`. So no two groups have equal GTIDs.
 /// MySQL has only the range. Groups that a release has made have the domain 0.
 #pragma once
@@ -25,7 +25,7 @@ domain_for(const std::string& group, const record_map& all);
 /// A sentence with a remedy if another group has the domain of `group`, else empty.
 [[nodiscard]] std::string warn_of_domain(const std::string& group, const record_map& all);
 
-/// The same if a slave has a domain that its master lacks. It replicates, but is no holder.
+/// A warning if a slave has a domain that its master lacks, and so confirms no writes.
 [[nodiscard]] std::string
 warn_of_extra_domain(const position& slave, const position& master);
 
@@ -34,7 +34,7 @@ warn_of_extra_domain(const position& slave, const position& master);
 [[nodiscard]] std::uint32_t
 server_id_of(std::uint32_t domain, member_id member, std::uint64_t epoch);
 
-/// The reverse. None if the member cannot have got this `server_id` from troupe.
+/// Inverts `server_id_of`. None if the member cannot have got this `server_id` from troupe.
 [[nodiscard]] std::optional<std::uint64_t>
 epoch_in(std::uint32_t server_id, std::uint32_t domain, member_id member);
 

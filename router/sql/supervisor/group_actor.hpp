@@ -137,7 +137,7 @@ private:
   std::uint64_t last_ticket_ = 0;
   std::map<std::uint64_t, caf::typed_response_promise<std::string>> asked_;
   std::optional<record> told_; // What the log and the journal know.
-  server_ids short_of_disk_;   // The same.
+  server_ids short_of_disk_;   // The full disks that they know of.
   std::shared_ptr<parts::alerts> alert_sink_;
   std::vector<parts::alert> raised_;
 };

@@ -1,4 +1,4 @@
-/// Decides whether servers may enter a group. Their data would be replaced, so a server that
+/// Decides whether SQL servers may join a group. Their data would be replaced, so a server that
 /// some group uses must never pass.
 #pragma once
 

@@ -22,14 +22,16 @@ struct supervisor_rules {
   duration drain_max = std::chrono::seconds{3};
   /// How long writes wait for a slave when none is there. 0: for ever.
   duration alone_after = std::chrono::seconds{10};
-  bool rejoins = true;             ///< A former master, without asking an operator.
+  bool rejoins = true;             ///< A former master needs no operator to rejoin.
   std::uint64_t disk_free_min = 0; ///< With less, a master is replaced if that helps.
-  std::string cluster{}; ///< Its id. The record of another one has been restored.
+  std::string cluster{}; ///< A record with another cluster id has been restored.
 };
 
 /// InnoDB counts its transactions anew only if nobody has asked for 100 ms.
 inline constexpr auto count_interval = duration{std::chrono::milliseconds{120}};
 
+/// The state of one server. `check_at`, `command_at`, `beat_at`, `acknowledge_at`, `conform_at`
+/// and `job_at` are the earliest times for the next step of that kind.
 struct observed_server {
   bool is_connected = false;
   bool is_controlled = false;     // Nobody else is in charge since it was connected.
@@ -41,27 +43,27 @@ struct observed_server {
   bool is_fresh = false; // No command has changed the state.
   std::optional<command_kind> busy;
   time_point check_at{};
-  time_point command_at{};       // Not before.
+  time_point command_at{};
   time_point asked_at{};         // When the last command was sent.
   time_point checked_at{};       // When the check that has found the state was sent.
   time_point confirmed_at{};     // When it replicated and confirmed last.
   std::optional<position> start; // What it had when it began to follow.
   bool has_refused_close = false;
-  bool has_ended_clients = false; // In this switch.
+  bool has_ended_clients = false; // It has done so in this switch.
   global_values to_adopt;         // What has changed at the master.
   std::optional<std::uint64_t> disk_free_bytes;
   time_point disk_at{}; // When it is measured next.
   std::optional<time_point> out_since;
 
   bool is_beating = false;
-  time_point beat_at{}; // Not before.
+  time_point beat_at{};
   std::string beat_failure;
   std::optional<time_point> unproven_since; // The first heartbeat without success.
   std::optional<time_point> stalled_since;  // Commits wait, and none is confirmed.
-  time_point acknowledge_at{};              // Not before.
-  std::optional<time_point> behind_since;   // It lacks writes, and receives no byte.
+  time_point acknowledge_at{};
+  std::optional<time_point> behind_since; // It lacks writes, and receives no byte.
   bool receives_nothing = false;
-  time_point conform_at{}; // Not before.
+  time_point conform_at{};
 
   sql_wrong_settings wrong_settings; // The last ones that a check has found.
   std::optional<time_point> wrong_at;
@@ -70,18 +72,18 @@ struct observed_server {
   std::optional<time_point> unconfirmed_at;
   std::optional<time_point> stranger_since; // A slave confirms that is no member.
 
-  std::optional<position> had; // When the master's present check was sent.
+  std::optional<position> had; // Its GTIDs when the master's check was sent.
   bool has_own_writes = false; // That check has not found them.
 
   std::optional<server_job_kind> job;
-  time_point job_at{}; // Not before.
+  time_point job_at{};
   std::string job_failure;
-  std::uint32_t job_domain = 0; // That the job writes into the options.
-  member_id job_source = 0;     // Of a copy.
+  std::uint32_t job_domain = 0; // The job writes it into the options.
+  member_id job_source = 0;     // The server that the job copies.
   std::optional<member_task> finished;
   bool is_replayed = false;
   bool cannot_replay = false;
-  std::optional<bool> cuts_log;
+  std::optional<bool> cuts_log; // A restart drops unconfirmed commits. None: unknown.
 
   /// The master or the server's data have changed.
   void forget_writes() {

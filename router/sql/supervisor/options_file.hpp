@@ -29,7 +29,7 @@ struct options_place {
 
 struct options {
   member_id id = 0;
-  std::uint32_t domain = 0; ///< Of the group.
+  std::uint32_t domain = 0; ///< The GTID domain of the group.
   std::string binlog{};     ///< The option log-bin.
   bool cuts_log = false;    ///< A restart drops transactions that no slave has confirmed.
   std::string certificate{}; ///< A file with a key and a certificate. Empty: none.
@@ -42,7 +42,7 @@ options_text(sql_dialect dialect, const options_place& place, const options& x);
 /// `text` with the line that includes the options. Unchanged if it has that line.
 [[nodiscard]] std::string with_include(std::string text, const options_place& place);
 
-/// The name of its file, in the data directory of the server.
+/// The file with the certificate that troupe makes, in the data directory of the server.
 inline constexpr auto certificate_file = std::string_view{"troupe-tls.pem"};
 
 /// Whether the operator has decided about TLS: by a certificate, or by switching it off.

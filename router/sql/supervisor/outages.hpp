@@ -12,13 +12,13 @@ namespace troupe::sql {
 
 /// The master does not commit.
 struct commit_wait {
-  duration time{};   ///< So far.
-  std::string why{}; ///< And what to do.
+  duration time{};   ///< How long commits have waited.
+  std::string why{}; ///< The cause and the remedy.
 };
 
 /// A group or a server is out of service, and an operator should know.
 struct outage {
-  std::string condition{}; ///< Of the alert.
+  std::string condition{}; ///< The name of the alert.
   std::string subject{};   ///< The group, or the address of the server.
   std::string text{};      ///< What is wrong, and what to do.
   bool is_critical = false;
@@ -31,7 +31,7 @@ struct server_view {
   std::string failure;
   std::optional<std::uint64_t> disk_free_bytes;
   bool is_short_of_disk = false;
-  bool receives_nothing = false; ///< Although it is connected and behind.
+  bool receives_nothing = false; ///< Yet it is connected and behind.
   std::vector<outage> risks{};   ///< Why a failover could lose writes.
 };
 

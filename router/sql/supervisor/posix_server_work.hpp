@@ -1,5 +1,5 @@
-/// What a node does for the database servers of its machine: `job`. All functions
-/// block.
+/// Installs, restarts, recovers and clones the supervised SQL servers of this machine. All
+/// functions block.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -31,7 +31,7 @@ enum class member_task : std::uint8_t {
   install = 1,     ///< It has never been in the group.
   restart = 2,     ///< It was the master, and may have writes that nobody else has.
   copy = 3,        ///< It needs the data of another server.
-  ask_copy = 4,    ///< The same, and an operator has to agree.
+  ask_copy = 4,    ///< As `copy`, and an operator has to agree.
   ask_restart = 5, ///< As `restart`, and an operator has to agree.
   leave = 6,       ///< It leaves the group.
 };
@@ -47,7 +47,7 @@ struct process {
   std::string folder{}; ///< Its working directory.
   std::uint32_t user = 0;
   std::uint32_t group = 0;
-  std::string unit{}; ///< Of systemd. Empty: none.
+  std::string unit{}; ///< Its systemd unit. Empty: none.
   std::string socket{};
   std::string data{};
   std::string pid_file{};
@@ -64,9 +64,9 @@ struct member {
   std::string node{};         ///< The node on the same machine, which looks after it.
   std::uint16_t own_port = 0; ///< Where it listens on that machine.
   member_task task = member_task::none;
-  std::string why{}; ///< Of the task, for people.
+  std::string why{}; ///< The reason for the task, for operators.
   sql::process process{};
-  /// Of a MySQL group. Writes that only it has were never acknowledged, so a copy may
+  /// Only MySQL needs it. Writes that only it has were never acknowledged, so a copy may
   /// replace them without an operator. Cleared when it is known to have none.
   bool was_master = false;
   bool operator==(const member&) const = default;
@@ -90,12 +90,12 @@ struct record {
   member_id wanted = 0;      ///< The next master, if an operator has chosen it.
   member_id former = 0;      ///< The master before the switch.
   bool is_alone = false;     ///< The master does not wait for slaves.
-  position newest{};         ///< Of the acknowledged transactions that were seen.
+  position newest{};         ///< The acknowledged transactions that were seen.
   bool checks_hosts = false; ///< The default of `sql.check_hosts`.
   bool runs_events = false;  ///< The master has `event_scheduler=ON`.
   std::uint32_t domain = 0;  ///< See `domains.hpp`. 0: it has none of its own.
-  sql_dialect dialect = sql_dialect::mariadb; ///< Of all members.
-  std::string cluster{};                      ///< Of the supervisor. Empty: not known.
+  sql_dialect dialect = sql_dialect::mariadb; ///< All members have it.
+  std::string cluster{};                      ///< The supervisor's cluster, if known.
   bool is_outdated = false; ///< It may be older than the servers: see `outdated.cpp`.
 
   bool operator==(const record&) const = default;

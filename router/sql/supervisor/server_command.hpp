@@ -1,4 +1,5 @@
-/// What a supervisor learns from the servers of its group, and what it tells them.
+/// What the supervisor of a SQL replication group exchanges with its members: the replication
+/// status of a server, commands that it gets as SQL, and jobs for the node on its machine.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -33,18 +34,19 @@ struct member_info {
   bool is_read_only = true;
   bool waits_for_slaves = false; ///< A commit waits until a slave has confirmed it.
   bool confirms = false;         ///< As a slave, it confirms what it has received.
-  std::optional<actors::address> master{}; ///< That it follows or has followed.
-  bool receives = false;                   ///< From its master, or tries to.
-  bool is_connected = false;               ///< To its master.
-  bool applies = false;                    ///< What it has received.
-  position applied{};                      ///< With the commits that wait for a slave.
-  position received{};                     ///< Includes what it has applied.
-  std::uint64_t transactions = 0;          ///< Of clients, in progress.
+  std::optional<actors::address>
+    master{};                     ///< The server that it follows or has followed.
+  bool receives = false;          ///< Its I/O thread runs.
+  bool is_connected = false;      ///< That thread reaches the master.
+  bool applies = false;           ///< Its SQL thread runs.
+  position applied{};             ///< With the commits that wait for a slave.
+  position received{};            ///< Includes what it has applied.
+  std::uint64_t transactions = 0; ///< Counts the open ones of clients.
   std::optional<duration> lag{};
   sql::obstacle obstacle = sql::obstacle::none;
   std::string failure{};             ///< The server's own words about the obstacle.
   binlog_place read_up_to{};         ///< The end of what it has received from its master.
-  std::uint64_t waiting_commits = 0; ///< For a slave's confirmation.
+  std::uint64_t waiting_commits = 0; ///< They wait for a slave's confirmation.
   std::uint64_t confirmed_commits = 0; ///< Increases when such a wait ends.
   bool runs_events = false;
   global_values globals{};
@@ -65,7 +67,7 @@ enum class command_kind : std::uint8_t {
   admit, ///< Let only these slaves connect.
   follow,
   confirm,         ///< As a slave, confirm what is received from now on.
-  wait_for_slaves, ///< With each commit.
+  wait_for_slaves, ///< Wait for a slave with each commit.
   go_alone,        ///< Wait for no slaves.
   dismiss,         ///< Follow nobody any more.
   /// Take it as confirmed that a slave has the binlog up to a place. It ends the connection.
@@ -97,7 +99,7 @@ struct server_command {
 
 enum class server_job_kind : std::uint8_t {
   install, ///< Write its settings, restart it, and create the accounts.
-  start,   ///< If it has crashed.
+  start,   ///< Start it if it has crashed.
   restart, ///< End it at once. It is read-only. MariaDB drops what is unconfirmed.
   replay,  ///< Apply what it had received before it was restarted.
   copy,    ///< Replace its data by those of another server.

@@ -20,7 +20,7 @@ inline constexpr auto control_lock = std::string_view{"troupe.control"};
 struct command_context {
   const record* group = nullptr;
   std::string user;      ///< Accounts for replication are called `<user>_<server_id>`.
-  std::string password;  ///< Of all these accounts.
+  std::string password;  ///< All these accounts have it.
   duration timeout{};    ///< For locks of the server.
   bool uses_tls = false; ///< For replication.
 };
@@ -47,8 +47,8 @@ script_of(const server_command& x, const command_context& in);
 /// What a supervisor sends besides commands.
 struct queries {
   std::string settings;  ///< Makes a session independent of the global settings.
-  std::string variables; ///< Of a check. Its first row goes to `read_info`.
-  std::string slave;     ///< The same.
+  std::string variables; ///< A check's first row goes to `read_info`.
+  std::string slave;     ///< The second query of a check.
   std::string heartbeat; ///< Commits a write that is replicated.
 };
 

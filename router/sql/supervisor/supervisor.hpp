@@ -52,9 +52,9 @@ public:
   /// each server.
   struct output {
     std::optional<write> put;
-    bool read = false; ///< The record, from the catalog's master.
+    bool read = false; ///< Read the record from the catalog's master.
     std::vector<server_command> commands;
-    /// Commit a write there, beside the orders, because it may wait. `heartbeat_ended` or `lost`
+    /// Commit a write there, beside the commands, because it may wait. `heartbeat_ended` or `lost`
     /// follows. 0: nowhere.
     member_id heartbeat = 0;
     std::vector<sql::job> jobs;
