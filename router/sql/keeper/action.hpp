@@ -1,5 +1,5 @@
 /// The actions (subcommands) of the shell command `sql`, and the texts that they share. To add
-/// some, return them from a function, and list that in `all_actions` of supervisor/sql_commands.cpp.
+/// some, return them from a function, and list it in `all_actions` of supervisor/sql_commands.cpp.
 #pragma once
 
 #include "actors/parts/command.hpp"

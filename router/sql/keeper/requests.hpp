@@ -1,4 +1,4 @@
-/// Executes `sql place`, `sql shard`, `sql unshard` and `sql table`. Each function returns a sentence
+/// Executes `sql place`, `sql shard`, `sql unshard` and `sql table`. Each returns a sentence
 /// for the operator when all nodes follow the new sharding map, or throws `known_failure`.
 #pragma once
 

@@ -309,7 +309,7 @@ private:
     tell(command_done{std::move(why)});
   }
 
-  /// An error ends the order, or the connection if there is none.
+  /// An error ends the command, or the connection if there is none.
   void ask(const std::string& statement, rows_callback done) {
     if (!connection_)
       return;

@@ -60,7 +60,7 @@ struct control_environment {
   std::string password;
   duration silent_max{}; ///< For answers to checks, and for connecting.
   duration drain_max{};
-  std::function<void(server_event)> tell;  ///< May be called by `command`.
+  std::function<void(server_event)> tell;  ///< May be called by `send`.
   std::shared_ptr<const server_tls> tls{}; ///< Null: no TLS.
 };
 

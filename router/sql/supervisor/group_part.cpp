@@ -37,9 +37,9 @@ namespace {
 using namespace std::chrono_literals;
 using namespace v1;
 
-enum class rejoin : std::uint8_t { automatic, manual };
+// -- settings, beside those of the SQL port
 
-[[nodiscard]] std::string_view to_string(rejoin x);
+enum class rejoin : std::uint8_t { automatic, manual };
 
 struct group_config {
   sql::rejoin rejoin = sql::rejoin::automatic;

@@ -16,7 +16,7 @@ namespace troupe::sql {
 /// A server releases it when the connection has ended, and with it its last statement.
 inline constexpr auto control_lock = std::string_view{"troupe.control"};
 
-/// What the statements need besides the order.
+/// What the statements need besides the command.
 struct command_context {
   const record* group = nullptr;
   std::string user;      ///< Accounts for replication are called `<user>_<server_id>`.

@@ -338,7 +338,7 @@ TEST_CASE_FIXTURE(
   CHECK(current_map(world).find("shop", "orders")->columns.empty());
 }
 
-TEST_CASE_FIXTURE(shop_fixture, "sql orders: what is in the way is named") {
+TEST_CASE_FIXTURE(shop_fixture, "sql requests: what is in the way is named") {
   SUBCASE("two databases of one name") {
     world.servers = {{"g1", {{"shop", {}}}}, {"g2", {{"shop", {}}}}};
     CHECK_REFUSED(shard(), "g1 and g2 both have a database 'shop'");
@@ -364,7 +364,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: what is in the way is named") {
 }
 
 TEST_CASE_FIXTURE(
-  shop_fixture, "sql orders: a declaration changes only without a table") {
+  shop_fixture, "sql requests: a declaration changes only without a table") {
   shard();
   request_declaration(
     world, jobs, {"shop", "orders", table_layout::kind::apart, {}, "g2"});
@@ -461,7 +461,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a copy is committed only under the lo
   CHECK(std::ranges::count(seen, "SELECT GET_LOCK('copies/shop', 1)") == 2);
 }
 
-TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table changes while it is declared") {
+TEST_CASE_FIXTURE(shop_fixture, "sql requests: a table changes while it is declared") {
   shard();
   auto& model = schema("shop")["orders"];
   model.columns = {"k"};
@@ -486,7 +486,8 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table changes while it is declare
   }
 }
 
-TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table with a view cannot become global") {
+TEST_CASE_FIXTURE(
+  shop_fixture, "sql requests: a table with a view cannot become global") {
   shard();
   world.intercept = [](const auto&, const std::string& text) -> interception {
     if (text.find(".VIEWS") == text.npos)
@@ -498,7 +499,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table with a view cannot become g
     "the view shop.v");
 }
 
-TEST_CASE_FIXTURE(shop_fixture, "sql orders: only utf8mb4 makes a text a key") {
+TEST_CASE_FIXTURE(shop_fixture, "sql requests: only utf8mb4 makes a text a key") {
   shard();
   for (const std::string set : {"utf8mb4", "utf8mb3", "ascii"}) {
     world.intercept = [&set](const auto&, const std::string& text) -> interception {
@@ -515,7 +516,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: only utf8mb4 makes a text a key") {
   }
 }
 
-TEST_CASE("sql orders: a command waits for a node that follows an old map") {
+TEST_CASE("sql requests: a command waits for a node that follows an old map") {
   auto world = world_model{};
   world.nodes.push_back({.name = "n2", .has_port = true});
   CHECK_REFUSED(place_database(world, "blog", "g2"), "n2 does not follow");

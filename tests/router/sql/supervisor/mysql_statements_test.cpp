@@ -59,7 +59,8 @@ struct recorded_check {
   sql_row replica;
 };
 
-TEST_CASE("mysql facts: the recorded answers are those to the present query") {
+TEST_CASE(
+  "mysql replication status: the recorded answers are those to the present query") {
   const auto query = queries_of(sql_dialect::mysql).variables + ",";
   const auto row = recorded_check{"fresh"}.variables;
   for (const auto& column : row)
@@ -67,7 +68,7 @@ TEST_CASE("mysql facts: the recorded answers are those to the present query") {
   CHECK(recorded_check{"fresh"}.info().globals.contains("transaction_isolation"));
 }
 
-TEST_CASE("mysql facts: a server starts closed, and follows nobody") {
+TEST_CASE("mysql replication status: a server starts closed, and follows nobody") {
   const auto info = recorded_check{"fresh"}.info();
   CHECK(info.is_read_only);
   CHECK(info.conforms);
@@ -76,7 +77,7 @@ TEST_CASE("mysql facts: a server starts closed, and follows nobody") {
   CHECK(info.received.empty());
 }
 
-TEST_CASE("mysql facts: a slave says where it is") {
+TEST_CASE("mysql replication status: a slave says where it is") {
   const auto info = recorded_check{"slave"}.info();
   CHECK(info.master == actors::address{"127.0.0.1", 31971});
   CHECK((info.receives && info.is_connected && info.applies && info.confirms));
@@ -89,7 +90,7 @@ TEST_CASE("mysql facts: a slave says where it is") {
   CHECK_FALSE(recorded_check{"half_open"}.info().conforms);
 }
 
-TEST_CASE("mysql facts: a master has the commits that wait for a slave") {
+TEST_CASE("mysql replication status: a master has the commits that wait for a slave") {
   const auto check = recorded_check{"waiting"};
   CHECK(check.variables.at("executed").ends_with(":1-11"));
   CHECK(to_string(check.info().applied).ends_with(":1-12"));
@@ -97,13 +98,13 @@ TEST_CASE("mysql facts: a master has the commits that wait for a slave") {
   CHECK(check.info().confirmed_commits == 11);
 }
 
-TEST_CASE("mysql facts: a slave does not have what it is applying") {
+TEST_CASE("mysql replication status: a slave does not have what it is applying") {
   auto check = recorded_check{"slave"};
   check.variables["owned"] = recorded_check{"waiting"}.variables.at("owned");
   CHECK(to_string(check.info().applied).ends_with(":1-11"));
 }
 
-TEST_CASE("mysql facts: the obstacles of a slave differ") {
+TEST_CASE("mysql replication status: the obstacles of a slave differ") {
   CHECK(recorded_check{"purged"}.info().obstacle == sql::obstacle::purged);
   CHECK(recorded_check{"ahead"}.info().obstacle == sql::obstacle::diverged);
   const auto broken = recorded_check{"broken"}.info();
@@ -112,7 +113,8 @@ TEST_CASE("mysql facts: the obstacles of a slave differ") {
   CHECK_FALSE(recorded_check{"waiting"}.info().applied.covers(broken.applied));
 }
 
-TEST_CASE("mysql facts: a crash within a transaction leaves the complete ones") {
+TEST_CASE(
+  "mysql replication status: a crash within a transaction leaves the complete ones") {
   const auto before = recorded_check{"restarted"}.info();
   const auto after = recorded_check{"interrupted"}.info();
   CHECK_FALSE(before.applied.covers(before.received));
@@ -121,7 +123,7 @@ TEST_CASE("mysql facts: a crash within a transaction leaves the complete ones") 
   CHECK(after.obstacle == sql::obstacle::none);
 }
 
-TEST_CASE("mysql facts: a slave that replays its relay log is not ready") {
+TEST_CASE("mysql replication status: a slave that replays its relay log is not ready") {
   auto check = recorded_check{"slave"};
   check.variables["id"] = recorded_check{"interrupted"}.variables.at("id");
   CHECK_FALSE(check.info().applies);
@@ -161,7 +163,8 @@ void check_order(const command_script& x, const std::vector<std::string>& parts)
   }
 }
 
-TEST_CASE("mysql orders: a new master waits for slaves before anybody can write") {
+TEST_CASE(
+  "mysql server commands: a new master waits for slaves before anybody can write") {
   const auto all
     = mysql_script({.to = 2, .what = command_kind::open, .slaves = {3}, .flag = true});
   check_order(
@@ -172,7 +175,7 @@ TEST_CASE("mysql orders: a new master waits for slaves before anybody can write"
   CHECK(all.until_zero.ends_with("('troupe_1')"));
 }
 
-TEST_CASE("mysql orders: clients are gone before their commits stop waiting") {
+TEST_CASE("mysql server commands: clients are gone before their commits stop waiting") {
   check_order(
     mysql_script(
       {.to = 1, .what = command_kind::follow, .master = 2, .ends_clients = true}),
@@ -184,7 +187,8 @@ TEST_CASE("mysql orders: clients are gone before their commits stop waiting") {
     {"lock_wait_timeout = 3", "super_read_only = 1", "event_scheduler = OFF", "'KILL '"});
 }
 
-TEST_CASE("mysql orders: a long password ends before the character that does not fit") {
+TEST_CASE(
+  "mysql server commands: a long password ends before the character that does not fit") {
   const auto start = std::string(31, 'x');
   check_order(
     mysql_script({.to = 1, .what = command_kind::follow, .master = 2}, start + "ö"),
@@ -194,7 +198,8 @@ TEST_CASE("mysql orders: a long password ends before the character that does not
     {"BY '" + start + "' "});
 }
 
-TEST_CASE("mysql orders: only a slave is closed when its settings are corrected") {
+TEST_CASE(
+  "mysql server commands: only a slave is closed when its settings are corrected") {
   const auto last = [](member_id id) {
     return mysql_script({.to = id, .what = command_kind::conform}).statements.back();
   };

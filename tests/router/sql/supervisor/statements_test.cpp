@@ -47,7 +47,7 @@ std::size_t place_of(const std::vector<std::string>& all, const std::string& wan
   return static_cast<std::size_t>(found - all.begin());
 }
 
-TEST_CASE("sql orders: a new master waits for slaves before it accepts writes") {
+TEST_CASE("sql server commands: a new master waits for slaves before it accepts writes") {
   const auto all
     = script({.to = 2, .what = command_kind::open, .slaves = {3}, .flag = true})
         .statements;
@@ -59,25 +59,26 @@ TEST_CASE("sql orders: a new master waits for slaves before it accepts writes") 
   CHECK(opened + 2 == all.size());
 }
 
-TEST_CASE("sql orders: copies of a new master begin where it is") {
+TEST_CASE("sql server commands: copies of a new master begin where it is") {
   const auto all = script({.to = 2, .what = command_kind::open}).statements;
   const auto position = place_of(all, "SET GLOBAL gtid_slave_pos = ");
   CHECK(place_of(all, "STOP SLAVE") < position);
   CHECK(position < place_of(all, "SET GLOBAL read_only = 0"));
 }
 
-TEST_CASE("sql orders: a slave that is not admitted must be gone, not only locked") {
+TEST_CASE(
+  "sql server commands: a slave that is not admitted must be gone, not only locked") {
   const auto all = script({.to = 1, .what = command_kind::admit, .slaves = {2}});
   CHECK(all.until_zero.find("('troupe_3')") != std::string::npos);
 }
 
-TEST_CASE("sql orders: a former master gets its own transactions back") {
+TEST_CASE("sql server commands: a former master gets its own transactions back") {
   const auto all
     = script({.to = 1, .what = command_kind::follow, .master = 2}).statements;
   CHECK(place_of(all, "SET GLOBAL server_id = 30001") < place_of(all, "START SLAVE"));
 }
 
-TEST_CASE("sql orders: clients are gone before their commits stop waiting") {
+TEST_CASE("sql server commands: clients are gone before their commits stop waiting") {
   const auto all
     = script({.to = 1, .what = command_kind::follow, .master = 2, .ends_clients = true})
         .statements;
@@ -86,7 +87,8 @@ TEST_CASE("sql orders: clients are gone before their commits stop waiting") {
   CHECK(ended < place_of(all, "SET GLOBAL rpl_semi_sync_master_enabled = 0"));
 }
 
-TEST_CASE("sql orders: an acknowledgement asks for the binlog from its place on") {
+TEST_CASE(
+  "sql server commands: an acknowledgement asks for the binlog from its place on") {
   const auto all = script(
     {.to = 1, .what = command_kind::acknowledge, .up_to = {"bin.000002", 0x1'02f3}});
   CHECK(all.last_command == std::string{"\x12\xf3\2\1\0\1\0\0\0\0\0bin.000002", 21});
@@ -118,7 +120,7 @@ TEST_CASE("sql options: the certificate of an operator stays") {
   CHECK_FALSE(has_own_tls("--ssl-cipher=x\n--ssl-cert=/data/troupe-tls.pem\n"));
 }
 
-TEST_CASE("sql orders: texts are quoted") {
+TEST_CASE("sql server commands: texts are quoted") {
   CHECK(quote_text(R"(it's \)") == R"('it\'s \\')");
 }
 
@@ -129,7 +131,8 @@ sql_row slave_row(const std::string& io_number, const std::string& io_error) {
           {"Gtid_IO_Pos", "0-1-9"}};
 }
 
-TEST_CASE("sql facts: what a slave has received includes what it has applied") {
+TEST_CASE(
+  "sql replication status: what a slave has received includes what it has applied") {
   const auto info = read_info(
     sql_dialect::mariadb, {{"read_only", "1"}, {"binlog_position", "0-1-12"}},
     slave_row("0", ""));
@@ -138,7 +141,8 @@ TEST_CASE("sql facts: what a slave has received includes what it has applied") {
   CHECK(info.obstacle == sql::obstacle::none);
 }
 
-TEST_CASE("sql facts: deleted binlogs differ from writes that only the slave has") {
+TEST_CASE(
+  "sql replication status: deleted binlogs differ from writes that only the slave has") {
   const auto purged = read_info(
     sql_dialect::mariadb, {},
     slave_row(
@@ -154,7 +158,8 @@ TEST_CASE("sql facts: deleted binlogs differ from writes that only the slave has
   CHECK(diverged.obstacle == sql::obstacle::diverged);
 }
 
-TEST_CASE("sql facts: a slave that replays its relay log does not tell all it has") {
+TEST_CASE(
+  "sql replication status: a slave that replays its relay log does not tell all it has") {
   const auto slave = [](const std::string& with_gtids) {
     return sql_row{
       {"Master_Host", "10.0.0.1"},
