@@ -4,7 +4,6 @@
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
-#include "router/sql/advice/basis_wire.hpp"
 #include "router/sql/advice/tally.hpp"
 
 #include <algorithm>

@@ -1,5 +1,7 @@
 #include "router/sql/advice/tally.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <tuple>
 #include <utility>
@@ -90,8 +92,8 @@ void tally::take(const log_entry& x) {
 }
 
 tally::client& tally::client_of(const log_entry& x) {
-  if (const auto found = clients_.find(x.connection); found != clients_.end())
-    return found->second;
+  if (auto* found = find_or_null(clients_, x.connection); found != nullptr)
+    return *found;
   if (
     clients_.size() >= clients_max) // A connection that breaks has no entry for its end.
     clients_.erase(clients_.begin());
@@ -150,8 +152,8 @@ void tally::add(const judgement& x, std::string_view text, std::uint64_t line) {
   if (x.verdict == verdict_kind::unchanged)
     return;
   auto form = form_of(text, basis_->syntax);
-  if (const auto found = all.forms.find(form); found != all.forms.end()) {
-    ++found->second.count;
+  if (auto* found = find_or_null(all.forms, form); found != nullptr) {
+    ++found->count;
     return;
   }
   if (all.forms.size() >= forms_max) {

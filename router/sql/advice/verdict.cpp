@@ -4,7 +4,6 @@
 #include "router/sql/relay/parameters.hpp"
 
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include <fmt/format.h>

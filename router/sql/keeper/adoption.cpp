@@ -127,13 +127,10 @@ private:
   void rename_groups() {
     auto names = std::map<std::string, std::string>{};
     for (const auto& [group, info] : all_) {
-      const auto found = info.marks.find(name_);
-      if (
-        found == info.marks.end() || !found->second.part.uses(name_, found->second.group))
+      const auto* found = find_or_null(info.marks, name_);
+      if (found == nullptr || !found->part.uses(name_, found->group))
         continue;
-      if (
-        !part_.uses(name_, found->second.group)
-        || !names.emplace(found->second.group, group).second)
+      if (!part_.uses(name_, found->group) || !names.emplace(found->group, group).second)
         refuse(fmt::format(
           "the mark in {} contradicts that of another group; delete its row from mysql.troupe_map at the master whose schemas are not the current ones",
           group));

@@ -82,8 +82,8 @@ bool fits_into_catalog(spread x, table_job job, const definition_map& after) {
   constexpr auto bytes_max = entry_bytes_max - 2'048; // For errors, and for moves.
   const auto former_bytes = print_sql_map(x.map).size();
   for (const auto& table : job.tables)
-    if (const auto found = after.find(table); found != after.end())
-      x.map.sharded[x.name].tables[table].columns = found->second.routed_columns();
+    if (const auto* found = find_or_null(after, table); found != nullptr)
+      x.map.sharded[x.name].tables[table].columns = found->routed_columns();
   for (const auto& each : job.before)
     job.done.insert(each.first);
   job.outcomes.clear();

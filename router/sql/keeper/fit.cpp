@@ -97,11 +97,11 @@ std::vector<std::string> plan_holders(rights_copy& x, const grants& copies) {
   const auto needed = holders_for(x.present, x.database, false);
   for (const auto& who : holders_for(x.present, x.database, true)) {
     const auto& holder = x.present.holders.at(who);
-    const auto copy = copies.holders.find(who);
-    const auto former = x.former.holders.find(who);
-    const auto is_known = former != x.former.holders.end();
-    if (copy == copies.holders.end()) {
-      if (is_known && former->second == holder && !needed.contains(who))
+    const auto* copy = find_or_null(copies.holders, who);
+    const auto* former = find_or_null(x.former.holders, who);
+    const auto is_known = former != nullptr;
+    if (copy == nullptr) {
+      if (is_known && *former == holder && !needed.contains(who))
         continue; // Somebody has dropped it there.
       // MySQL grants the default roles when it creates an account.
       if (
@@ -124,16 +124,14 @@ std::vector<std::string> plan_holders(rights_copy& x, const grants& copies) {
           is_granted_as_role(x.present, who) ? result.begin() : result.end(),
           holder.is_role ? "CREATE ROLE " + who
                          : x.home.value("SHOW CREATE USER " + who));
-    } else if (copy->second.is_namesake) {
+    } else if (copy->is_namesake) {
       x.conflicts.push_back(fmt::format(
         "the role {} has other members or rights in the group {} than in {}; give it the "
         "same members, or drop it there",
         who, x.target.server().group, x.home.server().group));
-    } else if (
-      is_known && copy->second.hash == former->second.hash
-      && copy->second.hash != holder.hash) {
+    } else if (is_known && copy->hash == former->hash && copy->hash != holder.hash) {
       result.push_back(alteration_like(x.home.value("SHOW CREATE USER " + who)));
-    } else if (passwords_differ(holder, copy->second)) {
+    } else if (passwords_differ(holder, *copy)) {
       x.conflicts.push_back(fmt::format(
         "the account {} has another password in the group {} than in {}; give it the "
         "same one, or drop it there",

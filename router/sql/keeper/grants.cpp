@@ -251,9 +251,9 @@ bool has_other_member(
   const auto on = grant_target{level::role, {}, role};
   return std::ranges::any_of(x.holders, [&](const auto& member) {
     const auto is_in = [&](const grants& all) {
-      const auto found = all.holders.find(member.first);
-      return found != all.holders.end() && found->second.rights.contains(on)
-             && !passwords_differ(found->second, member.second);
+      const auto* found = find_or_null(all.holders, member.first);
+      return found != nullptr && found->rights.contains(on)
+             && !passwords_differ(*found, member.second);
     };
     return member.second.rights.contains(on) && !is_in(y) && !is_in(z);
   });
@@ -423,11 +423,9 @@ std::vector<std::string> schema_grants(
   const auto exact = target.has_patterns ? exact_pattern(schema) : schema;
   const auto nobody = principal{};
   for (const auto& [who, holder] : target.holders) {
-    const auto found = home.holders.find(who);
+    const auto* found = find_or_null(home.holders, who);
     const auto& model
-      = found == home.holders.end() || passwords_differ(found->second, holder)
-          ? nobody
-          : found->second;
+      = found == nullptr || passwords_differ(*found, holder) ? nobody : *found;
     auto wanted = rights_on_schema(model, home.has_patterns, database);
     const auto has_inner
       = add_inner_grants(who, model, database, holder, schema, objects, result);

@@ -73,9 +73,9 @@ std::optional<sql_error> check_wanted(const spread& database, const table_job& x
 void release(job_work& x) {
   const auto last = x.job.last_number();
   update_map(x.world, [&](sharding_map& map) {
-    if (const auto found = map.sharded.find(x.database.name);
-        found != map.sharded.end() && found->second.job <= last)
-      found->second.job = 0;
+    if (auto* found = find_or_null(map.sharded, x.database.name);
+        found != nullptr && found->job <= last)
+      found->job = 0;
   });
 }
 

@@ -19,7 +19,6 @@
 #include "storage/model/row_fetch.hpp"
 
 #include <set>
-#include <string>
 #include <vector>
 
 #include <caf/send.hpp>

@@ -1,5 +1,6 @@
 #include "router/sql/keeper/link_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/protocol/command.hpp"
@@ -238,8 +239,8 @@ std::unique_ptr<channel> connect_channel(
   const std::optional<actors::address>& slave, std::function<void()> check_in) {
   const auto& roles = *environment.roles;
   const auto has_master = [&] {
-    const auto found = roles.find(group);
-    return found != roles.end() && found->second.master.has_value();
+    const auto* found = find_or_null(roles, group);
+    return found != nullptr && found->master.has_value();
   };
   if (!environment.wait(has_master, channel_deadline))
     fail_task(

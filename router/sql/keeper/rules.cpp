@@ -191,10 +191,10 @@ private:
   }
 
   [[nodiscard]] bool may_refer_to(const foreign_key& x) const {
-    const auto found = change_.database.tables.find(x.parent);
-    if (found == change_.database.tables.end())
+    const auto* found = find_or_null(change_.database.tables, x.parent);
+    if (found == nullptr)
       return false;
-    const auto& parent = found->second;
+    const auto& parent = *found;
     if (layout_.what == layout_kind::apart || parent.what == layout_kind::apart)
       return parent.schema == layout_.schema;
     return parent.what == layout_kind::global

@@ -1,5 +1,6 @@
 #include "router/sql/keeper/tasks.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/os/fiber.hpp"
 
 #include <algorithm>
@@ -50,8 +51,8 @@ void tasks::wait(time_point deadline) {
 }
 
 void tasks::wake(std::uint64_t number) {
-  if (const auto found = all_.find(number); found != all_.end())
-    found->second->due = time_point::min();
+  if (const auto* found = find_or_null(all_, number); found != nullptr)
+    (*found)->due = time_point::min();
 }
 
 void tasks::wake_all() {

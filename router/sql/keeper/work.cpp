@@ -1,5 +1,6 @@
 #include "router/sql/keeper/work.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/marks.hpp"
 
 #include <algorithm>
@@ -87,10 +88,10 @@ void job_work::save() {
 void job_work::change_map(
   const std::function<void(sharding_map&, sharded_database&)>& change) {
   auto next = update_map(world, [&](sharding_map& all) {
-    const auto found = all.sharded.find(database.name);
-    if (found == all.sharded.end() || found->second.job != job.number)
+    auto* found = find_or_null(all.sharded, database.name);
+    if (found == nullptr || found->job != job.number)
       fail_task(ec::cancelled, "another node has ended the job");
-    change(all, found->second);
+    change(all, *found);
   });
   database = spread{std::move(next), database.name};
 }

@@ -1,15 +1,13 @@
 #include "router/sql/keeper/world.hpp"
 
 #include "actors/base/backoff.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/map/map_wire.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>
-#include <utility>
-
-#include <fmt/format.h>
 
 namespace troupe::sql {
 
@@ -173,8 +171,8 @@ void require_new_nodes(sql::world& world) {
 }
 
 server_link& links::to(std::string_view group) {
-  if (const auto found = links_.find(group); found != links_.end())
-    return *found->second;
+  if (const auto* found = find_or_null(links_, group); found != nullptr)
+    return **found;
   auto link = world_.connect(std::string{group});
   return *links_.emplace(group, std::move(link)).first->second;
 }

@@ -1,21 +1,14 @@
 #include "router/sql/moves/mover.hpp"
 
 #include "actors/base/containers.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/time.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/marks.hpp"
-#include "router/sql/keeper/world.hpp"
-#include "router/sql/moves/move.hpp"
-#include "router/sql/moves/servers.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -438,16 +431,16 @@ const schema_move* mover::next_of(const std::vector<schema_move>& moves) {
 }
 
 bool mover::is_rested(const schema_move& x, bool is_held) const {
-  const auto found = retries_.find(x.id);
-  if (found == retries_.end())
+  const auto* found = find_or_null(retries_, x.id);
+  if (found == nullptr)
     return true;
-  const auto failures = found->second.failures;
+  const auto failures = found->failures;
   const auto is_urgent
     = is_held || (x.is_cancelled && x.now_in == schema_move::phase::waiting);
   const auto rest = is_held     ? mover_interval
                     : is_urgent ? duration{1s}
                                 : duration{500ms} * (1 << std::min(failures - 1, 7));
-  return world_.now() - found->second.failed_at >= rest;
+  return world_.now() - found->failed_at >= rest;
 }
 
 void mover::advance(const schema_move& x) {

@@ -1,5 +1,6 @@
 #include "actors/base/address.hpp"
 #include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/fit.hpp"
@@ -308,8 +309,8 @@ public:
   void catch_up() override {
     follow_to(end_of_binlog(*source_));
     const auto groups = world_.groups();
-    if (const auto found = groups.find(move_.to); found != groups.end())
-      target_->connect_slaves(found->second.readers);
+    if (const auto* found = find_or_null(groups, move_.to); found != nullptr)
+      target_->connect_slaves(found->readers);
     target_->await_slaves();
   }
 

@@ -1,9 +1,6 @@
 #include "router/sql/supervisor/agent_actor.hpp"
 
-#include "router/sql/supervisor/posix_server_work.hpp"
-
 #include <chrono>
-#include <cstdint>
 #include <limits>
 #include <utility>
 

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/control_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/login.hpp"
@@ -405,20 +406,20 @@ void control::release() {
 }
 
 void control::send(const server_command& x, const record& group) {
-  const auto found = links_.find(x.to);
-  if (found == links_.end())
+  const auto* found = find_or_null(links_, x.to);
+  if (found == nullptr)
     return;
   if (x.what == command_kind::check)
-    found->second->check();
+    (*found)->check();
   else
-    found->second->run(script_of(
+    (*found)->run(script_of(
       x, {&group, environment_.user, environment_.password, environment_.drain_max,
           environment_.tls != nullptr}));
 }
 
 void control::beat(member_id id) {
-  if (const auto found = links_.find(id); found != links_.end())
-    found->second->beat();
+  if (const auto* found = find_or_null(links_, id); found != nullptr)
+    (*found)->beat();
 }
 
 std::shared_ptr<client_connection> control::make_connection(const std::string& host) {

@@ -1,5 +1,7 @@
 #include "router/sql/supervisor/domains.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -22,9 +24,9 @@ expected<std::uint32_t> domain_for(const std::string& group, const record_map& a
     return std::ranges::none_of(
       all, [&](const auto& x) { return x.first != group && x.second.domain == domain; });
   };
-  if (const auto own = all.find(group);
-      own != all.end() && own->second.domain != 0 && is_free(own->second.domain))
-    return own->second.domain;
+  if (const auto* own = find_or_null(all, group);
+      own != nullptr && own->domain != 0 && is_free(own->domain))
+    return own->domain;
   auto start = std::uint32_t{0};
   for (const auto character : group)
     start = (start * 31 + static_cast<std::uint8_t>(character)) % domain_count;
@@ -36,11 +38,11 @@ expected<std::uint32_t> domain_for(const std::string& group, const record_map& a
 }
 
 std::string warn_of_domain(const std::string& group, const record_map& all) {
-  const auto own = all.find(group);
-  if (own == all.end() || own->second.dialect == sql_dialect::mysql)
+  const auto* own = find_or_null(all, group);
+  if (own == nullptr || own->dialect == sql_dialect::mysql)
     return {};
   for (const auto& [name, other] : all)
-    if (name != group && other.domain == own->second.domain)
+    if (name != group && other.domain == own->domain)
       return fmt::format(
         "the groups {0} and {1} have the same GTID domain; use 'sql domain {0}'", group,
         name);

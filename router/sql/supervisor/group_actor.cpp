@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/group_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
@@ -8,7 +9,6 @@
 #include <algorithm>
 #include <chrono>
 #include <string_view>
-#include <utility>
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -362,8 +362,8 @@ std::vector<group_view> groups_state::list() const {
 }
 
 const group_actor* groups_state::find(const std::string& group) const {
-  const auto found = groups_.find(group);
-  return found == groups_.end() ? nullptr : &found->second.actor;
+  const auto* found = find_or_null(groups_, group);
+  return found == nullptr ? nullptr : &found->actor;
 }
 
 groups_actor::behavior_type

@@ -1,4 +1,5 @@
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/data/snapshot_cell.hpp"
@@ -97,11 +98,11 @@ std::string state_of(const record& group, const member& x, const server_view& se
 
 /// What differs between the master and the others.
 void compare_with_master(const group_view& x, member_id id, GroupServer& row) {
-  const auto master = x.servers.find(x.record.master);
+  const auto* master = find_or_null(x.servers, x.record.master);
   const auto& info = x.servers.at(id).info;
-  if (!info || master == x.servers.end() || !master->second.info)
+  if (!info || master == nullptr || !master->info)
     return;
-  const auto& there = *master->second.info;
+  const auto& there = *master->info;
   for (auto& text : warn_of_globals(info->globals, there.globals))
     row.add_warnings(std::move(text));
   if (info->is_connected && !x.record.holders.contains(id))

@@ -7,12 +7,10 @@
 #include "router/sql/protocol/certificate.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
-#include "router/sql/supervisor/options_file.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>

@@ -15,7 +15,6 @@
 #include <fstream>
 #include <optional>
 #include <set>
-#include <string>
 #include <system_error>
 #include <utility>
 #include <vector>

@@ -1,7 +1,8 @@
 #include "router/sql/supervisor/supervisor.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
-#include <utility>
 
 namespace troupe::sql {
 
@@ -269,10 +270,10 @@ void supervisor::put(output& out, sql::record next) {
 }
 
 void supervisor::command_next(const member& x, output& out, time_point now) {
-  const auto found = observed_.servers.find(x.id);
-  if (found == observed_.servers.end())
+  auto* found = find_or_null(observed_.servers, x.id);
+  if (found == nullptr)
     return;
-  auto& server = found->second;
+  auto& server = *found;
   if (!server.is_controlled || server.busy)
     return;
   auto next = now >= server.command_at ? command_for(observed_, x, now) : std::nullopt;
