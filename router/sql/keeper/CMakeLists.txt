@@ -16,12 +16,11 @@ troupe_library(NAME router_sql_keeper
     keeper_actor.cpp
     keeper_commands.cpp
     keeper_part.cpp
-    keeper_rpcs.cpp
     layout.cpp
     link_io.cpp
     marks.cpp
     nodes_wire.cpp
-    orders.cpp
+    requests.cpp
     rules.cpp
     tasks.cpp
     work.cpp

@@ -1,11 +1,10 @@
-/// Lets a folder add actions to the shell command `sql`.
-///
-/// Declare a function that returns them, and add one line to `all_actions` in
-/// router/sql/supervisor/sql_commands.cpp.
+/// The actions (subcommands) of the shell command `sql`, and the texts that they share. To add
+/// some, return them from a function, and list it in `all_actions` of supervisor/sql_commands.cpp.
 #pragma once
 
 #include "actors/parts/command.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,5 +27,31 @@ struct action {
 
 /// The names in "g1,g2".
 [[nodiscard]] std::vector<std::string> names_in(std::string_view list);
+
+[[nodiscard]] error no_such_group(const std::string& group);
+
+/// Makes an action that sends the rpc which `ask` returns, and shows the `text` of its reply.
+template <class Query>
+[[nodiscard]] parts::command_run
+showing_text(expected<Query> (*ask)(const parts::invocation&)) {
+  return parts::showing<Query, parts::shown>(
+    ask, [](const typename Query::Reply& x, const parts::invocation&) {
+      return shown_text(x.text());
+    });
+}
+
+/// Makes any bytes one line of UTF-8. After `characters_max`, it ends with "...".
+[[nodiscard]] std::string
+shown_line(std::string_view text, std::size_t characters_max = std::string_view::npos);
+
+/// The actions of router/sql/moves.
+[[nodiscard]] std::vector<action> move_actions();
+
+[[nodiscard]] std::vector<action> keeper_actions();
+
+/// Calls `done` with a sentence for each job that has stopped. With none, if the keeper does
+/// not answer.
+void ask_stopped_jobs(
+  const parts::rpc_context& in, std::function<void(std::vector<std::string>)> done);
 
 } // namespace troupe::sql

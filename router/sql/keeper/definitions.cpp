@@ -1,24 +1,19 @@
 #include "router/sql/keeper/definitions.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <zlib.h>
 
 namespace troupe::sql {
 
 namespace {
-
-bool has_part(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
 
 bool is_missing_table(const query_result& x) {
   constexpr auto unknown_database = 1049;
@@ -50,7 +45,7 @@ defined_column column_in(const std::vector<std::string>& row, bool is_mysql) {
   if (const auto bits = bits_of_integer(type); bits != 0) {
     x.what = kind::integer;
     x.size = bits;
-    x.is_unsigned = has_part(row[3], "unsigned");
+    x.is_unsigned = has_substring(row[3], "unsigned");
   } else if (type == "varbinary") {
     x.what = kind::bytes;
   } else if (
@@ -61,18 +56,18 @@ defined_column column_in(const std::vector<std::string>& row, bool is_mysql) {
   }
   if (x.what == kind::bytes || x.what == kind::text)
     x.size = static_cast<std::uint32_t>(count_in(row[4]));
-  x.is_id = has_part(extra, "auto_increment");
-  x.is_invisible = has_part(extra, "INVISIBLE");
+  x.is_id = has_substring(extra, "auto_increment");
+  x.is_invisible = has_substring(extra, "INVISIBLE");
   // MySQL shows a constant without quotes.
   x.has_varying_default
-    = (!is_mysql || has_part(extra, "DEFAULT_GENERATED")) && is_varying(row.at(8));
-  result.is_generated = has_part(extra, " GENERATED");
+    = (!is_mysql || has_substring(extra, "DEFAULT_GENERATED")) && is_varying(row.at(8));
+  result.is_generated = has_substring(extra, " GENERATED");
   return result;
 }
 
 void read_foreign_keys(
   server_link& link, const std::string& schema, const std::string& only,
-  sql_definitions& all) {
+  definition_map& all) {
   for (const auto& x : link.run(fmt::format(
          "SELECT TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_TABLE_SCHEMA, "
          "REFERENCED_TABLE_NAME, REFERENCED_COLUMN_NAME FROM "
@@ -109,13 +104,13 @@ std::vector<table_column> definition::routed_columns() const {
   return result;
 }
 
-sql_definitions read_sql_definitions(
+definition_map read_definitions(
   server_link& link, const std::string& schema, const std::vector<std::string>& tables) {
   const auto only = tables.empty()
                       ? std::string{}
                       : fmt::format(" AND TABLE_NAME IN ({})", quoted_texts(tables));
   const auto where = fmt::format("WHERE TABLE_SCHEMA = {}{}", quoted_text(schema), only);
-  auto result = sql_definitions{};
+  auto result = definition_map{};
   for (const auto& x : link.run(
          "SELECT TABLE_NAME, TABLE_TYPE, ENGINE IN (SELECT ENGINE FROM "
          "information_schema.ENGINES WHERE TRANSACTIONS = 'YES') FROM "
@@ -134,9 +129,8 @@ sql_definitions read_sql_definitions(
   read_foreign_keys(link, schema, only, result);
   // IN may ignore the letter case.
   if (!tables.empty())
-    std::erase_if(result, [&tables](const auto& x) {
-      return std::ranges::count(tables, x.first) == 0;
-    });
+    std::erase_if(
+      result, [&tables](const auto& x) { return !has_element(tables, x.first); });
   return result;
 }
 
@@ -147,7 +141,7 @@ std::vector<sql_values> rows_about_table(server_link& link, const std::string& q
   return std::move(result.rows);
 }
 
-std::vector<std::string> sql_tables_in(server_link& link, const std::string& schema) {
+std::vector<std::string> show_tables(server_link& link, const std::string& schema) {
   auto result = std::vector<std::string>{};
   for (const auto& x : rows_about_table(link, "SHOW TABLES FROM " + quoted_name(schema)))
     result.push_back(x.at(0).value_or(""));
@@ -159,9 +153,7 @@ std::string qualified(std::string_view schema, std::string_view table) {
 }
 
 std::string quoted_texts(const std::vector<std::string>& texts) {
-  auto all = std::vector<std::string>{};
-  std::ranges::transform(texts, std::back_inserter(all), quoted_text);
-  return fmt::format("{}", fmt::join(all, ", "));
+  return join(texts, ", ", quoted_text);
 }
 
 std::string creation::form() const {
@@ -177,7 +169,7 @@ std::string creation::form() const {
 }
 
 creation
-sql_creation_of(server_link& link, const std::string& schema, const std::string& table) {
+show_create(server_link& link, const std::string& schema, const std::string& table) {
   const auto rows
     = rows_about_table(link, "SHOW CREATE TABLE " + qualified(schema, table));
   if (rows.empty())
@@ -197,17 +189,16 @@ sql_creation_of(server_link& link, const std::string& schema, const std::string&
   return result;
 }
 
-std::uint32_t sql_fingerprint(
+std::uint32_t fingerprint_of(
   server_link& link, const std::string& schema, const std::vector<std::string>& tables) {
   auto all = std::string{};
   for (const auto& x : tables)
-    all += sql_creation_of(link, schema, x).form();
+    all += show_create(link, schema, x).form();
   const auto* bytes = static_cast<const Bytef*>(static_cast<const void*>(all.data()));
   return static_cast<std::uint32_t>(::crc32_z(0, bytes, all.size()));
 }
 
-bool sql_has_rows(
-  server_link& link, const std::string& schema, const std::string& table) {
+bool has_any_row(server_link& link, const std::string& schema, const std::string& table) {
   const auto query = fmt::format("SELECT 1 FROM {} LIMIT 1", qualified(schema, table));
   return !rows_about_table(link, query).empty()
          || !rows_about_table(link, query + " LOCK IN SHARE MODE").empty();
@@ -227,11 +218,39 @@ bool is_varying(std::string_view expression) {
       return true;
     if (
       x.is("(") && last.is_name()
-      && !has_part(constant, " " + lower_case(last.inner) + " "))
+      && !has_substring(constant, " " + lower_case(last.inner) + " "))
       return true;
     last = x;
   }
   return false;
+}
+
+database_description describe_database(
+  sql::world& world, const std::string& database,
+  const std::vector<std::string>& tables) {
+  auto result = database_description{current_map(world)};
+  auto groups = std::vector<std::string>{};
+  auto surveys = std::vector<std::function<void()>>{};
+  for (const auto& each : world.groups()) {
+    groups.push_back(each.first);
+    surveys.emplace_back([&, group = each.first] {
+      const auto link = world.connect(group);
+      for (const auto& name : databases_at(*link))
+        result.map.groups.emplace(name, group);
+      const auto is_home = result.map.group_of(database) == group;
+      if (is_home || result.server_version == 0) {
+        result.is_mysql = link->server().is_mysql;
+        result.server_version = version_number(link->server().version);
+      }
+      if (is_home && !tables.empty())
+        result.tables = read_definitions(*link, database, tables);
+    });
+  }
+  const auto failures = world.run_concurrently(std::move(surveys));
+  for (std::size_t i = 0; i < failures.size(); ++i)
+    if (failures[i])
+      result.silent_groups[groups.at(i)] = failures[i];
+  return result;
 }
 
 } // namespace troupe::sql

@@ -1,5 +1,6 @@
 #include "router/sql/keeper/fit.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/marks.hpp"
 
@@ -17,7 +18,7 @@ namespace {
 constexpr auto rights_rounds = 4;
 
 /// What exists in these schemas, as far as anybody has a right on its like in `database`.
-sql_objects objects_in(
+object_set objects_in(
   server_link& link, const std::vector<std::string>& schemas, const grants& home,
   const std::string& database) {
   using enum grant_target::kind;
@@ -26,7 +27,7 @@ sql_objects objects_in(
     for (const auto& x : holder.second.rights)
       if (x.first.what >= table && x.first.schema == database)
         names.insert(x.first.name);
-  auto result = sql_objects{};
+  auto result = object_set{};
   if (names.empty() || schemas.empty())
     return result;
   for (const auto& x : link.run(fmt::format(
@@ -58,8 +59,8 @@ std::string alteration_like(std::string creation) {
 
 /// Global rights and roles and, `with_schemas`, the rights on databases.
 void add_changes_of_holder(
-  const grantee& who, const sql_holder& former, const sql_holder& present,
-  const sql_holder& copy, const grants& target, bool with_schemas,
+  const grantee& who, const principal& former, const principal& present,
+  const principal& copy, const grants& target, bool with_schemas,
   std::vector<std::string>& out) {
   auto wanted = copy.rights;
   for (const auto& [on, privileges] : former.rights)
@@ -75,9 +76,7 @@ void add_changes_of_holder(
       on.what == grant_target::kind::global
       || (with_schemas && on.what == grant_target::kind::schema)
       || (on.what == grant_target::kind::role && target.holders.contains(on.name) && !is_namesake_in(target, on.name)))
-      add_sql_grants(
-        who, on, copy.rights.contains(on) ? copy.rights.at(on) : sql_privileges{},
-        privileges, out);
+      add_grants(who, on, find_or(copy.rights, on), privileges, out);
   if (
     !present.default_role.empty() && copy.default_role == former.default_role
     && copy.default_role != present.default_role
@@ -98,11 +97,11 @@ std::vector<std::string> plan_holders(rights_copy& x, const grants& copies) {
   const auto needed = holders_for(x.present, x.database, false);
   for (const auto& who : holders_for(x.present, x.database, true)) {
     const auto& holder = x.present.holders.at(who);
-    const auto copy = copies.holders.find(who);
-    const auto former = x.former.holders.find(who);
-    const auto is_known = former != x.former.holders.end();
-    if (copy == copies.holders.end()) {
-      if (is_known && former->second == holder && !needed.contains(who))
+    const auto* copy = find_or_null(copies.holders, who);
+    const auto* former = find_or_null(x.former.holders, who);
+    const auto is_known = former != nullptr;
+    if (copy == nullptr) {
+      if (is_known && *former == holder && !needed.contains(who))
         continue; // Somebody has dropped it there.
       // MySQL grants the default roles when it creates an account.
       if (
@@ -125,16 +124,14 @@ std::vector<std::string> plan_holders(rights_copy& x, const grants& copies) {
           is_granted_as_role(x.present, who) ? result.begin() : result.end(),
           holder.is_role ? "CREATE ROLE " + who
                          : x.home.value("SHOW CREATE USER " + who));
-    } else if (copy->second.is_namesake) {
+    } else if (copy->is_namesake) {
       x.conflicts.push_back(fmt::format(
         "the role {} has other members or rights in the group {} than in {}; give it the "
         "same members, or drop it there",
         who, x.target.server().group, x.home.server().group));
-    } else if (
-      is_known && copy->second.hash == former->second.hash
-      && copy->second.hash != holder.hash) {
+    } else if (is_known && copy->hash == former->hash && copy->hash != holder.hash) {
       result.push_back(alteration_like(x.home.value("SHOW CREATE USER " + who)));
-    } else if (passwords_differ(holder, copy->second)) {
+    } else if (passwords_differ(holder, *copy)) {
       x.conflicts.push_back(fmt::format(
         "the account {} has another password in the group {} than in {}; give it the "
         "same one, or drop it there",
@@ -150,7 +147,7 @@ void seed_accounts(
   // While this waits for the new master, ports create further accounts there themselves.
   auto earlier = std::map<std::string, grants>{};
   for (const auto& x : sources)
-    earlier[x] = read_sql_grants(links.to(x));
+    earlier[x] = read_grants(links.to(x));
   auto& target = links.to(group);
   if (!databases_at(target).empty())
     return;
@@ -159,7 +156,7 @@ void seed_accounts(
     auto& from = links.to(source.first);
     if (from.server().is_mysql != target.server().is_mysql)
       continue;
-    auto present = read_sql_grants(from);
+    auto present = read_grants(from);
     const auto is_later
       = [&source](const grantee& x) { return !source.second.holders.contains(x); };
     std::erase_if(present.holders, [&](const auto& x) { return is_later(x.first); });
@@ -184,18 +181,18 @@ void seed_accounts(
 std::vector<std::string> rights_copy::plan() {
   conflicts.clear();
   const auto is_at_home = home.server().group == target.server().group;
-  auto copies = read_sql_grants(target);
+  auto copies = read_grants(target);
   auto result = std::vector<std::string>{};
   auto all = schemas;
   std::erase(all, database);
   if (!is_at_home) {
     if (!database.empty())
       all.push_back(database);
-    mark_sql_namesakes(present, former, database, copies);
+    mark_namesakes(present, former, database, copies);
     result = plan_holders(*this, copies);
     if (!result.empty())
       return result;
-    const auto nobody = sql_holder{};
+    const auto nobody = principal{};
     const auto holders = holders_for(present, database, true);
     const auto former_holders = holders_for(former, database, true);
     for (const auto& [who, copy] : copies.holders) {
@@ -219,6 +216,12 @@ std::vector<std::string> rights_copy::plan() {
   return result;
 }
 
+void rights_copy::check() {
+  static_cast<void>(plan());
+  if (!conflicts.empty())
+    fail_task(ec::already_exists, conflicts.front());
+}
+
 void rights_copy::apply() {
   auto why = error{};
   for (auto round = 0; round < rights_rounds; ++round) {
@@ -229,13 +232,13 @@ void rights_copy::apply() {
     // because a client has made the same change meanwhile.
     why = {};
     for (const auto& x : statements)
-      if (auto failure = sql_attempt([&] { target.run(x); }); failure == ec::wrong_state)
+      if (auto failure = try_call([&] { target.run(x); }); failure == ec::wrong_state)
         why = std::move(failure);
-      else if (failure)
-        throw known_failure{failure};
+      else
+        throw_if(failure);
   }
   if (why)
-    sql_throw(ec::wrong_state, std::string{rights_refused} + sentence_of(why));
+    fail_task(ec::wrong_state, std::string{rights_refused} + sentence_of(why));
 }
 
 void make_schemas(
@@ -250,9 +253,8 @@ void make_schemas(
   };
   const auto collation = collations_at(home)[database];
   if (collation.empty())
-    sql_throw(
-      ec::not_found,
-      fmt::format("the group {} has no database '{}'", home.server().group, database));
+    fail_task(
+      ec::not_found, "the group {} has no database '{}'", home.server().group, database);
   auto present = collations_at(target);
   for (const auto& x : schemas)
     if (auto& has = present[x]; has != collation) {
@@ -264,15 +266,13 @@ void make_schemas(
     }
 }
 
-void sql_make_fit(
+void provision(
   server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas) {
-  const auto present = read_sql_grants(home);
+  const auto present = read_grants(home);
   const auto none = grants{};
   auto copy = rights_copy{home, target, database, schemas, present, none};
-  static_cast<void>(copy.plan());
-  if (!copy.conflicts.empty())
-    sql_throw(ec::already_exists, copy.conflicts.front());
+  copy.check();
   auto all = schemas;
   all.push_back(database);
   make_schemas(home, target, database, all);
@@ -296,7 +296,7 @@ void account_seeder::tick(sql::world& world) {
   due_ = {};
   // A new keeper does not know which groups came first.
   auto sources = done_;
-  for (const auto& x : done_.empty() ? survey_sql_groups(world) : sql_survey{}) {
+  for (const auto& x : done_.empty() ? survey_groups(world) : group_survey{}) {
     if (!x.second.failure.empty())
       return;
     if (!x.second.databases.empty())
@@ -305,7 +305,7 @@ void account_seeder::tick(sql::world& world) {
   for (const auto& x : left) {
     const auto why = sources.contains(x.first)
                        ? error{}
-                       : sql_attempt([&] { seed_accounts(world, x.first, sources); });
+                       : try_call([&] { seed_accounts(world, x.first, sources); });
     world.alert(
       {"sql_rights_differ"}, x.first, why == ec::wrong_state ? sentence_of(why) : "");
     if (!why)

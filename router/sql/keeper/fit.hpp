@@ -1,4 +1,5 @@
-/// Makes a group fit for a schema: gives it the accounts, and the schema the rights.
+/// Provisions a group of SQL servers for the schemas of a database: creates them, and copies
+/// accounts and grants from the database's *home*, the group that has its original schema.
 #pragma once
 
 #include "router/sql/keeper/grants.hpp"
@@ -25,7 +26,7 @@ namespace troupe::sql {
 /// links may lead to the same group. It can be repeated. Throws ec::already_exists, before
 /// any change, if an account exists at `target` with another password, or a role of one
 /// name is another one there.
-void sql_make_fit(
+void provision(
   server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas);
 
@@ -62,6 +63,9 @@ struct rights_copy {
 
   /// Executes them, until there are none.
   void apply();
+
+  /// Throws the first conflict as ec::already_exists, and changes nothing.
+  void check();
 };
 
 /// Gives each group without databases the accounts of the others, if a port serves all groups:

@@ -1,13 +1,13 @@
 #include "router/sql/keeper/grants.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 namespace troupe::sql {
 
@@ -18,7 +18,7 @@ using level = grant_target::kind;
 constexpr auto grant_option = "GRANT OPTION";
 
 /// It allows nothing in a schema without views.
-sql_privileges harmless_right() { return {{"SHOW VIEW", ""}}; }
+privilege_set harmless_right() { return {{"SHOW VIEW", ""}}; }
 
 // -- reading
 
@@ -59,9 +59,9 @@ private:
     return fmt::format("'{}'@'{}'", user, host);
   }
 
-  sql_holder* find(const std::string& text) {
-    const auto found = names_.find(text);
-    return found == names_.end() ? nullptr : &result_.holders.at(found->second);
+  principal* find(const std::string& text) {
+    const auto* name = find_or_null(names_, text);
+    return name == nullptr ? nullptr : &result_.holders.at(*name);
   }
 
   void read_holders() {
@@ -130,7 +130,7 @@ private:
       for (const auto& [word, privilege] :
            {std::pair{"Execute", "EXECUTE"}, std::pair{"Alter Routine", "ALTER ROUTINE"},
             std::pair{"Grant", grant_option}})
-        if (x.at(5).find(word) != std::string::npos)
+        if (has_substring(x.at(5), word))
           holder->rights[on].emplace(privilege, "");
     }
   }
@@ -182,8 +182,8 @@ std::pair<std::size_t, std::size_t> rank_of_pattern(std::string_view pattern) {
   return {literals, first_wildcard};
 }
 
-sql_privileges
-rights_on_schema(const sql_holder& x, bool has_patterns, const std::string& schema) {
+privilege_set
+rights_on_schema(const principal& x, bool has_patterns, const std::string& schema) {
   const grant_target* best = nullptr;
   for (const auto& [on, privileges] : x.rights)
     if (
@@ -191,21 +191,16 @@ rights_on_schema(const sql_holder& x, bool has_patterns, const std::string& sche
       && (has_patterns ? pattern_matches(on.schema, schema) : on.schema == schema)
       && (best == nullptr || rank_of_pattern(on.schema) > rank_of_pattern(best->schema)))
       best = &on;
-  return best == nullptr ? sql_privileges{} : x.rights.at(*best);
+  return best == nullptr ? privilege_set{} : x.rights.at(*best);
 }
 
-bool has_rights_within(const sql_holder& x, const std::string& schema) {
+bool has_rights_within(const principal& x, const std::string& schema) {
   return std::ranges::any_of(x.rights, [&schema](const auto& each) {
     return each.first.what >= level::table && each.first.schema == schema;
   });
 }
 
-sql_privileges rights_at(const sql_holder& x, const grant_target& on) {
-  const auto found = x.rights.find(on);
-  return found == x.rights.end() ? sql_privileges{} : found->second;
-}
-
-sql_privileges without(sql_privileges x, const sql_privileges& y) {
+privilege_set without(privilege_set x, const privilege_set& y) {
   std::erase_if(x, [&y](const auto& each) { return y.contains(each); });
   return x;
 }
@@ -215,7 +210,7 @@ bool is_wider_pattern(const grant_target& on, const std::string& schema) {
          && pattern_matches(on.schema, schema) && on.schema != exact_pattern(schema);
 }
 
-bool has_wider_pattern(const sql_holder& x, const std::string& schema) {
+bool has_wider_pattern(const principal& x, const std::string& schema) {
   return std::ranges::any_of(x.rights, [&schema](const auto& each) {
     return is_wider_pattern(each.first, schema);
   });
@@ -240,10 +235,10 @@ bool is_about_database(const grant_target& on, std::string database) {
 }
 
 /// Whether `copy` has a right that cannot stem from `original`.
-bool has_own_rights(const sql_holder& copy, const sql_holder& original) {
+bool has_own_rights(const principal& copy, const principal& original) {
   return std::ranges::any_of(copy.rights, [&original](const auto& x) {
     if (x.first.what < level::schema)
-      return !without(x.second, rights_at(original, x.first)).empty();
+      return !without(x.second, find_or(original.rights, x.first)).empty();
     return std::ranges::none_of(original.rights, [&x](const auto& y) {
       return y.first.what >= level::schema && is_about_database(x.first, y.first.schema);
     });
@@ -256,9 +251,9 @@ bool has_other_member(
   const auto on = grant_target{level::role, {}, role};
   return std::ranges::any_of(x.holders, [&](const auto& member) {
     const auto is_in = [&](const grants& all) {
-      const auto found = all.holders.find(member.first);
-      return found != all.holders.end() && found->second.rights.contains(on)
-             && !passwords_differ(found->second, member.second);
+      const auto* found = find_or_null(all.holders, member.first);
+      return found != nullptr && found->rights.contains(on)
+             && !passwords_differ(*found, member.second);
     };
     return member.second.rights.contains(on) && !is_in(y) && !is_in(z);
   });
@@ -277,20 +272,19 @@ std::string text_of_target(const grant_target& x) {
     quoted_name(x.schema), quoted_name(x.name));
 }
 
-std::string text_of_privileges(const sql_privileges& all) {
-  auto texts = std::vector<std::string>{};
-  for (const auto& [name, column] : all)
-    texts.push_back(
-      column.empty() ? name : fmt::format("{} ({})", name, quoted_name(column)));
-  return fmt::format("{}", fmt::join(texts, ", "));
+std::string text_of_privileges(const privilege_set& all) {
+  return join(all, ", ", [](const auto& x) {
+    const auto& [name, column] = x;
+    return column.empty() ? name : fmt::format("{} ({})", name, quoted_name(column));
+  });
 }
 
 /// Rights on tables, columns and routines. Returns whether the holder has any afterwards.
 bool add_inner_grants(
-  const grantee& who, const sql_holder& model, const std::string& database,
-  const sql_holder& holder, const std::string& schema, const sql_objects& objects,
+  const grantee& who, const principal& model, const std::string& database,
+  const principal& holder, const std::string& schema, const object_set& objects,
   std::vector<std::string>& statements) {
-  auto wanted = std::map<grant_target, sql_privileges>{};
+  auto wanted = std::map<grant_target, privilege_set>{};
   for (const auto& x : holder.rights)
     if (x.first.what >= level::table && x.first.schema == schema)
       wanted[x.first];
@@ -299,7 +293,7 @@ bool add_inner_grants(
     if (of_model.what < level::table || of_model.schema != database)
       continue;
     const auto on = grant_target{of_model.what, schema, of_model.name};
-    const auto has = rights_at(holder, on);
+    const auto has = find_or(holder.rights, on);
     // A server accepts a right on a missing table only together with CREATE.
     const auto may_be_missing
       = privileges.contains({"CREATE", ""}) && !has.contains({"CREATE", ""});
@@ -312,13 +306,13 @@ bool add_inner_grants(
       }
   }
   for (const auto& [on, privileges] : wanted)
-    add_sql_grants(who, on, rights_at(holder, on), privileges, statements);
+    add_grants(who, on, find_or(holder.rights, on), privileges, statements);
   return has_any;
 }
 
 } // namespace
 
-grants read_sql_grants(server_link& link) { return grants_reader{link}.read(); }
+grants read_grants(server_link& link) { return grants_reader{link}.read(); }
 
 std::string exact_pattern(std::string_view name) {
   auto result = std::string{};
@@ -352,7 +346,7 @@ holders_for(const grants& home, const std::string& database, bool with_global) {
   return result;
 }
 
-void mark_sql_namesakes(
+void mark_namesakes(
   const grants& home, const grants& former, const std::string& database, grants& target) {
   auto roles = granted_roles(home);
   roles.merge(granted_roles(target));
@@ -369,7 +363,7 @@ void mark_sql_namesakes(
   }
 }
 
-bool passwords_differ(const sql_holder& x, const sql_holder& y) {
+bool passwords_differ(const principal& x, const principal& y) {
   if (y.is_namesake)
     return true;
   if (x.hash == y.hash)
@@ -387,7 +381,7 @@ grantee role_with_wider_pattern(
     const auto& role = all.holders.at(who);
     auto allowed = rights_on_schema(role, true, database);
     allowed.merge(harmless_right());
-    allowed.merge(rights_at(role, {}));
+    allowed.merge(find_or(role.rights, {}));
     for (const auto& [on, privileges] : role.rights)
       if (is_wider_pattern(on, schema) && !without(privileges, allowed).empty())
         return who;
@@ -395,9 +389,9 @@ grantee role_with_wider_pattern(
   return {};
 }
 
-void add_sql_grants(
-  const grantee& who, const grant_target& on, const sql_privileges& has,
-  const sql_privileges& wanted, std::vector<std::string>& statements) {
+void add_grants(
+  const grantee& who, const grant_target& on, const privilege_set& has,
+  const privilege_set& wanted, std::vector<std::string>& statements) {
   const auto surplus = without(has, wanted);
   const auto missing = without(wanted, has);
   if (on.what == level::role) {
@@ -409,7 +403,7 @@ void add_sql_grants(
     return;
   }
   // ALL PRIVILEGES cannot be in a list.
-  const auto option = sql_privileges{{grant_option, ""}};
+  const auto option = privilege_set{{grant_option, ""}};
   if (const auto x = without(surplus, option); !x.empty())
     statements.push_back(fmt::format(
       "REVOKE {} ON {} FROM {}", text_of_privileges(x), text_of_target(on), who));
@@ -424,16 +418,14 @@ void add_sql_grants(
 
 std::vector<std::string> schema_grants(
   const grants& home, const std::string& database, const grants& target,
-  const std::string& schema, const sql_objects& objects, bool is_entrance) {
+  const std::string& schema, const object_set& objects, bool is_entrance) {
   auto result = std::vector<std::string>{};
   const auto exact = target.has_patterns ? exact_pattern(schema) : schema;
-  const auto nobody = sql_holder{};
+  const auto nobody = principal{};
   for (const auto& [who, holder] : target.holders) {
-    const auto found = home.holders.find(who);
+    const auto* found = find_or_null(home.holders, who);
     const auto& model
-      = found == home.holders.end() || passwords_differ(found->second, holder)
-          ? nobody
-          : found->second;
+      = found == nullptr || passwords_differ(*found, holder) ? nobody : *found;
     auto wanted = rights_on_schema(model, home.has_patterns, database);
     const auto has_inner
       = add_inner_grants(who, model, database, holder, schema, objects, result);
@@ -448,15 +440,15 @@ std::vector<std::string> schema_grants(
     if (rights_on_schema(holder, target.has_patterns, schema) == wanted)
       continue;
     const auto on = grant_target{level::schema, exact, {}};
-    auto has = rights_at(holder, on);
+    auto has = find_or(holder.rights, on);
     if (masks) { // Before the last other right goes.
-      add_sql_grants(who, on, {}, without(wanted, has), result);
+      add_grants(who, on, {}, without(wanted, has), result);
       has.insert(wanted.begin(), wanted.end());
     }
-    add_sql_grants(who, on, has, wanted, result);
+    add_grants(who, on, has, wanted, result);
     // People write the name without escapes.
     if (const auto plain = grant_target{level::schema, schema, {}}; plain != on)
-      add_sql_grants(who, plain, rights_at(holder, plain), {}, result);
+      add_grants(who, plain, find_or(holder.rights, plain), {}, result);
   }
   return result;
 }

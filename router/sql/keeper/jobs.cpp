@@ -1,5 +1,7 @@
 #include "router/sql/keeper/jobs.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 
 #include <algorithm>
@@ -7,7 +9,6 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 namespace troupe::sql {
 
@@ -29,9 +30,7 @@ constexpr auto timeout_after = duration{2min};
 constexpr auto attempts_after_error = 3;
 
 std::uint64_t microseconds_of(const sql::world& world) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
-                                      world.wall_time().time_since_epoch())
-                                      .count());
+  return static_cast<std::uint64_t>(world.wall_time().time_since_epoch() / 1us);
 }
 
 bool is_passing(const error& why) {
@@ -50,7 +49,7 @@ bool may_leave_traces(const table_job& x) {
 
 /// Whether the schemas may have different definitions of a table.
 bool is_in_change(const table_job& x, const std::string& table) {
-  return x.failure && std::ranges::count(x.tables, table) > 0;
+  return x.failure && has_element(x.tables, table);
 }
 
 std::optional<sql_error> check_wanted(const spread& database, const table_job& x) {
@@ -73,16 +72,16 @@ std::optional<sql_error> check_wanted(const spread& database, const table_job& x
 
 void release(job_work& x) {
   const auto last = x.job.last_number();
-  sql_change_map(x.world, [&](sharding_map& map) {
-    if (const auto found = map.sharded.find(x.database.name);
-        found != map.sharded.end() && found->second.job <= last)
-      found->second.job = 0;
+  update_map(x.world, [&](sharding_map& map) {
+    if (auto* found = find_or_null(map.sharded, x.database.name);
+        found != nullptr && found->job <= last)
+      found->job = 0;
   });
 }
 
 void throw_outcome(const table_job& x) {
   if (const auto& why = x.outcomes.back().failure)
-    sql_throw(ec::wrong_state, why->text);
+    fail_task(ec::wrong_state, why->text);
 }
 
 } // namespace
@@ -102,7 +101,7 @@ job_scheduler::open(sql::world& world, const std::string& database, table_job wa
   const auto own = take_turn(world, database, 500ms);
   if (!own) {
     auto result = opened_job{};
-    if (const auto why = sql_attempt([&] {
+    if (const auto why = try_call([&] {
           if (wanted.what == job_kind::rights && copy_rights_beside(world, database))
             result.job = finished_beside;
         });
@@ -132,7 +131,7 @@ opened_job job_scheduler::open_beside_stopped(job_work& x, table_job wanted) {
     // The stopped job excludes moves for this work too.
     x.save();
     auto outcome = job_outcome{job.last_number() + 1};
-    if (const auto why = sql_attempt([&] { outcome.failure = step(x, wanted.what); }))
+    if (const auto why = try_call([&] { outcome.failure = step(x, wanted.what); }))
       outcome.failure = error_for(why);
     outcome.map_version = x.database.map.version;
     job.add_outcome(outcome);
@@ -157,7 +156,7 @@ opened_job job_scheduler::open_beside_stopped(job_work& x, table_job wanted) {
 }
 
 opened_job job_scheduler::prepare(job_work& x) {
-  if (const auto why = sql_attempt([&x] { prepare_sql_trial(x); })) {
+  if (const auto why = try_call([&x] { prepare_trial(x); })) {
     close(x, error_for(why));
     return {0, is_passing(why) ? std::nullopt : std::optional{error_for(why)}};
   }
@@ -179,7 +178,7 @@ void job_scheduler::start(
   if (!is_open(x.job))
     return;
   if (!own)
-    sql_throw(ec::busy, "the keeper works on the job; try again");
+    fail_task(ec::busy, "the keeper works on the job; try again");
   if (gives_up)
     return close(x, sql_error{1317, "70100", "The client has given the statement up"});
   x.job.phase = job_state::running;
@@ -193,7 +192,7 @@ job_scheduler::await(sql::world& world, const std::string& database, std::uint64
     return job_outcome{job};
   for (const auto end = world.now() + 1s;;) {
     const auto ends = ends_[database];
-    const auto x = read_sql_job(world.read(std::string{job_prefix} + database).value);
+    const auto x = read_job(world.read(std::string{job_prefix} + database).value);
     if (const auto found = std::ranges::find(x.outcomes, job, &job_outcome::job);
         found != x.outcomes.end())
       return *found;
@@ -230,7 +229,7 @@ void job_scheduler::perform(
       return throw_outcome(x.job);
     }
     if (is_stopped && (x.job.what != next->what || x.job.tables != next->tables))
-      sql_throw(ec::wrong_state, refusal_for_stopped(x).text);
+      fail_task(ec::wrong_state, refusal_for_stopped(x).text);
     next->phase = job_state::running;
     if (is_stopped) {
       x.job.phase = job_state::running;
@@ -243,9 +242,7 @@ void job_scheduler::perform(
     run(x);
     return throw_outcome(x.job);
   }
-  sql_throw(
-    ec::busy,
-    fmt::format("another job or a move of '{}' is in the way; try again", database));
+  fail_task(ec::busy, "another job or a move of '{}' is in the way; try again", database);
 }
 
 void job_scheduler::resume(
@@ -253,10 +250,10 @@ void job_scheduler::resume(
   const auto own = take_turn(world, database, 2s);
   auto x = job_work{world, database};
   if (!own || x.job.phase != job_state::stopped)
-    sql_throw(
+    fail_task(
       ec::wrong_state,
-      fmt::format(
-        "'{0}' has no job that has stopped; see 'sql databases {0}'", database));
+
+      "'{0}' has no job that has stopped; see 'sql databases {0}'", database);
   if (abandons) {
     world.tell(database, "a job that had stopped is abandoned");
     return close(x, std::exchange(x.job.failure, std::nullopt));
@@ -277,7 +274,7 @@ void job_scheduler::look_after(sql::world& world) {
     const auto own = take_turn(world, each.first, {});
     if (!own)
       continue;
-    if (auto why = sql_attempt([&] {
+    if (auto why = try_call([&] {
           auto x = job_work{world, each.first};
           // `sql shard` has ended between the map and its job.
           if (
@@ -287,8 +284,7 @@ void job_scheduler::look_after(sql::world& world) {
         }))
       failure = std::move(why);
   }
-  if (failure)
-    throw known_failure{failure};
+  throw_if(failure);
 }
 
 bool job_scheduler::copy_rights_beside(sql::world& world, const std::string& database) {
@@ -297,19 +293,17 @@ bool job_scheduler::copy_rights_beside(sql::world& world, const std::string& dat
     return false;
   auto copied = copied_rights(world, x.database);
   auto conflicts = std::vector<std::string>{};
-  const auto why = sql_attempt([&] { conflicts = copy_sql_rights(x, copied, true); });
+  const auto why = try_call([&] { conflicts = sync_rights(x, copied, true); });
   world.alert(
-    {"sql_rights_differ"}, database,
-    why ? sentence_of(why) : fmt::format("{}", fmt::join(conflicts, ". ")));
-  if (why)
-    throw known_failure{why};
+    {"sql_rights_differ"}, database, why ? sentence_of(why) : join(conflicts, ". "));
+  throw_if(why);
   rights_[database] = std::move(copied);
   return true;
 }
 
 grants& job_scheduler::copied_rights(sql::world& world, const spread& x) {
   if (!rights_.contains(x.name))
-    rights_.emplace(x.name, read_sql_grants(*world.connect(x.home)));
+    rights_.emplace(x.name, read_grants(*world.connect(x.home)));
   return rights_.at(x.name);
 }
 
@@ -369,7 +363,7 @@ bool job_scheduler::begin(job_work& x, table_job next) {
   next.outcomes = std::move(x.job.outcomes);
   x.job = std::move(next);
   x.save();
-  auto map = sql_change_map(x.world, [&](sharding_map& all) {
+  auto map = update_map(x.world, [&](sharding_map& all) {
     if (const auto present = spread{all, name};
         !present.is_held() && present.sharded().jobs_begun < number)
       all.sharded[name].job = all.sharded[name].jobs_begun = number;
@@ -389,10 +383,10 @@ void job_scheduler::run_later(job_work& x, turn own) {
 void job_scheduler::run(job_work& x) {
   auto failure = std::optional<sql_error>{};
   auto why = error{};
-  auto since = std::optional<time_point>{}; // When the present trouble has begun.
+  auto since = std::optional<time_point>{}; // When the present failure has begun.
   for (auto errors = 0;; x.world.sleep(300ms)) {
     const auto done_before = x.job.done.size();
-    why = sql_attempt([&] { failure = step(x, x.job.what); });
+    why = try_call([&] { failure = step(x, x.job.what); });
     if (why == ec::cancelled)
       throw known_failure{why};
     const auto timeout = may_leave_traces(x.job) ? timeout_after : timeout_before;
@@ -426,20 +420,19 @@ std::optional<sql_error> job_scheduler::step(job_work& x, table_job::kind what) 
   switch (what) {
     case job_kind::define:
       if (needs_judging(x.job))
-        if (auto why = judge_sql_trial(x))
+        if (auto why = judge_trial(x))
           return why;
       x.save();
-      return define_sql_tables(x);
+      return define_tables(x);
     case job_kind::rights:
       world.alert(
         {"sql_rights_differ"}, x.database.name,
-        fmt::format(
-          "{}", fmt::join(copy_sql_rights(x, copied_rights(world, x.database)), ". ")));
+        join(sync_rights(x, copied_rights(world, x.database)), ". "));
       break;
     case job_kind::copies:
       for (const auto& [table, layout] : x.database.sharded().tables)
         if (layout.what == table_layout::kind::global && !is_in_change(x.job, table))
-          if (const auto slots = compare_sql_copies(world, x.database, table, true);
+          if (const auto slots = compare_copies(world, x.database, table, true);
               !slots.empty())
             world.tell(
               x.database.name,
@@ -447,15 +440,15 @@ std::optional<sql_error> job_scheduler::step(job_work& x, table_job::kind what) 
                 "{} copies of '{}' differed, and are mended", slots.size(), table));
       break;
     case job_kind::drop:
-      return empty_sql_database(x);
+      return empty_slots(x);
     case job_kind::shard:
-      rights_[x.database.name] = read_sql_grants(*world.connect(x.database.home));
-      spread_sql_database(x);
+      rights_[x.database.name] = read_grants(*world.connect(x.database.home));
+      spread_database(x);
       break;
     case job_kind::declare:
-      return declare_sql_table(x);
+      return declare_table(x);
     case job_kind::unshard:
-      gather_sql_database(x);
+      gather_database(x);
       break;
   }
   return std::nullopt;

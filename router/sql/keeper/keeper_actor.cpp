@@ -5,6 +5,7 @@
 #include "actors/parts/journal_note.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/data/snapshot_cell.hpp"
@@ -18,7 +19,6 @@
 #include "storage/model/row_fetch.hpp"
 
 #include <set>
-#include <string>
 #include <vector>
 
 #include <caf/send.hpp>
@@ -61,18 +61,18 @@ public:
   void begin(const parts::environment* node, const link_environment& links) {
     node_ = node;
     since_ = now();
-    troubles_ = parts::alerts_of(*node->locator);
+    alert_sink_ = parts::alerts_of(*node->locator);
     links_ = links;
     links_.roles = &roles_;
     links_.world = this;
     links_.waker = [this] { return waker(); };
     links_.wait = [this](const auto& is_done, duration x) { return wait(is_done, x); };
     self_->send(
-      node->locator->get<router::data_router_actor>(),
+      node->get<router::data_router_actor>(),
       router::subscribe_data{caf::actor_cast<router::data_listener>(self_)});
     self_
       ->request(
-        node->locator->get<registry::registry_actor>(), 10s,
+        node->get<registry::registry_actor>(), 10s,
         registry::subscribe_entries{
           {registry::entry_kind::config, {}},
           caf::actor_cast<registry::registry_listener>(self_)})
@@ -112,7 +112,7 @@ public:
     return x.number;
   }
 
-  caf::result<bool> on(const run_sql_task& x) {
+  caf::result<bool> on(const run_task& x) {
     if (!is_master_)
       return no_keeper();
     if (asked_.size() >= asked_tasks_max)
@@ -156,7 +156,7 @@ public:
   }
 
   [[nodiscard]] std::string keeper() const override {
-    const auto identity = node_->locator->get<cluster::stored_identity>();
+    const auto identity = node_->get<cluster::stored_identity>();
     return fmt::format(
       "{}/{}/{}", to_string(identity.id), identity.incarnation.value(),
       since_.time_since_epoch().count());
@@ -166,7 +166,7 @@ public:
     tasks_.add([this, task = std::move(task)] { log(guarded(task)); });
   }
 
-  std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) override {
+  std::vector<error> run_concurrently(std::vector<std::function<void()>> tasks) override {
     auto result = std::vector<error>(tasks.size());
     auto left = tasks.size();
     for (auto i = std::size_t{0}; i < tasks.size(); ++i)
@@ -183,7 +183,7 @@ public:
   [[nodiscard]] all_roles groups() const override { return roles_; }
 
   std::unique_ptr<server_link> connect(const std::string& group) override {
-    return connect_sql_link(links(), group);
+    return connect_link(links(), group);
   }
 
   const link_environment& links() {
@@ -192,54 +192,45 @@ public:
     return links_;
   }
 
-  sql_stored read(const std::string& key) override {
-    const auto found = sql_value_of(router::catalog_reply_of(
-      ask(router::read_catalog(storage::catalog_get{key}, storage_deadline))));
-    if (found.entries.empty())
-      return {};
-    return {found.entries.front().value, found.entries.front().version};
+  stored_value read(const std::string& key) override {
+    const auto found = or_throw(receive<storage::catalog_entry>(
+      [&](const auto& done) { catalog().get(key, done); }));
+    return {found.value, found.version};
   }
 
-  std::map<std::string, sql_stored> list(const std::string& prefix) override {
-    auto result = std::map<std::string, sql_stored>{};
-    for (auto from = std::string{};; from = result.rbegin()->first + "!") {
-      const auto found = sql_value_of(router::catalog_reply_of(ask(
-        router::read_catalog(storage::catalog_list{prefix, from, 0}, storage_deadline))));
-      for (const auto& x : found.entries)
-        result[x.key] = {x.value, x.version};
-      if (!found.more || found.entries.empty())
-        return result;
-    }
+  std::map<std::string, stored_value> list(const std::string& prefix) override {
+    auto result = std::map<std::string, stored_value>{};
+    for (const auto& x : or_throw(receive<router::catalog_access::entries>(
+           [&](const auto& done) { catalog().list(prefix, done); })))
+      result[x.key] = {x.value, x.version};
+    return result;
   }
 
   bool write(
     const std::string& key, std::optional<std::string> value,
     std::uint64_t version) override {
     auto command = storage::catalog_command{storage::catalog_delete{key, version}};
-    if (value && version == 0)
-      command = storage::catalog_put{key, std::move(*value), storage::is_absent{}};
-    else if (value)
-      command
-        = storage::catalog_put{key, std::move(*value), storage::has_version{version}};
+    if (value)
+      command = router::put_at_version(key, std::move(*value), version);
     else if (version == 0)
       return read(key).version == 0;
     const auto answer
-      = sql_value_of(ask(router::write_catalog("sql-", command, storage_deadline)));
+      = or_throw(ask(router::write_catalog("sql-", command, storage_deadline)));
     auto reply = router::catalog_reply_of(answer);
     if (!reply && reply.error() == ec::wrong_state)
       return false;
-    return sql_value_of(std::move(reply)).status == storage::catalog_status::ok;
+    return or_throw(std::move(reply)).status == storage::catalog_status::ok;
   }
 
-  sql_stored read_row(const std::string& key) override {
-    const auto answer = sql_value_of(ask(router::data_read_request{
+  stored_value read_row(const std::string& key) override {
+    const auto answer = or_throw(ask(router::data_read_request{
       std::nullopt,
       storage::key_slot(key),
       {key},
       storage::row_fetch{},
       storage::read_level::lease,
       storage_deadline}));
-    const auto rows = sql_value_of(storage::decode_rows(answer.reply));
+    const auto rows = or_throw(storage::decode_rows(answer.reply));
     if (rows.empty() || !rows.front())
       return {};
     return {rows.front()->bytes, rows.front()->version};
@@ -253,7 +244,7 @@ public:
     auto change = storage::conditional_write{{std::move(when)}, {}, "1", "0"};
     change.effects.push_back(
       {key, storage::row{0, 0, 0, std::move(value)}, storage::space::app});
-    const auto answer = sql_value_of(ask(router::data_write_request{
+    const auto answer = or_throw(ask(router::data_write_request{
       std::nullopt, storage::key_slot(key), std::move(change), storage::ack_mode::quorum,
       storage_deadline}));
     return answer.reply == "1";
@@ -263,14 +254,14 @@ public:
     const auto admin
       = caf::actor_cast<parts::admin_actor>(node_->names->find(parts::admin_name));
     if (!admin)
-      sql_throw(ec::wrong_state, "the node is starting");
+      fail_task(ec::wrong_state, "the node is starting");
     const auto reply = receive<parts::admin_reply>([&](const auto& done) {
       self_->request(admin, deadline + 1s, nodes_request(deadline, ids))
         .then(
           [done](parts::admin_reply& x) { done(std::move(x)); },
           [done](const error& why) { done(actors::ours(why)); });
     });
-    return read_sql_nodes(sql_value_of(reply).body);
+    return read_nodes(or_throw(reply).body);
   }
 
   [[nodiscard]] std::uint64_t departures() const override { return departures_; }
@@ -278,10 +269,10 @@ public:
   void alert(const alert_kind& kind, const std::string& subject, const std::string& text)
     override {
     if (text.empty()) {
-      troubles_->end(kind.condition, subject);
+      alert_sink_->end(kind.condition, subject);
       alerts_.erase({kind.condition, subject});
     } else {
-      troubles_->raise({kind.condition, subject, text, kind.is_critical});
+      alert_sink_->raise({kind.condition, subject, text, kind.is_critical});
       alerts_.emplace(kind.condition, subject);
     }
   }
@@ -305,7 +296,7 @@ private:
       return;
     }
     if (!roles_.empty() && !std::exchange(is_on_duty_, true))
-      for (const auto& duty : node_->locator->get<keeper_duties>().all)
+      for (const auto& duty : node_->get<keeper_duties>().all)
         tasks_.add([this, duty] {
           for (;; sleep(1s))
             log(guarded([&] { duty(*this); }));
@@ -317,12 +308,12 @@ private:
     is_on_duty_ = false;
     tasks_.clear();
     for (const auto& x : std::exchange(alerts_, {}))
-      troubles_->end(x.first, x.second);
+      alert_sink_->end(x.first, x.second);
   }
 
   static error guarded(const std::function<void()>& what) {
     try {
-      return sql_attempt(what);
+      return try_call(what);
     } catch (const std::exception& x) {
       return fail(ec::internal, x.what());
     }
@@ -361,18 +352,22 @@ private:
     return std::move(**result);
   }
 
+  [[nodiscard]] router::catalog_access catalog() const {
+    return {self_, node_->get<router::data_client_actor>(), storage_deadline};
+  }
+
   template <class Request>
   expected<router::data_reply> ask(Request x) {
     return receive<router::data_reply>(
       [&](const parts::receiver<router::data_reply>& done) {
         router::ask_data(
-          self_, node_->locator->get<router::data_client_actor>(), std::move(x), done);
+          self_, node_->get<router::data_client_actor>(), std::move(x), done);
       });
   }
 
   pointer self_;
   const parts::environment* node_ = nullptr;
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alert_sink_;
   std::optional<actors::socket_poller> poller_;
   link_environment links_;
   all_roles roles_;
@@ -389,14 +384,14 @@ private:
   sql::tasks tasks_;
 };
 
-keeper_actor::behavior_type make_sql_keeper(
+keeper_actor::behavior_type make_keeper(
   keeper_state::pointer self, const parts::environment* node,
   const link_environment& links) {
   actors::install_defaults(self, &node->context);
   auto* state = &self->state;
   state->begin(node, links);
   return {
-    [state](const run_sql_task& x) { return state->on(x); },
+    [state](const run_task& x) { return state->on(x); },
     [state](const router::data_changed& x) { state->on(x); },
     [state](const registry::push& x) { return state->on(x); },
     [state](const keeper_call& x) {
@@ -408,7 +403,7 @@ keeper_actor::behavior_type make_sql_keeper(
 
 } // namespace
 
-expected<keeper_actor> start_sql_keeper(parts::environment& in) {
+expected<actors::child_handle> start_keeper(parts::environment& in) {
   const auto& config = in.config_of<sql::config>();
   auto password = read_sql_password(config.password_file);
   if (!password)
@@ -423,32 +418,30 @@ expected<keeper_actor> start_sql_keeper(parts::environment& in) {
       return tls.error();
     links.tls = std::move(*tls);
   }
-  auto result = in.engine->spawn(make_sql_keeper, &in, links);
+  auto result = in.engine->spawn(make_keeper, &in, links);
   in.locator->put(result);
-  return result;
+  return actors::child_handle{result};
 }
 
-std::unique_ptr<channel> open_sql_channel(
+std::unique_ptr<channel> open_channel(
   sql::world& world, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in) {
-  auto result = connect_sql_channel(
+  auto result = connect_channel(
     dynamic_cast<keeper_state&>(world).links(), group, slave, std::move(check_in));
   result->reset_settings();
   return result;
 }
 
-void add_sql_duty(parts::locator& locator, task_body duty) {
+void add_duty(parts::locator& locator, task_body duty) {
   auto duties = locator.get<keeper_duties>();
   duties.all.push_back(std::move(duty));
   locator.put(std::move(duties));
 }
 
-expected<std::optional<node_id>> find_sql_keeper(const parts::rpc_context& in) {
-  if (!in.node->locator->get<keeper_actor>())
-    return fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready");
-  const auto data = in.node->locator->get<const router::snapshot_cell*>()->read();
+expected<std::optional<node_id>> find_keeper(const parts::rpc_context& in) {
+  if (!in.get<keeper_actor>())
+    return parts::not_joined();
+  const auto data = in.get<const router::snapshot_cell*>()->read();
   const auto master = data->map->master_of(storage::catalog_shard);
   if (master == data->self)
     return std::optional<node_id>{};
@@ -461,9 +454,7 @@ void ask_sql_keeper(
   const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done) {
   in.self
-    ->request(
-      in.node->locator->get<keeper_actor>(), in.deadline * 19 / 20,
-      run_sql_task{std::move(body)})
+    ->request(in.get<keeper_actor>(), in.deadline * 19 / 20, run_task{std::move(body)})
     .then(
       [done](bool) { done({}); },
       [done](const error& why) {
@@ -473,6 +464,16 @@ void ask_sql_keeper(
             "the work takes longer, and goes on; repeat the command to see its result")
                                            : actors::ours(why));
       });
+}
+
+void ask_description(
+  const parts::rpc_context& in, const std::string& database,
+  const std::vector<std::string>& tables,
+  const parts::receiver<database_description>& done) {
+  const auto result = std::make_shared<database_description>();
+  ask_sql_keeper(
+    in, [=](sql::world& world) { *result = describe_database(world, database, tables); },
+    [=](const error& why) { return why ? done(why) : done(std::move(*result)); });
 }
 
 } // namespace troupe::sql

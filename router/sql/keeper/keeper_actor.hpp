@@ -1,15 +1,17 @@
-/// Runs the tasks of the keeper (`world.hpp`). Each node has this actor, and publishes it on
-/// the locator. Only that of the catalog's master runs tasks.
+/// The actor of the *keeper*, which coordinates sharded SQL databases. It runs *tasks*, which are
+/// fibers. Each node has this actor, but only that of the catalog's master runs tasks.
 ///
-/// A folder with work of its own needs no actor. It adds a duty in `part::prepare`, and answers
-/// its questions with `task_query`.
+/// A folder with work of its own needs no actor. It adds a *duty*, a permanent task, in
+/// `part::prepare`, and answers its rpcs with `task_rpc`.
 #pragma once
 
 #include "actors/parts/part.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "registry/messages.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/messages.hpp"
 #include "router/sql/keeper/channel.hpp"
+#include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/world.hpp"
 
 #include <cstdint>
@@ -29,7 +31,7 @@ using task_body = std::function<void(world&)>;
 /// Is answered when the task has ended, with the failure that it has thrown. Fails with
 /// ec::unreachable if the node is not the catalog's master, and with ec::link_lost if it
 /// ceases to be.
-struct run_sql_task {
+struct run_task {
   task_body body;
 };
 
@@ -39,26 +41,25 @@ struct keeper_call {
 };
 
 using keeper_actor = caf::typed_actor<
-  caf::replies_to<run_sql_task>::with<bool>,
+  caf::replies_to<run_task>::with<bool>,
   // From the data router and the registry.
   caf::reacts_to<router::data_changed>,
   caf::replies_to<registry::push>::with<std::uint64_t>, caf::reacts_to<keeper_call>>;
 
-/// Spawns it.
-[[nodiscard]] expected<keeper_actor> start_sql_keeper(parts::environment& in);
+/// Spawns the actor, and publishes it.
+[[nodiscard]] expected<actors::child_handle> start_keeper(parts::environment& in);
 
 /// The `channel_opener` for the `world` of this actor's tasks.
-[[nodiscard]] std::unique_ptr<channel> open_sql_channel(
+[[nodiscard]] std::unique_ptr<channel> open_channel(
   sql::world& world, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in);
 
 /// `duty` starts as a task whenever this node is the catalog's master and there is a group.
 /// If it ends or fails, it starts again a second later. Call this in `part::prepare`.
-void add_sql_duty(parts::locator& locator, task_body duty);
+void add_duty(parts::locator& locator, task_body duty);
 
 /// The catalog's master, or none if it is this node.
-[[nodiscard]] expected<std::optional<node_id>>
-find_sql_keeper(const parts::rpc_context& in);
+[[nodiscard]] expected<std::optional<node_id>> find_keeper(const parts::rpc_context& in);
 
 /// Runs `body` at the keeper of this node. `done` runs in the admin actor, shortly before the
 /// asker's deadline at the latest. The task goes on then.
@@ -66,39 +67,50 @@ void ask_sql_keeper(
   const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done);
 
-/// A question that any node passes on to the catalog's master, where `handler` runs as a
-/// task. `handler` is `Query::Reply (sql_world&, const Query&)`.
+/// Runs `describe_database` in that way, for code that is no task.
+void ask_description(
+  const parts::rpc_context& in, const std::string& database,
+  const std::vector<std::string>& tables,
+  const parts::receiver<database_description>& done);
+
+/// Passes an rpc on to the catalog's master. Returns false if that is this node.
+template <class Query>
+[[nodiscard]] bool forward_to_keeper(
+  const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to) {
+  const auto keeper = find_keeper(in);
+  if (!keeper)
+    to.fail(keeper.error());
+  // The shrinking deadline ends a circle of nodes that take each other for the master.
+  else if (*keeper)
+    cluster::ask_peer(in, **keeper, x, in.deadline * 19 / 20, router::or_fail(to, to));
+  return !keeper || keeper->has_value();
+}
+
+/// Answers an rpc with `handler(world, x)`, which runs as a task at the catalog's master.
 template <class Query, class Handler>
-[[nodiscard]] parts::rpc task_query(Handler handler) {
-  using reply = typename Query::Reply;
+void answer_in_task(
+  const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to,
+  Handler handler) {
+  if (forward_to_keeper(in, x, to))
+    return;
+  const auto result = std::make_shared<typename Query::Reply>();
+  ask_sql_keeper(
+    in, [handler, x, result](sql::world& world) { *result = handler(world, x); },
+    [to, result](const error& why) {
+      return why ? to.fail(why) : to(std::move(*result));
+    });
+}
+
+template <class Query>
+[[nodiscard]] parts::rpc
+task_rpc(typename Query::Reply (*handler)(sql::world&, const Query&)) {
   return parts::answering<Query>(
-    [handler](
-      const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to) {
-      const auto keeper = find_sql_keeper(in);
-      if (!keeper)
-        return to.fail(keeper.error());
-      // The shrinking deadline ends a circle of nodes that take each other for the master.
-      if (*keeper)
-        return cluster::ask_peer(
-          in, **keeper, x, in.deadline * 19 / 20, [to](expected<reply> y) {
-            if (y)
-              to(std::move(*y));
-            else
-              to.fail(y.error());
-          });
-      const auto result = std::make_shared<reply>();
-      ask_sql_keeper(
-        in, [handler, x, result](sql::world& world) { *result = handler(world, x); },
-        [to, result](const error& why) {
-          if (why)
-            to.fail(why);
-          else
-            to(std::move(*result));
-        });
+    [handler](const auto& in, const Query& x, const auto& to) {
+      answer_in_task(in, x, to, handler);
     });
 }
 
 } // namespace troupe::sql
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::run_sql_task)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::run_task)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::keeper_call)

@@ -1,5 +1,6 @@
 #include "router/sql/keeper/link_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/protocol/command.hpp"
@@ -7,8 +8,6 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-
-#include <fmt/format.h>
 
 namespace troupe::sql {
 
@@ -159,7 +158,7 @@ private:
       if (rest.size() < sql_header_bytes + size)
         return false;
       if (payload.size() + size > move_packet_max)
-        sql_throw(ec::too_large, "a row or a change of one has more than 256 MiB");
+        fail_task(ec::too_large, "a row or a change of one has more than 256 MiB");
       payload += rest.substr(sql_header_bytes, size);
       taken_ += sql_header_bytes + size;
       if (size < sql_payload_max)
@@ -205,10 +204,9 @@ private:
     lost_ = why;
     if (connection_)
       connection_->close();
-    sql_throw(
-      ec::link_lost, fmt::format(
-                       "the server {} of {} is out of reach: {}",
-                       to_string(server_.address), server_.group, lost_));
+    fail_task(
+      ec::link_lost, "the server {} of {} is out of reach: {}",
+      to_string(server_.address), server_.group, lost_);
   }
 
   void answer_moved(client_connection& from) override {
@@ -236,18 +234,18 @@ private:
 
 } // namespace
 
-std::unique_ptr<channel> connect_sql_channel(
+std::unique_ptr<channel> connect_channel(
   const link_environment& environment, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in) {
   const auto& roles = *environment.roles;
   const auto has_master = [&] {
-    const auto found = roles.find(group);
-    return found != roles.end() && found->second.master.has_value();
+    const auto* found = find_or_null(roles, group);
+    return found != nullptr && found->master.has_value();
   };
   if (!environment.wait(has_master, channel_deadline))
-    sql_throw(
-      ec::unreachable,
-      fmt::format("the group {} has no master at the moment; see 'sql status'", group));
+    fail_task(
+      ec::unreachable, "the group {} has no master at the moment; see 'sql status'",
+      group);
   const auto& present = roles.at(group);
   auto result = std::make_unique<socket_channel>(
     environment,
@@ -257,16 +255,16 @@ std::unique_ptr<channel> connect_sql_channel(
   result->open();
   // The account of troupe may write despite `read_only`, so the server would not refuse it.
   if (!slave && result->value("SELECT @@global.read_only IN ('0', 'OFF') LIMIT 1") != "1")
-    sql_throw(ec::unreachable, fmt::format("the master of {} is read-only", group));
+    fail_task(ec::unreachable, "the master of {} is read-only", group);
   return result;
 }
 
 std::unique_ptr<server_link>
-connect_sql_link(const link_environment& environment, const std::string& group) {
+connect_link(const link_environment& environment, const std::string& group) {
   require_group(*environment.roles, group);
   auto result = std::unique_ptr<server_link>{};
-  const auto why = sql_attempt([&] {
-    result = connect_sql_channel(environment, group, {}, {});
+  const auto why = try_call([&] {
+    result = connect_channel(environment, group, {}, {});
     result->run(std::string{link_settings}.append(
       result->server().is_mysql
         ? "max_execution_time = 0, information_schema_stats_expiry = 0, "
@@ -275,7 +273,7 @@ connect_sql_link(const link_environment& environment, const std::string& group) 
     result->run("SET SESSION TRANSACTION READ WRITE");
   });
   if (why)
-    sql_throw(ec::unreachable, sentence_of(why));
+    fail_task(ec::unreachable, sentence_of(why));
   return result;
 }
 

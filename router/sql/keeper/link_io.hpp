@@ -1,4 +1,5 @@
-/// The keeper's connections to the servers. They run on the loop of the node.
+/// The MySQL connections on which the keeper, the coordinator of sharded databases, runs
+/// statements. They suspend the calling fiber, and their sockets run on the loop of the node.
 #pragma once
 
 #include "actors/net/socket_poller_io.hpp"
@@ -34,10 +35,10 @@ struct link_environment {
 /// As `world::connect`.
 /// @pre `environment` outlives the link.
 [[nodiscard]] std::unique_ptr<server_link>
-connect_sql_link(const link_environment& environment, const std::string& group);
+connect_link(const link_environment& environment, const std::string& group);
 
 /// As `channel_opener`, with the same precondition. `check_in` may be empty.
-[[nodiscard]] std::unique_ptr<channel> connect_sql_channel(
+[[nodiscard]] std::unique_ptr<channel> connect_channel(
   const link_environment& environment, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in);
 

@@ -1,10 +1,10 @@
 #include "router/sql/keeper/marks.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/map/map_wire.hpp"
-#include "router/sql/protocol/digits.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -20,18 +20,18 @@ std::map<std::string, mark> marks_at(server_link& link) {
          link, "SELECT db, version, grp, part FROM mysql.troupe_map ORDER BY version"))
     result[x.at(0).value_or("")] = {
       count_in(x.at(1).value_or("")), x.at(2).value_or(""),
-      sql_value_of(read_sql_map(x.at(3).value_or("")))};
+      or_throw(read_sql_map(x.at(3).value_or("")))};
   return result;
 }
 
 } // namespace
 
-sql_survey survey_sql_groups(sql::world& world) {
-  auto result = sql_survey{};
+group_survey survey_groups(sql::world& world) {
+  auto result = group_survey{};
   auto tasks = std::vector<std::function<void()>>{};
   for (const auto& x : world.groups())
     tasks.emplace_back([&world, group = x.first, &info = result[x.first]] {
-      const auto why = sql_attempt([&] {
+      const auto why = try_call([&] {
         const auto link = world.connect(group);
         info.is_mysql = link->server().is_mysql;
         info.keeps_case = link->value("SELECT @@lower_case_table_names") == "0";
@@ -40,19 +40,19 @@ sql_survey survey_sql_groups(sql::world& world) {
       });
       info.failure = why ? sentence_of(why) : std::string{};
     });
-  world.side_by_side(std::move(tasks));
+  world.run_concurrently(std::move(tasks));
   return result;
 }
 
-std::vector<std::string> groups_with(const sql_survey& all, const std::string& schema) {
+std::vector<std::string> groups_with(const group_survey& all, const std::string& schema) {
   auto result = std::vector<std::string>{};
   for (const auto& [group, info] : all)
-    if (std::ranges::count(info.databases, schema) > 0)
+    if (has_element(info.databases, schema))
       result.push_back(group);
   return result;
 }
 
-void write_sql_marks(sql::world& world, server_link& link, std::string_view renewed) {
+void write_marks(sql::world& world, server_link& link, std::string_view renewed) {
   const auto& group = link.server().group;
   auto marks = marks_at(link);
   const auto map = current_map(world);
@@ -72,17 +72,17 @@ void write_sql_marks(sql::world& world, server_link& link, std::string_view rene
     // A row for each version, so that a late write cannot replace a newer mark.
     link.run(fmt::format(
       "REPLACE INTO mysql.troupe_map VALUES ({}, {}, {}, x'{}')", quoted_text(name),
-      map.version, quoted_text(group), hex_digits(print_sql_map(part))));
+      map.version, quoted_text(group), to_hex(print_sql_map(part))));
     link.run(fmt::format(
       "DELETE FROM mysql.troupe_map WHERE db = {} AND version < {}", quoted_text(name),
       map.version));
   }
 }
 
-void check_sql_marks(sql::world& world, server_link& link, const std::string& schema) {
+void check_marks(sql::world& world, server_link& link, const std::string& schema) {
   for (const auto& [name, mark] : marks_at(link))
     if (mark.part.groups.contains(schema) && current_map(world).lags(name, mark.version))
-      sql_throw(ec::wrong_state, text_for_outdated(name));
+      fail_task(ec::wrong_state, text_for_outdated(name));
 }
 
 } // namespace troupe::sql

@@ -1,4 +1,4 @@
-/// The *marks* by which the servers know their slots: the rows of `mysql.troupe_map`.
+/// A *mark* is a copy of one database's part of the SQL sharding map, in `mysql.troupe_map`.
 ///
 /// A group has a mark for each database of which it has, or had, a schema. Marks are written after
 /// the catalog. So a mark that is newer than the catalog's map proves that the catalog was set
@@ -8,7 +8,6 @@
 #include "router/sql/keeper/world.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -24,7 +23,7 @@ inline constexpr auto version_leap = std::uint64_t{1} << 24;
 inline constexpr auto fence_prefix = std::string_view{"troupe_fence_"};
 
 struct mark {
-  std::uint64_t version = 0; ///< Of the map from which it was written.
+  std::uint64_t version = 0; ///< The version of the map from which it was written.
   std::string group{};       ///< The name that its group has in `part`.
   sharding_map part{};       ///< See `sharding_map::part_of`.
 };
@@ -37,20 +36,20 @@ struct group_info {
   bool keeps_case = true; ///< `lower_case_table_names` is 0.
 };
 
-using sql_survey = std::map<std::string, group_info>;
+using group_survey = std::map<std::string, group_info>;
 
-/// Asks all groups side by side.
-[[nodiscard]] sql_survey survey_sql_groups(sql::world& world);
+/// Asks all groups concurrently.
+[[nodiscard]] group_survey survey_groups(sql::world& world);
 
 /// The groups that have answered, and have this schema.
 [[nodiscard]] std::vector<std::string>
-groups_with(const sql_survey& all, const std::string& schema);
+groups_with(const group_survey& all, const std::string& schema);
 
 /// Brings the marks of a group up to the map, except those that are newer. That of `renewed` gets
 /// the map's version even if nothing else has changed.
-void write_sql_marks(sql::world& world, server_link& link, std::string_view renewed = {});
+void write_marks(sql::world& world, server_link& link, std::string_view renewed = {});
 
 /// Throws ec::wrong_state if the group has a newer mark for the database of `schema`.
-void check_sql_marks(sql::world& world, server_link& link, const std::string& schema);
+void check_marks(sql::world& world, server_link& link, const std::string& schema);
 
 } // namespace troupe::sql

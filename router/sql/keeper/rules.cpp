@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/protocol/lexer.hpp"
@@ -190,10 +191,10 @@ private:
   }
 
   [[nodiscard]] bool may_refer_to(const foreign_key& x) const {
-    const auto found = change_.database.tables.find(x.parent);
-    if (found == change_.database.tables.end())
+    const auto* found = find_or_null(change_.database.tables, x.parent);
+    if (found == nullptr)
       return false;
-    const auto& parent = found->second;
+    const auto& parent = *found;
     if (layout_.what == layout_kind::apart || parent.what == layout_kind::apart)
       return parent.schema == layout_.schema;
     return parent.what == layout_kind::global
@@ -237,7 +238,7 @@ verdict judge_tables_together(const change_of_tables& x) {
 
 } // namespace
 
-std::optional<sql_error> judge_sql_change(const change_of_tables& x) {
+std::optional<sql_error> judge_change(const change_of_tables& x) {
   if (auto why = judge_tables_together(x))
     return why;
   for (const auto& each : x.after)
@@ -247,7 +248,7 @@ std::optional<sql_error> judge_sql_change(const change_of_tables& x) {
         "Declare that name with 'sql table' first");
   for (const auto& each : x.after) {
     const auto judge = table_judge{x, each.first};
-    if (std::ranges::count(x.tables, each.first) > 0)
+    if (has_element(x.tables, each.first))
       if (auto why = judge.all())
         return why;
     if (auto why = judge.foreign_keys())

@@ -1,9 +1,13 @@
-/// What the kinds of jobs do at the servers. Each function can be repeated after a failure at
-/// any step, also by the next keeper. `jobs.hpp` decides when they run.
+/// The steps of jobs, such as DDL, at the servers of a sharded SQL database. Each step can be
+/// repeated after any failure, also by the next keeper (the coordinating node).
+///
+/// A *slot* is a schema with one shard of the rows. The *home schema* has an empty *model* of each
+/// sharded table, and DDL is first tried on copies of the models in the *trial schema*.
 #pragma once
 
 #include "router/sql/keeper/grants.hpp"
 #include "router/sql/keeper/job.hpp"
+#include "router/sql/port/keeper_messages.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -62,7 +66,7 @@ public:
   /// A connection on which the statements of former keepers have ended.
   [[nodiscard]] std::unique_ptr<server_link> control(const std::string& group);
 
-  /// Calls `each` with the groups of `schemas` side by side, and throws the first failure.
+  /// Calls `each` with the groups of `schemas` concurrently, and throws the first failure.
   void in_groups(
     const std::vector<std::string>& schemas,
     const std::function<void(server_link&, const std::vector<std::string>&)>& each);
@@ -71,7 +75,7 @@ private:
   [[nodiscard]] std::uint64_t own_version();
 
   std::string key_;
-  std::uint64_t first_version_ = 0; // Of the entry that was read.
+  std::uint64_t first_version_ = 0; // The entry had it when it was read.
 };
 
 /// Error 1105 with the sentence of `why`.
@@ -80,29 +84,29 @@ private:
 // -- define.cpp
 
 /// Makes the trial schema a copy of the models, and sets `job.model`.
-void prepare_sql_trial(job_work& x);
+void prepare_trial(job_work& x);
 
 [[nodiscard]] sql_error refusal_for_stopped(const job_work& x);
 
 /// Returns a refusal, or fills `job.before`.
-[[nodiscard]] std::optional<sql_error> judge_sql_trial(job_work& x);
+[[nodiscard]] std::optional<sql_error> judge_trial(job_work& x);
 
 /// Executes the statement where it is missing. Returns the error of a server.
-[[nodiscard]] std::optional<sql_error> define_sql_tables(job_work& x);
+[[nodiscard]] std::optional<sql_error> define_tables(job_work& x);
 
 // -- layout.cpp
 
 /// Returns a refusal if the ordinary table of that name cannot get `layout`.
-[[nodiscard]] std::optional<sql_error> judge_sql_model(
+[[nodiscard]] std::optional<sql_error> judge_model(
   server_link& home, const spread& database, const std::string& table,
   const table_layout& layout);
 
-void spread_sql_database(job_work& x);
-[[nodiscard]] std::optional<sql_error> declare_sql_table(job_work& x);
-[[nodiscard]] std::optional<sql_error> empty_sql_database(job_work& x);
+void spread_database(job_work& x);
+[[nodiscard]] std::optional<sql_error> declare_table(job_work& x);
+[[nodiscard]] std::optional<sql_error> empty_slots(job_work& x);
 
 /// Drops the schemas, and removes the database from the map.
-void gather_sql_database(job_work& x);
+void gather_database(job_work& x);
 
 /// What to do about rows in the model of a table.
 [[nodiscard]] std::string text_for_hidden_rows(const spread& x, const std::string& table);
@@ -110,26 +114,47 @@ void gather_sql_database(job_work& x);
 /// Gives all schemas the rights of the home schema. Returns the conflicts of accounts.
 /// @param former see `rights_copy`. Afterwards it is what was copied.
 /// @param is_beside another task runs the job, and must keep its connections.
-std::vector<std::string>
-copy_sql_rights(job_work& x, grants& former, bool is_beside = false);
+std::vector<std::string> sync_rights(job_work& x, grants& former, bool is_beside = false);
 
 // -- copies.cpp
 
 /// Returns the slots whose copies of a global table differ from the home schema, and makes
 /// them equal if `mends`. Writers of the table wait meanwhile.
-std::vector<std::string> compare_sql_copies(
-  sql::world& world, const spread& x, const std::string& table, bool mends);
+std::vector<std::string>
+compare_copies(sql::world& world, const spread& x, const std::string& table, bool mends);
 
 // -- ids.cpp
 
 /// Raises the counter to `above`, reserves `count` ids, and returns the first.
 /// @param former gets the counter as it was before.
-std::uint64_t take_sql_ids(
+std::uint64_t reserve_ids(
   sql::world& world, const std::string& database, const std::string& table,
   std::uint64_t count, std::uint64_t above, std::uint64_t* former = nullptr);
 
 /// The name of a unique index that no server can enforce, because it has only the id. Or empty.
 [[nodiscard]] std::string
 index_across_slots(sql::links& links, const spread& x, const std::string& table);
+
+/// Gives ports their blocks of ids, and admits the ids that programs give themselves.
+///
+/// A server sees duplicates only within one slot. So a given id needs the word of each port that it
+/// will not write the id elsewhere, and is then looked up in the other slots. An id above the
+/// counter needs neither. docs/internals/sql-port.md has the reasoning.
+/// Each keeper has one allocator for each table.
+class id_allocator {
+public:
+  /// Answers the rpc `TakeSqlIds`.
+  [[nodiscard]] keeper_reply take(sql::world& world, const id_wish& x);
+
+private:
+  struct finder;
+
+  void find_rows(
+    sql::world& world, const sharding_map& map, const id_wish& x, keeper_reply& reply);
+
+  std::weak_ptr<finder> finder_;
+  std::string index_; // The unique one that has only the id, unless that is the key.
+  std::uint64_t map_version_ = 0; // At which `index_` was read.
+};
 
 } // namespace troupe::sql

@@ -1,15 +1,13 @@
 #include "router/sql/keeper/world.hpp"
 
-#include "actors/base/saved_text.hpp"
+#include "actors/base/backoff.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/map/map_wire.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <utility>
-
-#include <fmt/format.h>
 
 namespace troupe::sql {
 
@@ -37,14 +35,11 @@ reason_to_wait(const node_state& x, std::uint64_t version, bool until_unused) {
 
 } // namespace
 
-sql_texts server_link::run(std::string_view statement, duration deadline) {
+text_rows server_link::run(std::string_view statement, duration deadline) {
   auto answer = execute(statement, deadline);
   if (answer.failure)
-    throw known_failure{fail(
-      ec::wrong_state, fmt::format(
-                         "the master of {} answers with error {}: {}", server().group,
-                         answer.failure->code, answer.failure->text))};
-  auto result = sql_texts{};
+    throw_error(*answer.failure);
+  auto result = text_rows{};
   for (auto& row : answer.rows) {
     auto& texts = result.emplace_back();
     for (auto& x : row)
@@ -59,10 +54,10 @@ std::string server_link::value(std::string_view query, duration deadline) {
 }
 
 void server_link::throw_error(const sql_error& x) const {
-  sql_throw(
+  fail_task(
     ec::wrong_state,
-    fmt::format(
-      "the master of {} answers with error {}: {}", server().group, x.code, x.text));
+
+    "the master of {} answers with error {}: {}", server().group, x.code, x.text);
 }
 
 void server_link::take_over(std::string_view name) {
@@ -74,16 +69,20 @@ void server_link::take_over(std::string_view name) {
     if (const auto owner = count_in(value("SELECT IS_USED_LOCK(" + lock + ")")))
       execute(fmt::format("KILL {}", owner), statement_deadline);
   }
-  sql_throw(
-    ec::busy,
-    fmt::format("a former statement at the master of {} has not ended", server().group));
+  fail_task(
+    ec::busy, "a former statement at the master of {} has not ended", server().group);
 }
 
-void sql_throw(ec code, std::string text) {
+void fail_task(ec code, std::string text) {
   throw known_failure{fail(code, std::move(text))};
 }
 
-error sql_attempt(const std::function<void()>& what) {
+void throw_if(const error& why) {
+  if (why)
+    throw known_failure{why};
+}
+
+error try_call(const std::function<void()>& what) {
   try {
     what();
   } catch (const known_failure& x) {
@@ -100,9 +99,7 @@ std::string quoted_text(std::string_view text) {
 }
 
 std::uint64_t count_in(std::string_view text) {
-  auto result = std::uint64_t{0};
-  std::from_chars(text.data(), text.data() + text.size(), result);
-  return result;
+  return take_number<std::uint64_t>(text).value_or(0);
 }
 
 void set_entry(
@@ -112,21 +109,19 @@ void set_entry(
 
 void require_group(const all_roles& all, const std::string& group) {
   if (!all.contains(group))
-    sql_throw(
-      ec::not_found,
-      fmt::format("no group '{}' of database servers; 'sql status' lists them", group));
+    throw known_failure{no_such_group(group)};
 }
 
 sharding_map current_map(sql::world& world) {
-  return sql_value_of(read_sql_map(world.read(std::string{map_key}).value));
+  return or_throw(read_sql_map(world.read(std::string{map_key}).value));
 }
 
 sharding_map
-sql_change_map(sql::world& world, const std::function<void(sharding_map&)>& change) {
+update_map(sql::world& world, const std::function<void(sharding_map&)>& change) {
   const auto key = std::string{map_key};
   for (auto i = 0; i < map_attempts; ++i) {
     const auto stored = world.read(key);
-    const auto before = sql_value_of(read_sql_map(stored.value));
+    const auto before = or_throw(read_sql_map(stored.value));
     auto after = before;
     change(after);
     if (after == before)
@@ -134,20 +129,20 @@ sql_change_map(sql::world& world, const std::function<void(sharding_map&)>& chan
     after.version = std::max(after.version, before.version + 1);
     auto bytes = print_sql_map(after);
     if (bytes.size() > map_bytes_max)
-      sql_throw(
+      fail_task(
         ec::too_large,
         "the map of SQL databases would exceed 48 KiB; use fewer slots, or "
         "fewer tables that 'sql table' has named");
     if (world.write(key, std::move(bytes), stored.version))
       return after;
   }
-  sql_throw(ec::busy, "others change the map of SQL databases; try again");
+  fail_task(ec::busy, "others change the map of SQL databases; try again");
 }
 
 void await_nodes(
   sql::world& world, std::uint64_t version, duration deadline, bool until_unused) {
   const auto end = world.now() + deadline;
-  for (auto pause = duration{5ms};; pause = std::min(2 * pause, duration{100ms})) {
+  for (auto pauses = backoff{5ms, 100ms};; world.sleep(pauses.next())) {
     auto reason = std::string{};
     const auto left = std::clamp(end - world.now(), duration{200ms}, duration{2s});
     for (const auto& x : world.ask_nodes(left, {}))
@@ -156,30 +151,28 @@ void await_nodes(
     if (reason.empty())
       return;
     if (world.now() >= end)
-      sql_throw(ec::deadline_exceeded, std::move(reason));
-    world.sleep(pause);
+      fail_task(ec::deadline_exceeded, std::move(reason));
   }
 }
 
 void require_new_nodes(sql::world& world) {
   for (const auto& x : world.ask_nodes(3s, {}))
     if (x.is_old)
-      sql_throw(
+      fail_task(
         ec::version_mismatch,
-        fmt::format(
-          "the node {} has a release that does not know the map of SQL databases; upgrade "
-          "it first",
-          x.name));
+
+        "the node {} has a release that does not know the map of SQL databases; upgrade "
+        "it first",
+        x.name);
     else if (!x.failure.empty())
-      sql_throw(
-        ec::unreachable, fmt::format(
-                           "the node {} does not answer, so its release is unknown: {}",
-                           x.name, x.failure));
+      fail_task(
+        ec::unreachable, "the node {} does not answer, so its release is unknown: {}",
+        x.name, x.failure);
 }
 
 server_link& links::to(std::string_view group) {
-  if (const auto found = links_.find(group); found != links_.end())
-    return *found->second;
+  if (const auto* found = find_or_null(links_, group); found != nullptr)
+    return **found;
   auto link = world_.connect(std::string{group});
   return *links_.emplace(group, std::move(link)).first->second;
 }
@@ -189,23 +182,6 @@ std::vector<std::string> databases_at(server_link& link) {
   for (auto& row : link.run("SHOW DATABASES"))
     if (auto& x = row.at(0); !is_sql_server_database(x) && !x.starts_with("#mysql50#"))
       result.push_back(std::move(x));
-  return result;
-}
-
-std::string shown_line(std::string_view text, std::size_t characters_max) {
-  auto result = std::string{};
-  for (text = without_spaces(text); !text.empty(); --characters_max) {
-    if (characters_max == 0)
-      return result + "...";
-    const auto size = utf8_size(text);
-    if (size == 0)
-      result += '?';
-    else if (static_cast<unsigned char>(text.front()) < ' ')
-      result += ' ';
-    else
-      result += text.substr(0, size);
-    text.remove_prefix(std::max<std::size_t>(size, 1));
-  }
   return result;
 }
 

@@ -1,13 +1,14 @@
 #include "router/sql/moves/binlog.hpp"
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <algorithm>
 #include <array>
-#include <cctype>
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>
@@ -61,7 +62,7 @@ std::uint64_t field_of(std::string_view x, std::size_t at, std::size_t size) {
 
 void set_field(std::string& x, std::size_t at, std::uint64_t value) {
   auto bytes = std::string{};
-  put_sql_integer(bytes, value, 4);
+  append_little_endian(bytes, value, 4);
   x.replace(at, bytes.size(), bytes);
 }
 
@@ -76,9 +77,7 @@ error malformed_event() {
 /// MariaDB's `[0x80 | n][size in n bytes, big-endian][zlib]`.
 std::optional<std::string> inflated(std::string_view x) {
   auto in = reader{x};
-  auto size = uLongf{0};
-  for (auto i = in.integer(1) & 7U; i > 0; --i)
-    size = size << 8U | in.integer(1);
+  auto size = uLongf{load_big_endian(in.bytes(in.integer(1) & 7U))};
   if (in.failed() || size > move_packet_max)
     return std::nullopt;
   auto result = std::string(size, '\0');
@@ -106,27 +105,12 @@ std::optional<std::string> inflated_rows(std::string_view event) {
 }
 
 std::string binlog_statement(std::string_view events) {
-  constexpr auto digits = std::string_view{
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"};
-  auto result = std::string{"BINLOG '"};
-  result.reserve(result.size() + events.size() / 3 * 4 + 5);
-  for (auto at = std::size_t{0}; at < events.size(); at += 3) {
-    const auto count = std::min<std::size_t>(events.size() - at, 3);
-    auto bits = 0U;
-    for (auto i = std::size_t{0}; i < 3; ++i)
-      bits = bits << 8U | (i < count ? static_cast<unsigned char>(events[at + i]) : 0U);
-    for (auto i = std::size_t{0}; i < 4; ++i)
-      result += i <= count ? digits[(bits >> (18 - 6 * i)) & 63U] : '=';
-  }
-  result += '\'';
-  return result;
+  return "BINLOG '" + to_base64(events) + "'";
 }
 
 bool is_wide(char x) { return static_cast<unsigned char>(x) >= 0x80; }
 
-bool is_in_word(char x) {
-  return std::isalnum(static_cast<unsigned char>(x)) != 0 || x == '_' || x == '$';
-}
+bool is_in_word(char x) { return is_alnum(x) || x == '_' || x == '$'; }
 
 /// In lower case, and behind any comments.
 std::string first_word_of(std::string_view text) {
@@ -143,7 +127,7 @@ std::string first_word_of(std::string_view text) {
 bool changes_rows(std::string_view word) {
   constexpr auto words = std::array<std::string_view, 7>{
     "insert", "update", "delete", "replace", "select", "do", "with"};
-  return std::ranges::find(words, word) != words.end();
+  return has_element(words, word);
 }
 
 error logged_as_statement() {
@@ -155,17 +139,13 @@ error logged_as_statement() {
 } // namespace
 
 std::uint64_t log_number(std::string_view file) {
-  file.remove_prefix(file.rfind('.') + 1);
-  auto result = std::uint64_t{0};
-  std::from_chars(file.data(), file.data() + file.size(), result);
-  return result;
+  return count_in(file.substr(file.rfind('.') + 1));
 }
 
-sql_binlog_filter::sql_binlog_filter(
-  std::string schema, log_place from, bool has_checksums)
+binlog_replayer::binlog_replayer(std::string schema, log_place from, bool has_checksums)
     : schema_{std::move(schema)}, place_{from}, has_checksums_{has_checksums} {}
 
-error sql_binlog_filter::take(std::string_view event, std::uint32_t seconds) {
+error binlog_replayer::take(std::string_view event, std::uint32_t seconds) {
   constexpr auto is_artificial = 0x20U;
   constexpr auto is_prepared_xa = 0x40U;
   if (
@@ -225,7 +205,7 @@ error sql_binlog_filter::take(std::string_view event, std::uint32_t seconds) {
   }
 }
 
-std::vector<log_statement> sql_binlog_filter::take_statements() {
+std::vector<log_statement> binlog_replayer::take_statements() {
   auto result = std::vector<log_statement>{};
   for (auto& x : std::exchange(pending_, {}))
     result.push_back(
@@ -238,7 +218,7 @@ std::vector<log_statement> sql_binlog_filter::take_statements() {
 // -- events
 
 /// It ends with the kind of the checksums, and always has room for one.
-void sql_binlog_filter::take_format(std::string_view event) {
+void binlog_replayer::take_format(std::string_view event) {
   constexpr auto created_at = event_header_bytes + 52;
   has_checksums_ = field_of(event, event.size() - crc_bytes - 1, 1) == 1;
   auto bytes = std::string{event.substr(0, event.size() - crc_bytes)};
@@ -254,7 +234,7 @@ void sql_binlog_filter::take_format(std::string_view event) {
     add({piece::kind::format, std::move(format)});
 }
 
-error sql_binlog_filter::take_table(std::string_view event) {
+error binlog_replayer::take_table(std::string_view event) {
   auto in = reader{event.substr(event_header_bytes)};
   const auto id = in.integer(table_id_bytes);
   in.integer(2);
@@ -271,7 +251,7 @@ error sql_binlog_filter::take_table(std::string_view event) {
 
 /// Each event becomes a statement of its own, because the event that ends the source's
 /// statement may belong to another schema.
-error sql_binlog_filter::take_rows(std::string_view event, std::uint32_t seconds) {
+error binlog_replayer::take_rows(std::string_view event, std::uint32_t seconds) {
   if (event.size() < row_flags_at + 2)
     return malformed_event();
   const auto table = tables_.find(field_of(event, event_header_bytes, table_id_bytes));
@@ -298,7 +278,7 @@ error sql_binlog_filter::take_rows(std::string_view event, std::uint32_t seconds
   return {};
 }
 
-error sql_binlog_filter::take_query(std::string_view event, bool is_compressed) {
+error binlog_replayer::take_query(std::string_view event, bool is_compressed) {
   auto in = reader{event};
   in.bytes(8);
   const auto name_bytes = in.integer(1);
@@ -315,8 +295,7 @@ error sql_binlog_filter::take_query(std::string_view event, bool is_compressed) 
 
 // -- statements
 
-error sql_binlog_filter::take_statement(
-  std::string_view database, std::string_view text) {
+error binlog_replayer::take_statement(std::string_view database, std::string_view text) {
   constexpr auto savepoint = std::string_view{"SAVEPOINT "};
   constexpr auto rollback = std::string_view{"ROLLBACK TO "};
   if (text == "ROLLBACK" && has_rows_)
@@ -347,7 +326,7 @@ error sql_binlog_filter::take_statement(
 }
 
 /// A server logs savepoints, and rollbacks to them only if it could not undo everything.
-error sql_binlog_filter::take_savepoint(std::string_view name, bool rolls_back) {
+error binlog_replayer::take_savepoint(std::string_view name, bool rolls_back) {
   auto plain = lower_case(name);
   std::erase_if(plain, [](char x) { return x == '`' || x == '"'; });
   if (!rolls_back) {
@@ -368,7 +347,7 @@ error sql_binlog_filter::take_savepoint(std::string_view name, bool rolls_back) 
 }
 
 /// The rows of a prepared transaction stay locked, so it can be applied when it commits.
-error sql_binlog_filter::take_xa(std::string_view text) {
+error binlog_replayer::take_xa(std::string_view text) {
   const auto xid = text.substr(text.find(' ') + 1);
   if (text.starts_with("START ")) {
     xa_.emplace();
@@ -391,21 +370,21 @@ error sql_binlog_filter::take_xa(std::string_view text) {
   return {};
 }
 
-void sql_binlog_filter::take_prepare(bool commits) {
+void binlog_replayer::take_prepare(bool commits) {
   prepared_[xid_] = std::exchange(xa_, std::nullopt).value_or(std::vector<piece>{});
   end_transaction();
   if (commits)
     static_cast<void>(take_xa("COMMIT " + xid_)); // It finds the transaction.
 }
 
-void sql_binlog_filter::end_transaction() {
+void binlog_replayer::end_transaction() {
   has_rows_ = false;
   savepoints_.clear();
   set_savepoints_ = 0;
   tables_.clear();
 }
 
-bool sql_binlog_filter::names_schema(std::string_view text) const {
+bool binlog_replayer::names_schema(std::string_view text) const {
   // The statement may have another character set, and doubles the quotes in a name.
   if (std::ranges::any_of(schema_, is_wide) && std::ranges::any_of(text, is_wide))
     return true;
@@ -426,7 +405,7 @@ bool sql_binlog_filter::names_schema(std::string_view text) const {
 
 // -- output
 
-void sql_binlog_filter::add(piece x) {
+void binlog_replayer::add(piece x) {
   auto& to = xa_ ? *xa_ : pending_;
   (xa_ ? xa_bytes_ : pending_bytes_) += x.bytes.size();
   if (
@@ -438,14 +417,14 @@ void sql_binlog_filter::add(piece x) {
 }
 
 /// @param event without a checksum.
-void sql_binlog_filter::add_event(
+void binlog_replayer::add_event(
   std::string event, std::uint32_t seconds, std::string& to) const {
   const auto has_crc = has_checksums_ || field_of(event, type_at, 1) == format_event;
   set_field(event, 0, seconds);
   set_field(event, size_at, event.size() + (has_crc ? crc_bytes : 0));
   to += event;
   if (has_crc)
-    put_sql_integer(
+    append_little_endian(
       to, crc32_z(0, reinterpret_cast<const Bytef*>(event.data()), event.size()),
       crc_bytes);
 }

@@ -35,11 +35,11 @@ struct log_statement {
   bool is_format = false;
 };
 
-class sql_binlog_filter {
+class binlog_replayer {
 public:
   /// @param from where the events begin, between two transactions.
   /// @param has_checksums whether the first event has one.
-  sql_binlog_filter(std::string schema, log_place from, bool has_checksums);
+  binlog_replayer(std::string schema, log_place from, bool has_checksums);
 
   /// Fails if the statements cannot keep the copy equal, as after DDL.
   /// @param seconds since 1970. With the source's time, the target's slaves would seem late.
@@ -59,7 +59,7 @@ public:
   void expect(std::string statement) { expected_ = std::move(statement); }
 
   /// From now on no checksum would show that a transaction is missing.
-  void be_strict() { is_strict_ = true; }
+  void reject_unknown_xa() { is_strict_ = true; }
 
 private:
   struct piece {
@@ -90,10 +90,10 @@ private:
   std::vector<piece> pending_;
   std::size_t pending_bytes_ = 0;
 
-  // Of the present statement: the events that map the tables of the schema, by their ids.
+  // The present statement's events that map the tables of the schema, by their ids.
   std::map<std::uint64_t, std::string> tables_;
 
-  // Of the present transaction.
+  // The state of the present transaction.
   bool has_rows_ = false;
   std::vector<std::string> savepoints_;
   std::size_t set_savepoints_ = 0;       // The first ones, which rows have followed.

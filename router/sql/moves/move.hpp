@@ -1,16 +1,24 @@
-/// The move of one schema to another group, as the catalog stores it.
+/// The online migration of one SQL schema to another group of servers (`sql move`): its state in
+/// the catalog, and its settings.
 #pragma once
 
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
+#include "router/sql/keeper/world.hpp"
 
+#include <chrono>
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace troupe::sql {
 
-struct sql_move {
+struct schema_move {
   enum class phase : std::uint8_t {
     waiting,
     copying,
@@ -38,10 +46,10 @@ struct sql_move {
   bool is_refused = false; ///< It ends as a cancelled one does. `failure` says why.
 
   std::uint32_t attempts = 0;
-  std::string failure{}; ///< The last one.
+  std::string failure{}; ///< Why the last attempt has failed.
   std::uint64_t rows = 0;
   std::uint64_t bytes = 0;
-  std::uint64_t behind_bytes = 0; ///< Of the source's binlog.
+  std::uint64_t behind_bytes = 0; ///< The part of the source's binlog that is left.
   duration pause{};               ///< The longest time for which the schema was held.
   wall_point ended{};
   std::vector<std::string> events{}; ///< Those that are enabled at the source.
@@ -50,11 +58,36 @@ struct sql_move {
 
   /// The database that has the old tables at the source, once the move is done.
   [[nodiscard]] std::string archive() const;
-  bool operator==(const sql_move&) const = default;
+  bool operator==(const schema_move&) const = default;
 };
 
 inline constexpr auto archive_prefix = std::string_view{"troupe_moved_"};
 
-[[nodiscard]] std::string_view to_string(sql_move::phase x);
+[[nodiscard]] std::string_view to_string(schema_move::phase x);
+
+// -- the entries `sql-move/<id>` of the catalog
+
+[[nodiscard]] std::string move_key(std::uint64_t id);
+
+/// None if the value is malformed.
+[[nodiscard]] std::optional<schema_move> read_move(std::string_view value);
+[[nodiscard]] std::string print_move(const schema_move& x);
+
+/// The oldest first. Throws ec::malformed.
+[[nodiscard]] std::vector<schema_move> all_moves(sql::world& world);
+
+/// As `update_map`, for one move. Throws ec::not_found if its entry is gone.
+schema_move change_move(
+  sql::world& world, std::uint64_t id, const std::function<void(schema_move&)>& change);
+
+void forget_move(sql::world& world, std::uint64_t id);
+
+/// The settings of moves.
+struct move_config {
+  std::chrono::milliseconds move_pause_max{2'000};
+  std::chrono::milliseconds keep_moved{86'400'000};
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
 
 } // namespace troupe::sql

@@ -1,9 +1,8 @@
-/// The tables of a schema, and the statements that copy and compare their rows.
+/// The tables of a SQL schema that moves, and the statements that copy and checksum their rows.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,9 +25,9 @@ struct moved_table {
   bool operator==(const moved_table&) const = default;
 };
 
-/// Without views. Sequences come first, because other tables may name them.
+/// Leaves out views. Sequences come first, because other tables may name them.
 [[nodiscard]] std::vector<moved_table>
-sql_read_tables(server_link& link, const std::string& schema);
+read_moved_tables(server_link& link, const std::string& schema);
 
 /// Selects the rows in a form that loses nothing.
 /// @param from the table's present name, quoted.
@@ -51,7 +50,7 @@ public:
 
 private:
   std::string head_;
-  std::vector<std::string_view> openings_; // Of the literals. Empty: a number.
+  std::vector<std::string_view> openings_; // How each literal begins. Empty: a number.
   std::string text_;
 };
 

@@ -1,19 +1,28 @@
-#include "router/sql/moves/transfer.hpp"
-
+#include "actors/base/address.hpp"
+#include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
+#include "router/sql/keeper/channel.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/fit.hpp"
 #include "router/sql/moves/binlog.hpp"
 #include "router/sql/moves/fence.hpp"
 #include "router/sql/moves/objects.hpp"
 #include "router/sql/moves/obstacles.hpp"
+#include "router/sql/moves/servers.hpp"
 #include "router/sql/moves/tables.hpp"
-#include "router/sql/moves/target.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
+#include <functional>
 #include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -22,6 +31,169 @@ namespace troupe::sql {
 namespace {
 
 using namespace std::chrono_literals;
+
+/// A server's lock. The mover that has it may change the server.
+inline constexpr auto move_lock = std::string_view{"troupe_move"};
+
+/// The connections of a mover to the group that gets a schema.
+class move_target {
+public:
+  /// Connects to a slave, or to the master.
+  using connector
+    = std::function<std::unique_ptr<channel>(const std::optional<actors::address>&)>;
+
+  /// Ends the connections of other movers to the master.
+  explicit move_target(connector connect);
+
+  /// For definitions and queries. Rows pass through another connection, because `BINLOG`
+  /// changes the settings of its session.
+  [[nodiscard]] channel& control() { return *control_; }
+
+  /// Takes a statement of any size.
+  void write(const std::string& statement);
+
+  void apply(const std::vector<log_statement>& statements, bool commits);
+
+  /// Connects to those that it has not tried yet.
+  void connect_slaves(const std::vector<actors::address>& slaves);
+
+  /// Waits until those that replicate have all that the master has. Ports read from them.
+  void await_slaves();
+
+private:
+  void open_writer();
+  void widen_writer();
+  void describe_events();
+  void commit();
+
+  connector connect_;
+  std::unique_ptr<channel> control_;
+  std::unique_ptr<channel> writer_;
+  std::size_t statement_bytes_max_ = 0; // Of `writer_`.
+  bool is_in_transaction_ = false;
+  std::string format_;
+  std::map<std::string, std::unique_ptr<channel>> slaves_; // Null: it does not answer.
+};
+
+constexpr auto writer_lock = std::string_view{"troupe_move_rows"};
+
+// Of a second each.
+constexpr auto slave_waits_max = 3600;
+
+bool is_replicating(channel& slave) {
+  slave.send_query(slave.server().is_mysql ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS");
+  const auto status = slave.receive_well(statement_deadline);
+  for (auto i = std::size_t{0}; i < status.columns.size() && !status.rows.empty(); ++i)
+    if (
+      status.columns[i].name.ends_with("_Running") && status.rows.front().at(i) != "Yes")
+      return false;
+  return !status.rows.empty();
+}
+
+void await_position(channel& slave, const std::string& position) {
+  const auto query = fmt::format(
+    "SELECT {}({}, 1)",
+    slave.server().is_mysql ? "WAIT_FOR_EXECUTED_GTID_SET" : "MASTER_GTID_WAIT",
+    quoted_text(position));
+  for (auto i = 0; i < slave_waits_max; ++i)
+    if (!is_replicating(slave) || slave.value(query) == "0")
+      return;
+  fail_task(
+    ec::deadline_exceeded, "the slave {} does not catch up",
+    to_string(slave.server().address));
+}
+
+/// Returns false if the server is out of reach or refuses. Other failures are not the slave's.
+bool with_slave(const std::function<void()>& what) {
+  const auto why = try_call(what);
+  if (why && why != ec::link_lost && why != ec::wrong_state)
+    throw known_failure{why};
+  return !why;
+}
+
+move_target::move_target(connector connect)
+    : connect_{std::move(connect)}, control_{connect_(std::nullopt)} {
+  control_->seize(move_lock);
+  open_writer();
+}
+
+/// If `control_` still has its lock afterwards, a successor will end this connection too.
+void move_target::open_writer() {
+  writer_ = connect_(std::nullopt);
+  writer_->seize(writer_lock);
+  if (writer_->server().epoch != control_->server().epoch)
+    fail_task(ec::link_lost, "the target has got another master");
+  control_->run("DO 1");
+  statement_bytes_max_ = count_in(writer_->value("SELECT @@max_allowed_packet")) - 16;
+}
+
+/// A connection keeps the limit that the server had when it began.
+void move_target::widen_writer() {
+  const auto was_in_transaction = is_in_transaction_;
+  commit();
+  const auto usual = count_in(control_->value("SELECT @@global.max_allowed_packet"));
+  control_->run("SET GLOBAL max_allowed_packet = 1073741824");
+  const auto why = try_call([this] { open_writer(); });
+  control_->run(fmt::format("SET GLOBAL max_allowed_packet = {}", usual));
+  throw_if(why);
+  describe_events();
+  if (was_in_transaction)
+    writer_->run("BEGIN");
+  is_in_transaction_ = was_in_transaction;
+}
+
+void move_target::write(const std::string& statement) {
+  if (statement.size() > statement_bytes_max_)
+    widen_writer();
+  writer_->run(statement, long_deadline);
+}
+
+void move_target::apply(const std::vector<log_statement>& statements, bool commits) {
+  for (const auto& x : statements) {
+    if (x.is_format) {
+      commit();
+      format_ = x.text;
+      describe_events();
+      continue;
+    }
+    if (!std::exchange(is_in_transaction_, true))
+      writer_->run("BEGIN");
+    write(x.text);
+  }
+  if (commits)
+    commit();
+}
+
+/// After it, MySQL expects the events to bring their GTIDs.
+void move_target::describe_events() {
+  if (format_.empty())
+    return;
+  writer_->run(format_);
+  if (writer_->server().is_mysql)
+    writer_->run("SET gtid_next = 'AUTOMATIC'");
+}
+
+void move_target::commit() {
+  if (std::exchange(is_in_transaction_, false))
+    writer_->run("COMMIT", long_deadline);
+}
+
+void move_target::connect_slaves(const std::vector<actors::address>& slaves) {
+  for (const auto& x : slaves)
+    if (auto entry = slaves_.try_emplace(to_string(x)); entry.second)
+      with_slave([&] { entry.first->second = connect_(x); });
+}
+
+void move_target::await_slaves() {
+  const auto position = control_->value(
+    control_->server().is_mysql ? "SELECT @@global.gtid_executed"
+                                : "SELECT @@global.gtid_binlog_pos");
+  for (auto& x : slaves_)
+    if (x.second && !with_slave([&] { await_position(*x.second, position); }))
+      x.second = nullptr;
+}
+
+// -- the steps of a move
 
 constexpr auto batch_bytes = std::size_t{1} << 20;
 constexpr auto waiters_interval = duration{500ms};
@@ -43,8 +215,7 @@ binlog_end end_of_binlog(server_link& link) {
   const auto dialect = server.is_mysql ? sql_dialect::mysql : sql_dialect::mariadb;
   const auto rows = link.run(binlog_query(dialect, server.version));
   if (rows.empty())
-    sql_throw(
-      ec::wrong_state, fmt::format("the master of {} has no binlog", server.group));
+    fail_task(ec::wrong_state, "the master of {} has no binlog", server.group);
   return {rows.front().at(0), count_in(rows.front().at(1))};
 }
 
@@ -53,7 +224,7 @@ counters_of(server_link& link, const std::string& schema) {
   auto result = std::map<std::string, std::uint64_t>{};
   for (const auto& x : link.run(
          "SELECT table_name, auto_increment FROM information_schema.tables WHERE "
-         + sql_is_named("table_schema", schema) + " AND table_type = 'BASE TABLE'"))
+         + name_equals("table_schema", schema) + " AND table_type = 'BASE TABLE'"))
     result[x.at(0)] = count_in(x.at(1));
   return result;
 }
@@ -61,7 +232,7 @@ counters_of(server_link& link, const std::string& schema) {
 class transfer final : public move_servers {
 public:
   transfer(
-    sql::world& world, const move_config& config, channel_opener open, sql_move& move,
+    sql::world& world, const move_config& config, channel_opener open, schema_move& move,
     std::function<void()> check_in)
       : world_{world}, config_{config}, open_{std::move(open)}, move_{move},
         schema_{move.schema}, check_in_{std::move(check_in)} {}
@@ -77,7 +248,7 @@ public:
     if (source_)
       return;
     source_ = connect(move_.from);
-    check_sql_marks(world_, *source_, schema_);
+    check_marks(world_, *source_, schema_);
     source_->seize(move_lock);
     source_id_ = count_in(source_->value("SELECT CONNECTION_ID()"));
   }
@@ -85,18 +256,18 @@ public:
   void take_target() override {
     if (target_)
       return;
-    check_sql_marks(world_, *connect(move_.to), schema_);
+    check_marks(world_, *connect(move_.to), schema_);
     target_.emplace([this](const auto& slave) { return connect(move_.to, slave); });
   }
 
   void prepare(const sharding_map& map) override {
     prepare_fences(*source_);
-    write_sql_marks(world_, *source_); // Its DDL must come before the snapshot.
+    write_marks(world_, *source_); // Its DDL must come before the snapshot.
     helper_ = connect(move_.from);
     discard(map);
     copy_schema(*source_, target_->control(), schema_);
     make_fit(map);
-    tables_ = sql_read_tables(*source_, schema_);
+    tables_ = read_moved_tables(*source_, schema_);
   }
 
   /// Only MariaDB knows the position of a snapshot.
@@ -123,8 +294,8 @@ public:
 
   void copy() override {
     // From the snapshot on, the binlog shows DDL.
-    if (sql_read_tables(*source_, schema_) != tables_)
-      sql_throw(ec::busy, "the tables have changed");
+    if (read_moved_tables(*source_, schema_) != tables_)
+      fail_task(ec::busy, "the tables have changed");
     copy_tables(*source_, target_->control(), schema_, tables_);
     try_fence();
     for (const auto& x : tables_)
@@ -138,8 +309,8 @@ public:
   void catch_up() override {
     follow_to(end_of_binlog(*source_));
     const auto groups = world_.groups();
-    if (const auto found = groups.find(move_.to); found != groups.end())
-      target_->meet_slaves(found->second.readers);
+    if (const auto* found = find_or_null(groups, move_.to); found != nullptr)
+      target_->connect_slaves(found->readers);
     target_->await_slaves();
   }
 
@@ -154,11 +325,10 @@ public:
       copy.send_query(query);
       const auto wanted = source_->receive_well(long_deadline).rows;
       if (copy.receive_well(long_deadline).rows != wanted)
-        sql_throw(
-          ec::corrupt, fmt::format("the checksums of the table {} differ", x.name));
+        fail_task(ec::corrupt, "the checksums of the table {} differ", x.name);
     }
     end_snapshot();
-    filter_->be_strict();
+    filter_->reject_unknown_xa();
   }
 
   void get_ready(const sharding_map& map) override {
@@ -177,7 +347,7 @@ public:
       return true;
     }
     if (counters_of(*source_, schema_).contains(fenced_name(tables_.size() - 1)))
-      sql_throw(ec::wrong_state, "the fence has failed halfway");
+      fail_task(ec::wrong_state, "the fence has failed halfway");
     return false;
   }
 
@@ -198,12 +368,12 @@ public:
 
   void discard(const sharding_map& map) override {
     if (map.group_of(schema_) == move_.to) // As after an adoption.
-      sql_throw(ec::busy, "the map names the target now");
+      fail_task(ec::busy, "the map names the target now");
     auto& copy = target_->control();
     if (map.find(schema_) != nullptr) { // Slots need it as their current database.
       drop_programs(copy, schema_);
       drop_tables(copy, schema_);
-    } else if (sql_has_schema(copy, schema_)) {
+    } else if (schema_exists(copy, schema_)) {
       copy.run("DROP DATABASE " + quoted_name(schema_), long_deadline);
     }
   }
@@ -218,9 +388,9 @@ public:
 
   void retire(const sharding_map& map) override {
     // Until both have their marks, the fence shows an adoption that the source may be outdated.
-    write_sql_marks(world_, *source_);
-    write_sql_marks(world_, target_->control());
-    if (sql_has_schema(*source_, schema_)) {
+    write_marks(world_, *source_);
+    write_marks(world_, target_->control());
+    if (schema_exists(*source_, schema_)) {
       drop_programs(*source_, schema_);
       tell_strays(archive_tables(*source_, schema_, move_.archive()));
       // Slots need the name of their home schema. The keeper makes the trial schema anew.
@@ -251,9 +421,9 @@ private:
       = world_.connect(sharded.empty() ? move_.from : std::string{map.group_of(sharded)});
     auto& copy = target_->control(); // A successor ends this connection.
     if (sharded.empty())
-      sql_make_fit(*home, copy, schema_, {});
+      provision(*home, copy, schema_, {});
     else
-      sql_make_fit(*home, copy, sharded, {schema_});
+      provision(*home, copy, sharded, {schema_});
   }
 
   void tell_strays(const std::vector<std::string>& tables) {
@@ -324,7 +494,7 @@ private:
       quoted_text(schema_)));
     if (!waiters.empty()) {
       helper_->run(fmt::format("KILL {}", source_id_));
-      sql_throw(
+      fail_task(
         ec::busy, "it has made way for a statement that locks a table, such as DDL");
     }
     next_look_ = world_.now() + waiters_interval;
@@ -341,12 +511,12 @@ private:
       least = std::min(least, world_.now() - began);
     }
     if (least > config_.move_pause_max / 2)
-      sql_throw(
+      fail_task(
         ec::too_large,
-        fmt::format(
-          "the fence of its {} tables would take {} ms; raise sql.move_pause_max to more than "
-          "twice that",
-          tables_.size(), least / 1ms));
+
+        "the fence of its {} tables would take {} ms; raise sql.move_pause_max to more than "
+        "twice that",
+        tables_.size(), least / 1ms);
   }
 
   // -- rows
@@ -365,7 +535,7 @@ private:
         continue;
       }
       if (!inserts.add(*packet))
-        sql_throw(ec::malformed, fmt::format("a row of {} cannot be read", x.name));
+        fail_task(ec::malformed, "a row of {} cannot be read", x.name);
       move_.rows += x.is_sequence ? 0 : 1;
       move_.bytes += packet->size();
       if (inserts.bytes() >= batch_bytes)
@@ -392,7 +562,7 @@ private:
   /// MariaDB leaves no event out.
   void read_binlog() {
     if (snapshot_.offset > 0xffff'ffffU)
-      sql_throw(ec::too_large, "the binlog of the source is longer than 4 GiB");
+      fail_task(ec::too_large, "the binlog of the source is longer than 4 GiB");
     binlog_ = connect(move_.from);
     binlog_->run("SET @master_binlog_checksum = @@global.binlog_checksum, "
                  "@source_binlog_checksum = @@global.binlog_checksum, "
@@ -401,9 +571,9 @@ private:
       schema_, snapshot_.place(),
       binlog_->value("SELECT @master_binlog_checksum") != "NONE");
     auto command = std::string{"\x12"};
-    put_sql_integer(command, snapshot_.offset, 4);
-    put_sql_integer(command, binlog_->server().is_mysql ? 0 : 2, 2);
-    put_sql_integer(command, reader_server_id, 4);
+    append_little_endian(command, snapshot_.offset, 4);
+    append_little_endian(command, binlog_->server().is_mysql ? 0 : 2, 2);
+    append_little_endian(command, reader_server_id, 4);
     binlog_->send(command + snapshot_.file, answer_kind::rows);
   }
 
@@ -413,11 +583,10 @@ private:
     while (filter_->place() < goal) {
       const auto packet = binlog_->next_packet(statement_deadline);
       if (!packet || !packet->starts_with('\0'))
-        sql_throw(ec::link_lost, "the source sends its binlog no more");
+        fail_task(ec::link_lost, "the source sends its binlog no more");
       const auto seconds
         = static_cast<std::uint32_t>(world_.wall_time().time_since_epoch() / 1s);
-      if (auto why = filter_->take(std::string_view{*packet}.substr(1), seconds))
-        throw known_failure{why};
+      throw_if(filter_->take(std::string_view{*packet}.substr(1), seconds));
       left -= std::min<std::uint64_t>(left, packet->size() - 1);
       move_.behind_bytes = left;
       if (filter_->pending_bytes() >= batch_bytes)
@@ -440,7 +609,7 @@ private:
   sql::world& world_;
   move_config config_;
   channel_opener open_;
-  sql_move& move_;
+  schema_move& move_;
   std::string schema_;
   std::function<void()> check_in_;
 
@@ -454,7 +623,7 @@ private:
   binlog_end snapshot_;
   bool has_snapshot_ = false;
   time_point next_look_{};
-  std::optional<sql_binlog_filter> filter_;
+  std::optional<binlog_replayer> filter_;
 };
 
 } // namespace
@@ -462,7 +631,7 @@ private:
 move_servers_maker
 transfers(sql::world& world, const move_config& config, channel_opener open) {
   return [&world, config,
-          opener = std::move(open)](sql_move& move, std::function<void()> check_in) {
+          opener = std::move(open)](schema_move& move, std::function<void()> check_in) {
     return std::make_unique<transfer>(world, config, opener, move, std::move(check_in));
   };
 }

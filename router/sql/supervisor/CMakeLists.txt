@@ -1,40 +1,32 @@
 troupe_library(NAME router_sql_supervisor LEVEL 1
   SOURCES
-    choice.cpp
-    commits.cpp
     domains.cpp
+    failover.cpp
     global_settings.cpp
     holders.cpp
-    next_orders.cpp
-    orders.cpp
+    next_commands.cpp
+    observed.cpp
     outdated.cpp
-    own_writes.cpp
-    posix_server_work.cpp
     record.cpp
     relay_log.cpp
     requests.cpp
+    server_command.cpp
     statements.cpp
     stored_programs.cpp
     supervisor.cpp
   COLD
     agent_actor.cpp
-    config.cpp
     control_io.cpp
     group_actor.cpp
     group_part.cpp
     group_rpcs.cpp
     groups.proto
-    groups_actor.cpp
     mysql_statements.cpp
     newcomers.cpp
     options_file.cpp
     outages.cpp
-    posix_client.cpp
-    posix_mysql_work.cpp
     posix_server.cpp
+    posix_server_work.cpp
     record_wire.cpp
-    server_rpcs.cpp
     sql_commands.cpp
-    statement_parts.cpp
-    tls_certificate.cpp
   DEPS troupe::router_data troupe::router_sql_advice troupe::router_sql_moves OpenSSL::Crypto)

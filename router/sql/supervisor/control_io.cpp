@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/control_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/login.hpp"
@@ -22,8 +23,8 @@ using boost::asio::ip::tcp;
 constexpr auto sweep_interval = 50ms;
 constexpr auto connect_interval = 200ms;
 
-// Longer than any order of a healthy server, even if it stops a large transaction.
-constexpr auto order_deadline = duration{30s};
+// Longer than any command of a healthy server, even if it stops a large transaction.
+constexpr auto command_deadline = duration{30s};
 
 // The server goes on with the commit. Later heartbeats wait for its lock, and fail.
 constexpr auto heartbeat_deadline = duration{1min};
@@ -33,10 +34,10 @@ constexpr auto many_results = std::uint64_t{1} << 17;
 
 constexpr auto charset = std::uint8_t{45}; // utf8mb4
 
-const auto lock_name = sql_text(control_lock);
+const auto lock_name = quote_text(control_lock);
 
 bool may_fail(const std::string& statement) {
-  return statement.starts_with("KILL ") || statement.starts_with(sql_may_fail);
+  return statement.starts_with("KILL ") || statement.starts_with(may_fail_mark);
 }
 
 /// An error ends the whole text, and only the first result of a text is read.
@@ -47,7 +48,7 @@ bool is_sent_alone(const std::string& statement) {
 } // namespace
 
 /// A statement that may wait as long as commits do. It has a connection of its own, so that
-/// checks and orders go on.
+/// checks and commands go on.
 class control::side_query final : public connection_user {
 public:
   side_query(control& all, std::function<void(const expected<sql_row>&)> done)
@@ -86,17 +87,16 @@ public:
 
 private:
   void write() {
-    std::shared_ptr {
-      connection_
-      } -> ask(
-        query_payload(text_), answer_kind::result,
-        [this](const sql_answer& answer, const std::string& bytes) {
-          if (const auto& failure = answer.outcome().failure)
-            return end(failure->text);
-          deadline_ = time_point::max();
-          const auto rows = read_sql_rows(bytes);
-          done_(rows && !rows->empty() ? rows->front() : sql_row{});
-        });
+    const auto connection = connection_; // The callback may drop the member.
+    connection->ask(
+      query_payload(text_), answer_kind::result,
+      [this](const sql_answer& answer, const std::string& bytes) {
+        if (const auto& failure = answer.outcome().failure)
+          return end(failure->text);
+        deadline_ = time_point::max();
+        const auto rows = read_sql_rows(bytes);
+        done_(rows && !rows->empty() ? rows->front() : sql_row{});
+      });
   }
 
   /// The end of the connection rolls back what has been begun.
@@ -125,7 +125,7 @@ class control::link final : public connection_user,
 public:
   using rows_callback = std::function<void(const std::vector<sql_row>& rows)>;
 
-  link(control& all, sql_server_id id, actors::address where)
+  link(control& all, member_id id, actors::address where)
       : all_{all}, id_{id}, where_{std::move(where)}, name_{*all.environment_.context},
         heartbeat_{
           all, [this](const auto& x) { tell(beat_done{x ? error{} : x.error()}); }},
@@ -164,8 +164,8 @@ public:
     });
   }
 
-  void run(sql_script script) {
-    deadline_ = all_.now() + order_deadline;
+  void run(command_script script) {
+    deadline_ = all_.now() + command_deadline;
     script_ = std::move(script);
     next_statement_ = 0;
     run_next();
@@ -265,7 +265,7 @@ private:
       while (!is_alone && next_statement_ < all.size()
              && !is_sent_alone(all[next_statement_]))
         text += "; " + all[next_statement_++];
-      return ask(std::move(text), [this](const auto& rows) {
+      return ask(text, [this](const auto& rows) {
         insert_statements(rows);
         run_next();
       });
@@ -273,13 +273,13 @@ private:
     if (!script_.last_command.empty())
       return send_last_command();
     if (script_.until_zero.empty())
-      return end_order({});
+      return end_command({});
     may_fail_ = false;
     ask(script_.until_zero, [this](const auto& rows) {
       if (!rows.empty() && value_of(rows.front(), "count") != "0")
         run_next();
       else
-        end_order({});
+        end_command({});
     });
   }
 
@@ -287,7 +287,7 @@ private:
     auto found = std::vector<std::string>{};
     for (const auto& row : rows)
       if (const auto text = value_of(row, "statement"); !text.empty())
-        found.push_back(fmt::format("{}{}", sql_may_fail, text));
+        found.push_back(fmt::format("{}{}", may_fail_mark, text));
     auto& all = script_.statements;
     all.insert(
       all.begin() + static_cast<std::ptrdiff_t>(next_statement_), found.begin(),
@@ -303,23 +303,21 @@ private:
         });
   }
 
-  void end_order(error why) {
+  void end_command(error why) {
     deadline_ = time_point::max();
     may_fail_ = false;
     script_ = {};
-    tell(order_done{std::move(why)});
+    tell(command_done{std::move(why)});
   }
 
-  /// An error ends the order, or the connection if there is none.
-  void ask(std::string statement, rows_callback done) {
+  /// An error ends the command, or the connection if there is none.
+  void ask(const std::string& statement, rows_callback done) {
     if (!connection_)
       return;
-    const auto payload = query_payload(statement);
     connection_->ask(
-      payload, answer_kind::result,
-      [self = shared_from_this(), done = std::move(done),
-       statement
-       = std::move(statement)](const sql_answer& answer, const std::string& bytes) {
+      query_payload(statement), answer_kind::result,
+      [self = shared_from_this(),
+       done = std::move(done)](const sql_answer& answer, const std::string& bytes) {
         const auto& failure = answer.outcome().failure;
         if (failure && !std::exchange(self->may_fail_, false))
           self->refused(*failure);
@@ -332,7 +330,7 @@ private:
     if (script_.statements.empty())
       fail(false, why.text);
     else
-      end_order(troupe::fail(ec::wrong_state, why.text));
+      end_command(troupe::fail(ec::wrong_state, why.text));
   }
 
   void connection_lost(client_connection&, const sql_error& why) override {
@@ -353,7 +351,7 @@ private:
   }
 
   control& all_;
-  sql_server_id id_;
+  member_id id_;
   actors::address where_;
   actors::name_query name_;
   side_query heartbeat_;
@@ -362,7 +360,7 @@ private:
   bool knows_binlog_ = false;                     // Only a restart changes its filters.
   tcp::endpoint endpoint_;                        // As it was looked up last.
   std::shared_ptr<client_connection> connection_; // Null while there is none.
-  sql_script script_;                             // Empty unless an order is in progress.
+  command_script script_; // Empty unless a command is in progress.
   std::size_t next_statement_ = 0;
   time_point deadline_ = time_point::max();
   time_point connect_at_{};
@@ -407,21 +405,21 @@ void control::release() {
     x->close();
 }
 
-void control::order(const server_command& x, const record& group) {
-  const auto found = links_.find(x.to);
-  if (found == links_.end())
+void control::send(const server_command& x, const record& group) {
+  const auto* found = find_or_null(links_, x.to);
+  if (found == nullptr)
     return;
-  if (x.what == order_kind::check)
-    found->second->check();
+  if (x.what == command_kind::check)
+    (*found)->check();
   else
-    found->second->run(script_of(
+    (*found)->run(script_of(
       x, {&group, environment_.user, environment_.password, environment_.drain_max,
           environment_.tls != nullptr}));
 }
 
-void control::beat(sql_server_id id) {
-  if (const auto found = links_.find(id); found != links_.end())
-    found->second->beat();
+void control::beat(member_id id) {
+  if (const auto* found = find_or_null(links_, id); found != nullptr)
+    (*found)->beat();
 }
 
 std::shared_ptr<client_connection> control::make_connection(const std::string& host) {

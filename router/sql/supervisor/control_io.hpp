@@ -1,4 +1,4 @@
-/// The connections of a supervisor to the servers of its group.
+/// The connections of a SQL supervisor to its database servers, for checks and commands.
 ///
 /// Only one connection at a time controls a server: it has the server's lock
 /// `control_lock`. To get it, a new connection ends that of the former supervisor and
@@ -14,17 +14,14 @@
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/port/server_tls_io.hpp"
 #include "router/sql/protocol/account.hpp"
-#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <variant>
-#include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -35,14 +32,14 @@ namespace troupe::sql {
 /// The server is under control.
 struct controlled {};
 
-/// It is not, or no longer.
+/// The server is not under control, or no longer.
 struct uncontrolled {
   bool is_refused = false; ///< Nothing listens there.
   std::string why;
 };
 
-/// An order other than `check` has ended.
-struct order_done {
+/// A command other than `check` has ended.
+struct command_done {
   error failure;
 };
 
@@ -52,8 +49,8 @@ struct beat_done {
 };
 
 struct server_event {
-  sql_server_id server = 0;
-  std::variant<controlled, uncontrolled, order_done, member_info, beat_done> what;
+  member_id server = 0;
+  std::variant<controlled, uncontrolled, command_done, member_info, beat_done> what;
 };
 
 struct control_environment {
@@ -63,7 +60,7 @@ struct control_environment {
   std::string password;
   duration silent_max{}; ///< For answers to checks, and for connecting.
   duration drain_max{};
-  std::function<void(server_event)> tell;  ///< May be called by `order`.
+  std::function<void(server_event)> tell;  ///< May be called by `send`.
   std::shared_ptr<const server_tls> tls{}; ///< Null: no TLS.
 };
 
@@ -80,12 +77,12 @@ public:
   /// Controls nothing more.
   void release();
 
-  /// @pre the server is under control, and has no other order.
-  void order(const server_command& x, const record& group);
+  /// @pre the server is under control, and has no other command.
+  void send(const server_command& x, const record& group);
 
   /// Commits a write through a second connection.
   /// @pre the server is under control, and has no other heartbeat.
-  void beat(sql_server_id id);
+  void beat(member_id id);
 
 private:
   class side_query;
@@ -98,12 +95,12 @@ private:
   [[nodiscard]] time_point now() const { return environment_.clock->now(); }
 
   control_environment environment_;
-  sql_dialect dialect_ = sql_dialect::mariadb; // Of the group.
+  sql_dialect dialect_ = sql_dialect::mariadb;
   queries queries_;
   actors::socket_poller poller_;
   boost::asio::steady_timer timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(); // Handlers watch it expire.
-  std::map<sql_server_id, std::shared_ptr<link>> links_;
+  std::map<member_id, std::shared_ptr<link>> links_;
   std::uint64_t last_number_ = 0;
 };
 

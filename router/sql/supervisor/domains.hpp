@@ -1,4 +1,4 @@
-/// Each group has a *domain*: a number from 1001 to 1399 that is the `gtid_domain_id` of its
+/// Each SQL group has a *domain*: a number from 1001 to 1399 that is the `gtid_domain_id` of its
 /// servers, and selects the range of their `server_id`. So no two groups have equal GTIDs.
 /// MySQL has only the range. Groups that a release has made have the domain 0.
 #pragma once
@@ -20,23 +20,22 @@ namespace troupe::sql {
 /// begins at a hash of the name, so that groups that are made at the same time differ.
 /// Fails with ec::wrong_state if all are taken.
 [[nodiscard]] expected<std::uint32_t>
-domain_for(const std::string& group, const sql_records& all);
+domain_for(const std::string& group, const record_map& all);
 
 /// A sentence with a remedy if another group has the domain of `group`, else empty.
-[[nodiscard]] std::string
-warn_of_domain(const std::string& group, const sql_records& all);
+[[nodiscard]] std::string warn_of_domain(const std::string& group, const record_map& all);
 
-/// The same if a slave has a domain that its master lacks. It replicates, but is no holder.
+/// A warning if a slave has a domain that its master lacks, and so confirms no writes.
 [[nodiscard]] std::string
 warn_of_extra_domain(const position& slave, const position& master);
 
 /// The `server_id` of a member. It differs for each of 9,999 epochs in a row.
 /// @param epoch 0 for the value in its options.
 [[nodiscard]] std::uint32_t
-server_id_of(std::uint32_t domain, sql_server_id member, std::uint64_t epoch);
+server_id_of(std::uint32_t domain, member_id member, std::uint64_t epoch);
 
-/// The reverse. None if the member cannot have got this `server_id` from troupe.
+/// Inverts `server_id_of`. None if the member cannot have got this `server_id` from troupe.
 [[nodiscard]] std::optional<std::uint64_t>
-epoch_in(std::uint32_t server_id, std::uint32_t domain, sql_server_id member);
+epoch_in(std::uint32_t server_id, std::uint32_t domain, member_id member);
 
 } // namespace troupe::sql

@@ -1,8 +1,8 @@
 #include "router/sql/supervisor/global_settings.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
-#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -54,7 +54,7 @@ constexpr auto global_prefix = std::string_view{"@@global."};
 std::string literal_of_global(const std::string& value) {
   const auto is_number
     = !value.empty() && value.find_first_not_of("0123456789.") == std::string::npos;
-  return is_number ? value : sql_text(value);
+  return is_number ? value : quote_text(value);
 }
 
 std::string set_global(const std::string& name, const std::string& value) {
@@ -70,15 +70,16 @@ std::string global_columns(sql_dialect x) {
     fmt::join(fixed_globals, ", @@global."));
 }
 
-sql_globals read_globals(const sql_row& row) {
-  auto result = sql_globals{};
+global_values read_globals(const sql_row& row) {
+  auto result = global_values{};
   for (const auto& [column, value] : row)
     if (column.starts_with(global_prefix))
       result.emplace(column.substr(global_prefix.size()), value);
   return result;
 }
 
-sql_globals differing_globals(const sql_globals& present, const sql_globals& wanted) {
+global_values
+differing_globals(const global_values& present, const global_values& wanted) {
   auto result = wanted;
   for (const auto& [name, value] : present)
     if (const auto found = result.find(name);
@@ -87,7 +88,7 @@ sql_globals differing_globals(const sql_globals& present, const sql_globals& wan
   return result;
 }
 
-std::vector<std::string> set_globals(const sql_globals& x) {
+std::vector<std::string> set_globals(const global_values& x) {
   auto result = std::vector<std::string>{};
   for (const auto& [name, value] : x)
     result.push_back(set_global(name, value));
@@ -95,15 +96,13 @@ std::vector<std::string> set_globals(const sql_globals& x) {
 }
 
 std::vector<std::string>
-warn_of_globals(const sql_globals& slave, const sql_globals& master) {
+warn_of_globals(const global_values& slave, const global_values& master) {
   auto result = std::vector<std::string>{};
   for (const auto& [name, value] : differing_globals(slave, master)) {
-    const auto own = slave.find(name);
-    const auto is_fixed = std::ranges::find(fixed_globals, name) != fixed_globals.end();
+    const auto is_fixed = has_element(fixed_globals, name);
     result.push_back(fmt::format(
       "its {} is {}, but {} at the master; {}", name,
-      literal_of_global(own == slave.end() ? std::string{} : own->second),
-      literal_of_global(value),
+      literal_of_global(find_or(slave, name)), literal_of_global(value),
       is_fixed ? std::string{"start all servers with the same"}
                : fmt::format(
                  "use {} there, and give all servers the same options",

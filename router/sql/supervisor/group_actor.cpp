@@ -1,13 +1,14 @@
 #include "router/sql/supervisor/group_actor.hpp"
 
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "actors/base/containers.hpp"
+#include "router/data/catalog_access.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
-#include "router/sql/supervisor/record_wire.hpp"
+#include "router/sql/supervisor/record.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
+#include <string_view>
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -34,17 +35,32 @@ struct handlers : Handlers... {
 template <class... Handlers>
 handlers(Handlers...) -> handlers<Handlers...>;
 
+// -- all groups
+
+constexpr auto subscribe_deadline = std::chrono::seconds{10};
+
+/// The group whose roles have this key. Empty: the key is that of something else.
+std::string group_in(const std::string& key) {
+  constexpr auto before = std::string_view{"sql/"};
+  constexpr auto after = std::string_view{"/roles"};
+  if (
+    !key.starts_with(before) || !key.ends_with(after)
+    || key.size() <= before.size() + after.size())
+    return {};
+  return key.substr(before.size(), key.size() - before.size() - after.size());
+}
+
 } // namespace
 
 group_state::~group_state() {
   for (const auto& x : raised_)
-    troubles_->end(x.condition, x.subject);
+    alert_sink_->end(x.condition, x.subject);
 }
 
-void group_state::start(std::string group, const sql_group_environment* environment) {
+void group_state::start(std::string group, const group_environment* environment) {
   environment_ = environment;
   group_ = std::move(group);
-  troubles_ = environment->troubles;
+  alert_sink_ = environment->alerts;
   core_.emplace(group_, environment_->process + "/" + group_, environment_->rules);
   control_ = std::make_unique<control>(control_environment{
     environment_->sockets, environment_->context->clock, environment_->owner.user,
@@ -77,8 +93,8 @@ void group_state::on(const server_event& x) {
   const auto take = handlers{
     [&](const controlled&) { return core_->connected(id, at); },
     [&](const uncontrolled& y) { return core_->lost(id, y.is_refused, y.why, at); },
-    [&](const order_done& y) { return core_->ordered(id, y.failure, at); },
-    [&](const beat_done& y) { return core_->beaten(id, y.failure, at); },
+    [&](const command_done& y) { return core_->command_ended(id, y.failure, at); },
+    [&](const beat_done& y) { return core_->heartbeat_ended(id, y.failure, at); },
     [&](const member_info& y) { return core_->checked(id, y, at); }};
   perform(std::visit(take, x.what));
 }
@@ -91,8 +107,8 @@ void group_state::perform(output out) {
     write(*out.put);
   if (out.read)
     read();
-  for (const auto& x : out.orders)
-    control_->order(x, *core_->record());
+  for (const auto& x : out.commands)
+    control_->send(x, *core_->record());
   if (out.heartbeat != 0)
     control_->beat(out.heartbeat);
   for (const auto& x : out.jobs)
@@ -107,7 +123,7 @@ void group_state::perform(output out) {
         found.mapped().deliver(std::move(x.text));
     }
   tell_news();
-  report_troubles();
+  report_alerts();
   alarm_.plan(self_, *environment_->context->clock, core_->wakes_at());
 }
 
@@ -128,48 +144,40 @@ void group_state::control_servers() {
 }
 
 void group_state::write(const supervisor::write& x) {
-  router::ask_data(
-    self_, environment_->data,
-    router::write_catalog(
-      "sql/",
-      storage::catalog_put{
-        roles_key(group_), encode(x.next), storage::has_version{x.expected}},
-      catalog_deadline),
-    [this](const expected<router::data_reply>& reply) {
-      // The answer to a repeated write has no position.
-      if (router::catalog_reply_of(reply) && reply->at.seq.value() != 0)
-        perform(core_->written(reply->at.seq.value(), now()));
-      else
-        perform(core_->not_written(now()));
-    });
+  const auto put = storage::catalog_put{
+    roles_key(group_), encode(x.next), storage::has_version{x.expected}};
+  const auto catalog
+    = router::catalog_access{self_, environment_->data, catalog_deadline};
+  catalog.write("sql/", put, [this](const router::catalog_written& y) {
+    // The answer to a repeated write has no version.
+    perform(
+      !y.why && y.version != 0 ? core_->written(y.version, now())
+                               : core_->not_written(now()));
+  });
 }
 
 void group_state::read() {
-  router::ask_data(
-    self_, environment_->data,
-    router::read_catalog(storage::catalog_get{roles_key(group_)}, catalog_deadline),
-    [this](const expected<router::data_reply>& answer) {
-      const auto reply = router::catalog_reply_of(answer);
-      if (!reply)
-        return perform(core_->not_written(now()));
-      if (reply->entries.empty())
-        return perform(core_->seen(std::nullopt, now()));
-      const auto& entry = reply->entries.front();
-      auto record = decode_sql_record(entry.value);
-      if (record)
-        return perform(
-          core_->seen(stored_record{std::move(*record), entry.version}, now()));
-      environment_->context->log.error(
-        "the record of a group of database servers is damaged", "group", group_);
-      perform(core_->seen(std::nullopt, now()));
-    });
+  const auto catalog
+    = router::catalog_access{self_, environment_->data, catalog_deadline};
+  catalog.get(roles_key(group_), [this](const expected<storage::catalog_entry>& entry) {
+    if (!entry)
+      return perform(core_->not_written(now()));
+    if (entry->version == 0)
+      return perform(core_->seen(std::nullopt, now()));
+    if (auto record = decode_record(entry->value))
+      return perform(
+        core_->seen(stored_record{std::move(*record), entry->version}, now()));
+    environment_->context->log.error(
+      "the record of a group of database servers is damaged", "group", group_);
+    perform(core_->seen(std::nullopt, now()));
+  });
 }
 
 // -- work of other nodes
 
 void group_state::begin(const job& x) {
   const auto& record = *core_->record();
-  auto work = sql_work{
+  auto work = work_request{
     environment_->process + "/" + std::to_string(++last_ticket_),
     record.term,
     x.what,
@@ -181,7 +189,7 @@ void group_state::begin(const job& x) {
   on(work);
 }
 
-void group_state::on(const sql_work& x) {
+void group_state::on(const work_request& x) {
   environment_->work(self_, x, [this, x](const expected<work_state>& state) {
     if (state && !state->is_done)
       return environment_->context->clock->after(self_, work_interval, x);
@@ -190,7 +198,7 @@ void group_state::on(const sql_work& x) {
   });
 }
 
-void group_state::measure(sql_server_id id) {
+void group_state::measure(member_id id) {
   const auto member = *core_->record()->find(id);
   environment_->measure(
     self_, member, [this, member](std::optional<std::uint64_t> free_bytes) {
@@ -228,7 +236,7 @@ void group_state::tell(const std::string& text) const {
   environment_->tell(group_, text);
 }
 
-void group_state::report_troubles() {
+void group_state::report_alerts() {
   auto standing = std::vector<parts::alert>{};
   for (const auto& x : core_->outages(now()))
     standing.push_back({x.condition, x.subject, x.text, x.is_critical});
@@ -247,9 +255,9 @@ void group_state::report_troubles() {
     if (std::ranges::none_of(standing, [&x](const parts::alert& y) {
           return x.condition == y.condition && x.subject == y.subject;
         }))
-      troubles_->end(x.condition, x.subject);
+      alert_sink_->end(x.condition, x.subject);
   for (const auto& x : standing)
-    troubles_->raise(x);
+    alert_sink_->raise(x);
   raised_ = std::move(standing);
 }
 
@@ -260,23 +268,20 @@ void group_state::tell_news() {
   const auto& after = *told_;
   if (!before)
     return;
-  const auto address_of = [&after](sql_server_id id) {
-    const auto* member = after.find(id);
-    return member == nullptr ? std::to_string(id) : to_string(member->address);
-  };
   if (before->is_outdated && !after.is_outdated)
     tell(
       "the roles have been taken from the servers, because the record may have been older");
   if (after.what == sql::record::state::lost && before->what != after.what)
     tell("no server may become the master: " + after.failure);
   if (after.master != before->master && after.master == 0)
-    tell(address_of(after.former) + " is not the master any more");
+    tell(after.name_of(after.former) + " is not the master any more");
   if (after.what == sql::record::state::serving && before->what != after.what)
     tell(
-      address_of(after.master) + " is the master, epoch " + std::to_string(after.epoch));
+      after.name_of(after.master) + " is the master, epoch "
+      + std::to_string(after.epoch));
   if (after.is_alone && !before->is_alone)
     tell(
-      address_of(after.master)
+      after.name_of(after.master)
       + " goes on without a slave; only it has the newest writes");
   for (const auto& x : after.members)
     if (const auto* old = before->find(x.id); old == nullptr || old->task != x.task)
@@ -284,8 +289,8 @@ void group_state::tell_news() {
         tell(to_string(x.address) + ": " + x.why);
 }
 
-group_actor::behavior_type make_sql_group(
-  group_pointer self, std::string group, const sql_group_environment* environment) {
+group_actor::behavior_type
+make_group(group_pointer self, std::string group, const group_environment* environment) {
   actors::install_defaults(self, environment->context);
   auto* state = &self->state;
   state->start(std::move(group), environment);
@@ -294,8 +299,91 @@ group_actor::behavior_type make_sql_group(
     [state](const group_query& x) { return state->on(x); },
     [state](const group_request& x) { return state->on(x); },
     [state](const server_event& x) { state->on(x); },
-    [state](const sql_work& x) { state->on(x); },
+    [state](const work_request& x) { state->on(x); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
+  };
+}
+
+void groups_state::start(groups_environment environment) {
+  environment_ = std::move(environment);
+  self_
+    ->request(
+      environment_.registry, subscribe_deadline,
+      registry::subscribe_entries{
+        {registry::entry_kind::config, {}},
+        caf::actor_cast<registry::registry_listener>(self_)})
+    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+}
+
+std::uint64_t groups_state::on(const registry::push& x) {
+  for (const auto& [entry, removed] : *x.changes) {
+    const auto group = group_in(entry.key.name);
+    if (group.empty() || !entry.owner.is_catalog())
+      continue;
+    if (removed) {
+      if (const auto found = groups_.extract(group))
+        self_->send_exit(found.mapped().actor, caf::exit_reason::user_shutdown);
+      continue;
+    }
+    auto& known = groups_[group];
+    if (!known.actor)
+      known.actor = self_->spawn<caf::linked>(make_group, group, environment_.group);
+    if (auto record = decode_record(as_text(entry.value))) {
+      known.record = std::move(*record);
+      tell_script(group, known.record);
+    }
+  }
+  return x.number;
+}
+
+void groups_state::tell_script(const std::string& group, const sql::record& x) {
+  if (environment_.script.empty())
+    return;
+  for (const auto& member : x.members) {
+    const auto is_master = member.id == x.master && x.what == sql::record::state::serving;
+    const auto [told, is_new]
+      = is_master_.emplace(std::pair{group, member.id}, is_master);
+    if (
+      member.node != environment_.node
+      || (!is_new && std::exchange(told->second, is_master) == is_master))
+      continue;
+    self_->send(
+      environment_.agent, run_script{
+                            {environment_.script, group, to_string(member.address),
+                             is_master ? "master" : "slave", std::to_string(x.epoch)}});
+  }
+}
+
+std::vector<group_view> groups_state::list() const {
+  auto result = std::vector<group_view>{};
+  for (const auto& [group, known] : groups_)
+    result.push_back({group, known.record, {}});
+  return result;
+}
+
+const group_actor* groups_state::find(const std::string& group) const {
+  const auto* found = find_or_null(groups_, group);
+  return found == nullptr ? nullptr : &found->actor;
+}
+
+groups_actor::behavior_type
+make_groups(groups_state::pointer self, groups_environment environment) {
+  actors::install_defaults(self, environment.context);
+  auto* state = &self->state;
+  state->start(std::move(environment));
+  return {
+    [state](const registry::push& x) { return state->on(x); },
+    [state](const list_groups&) { return state->list(); },
+    [self](const group_query& x) -> caf::result<group_view> {
+      if (const auto* group = self->state.find(x.group))
+        return self->delegate(*group, x);
+      return no_such_group(x.group);
+    },
+    [self](const group_request& x) -> caf::result<std::string> {
+      if (const auto* group = self->state.find(x.group))
+        return self->delegate(*group, x);
+      return no_such_group(x.group);
+    },
   };
 }
 

@@ -7,6 +7,8 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "actors/parts/alerts.hpp"
+#include "registry/messages.hpp"
+#include "registry/registry_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/sql/supervisor/agent_actor.hpp"
 #include "router/sql/supervisor/control_io.hpp"
@@ -18,6 +20,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -35,7 +38,7 @@ struct group_query {
 struct group_view {
   std::string group;
   sql::record record;
-  std::map<sql_server_id, supervisor::server_view> servers;
+  std::map<member_id, server_view> servers;
   std::optional<sql::commit_wait> commit_wait{};
 };
 
@@ -51,14 +54,14 @@ using group_actor = caf::typed_actor<
   caf::replies_to<group_query>::with<group_view>,
   caf::replies_to<group_request>::with<std::string>,
   // Private: from the connections to the servers, and about the work of other nodes.
-  caf::reacts_to<server_event>, caf::reacts_to<sql_work>,
+  caf::reacts_to<server_event>, caf::reacts_to<work_request>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 class group_state;
 using group_pointer = group_actor::stateful_pointer<group_state>;
 
-struct sql_group_environment {
+struct group_environment {
   const actors::actor_context* context = nullptr;
   node_id node;
   std::string process; ///< Differs for each process.
@@ -70,7 +73,7 @@ struct sql_group_environment {
 
   /// Passes work to the node of the server. `done` runs in `self`.
   std::function<void(
-    group_pointer self, const sql_work& x,
+    group_pointer self, const work_request& x,
     std::function<void(expected<work_state>)> done)>
     work;
 
@@ -83,8 +86,14 @@ struct sql_group_environment {
   /// For the journal.
   std::function<void(const std::string& group, const std::string& text)> tell;
 
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> alerts;
   std::shared_ptr<const server_tls> tls; ///< To the servers. Null: none.
+
+  /// Drops the handles of actors, or the engine could not end.
+  void release() {
+    data = nullptr;
+    router = nullptr;
+  }
 };
 
 class group_state {
@@ -95,13 +104,13 @@ public:
   ~group_state();
   group_state(const group_state&) = delete;
   group_state& operator=(const group_state&) = delete;
-  void start(std::string group, const sql_group_environment* environment);
+  void start(std::string group, const group_environment* environment);
 
   void on(const router::data_changed& x);
   [[nodiscard]] caf::result<group_view> on(const group_query& x) const;
   caf::result<std::string> on(const group_request& x);
   void on(const server_event& x);
-  void on(const sql_work& x);
+  void on(const work_request& x);
   void tick(std::uint64_t number);
 
 private:
@@ -112,31 +121,86 @@ private:
   void write(const supervisor::write& x);
   void read();
   void begin(const job& x);
-  void measure(sql_server_id x);
+  void measure(member_id x);
   void tell(const std::string& text) const;
   void tell_news();
-  void report_troubles();
+  void report_alerts();
   [[nodiscard]] time_point now() const { return environment_->context->clock->now(); }
 
   group_pointer self_;
-  const sql_group_environment* environment_ = nullptr;
+  const group_environment* environment_ = nullptr;
   std::string group_;
   std::optional<supervisor> core_;
   std::unique_ptr<control> control_;
-  std::vector<sql_server_id> controlled_;
+  std::vector<member_id> controlled_;
   actors::wake_timer alarm_;
   std::uint64_t last_ticket_ = 0;
   std::map<std::uint64_t, caf::typed_response_promise<std::string>> asked_;
   std::optional<record> told_; // What the log and the journal know.
-  server_ids short_of_disk_;   // The same.
-  std::shared_ptr<parts::alerts> troubles_;
+  server_ids short_of_disk_;   // The full disks that they know of.
+  std::shared_ptr<parts::alerts> alert_sink_;
   std::vector<parts::alert> raised_;
 };
 
 /// Spawn function.
 /// @pre `environment` outlives the actor.
-group_actor::behavior_type make_sql_group(
-  group_pointer self, std::string group, const sql_group_environment* environment);
+group_actor::behavior_type
+make_group(group_pointer self, std::string group, const group_environment* environment);
+
+// -- all groups
+
+/// All groups, as the catalog has them. Nothing is known about their servers.
+struct list_groups {};
+
+/// Follows the groups of database servers in the catalog: starts a `group_actor` for
+/// each, and tells the operator's script about new roles of servers on this machine.
+using groups_actor = caf::typed_actor<
+  // From the registry.
+  caf::replies_to<registry::push>::with<std::uint64_t>,
+  caf::replies_to<list_groups>::with<std::vector<group_view>>,
+  // For the group that it names. Fails with ec::not_found if there is none.
+  caf::replies_to<group_query>::with<group_view>,
+  caf::replies_to<group_request>::with<std::string>>;
+
+struct groups_environment {
+  const actors::actor_context* context = nullptr;
+  const group_environment* group = nullptr;
+  registry::registry_actor registry;
+  agent_actor agent;
+  std::string node;   ///< The name of this node.
+  std::string script; ///< Empty: none.
+};
+
+class groups_state {
+public:
+  static inline constexpr const char* name = "sql-groups";
+  using pointer = groups_actor::stateful_pointer<groups_state>;
+
+  explicit groups_state(pointer self) : self_{self} {}
+  void start(groups_environment environment);
+
+  std::uint64_t on(const registry::push& x);
+  [[nodiscard]] std::vector<group_view> list() const;
+  [[nodiscard]] const group_actor* find(const std::string& group) const;
+
+private:
+  struct known_group {
+    group_actor actor;
+    sql::record record;
+  };
+
+  void tell_script(const std::string& group, const sql::record& x);
+
+  pointer self_;
+  groups_environment environment_;
+  std::map<std::string, known_group> groups_;
+  std::map<std::pair<std::string, member_id>, bool> is_master_; // As told.
+};
+
+/// Spawn function.
+/// @pre what `environment` points to outlives the actor.
+groups_actor::behavior_type
+make_groups(groups_state::pointer self, groups_environment environment);
 
 } // namespace troupe::sql
 
@@ -144,3 +208,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::group_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::group_view)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::group_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::server_event)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::list_groups)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<troupe::sql::group_view>)

@@ -1,18 +1,18 @@
-#include "router/sql/supervisor/group_rpcs.hpp"
-
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/snapshot_cell.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/supervisor/admin.hpp"
 #include "router/sql/supervisor/domains.hpp"
+#include "router/sql/supervisor/group_actor.hpp"
 #include "router/sql/supervisor/groups.pb.h"
-#include "router/sql/supervisor/groups_actor.hpp"
-#include "router/sql/supervisor/mysql_statements.hpp"
 #include "router/sql/supervisor/newcomers.hpp"
-#include "router/sql/supervisor/record_wire.hpp"
+#include "router/sql/supervisor/record.hpp"
+#include "router/sql/supervisor/statements.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -28,23 +28,17 @@ namespace troupe::sql {
 namespace {
 
 using namespace std::chrono_literals;
-using namespace sql::v1;
-using sql::from_wire;
-using sql::to_wire;
+using namespace v1;
 
 using known_groups = std::vector<group_view>;
 
 constexpr auto roles_deadline = duration{5s};
 
-const auto not_joined = fail(
-  ec::wrong_state,
-  "this node has not joined its cluster yet; try again when its status is ready");
-
 router::data_map_ptr map_of(const parts::rpc_context& in) {
-  return in.node->locator->get<const router::snapshot_cell*>()->read()->map;
+  return in.get<const router::snapshot_cell*>()->read()->map;
 }
 
-/// Passes a question to the node that supervises.
+/// Passes an rpc to the node that supervises.
 template <class Query>
 void forward(const parts::rpc_context& in, Query x, const parts::answer<Query>& to) {
   const auto supervisor = map_of(in)->master_of(storage::catalog_shard);
@@ -52,26 +46,14 @@ void forward(const parts::rpc_context& in, Query x, const parts::answer<Query>& 
     return to.fail(
       fail(ec::unreachable, "the catalog has no master at the moment; try again later"));
   x.set_forwarded(true);
-  cluster::ask_peer(
-    in, *supervisor, x, in.deadline, [to](expected<typename Query::Reply> reply) {
-      if (reply)
-        to(std::move(*reply));
-      else
-        to.fail(reply.error());
-    });
+  cluster::ask_peer(in, *supervisor, x, in.deadline, router::or_fail(to, to));
 }
 
-sql_records records_of(const known_groups& known) {
-  auto result = sql_records{};
+record_map records_of(const known_groups& known) {
+  auto result = record_map{};
   for (const auto& x : known)
     result.emplace(x.group, x.record);
   return result;
-}
-
-error no_such_group(const std::string& group) {
-  return fail(
-    ec::not_found,
-    "no group '" + group + "' of database servers; 'sql status' lists them");
 }
 
 /// Fails while a node of a release runs, which could become the supervisor.
@@ -88,9 +70,8 @@ error check_upgraded(const parts::rpc_context& in) {
 
 // -- the groups
 
-std::string
-state_of(const record& group, const member& x, const supervisor::server_view& server) {
-  using enum sql_task;
+std::string state_of(const record& group, const member& x, const server_view& server) {
+  using enum member_task;
   switch (group.is_outdated ? none : x.task) {
     case install:
       return "installing";
@@ -116,12 +97,12 @@ state_of(const record& group, const member& x, const supervisor::server_view& se
 }
 
 /// What differs between the master and the others.
-void compare_with_master(const group_view& x, sql_server_id id, GroupServer& row) {
-  const auto master = x.servers.find(x.record.master);
+void compare_with_master(const group_view& x, member_id id, GroupServer& row) {
+  const auto* master = find_or_null(x.servers, x.record.master);
   const auto& info = x.servers.at(id).info;
-  if (!info || master == x.servers.end() || !master->second.info)
+  if (!info || master == nullptr || !master->info)
     return;
-  const auto& there = *master->second.info;
+  const auto& there = *master->info;
   for (auto& text : warn_of_globals(info->globals, there.globals))
     row.add_warnings(std::move(text));
   if (info->is_connected && !x.record.holders.contains(id))
@@ -130,7 +111,7 @@ void compare_with_master(const group_view& x, sql_server_id id, GroupServer& row
 }
 
 /// For the row of the master.
-void warn_of_domains(const group_view& x, const sql_records& all, GroupServer& row) {
+void warn_of_domains(const group_view& x, const record_map& all, GroupServer& row) {
   const auto& info = x.servers.at(x.record.master).info;
   if (auto text = warn_of_domain(x.group, all); !text.empty())
     row.add_warnings(std::move(text));
@@ -142,7 +123,7 @@ void warn_of_domains(const group_view& x, const sql_records& all, GroupServer& r
       info->domain, x.record.domain, x.group));
 }
 
-GroupView view_of(const group_view& x, const sql_records& all) {
+GroupView view_of(const group_view& x, const record_map& all) {
   auto result = GroupView{};
   result.set_group(x.group);
   result.set_state(std::string{to_string(x.record.what)});
@@ -161,7 +142,7 @@ GroupView view_of(const group_view& x, const sql_records& all) {
     if (server.is_short_of_disk)
       row.set_remedy("its disk is almost full; delete files there, or enlarge it");
     if (member.id == x.record.master && x.commit_wait) {
-      const auto seconds = std::chrono::duration<double>{x.commit_wait->time}.count();
+      const auto seconds = to_seconds(x.commit_wait->time);
       row.set_commit_waits_seconds(seconds);
       row.set_remedy(
         fmt::format("commits have waited for {:.0f} s: {}", seconds, x.commit_wait->why));
@@ -176,7 +157,7 @@ GroupView view_of(const group_view& x, const sql_records& all) {
     if (server.info)
       row.set_position(to_string(server.info->applied));
     if (server.info && server.info->lag && member.id != x.record.master)
-      row.set_lag_seconds(std::chrono::duration<double>{*server.info->lag}.count());
+      row.set_lag_seconds(to_seconds(*server.info->lag));
   }
   return result;
 }
@@ -210,40 +191,35 @@ GroupsQuery::Reply last_known(const known_groups& all, const error& why) {
 void list(
   const parts::rpc_context& in, const GroupsQuery& x,
   const parts::answer<GroupsQuery>& to) {
-  const auto groups = in.node->locator->get<groups_actor>();
+  const auto groups = in.get<groups_actor>();
   if (!groups)
     return to({});
-  in.self->request(groups, in.deadline, list_sql_groups{})
-    .then(
-      [=](const known_groups& known) {
-        if (known.empty())
-          return to({});
-        if (!x.forwarded()) {
-          auto patient = in;
-          patient.deadline
-            /= 2; // Then there is time for an answer without the supervisor.
-          return forward(
-            patient, x,
-            parts::answer<GroupsQuery>{[=](expected<GroupsQuery::Reply> reply) {
-              to(reply ? std::move(*reply) : last_known(known, reply.error()));
-            }});
-        }
-        const auto all = parts::gathering<GroupsQuery::Reply>::make(
-          known.size(), [to](GroupsQuery::Reply& reply) { to(std::move(reply)); });
-        const auto records = std::make_shared<const sql_records>(records_of(known));
-        for (const auto& group : known)
-          in.self->request(groups, in.deadline, group_query{group.group})
-            .then(
-              [all, records](const group_view& found) {
-                *all->state.add_groups() = view_of(found, *records);
-                all->one_less();
-              },
-              [all, group](const error& why) {
-                *all->state.add_groups() = last_known(group, why);
-                all->one_less();
-              });
-      },
-      to.failed());
+  in.request<groups_actor>(to, list_groups{}, [=](const known_groups& known) {
+    if (known.empty())
+      return to({});
+    if (!x.forwarded()) {
+      auto half = in; // Leaves time for an answer without the supervisor.
+      half.deadline /= 2;
+      return forward(
+        half, x, parts::answer<GroupsQuery>{[=](expected<GroupsQuery::Reply> reply) {
+          to(reply ? std::move(*reply) : last_known(known, reply.error()));
+        }});
+    }
+    const auto all = parts::gathering<GroupsQuery::Reply>::make(
+      known.size(), [to](GroupsQuery::Reply& reply) { to(std::move(reply)); });
+    const auto records = std::make_shared<const record_map>(records_of(known));
+    for (const auto& group : known)
+      in.self->request(groups, in.deadline, group_query{group.group})
+        .then(
+          [all, records](const group_view& found) {
+            *all->state.add_groups() = view_of(found, *records);
+            all->one_less();
+          },
+          [all, group](const error& why) {
+            *all->state.add_groups() = last_known(group, why);
+            all->one_less();
+          });
+  });
 }
 
 // -- new servers
@@ -269,11 +245,8 @@ expected<server_place> read_place(const std::string& text) {
 template <class Query, class Done>
 void with_records(
   const parts::rpc_context& in, const parts::answer<Query>& to, Done done) {
-  const auto groups = in.node->locator->get<groups_actor>();
-  if (!groups)
-    return to.fail(not_joined);
-  in.self->request(groups, in.deadline, list_sql_groups{})
-    .then([done](const known_groups& known) { done(records_of(known)); }, to.failed());
+  in.request<groups_actor>(
+    to, list_groups{}, [done](const known_groups& known) { done(records_of(known)); });
 }
 
 error group_exists(const std::string& group) {
@@ -285,14 +258,14 @@ error group_exists(const std::string& group) {
 /// Finds the server. `done` gets it without a server_id.
 void find_member(
   const parts::rpc_context& in, const std::string& text, bool may_have_data,
-  const parts::receiver<sql_newcomer>& done) {
+  const parts::receiver<new_server>& done) {
   const auto place = read_place(text);
   if (!place)
     return done(place.error());
-  auto question = InspectServer{};
-  question.set_node(place->node);
-  question.set_port(place->port);
-  in.ask(question, [=, map = map_of(in)](const expected<InspectServer::Reply>& found) {
+  auto query = InspectServer{};
+  query.set_node(place->node);
+  query.set_port(place->port);
+  in.ask(query, [=, map = map_of(in)](const expected<InspectServer::Reply>& found) {
     const auto refuse
       = [&](ec code, const std::string& why) { done(fail(code, text + ": " + why)); };
     if (!found)
@@ -315,7 +288,7 @@ void find_member(
       if (node.name.value() == place->node && member.address.host.empty())
         if (const auto link = actors::parse_address(node.endpoints.link))
           member.address.host = link->host;
-    done(sql_newcomer{
+    done(new_server{
       text, std::move(member), may_have_data ? std::string{} : found->databases(),
       found->runs_events(), found->uncopyable(),
       sql::position{found->databases().empty() ? "" : found->position()},
@@ -326,29 +299,22 @@ void find_member(
 void write_group(
   const parts::rpc_context& in, const std::string& group, const record& x,
   const parts::answer<FoundGroup>& to) {
-  router::ask_data(
-    in.self, in.node->locator->get<router::data_client_actor>(),
-    router::write_catalog(
-      "sql/", storage::catalog_put{roles_key(group), encode(x), storage::is_absent{}},
-      roles_deadline),
-    [to, group](const expected<router::data_reply>& answer) {
-      const auto reply = router::catalog_reply_of(answer);
-      if (reply)
-        to({});
-      else if (reply.error() == ec::wrong_state)
-        to.fail(group_exists(group));
-      else
-        to.fail(reply.error());
+  const auto put = router::put_at_version(roles_key(group), encode(x), 0);
+  router::catalog_access{in, roles_deadline}.write(
+    "sql/", put, [to, group](const router::catalog_written& y) {
+      if (y.why)
+        return to.fail(y.why == ec::wrong_state ? group_exists(group) : y.why);
+      to({});
     });
 }
 
-sql::record first_record(const std::vector<sql_newcomer>& servers, std::uint32_t domain) {
+sql::record first_record(const std::vector<new_server>& servers, std::uint32_t domain) {
   auto record = sql::record{};
   record.domain = domain;
   for (const auto& each : servers) {
     auto& member = record.members.emplace_back(each.member);
-    member.id = static_cast<sql_server_id>(record.members.size());
-    member.task = member.id == 1 ? sql_task::install : sql_task::copy;
+    member.id = static_cast<member_id>(record.members.size());
+    member.task = member.id == 1 ? member_task::install : member_task::copy;
   }
   record.epoch = 1;
   record.what = sql::record::state::switching;
@@ -362,17 +328,17 @@ sql::record first_record(const std::vector<sql_newcomer>& servers, std::uint32_t
 }
 
 void found_beside(
-  const sql_records& groups, const parts::rpc_context& in, const FoundGroup& x,
+  const record_map& groups, const parts::rpc_context& in, const FoundGroup& x,
   const parts::answer<FoundGroup>& to) {
   if (groups.contains(x.group()))
     return to.fail(group_exists(x.group()));
   const auto domain = domain_for(x.group(), groups);
   if (!domain)
     return to.fail(domain.error());
-  using members = std::vector<expected<sql_newcomer>>;
+  using members = std::vector<expected<new_server>>;
   const auto count = static_cast<std::size_t>(x.servers_size());
   const auto all = parts::gathering<members>::make(count, [=](members& found_all) {
-    auto servers = std::vector<sql_newcomer>{};
+    auto servers = std::vector<new_server>{};
     for (auto& each : found_all) {
       if (!each)
         return to.fail(each.error());
@@ -390,7 +356,7 @@ void found_beside(
   for (auto i = std::size_t{0}; i < count; ++i)
     find_member(
       in, x.servers(static_cast<int>(i)), i == 0 || x.overwrite(),
-      [all, i](expected<sql_newcomer> member) {
+      [all, i](expected<new_server> member) {
         all->state[i] = std::move(member);
         all->one_less();
       });
@@ -399,8 +365,8 @@ void found_beside(
 void found(
   const parts::rpc_context& in, const FoundGroup& x,
   const parts::answer<FoundGroup>& to) {
-  if (!in.node->locator->get<router::data_client_actor>())
-    return to.fail(not_joined);
+  if (!in.need<router::data_client_actor>(to))
+    return;
   if (in.node->config_of<config>().password_file.empty())
     return to.fail(fail(
       ec::invalid_config,
@@ -411,27 +377,23 @@ void found(
   if (x.group() == "*")
     return to.fail(
       fail(ec::invalid_argument, "'*' means all groups; choose a name, such as g1"));
-  router::ask_data(
-    in.self, in.node->locator->get<router::data_client_actor>(),
-    router::read_catalog(storage::catalog_get{router::drill_entry_key}, roles_deadline),
-    [=](const expected<router::data_reply>& answer) {
-      const auto drill = router::catalog_reply_of(answer);
-      if (!drill)
-        return to.fail(drill.error());
-      if (!drill->entries.empty())
+  router::catalog_access{in, roles_deadline}.get(
+    router::drill_entry_key,
+    router::or_fail(to, [=](const storage::catalog_entry& drill) {
+      if (drill.version != 0)
         return to.fail(fail(
           ec::wrong_state,
           "a drill supervises no servers, because the original cluster may still do that; "
           "'troupe restore --release' ends the drill"));
       with_records(
-        in, to, [=](const sql_records& groups) { found_beside(groups, in, x, to); });
-    });
+        in, to, [=](const record_map& groups) { found_beside(groups, in, x, to); });
+    }));
 }
 
 // -- changes
 
 /// The server with this address, or on this node and port. 0: there is none.
-sql_server_id find_server(const record& x, const std::string& text) {
+member_id find_server(const record& x, const std::string& text) {
   for (const auto& each : x.members)
     if (
       to_string(each.address) == text
@@ -449,7 +411,7 @@ std::string text_for_removed(const member& x) {
 }
 
 /// What an operator gives up by choosing `next` while servers are missing.
-std::string text_for_loss(const group_view& x, sql_server_id next) {
+std::string text_for_loss(const group_view& x, member_id next) {
   auto kept = position{};
   for (const auto& [id, server] : x.servers)
     if (server.info && (id == next || x.record.holders.contains(id)))
@@ -475,8 +437,8 @@ void ask_group(
     request.member = from_wire(x.member());
     for (const auto& each : group.record.members)
       request.member.id = std::max(request.member.id, each.id + 1);
-    if (request.member.task != sql_task::ask_copy)
-      request.member.task = sql_task::copy;
+    if (request.member.task != member_task::ask_copy)
+      request.member.task = member_task::copy;
   } else if (!x.server().empty()) {
     request.server = find_server(group.record, x.server());
     if (request.server == 0)
@@ -487,21 +449,17 @@ void ask_group(
   }
   const auto loss
     = x.accept_loss() ? text_for_loss(group, request.server) : std::string{};
-  in.self
-    ->request(
-      in.node->locator->get<groups_actor>(), in.deadline,
-      group_request{x.group(), std::move(request)})
-    .then(
-      [to, done, loss](const std::string& text) {
-        auto reply = ChangeGroup::Reply{};
-        reply.set_text(text.empty() ? done : text + loss);
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<groups_actor>(
+    to, group_request{x.group(), std::move(request)},
+    [to, done, loss](const std::string& text) {
+      auto reply = ChangeGroup::Reply{};
+      reply.set_text(text.empty() ? done : text + loss);
+      to(std::move(reply));
+    });
 }
 
 void add_beside(
-  const sql_records& groups, const parts::rpc_context& in, const ChangeGroup& x,
+  const record_map& groups, const parts::rpc_context& in, const ChangeGroup& x,
   const parts::answer<ChangeGroup>& to) {
   // The address that `sql status` shows names no node, and a member may be down.
   for (const auto& [group, record] : groups)
@@ -512,24 +470,23 @@ void add_beside(
   // It may be the master, which the record is too old to know.
   const auto keeps_data = groups.at(x.group()).is_outdated;
   find_member(
-    in, x.server(), x.overwrite() || keeps_data,
-    [=](const expected<sql_newcomer>& added) {
+    in, x.server(), x.overwrite() || keeps_data, [=](const expected<new_server>& added) {
       if (!added)
         return to.fail(added.error());
       if (const auto why = check_dialect(added->member, groups.at(x.group()).dialect))
         return to.fail(why);
       if (const auto why = check_newcomers({&*added, 1}, groups))
         return to.fail(why);
-      auto question = x;
-      to_wire(added->member, *question.mutable_member());
+      auto query = x;
+      to_wire(added->member, *query.mutable_member());
       if (keeps_data)
-        question.mutable_member()->set_task(GroupMember::ASK_COPY);
-      forward(in, question, to);
+        query.mutable_member()->set_task(GroupMember::ASK_COPY);
+      forward(in, query, to);
     });
 }
 
 void take_domain_beside(
-  const sql_records& groups, const parts::rpc_context& in, ChangeGroup x,
+  const record_map& groups, const parts::rpc_context& in, ChangeGroup x,
   const parts::answer<ChangeGroup>& to) {
   if (!groups.contains(x.group()))
     return to.fail(no_such_group(x.group()));
@@ -545,20 +502,18 @@ void take_domain_beside(
 void change(
   const parts::rpc_context& in, const ChangeGroup& x,
   const parts::answer<ChangeGroup>& to) {
-  const auto groups = in.node->locator->get<groups_actor>();
-  if (!groups)
-    return to.fail(not_joined);
-  if (x.forwarded()) {
-    in.self->request(groups, in.deadline, group_query{x.group()})
-      .then([=](const group_view& group) { ask_group(in, x, group, to); }, to.failed());
+  if (!in.need<groups_actor>(to))
     return;
-  }
+  if (x.forwarded())
+    return in.request<groups_actor>(
+      to, group_query{x.group()},
+      [=](const group_view& group) { ask_group(in, x, group, to); });
   if (x.action() == ChangeGroup::OWN_DOMAIN)
     return with_records(
-      in, to, [=](const sql_records& all) { take_domain_beside(all, in, x, to); });
+      in, to, [=](const record_map& all) { take_domain_beside(all, in, x, to); });
   if (x.action() != ChangeGroup::ADD)
     return forward(in, x, to);
-  with_records(in, to, [=](const sql_records& all) { add_beside(all, in, x, to); });
+  with_records(in, to, [=](const record_map& all) { add_beside(all, in, x, to); });
 }
 
 } // namespace

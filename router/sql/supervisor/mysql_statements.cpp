@@ -1,12 +1,11 @@
-#include "router/sql/supervisor/mysql_statements.hpp"
 
-#include "router/sql/supervisor/statement_parts.hpp"
+#include "actors/base/text.hpp"
+#include "router/sql/supervisor/statements.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
 #include <fmt/format.h>
 
@@ -36,7 +35,7 @@ std::string persisted_options() {
   auto names
     = std::string{"'read_only', 'super_read_only', 'server_id', 'event_scheduler'"};
   for (const auto& x : preconditions(sql_dialect::mysql))
-    names += ", " + sql_text(x.name);
+    names += ", " + quote_text(x.name);
   return fmt::format(
     "FROM performance_schema.persisted_variables WHERE variable_name LIKE 'rpl_semi_sync%' "
     "OR variable_name IN ({})",
@@ -73,13 +72,13 @@ std::string create_if_missing(const own_table& x) {
   return fmt::format(
     "SET @troupe = IF(EXISTS (SELECT 1 FROM information_schema.tables WHERE table_schema = "
     "'mysql' AND table_name = {}), 'DO 0', {}); PREPARE troupe FROM @troupe; EXECUTE troupe",
-    sql_text(x.name), sql_text(creation_of(x)));
+    quote_text(x.name), quote_text(creation_of(x)));
 }
 
-// -- orders
+// -- commands
 
 std::string optional_statement(std::string_view x) {
-  return fmt::format("{}{}", sql_may_fail, x);
+  return fmt::format("{}{}", may_fail_mark, x);
 }
 
 std::string set_waiting(bool yes) {
@@ -101,7 +100,8 @@ std::string_view replica_password(std::string_view x) {
 
 /// Not in the binlog: it is about connections to this server only.
 /// @pre `super_read_only` is off.
-void admit_replicas(const server_command& x, const order_context& in, sql_script& out) {
+void admit_replicas(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   all.insert(all.end(), {limit_lock_waits(in), "SET SESSION sql_log_bin = 0"});
   const auto identified = mysql_identified_by(replica_password(in.password));
@@ -129,7 +129,8 @@ void admit_replicas(const server_command& x, const order_context& in, sql_script
 
 /// Accounts and events change only without `super_read_only`. Then administrators can write,
 /// so the server has to wait for slaves before.
-void open_source(const server_command& x, const order_context& in, sql_script& out) {
+void open_source(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   all = {stop_replica, reset_replica, format_of_rows, take_new_id(x, in)};
   correct_settings(x, out);
@@ -144,7 +145,8 @@ void open_source(const server_command& x, const order_context& in, sql_script& o
 }
 
 /// `super_read_only` waits for the commits in progress, and stops administrators too.
-void close_source(const server_command& x, const order_context& in, sql_script& out) {
+void close_source(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   all.push_back(limit_lock_waits(in));
   if (x.ends_clients)
@@ -156,7 +158,8 @@ void close_source(const server_command& x, const order_context& in, sql_script& 
 
 /// A server that has only `read_only` may have commits of administrators that wait. They
 /// would get OK when it stops waiting, and until then they hold up `super_read_only`.
-void follow_source(const server_command& x, const order_context& in, sql_script& out) {
+void follow_source(
+  const server_command& x, const command_context& in, command_script& out) {
   const auto& master = in.group->find(x.master)->address;
   auto& all = out.statements;
   all = {limit_lock_waits(in), stop_replica, "SET GLOBAL read_only = 1"};
@@ -170,19 +173,19 @@ void follow_source(const server_command& x, const order_context& in, sql_script&
        "CHANGE REPLICATION SOURCE TO SOURCE_HOST = {}, SOURCE_PORT = {}, SOURCE_USER = {}, "
        "SOURCE_PASSWORD = {}, SOURCE_AUTO_POSITION = 1, SOURCE_CONNECT_RETRY = 1, "
        "SOURCE_RETRY_COUNT = 0, GET_SOURCE_PUBLIC_KEY = 1, SOURCE_SSL = {:d} FOR CHANNEL ''",
-       sql_text(master.host), master.port, replication_user(in, x.to),
-       sql_text(replica_password(in.password)), in.uses_tls),
+       quote_text(master.host), master.port, replication_user(in, x.to),
+       quote_text(replica_password(in.password)), in.uses_tls),
      "START REPLICA FOR CHANNEL ''"});
 }
 
-// -- facts
+// -- state
 
 /// `gtid_owned` has `#THREAD` after each number.
 position without_owners(std::string_view owned) {
   auto text = std::string{};
   auto is_owner = false;
   for (const auto character : owned) {
-    is_owner = character == '#' || (is_owner && character >= '0' && character <= '9');
+    is_owner = character == '#' || (is_owner && is_digit(character));
     if (!is_owner)
       text += character;
   }
@@ -196,9 +199,9 @@ obstacle obstacle_in(const sql_row& replica, const member_info& info) {
   constexpr auto unreadable_relay_log = 13121;
   const auto io_error = value_of(replica, "Last_IO_Error");
   if (!info.receives && number_of<int>(replica, "Last_IO_Errno") == fatal_source_error) {
-    if (has_one_of(io_error, {"purged"}))
+    if (has_substring(io_error, "purged"))
       return obstacle::purged;
-    return has_one_of(io_error, {"more GTIDs"}) ? obstacle::diverged : obstacle::broken;
+    return has_substring(io_error, "more GTIDs") ? obstacle::diverged : obstacle::broken;
   }
   const auto number = number_of<int>(replica, "Last_SQL_Errno").value_or(0);
   return !info.applies && number != 0 && number != unreadable_relay_log ? obstacle::broken
@@ -207,9 +210,9 @@ obstacle obstacle_in(const sql_row& replica, const member_info& info) {
 
 } // namespace
 
-sql_script mysql_script_of(const server_command& x, const order_context& in) {
-  using enum order_kind;
-  auto result = sql_script{};
+command_script mysql_script_of(const server_command& x, const command_context& in) {
+  using enum command_kind;
+  auto result = command_script{};
   auto& all = result.statements;
   switch (x.what) {
     case check:
@@ -293,25 +296,12 @@ member_info read_mysql_info(const sql_row& variables, const sql_row& replica) {
   // Commits that wait for a slave are in the binlog, but do not count as executed.
   if (!result.is_read_only)
     result.applied.add(without_owners(value_of(variables, "owned")));
-  result.received = result.applied;
-  const auto host = value_of(replica, "Source_Host");
-  if (host.empty())
+  if (!read_slave_status(replica, "Source", "Replica", result))
     return result;
-  result.master
-    = actors::address{host, number_of<std::uint16_t>(replica, "Source_Port").value_or(0)};
-  const auto io = value_of(replica, "Replica_IO_Running");
-  result.receives = io != "No";
-  result.is_connected = io == "Yes";
   result.applies
     = value_of(replica, "Replica_SQL_Running") == "Yes" && result.server_id != replay_id;
   // It has only complete transactions, also after a crash.
   result.received.add(position{value_of(replica, "Retrieved_Gtid_Set")});
-  result.read_up_to = {
-    value_of(replica, "Source_Log_File"),
-    number_of<std::uint64_t>(replica, "Read_Source_Log_Pos").value_or(0)};
-  if (const auto lag = number_of<std::int64_t>(replica, "Seconds_Behind_Source"))
-    result.lag = std::chrono::seconds{*lag};
-  result.failure = replication_failure(replica);
   result.obstacle = obstacle_in(replica, result);
   return result;
 }
@@ -332,7 +322,7 @@ std::string mysql_identified_by(std::string_view password) {
   return fmt::format(
     "IDENTIFIED WITH caching_sha2_password BY {} PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 "
     "PASSWORD REUSE INTERVAL 0 DAY",
-    sql_text(password));
+    quote_text(password));
 }
 
 } // namespace troupe::sql

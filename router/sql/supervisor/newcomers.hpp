@@ -1,4 +1,4 @@
-/// Decides whether servers may enter a group. Their data would be replaced, so a server that
+/// Decides whether SQL servers may join a group. Their data would be replaced, so a server that
 /// some group uses must never pass.
 #pragma once
 
@@ -13,7 +13,7 @@
 namespace troupe::sql {
 
 /// A server that `sql init` or `sql add` names.
-struct sql_newcomer {
+struct new_server {
   std::string name{};              ///< As the operator has written it.
   sql::member member{};            ///< Without a server_id.
   std::string databases_at_risk{}; ///< That a copy would replace without consent.
@@ -23,7 +23,7 @@ struct sql_newcomer {
   std::uint64_t supervisor = 0; ///< The connection that controls it. 0: none.
 };
 
-using sql_records = std::map<std::string, record>; ///< By the name of the group.
+using record_map = std::map<std::string, record>; ///< By the name of the group.
 
 /// Fails if `x` is a member of the group, under whatever name.
 [[nodiscard]] error
@@ -34,6 +34,6 @@ check_not_member(const member& x, const std::string& group, const sql::record& r
 
 /// Advises `--overwrite` only if nothing else is wrong. The first server says the dialect.
 [[nodiscard]] error
-check_newcomers(std::span<const sql_newcomer> all, const sql_records& groups);
+check_newcomers(std::span<const new_server> all, const record_map& groups);
 
 } // namespace troupe::sql

@@ -1,9 +1,11 @@
 #include "router/sql/supervisor/options_file.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
 
 #include <algorithm>
+#include <sstream>
 
 #include <fmt/format.h>
 
@@ -70,7 +72,7 @@ mysql_options_place(const std::string& read, const std::string& suffix) {
 
 expected<options_place> options_place_of(const process& x) {
   const auto& command = x.command;
-  if (std::ranges::find(command, "--no-defaults") != command.end())
+  if (has_element(command, "--no-defaults"))
     return fail(
       ec::wrong_state, "it was started with --no-defaults; start it with "
                        "--defaults-file=FILE, so that troupe can configure it");
@@ -122,6 +124,23 @@ std::string with_include(std::string text, const options_place& place) {
   if (!text.empty() && !text.ends_with('\n'))
     text += '\n';
   return text + line;
+}
+
+bool has_own_tls(std::string_view options) {
+  auto lines = std::istringstream{std::string{options}};
+  for (auto line = std::string{}; std::getline(lines, line);) {
+    if (line.ends_with(certificate_file))
+      continue;
+    std::ranges::replace(line, '_', '-');
+    if (line.starts_with("--loose-"))
+      line.replace(0, std::string_view{"--loose-"}.size(), "--");
+    for (const auto* start :
+         {"--ssl-cert", "--ssl-key", "--skip-ssl", "--disable-ssl", "--ssl=0",
+          "--ssl=OFF", "--ssl=off"})
+      if (line.starts_with(start))
+        return true;
+  }
+  return false;
 }
 
 } // namespace troupe::sql

@@ -28,8 +28,8 @@ struct options_place {
 [[nodiscard]] expected<options_place> options_place_of(const process& x);
 
 struct options {
-  sql_server_id id = 0;
-  std::uint32_t domain = 0; ///< Of the group.
+  member_id id = 0;
+  std::uint32_t domain = 0; ///< The GTID domain of the group.
   std::string binlog{};     ///< The option log-bin.
   bool cuts_log = false;    ///< A restart drops transactions that no slave has confirmed.
   std::string certificate{}; ///< A file with a key and a certificate. Empty: none.
@@ -41,5 +41,12 @@ options_text(sql_dialect dialect, const options_place& place, const options& x);
 
 /// `text` with the line that includes the options. Unchanged if it has that line.
 [[nodiscard]] std::string with_include(std::string text, const options_place& place);
+
+/// The file with the certificate that troupe makes, in the data directory of the server.
+inline constexpr auto certificate_file = std::string_view{"troupe-tls.pem"};
+
+/// Whether the operator has decided about TLS: by a certificate, or by switching it off.
+/// @param options one in each line, as `my_print_defaults` prints them.
+[[nodiscard]] bool has_own_tls(std::string_view options);
 
 } // namespace troupe::sql

@@ -2,18 +2,15 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/posix_folder.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/posix_program.hpp"
+#include "router/sql/protocol/certificate.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
-#include "router/sql/supervisor/mysql_statements.hpp"
-#include "router/sql/supervisor/posix_client.hpp"
 #include "router/sql/supervisor/statements.hpp"
-#include "router/sql/supervisor/tls_certificate.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
-#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -28,6 +25,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -36,6 +34,7 @@ namespace troupe::sql {
 namespace {
 
 using namespace std::chrono_literals;
+
 namespace fs = std::filesystem;
 
 constexpr auto answer_deadline = duration{1min};
@@ -125,8 +124,14 @@ void sleep_for(duration x) {
 }
 
 std::vector<std::string> words_of(const std::string& line) {
-  auto in = std::istringstream{line};
-  return {std::istream_iterator<std::string>{in}, {}};
+  const auto words = split_words(line);
+  return {words.begin(), words.end()};
+}
+
+/// Returns 0 if the text begins with no number.
+template <class T>
+T number_at_start(std::string_view text) {
+  return take_number<T>(text).value_or(0);
 }
 
 // -- finding a server
@@ -143,9 +148,7 @@ std::set<std::string> listening_sockets(std::uint16_t port) {
       if (words.size() < columns || words[3] != listens)
         continue;
       const auto digits = words[1].substr(words[1].rfind(':') + 1);
-      auto number = 0U;
-      std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
-      if (number == port)
+      if (parse_number<std::uint32_t>(digits, 16) == port)
         result.insert("socket:[" + words[9] + "]");
     }
   }
@@ -168,7 +171,7 @@ std::optional<fs::path> process_with(const std::set<std::string>& sockets) {
   auto ignored = std::error_code{};
   for (const auto& entry : fs::directory_iterator{"/proc", ignored}) {
     const auto name = entry.path().filename().string();
-    if (!std::ranges::all_of(name, [](char x) { return x >= '0' && x <= '9'; }))
+    if (!std::ranges::all_of(name, is_digit))
       continue;
     const auto files = open_files(entry.path());
     if (std::ranges::any_of(sockets, [&](const auto& x) { return files.contains(x); }))
@@ -231,7 +234,7 @@ sql::process describe(const fs::path& process) {
   unit = unit.substr(unit.rfind('/') + 1);
   if (
     unit.ends_with(".service")
-    && (unit.find("mariadb") != std::string::npos || unit.find("mysql") != std::string::npos))
+    && (has_substring(unit, "mariadb") || has_substring(unit, "mysql")))
     result.unit = unit;
   // MariaDB's `mysqld` is a link to `mariadbd`.
   const auto program = fs::read_symlink(process / "exe", ignored);
@@ -249,22 +252,7 @@ bool is_sql_server(const std::vector<std::string>& command) {
          && (command.front().ends_with("mariadbd") || command.front().ends_with("mysqld"));
 }
 
-/// The process id in the server's file. 0: it has none, or has ended.
-int process_of(const process& x) {
-  auto number = 0;
-  const auto text = read_file(x.pid_file);
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  if (number <= 0)
-    return 0;
-  const auto folder = fs::path{"/proc"} / std::to_string(number);
-  const auto about = read_file(folder / "stat");
-  const auto after_name = about.rfind(')');
-  const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
-                         || about[after_name + 2] == 'Z';
-  return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
-}
-
-constexpr auto questions = std::string_view{
+constexpr auto inspection_query = std::string_view{
   "SELECT @@datadir, @@pid_file, @@server_id, @@version, IFNULL(@@report_host, ''), "
   "@@report_port, IFNULL(@@log_bin_basename, ''), IFNULL((SELECT GROUP_CONCAT(schema_name) "
   "FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', 'sys', "
@@ -275,7 +263,7 @@ expected<std::string> ask_at_any_socket(const fs::path& process, sql::process& x
   auto result = expected<std::string>{fail(ec::not_found, "it has none")};
   for (const auto& socket : unix_sockets_of(process)) {
     x.socket = socket;
-    result = ask_sql_server(x, questions);
+    result = query_locally(x, inspection_query);
     if (result || is_refused_login(result.error()))
       break;
   }
@@ -284,10 +272,10 @@ expected<std::string> ask_at_any_socket(const fs::path& process, sql::process& x
 
 /// Finds what would keep a MySQL server from working in a group.
 error inspect_mysql(instance& x) {
-  const auto plugins = ask_sql_server(
+  const auto plugins = query_locally(
     x.process, "SELECT plugin_name FROM information_schema.plugins WHERE plugin_name IN "
                "('rpl_semi_sync_master', 'rpl_semi_sync_slave')");
-  const auto tables = ask_sql_server(x.process, mysql_uncopyable_query);
+  const auto tables = query_locally(x.process, mysql_uncopyable_query);
   if (!plugins || !tables)
     return plugins ? tables.error() : plugins.error();
   if (!plugins->empty())
@@ -321,8 +309,9 @@ error inspect_settings(const instance& server) {
   };
   if (const auto wrong = wrong_arguments_in(x.dialect, x.command); !wrong.empty())
     return refuse(wrong, "command line");
-  const auto filters = ask_sql_row(x, "SELECT " + precondition_columns(x.dialect, true));
-  const auto binlog = ask_sql_row(x, binlog_query(x.dialect, server.version));
+  const auto filters
+    = query_local_row(x, "SELECT " + precondition_columns(x.dialect, true));
+  const auto binlog = query_local_row(x, binlog_query(x.dialect, server.version));
   if (!filters || !binlog)
     return filters ? binlog.error() : filters.error();
   auto wrong = wrong_settings_in(x.dialect, {*filters, *binlog});
@@ -336,7 +325,7 @@ error inspect_settings(const instance& server) {
 }
 
 error inspect_role(instance& server) {
-  auto row = ask_sql_row(
+  auto row = query_local_row(
     server.process, fmt::format(
                       "SELECT {} AS gtids, IFNULL(IS_USED_LOCK('{}'), 0) AS supervisor",
                       server.process.dialect == sql_dialect::mysql
@@ -380,9 +369,63 @@ std::string provide_certificate(const process& x) {
   return {};
 }
 
+// -- the client program
+
+std::string own_user() {
+  auto entry = passwd{};
+  auto buffer = std::vector<char>(std::size_t{1} << 14);
+  passwd* found = nullptr;
+  ::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
+  return found != nullptr ? found->pw_name : "USER";
+}
+
+/// Quoted if SQL needs that.
+std::string own_account() {
+  const auto name = own_user();
+  const auto is_plain
+    = std::ranges::all_of(name, [](char x) { return x >= 'a' && x <= 'z'; });
+  return (is_plain ? name : quote_text(name)) + "@localhost";
+}
+
+expected<std::string> run_client(
+  const process& x, std::string_view statements, duration deadline, bool has_names) {
+  auto command = std::vector<std::string>{
+    program_beside(x, x.dialect == sql_dialect::mysql ? "mysql" : "mariadb"),
+    "--no-defaults",
+    "--socket=" + (x.socket.starts_with('/') ? x.socket : x.data + x.socket),
+    "--batch",
+    has_names ? "--column-names" : "--skip-column-names",
+    "--binary-mode",
+    "--loose-skip-print-query-on-error"}; // The statement may have a password.
+  if (x.dialect == sql_dialect::mariadb)
+    return actors::run_program({.command = command}, statements, deadline);
+  const auto user = own_user();
+  command.insert(command.end(), {"--default-character-set=utf8mb4", "--user=" + user});
+  auto result = actors::run_program({.command = command}, statements, deadline);
+  if (result || user == "root" || !is_refused_login(result.error()))
+    return result;
+  command.back() = "--user=root";
+  auto as_root = actors::run_program({.command = command}, statements, deadline);
+  if (as_root || !is_refused_login(as_root.error()))
+    return as_root;
+  return result;
+}
+
+/// The client writes a line break within a value as `\n`.
+std::string without_line_breaks(std::string_view x) {
+  auto result = std::string{};
+  for (auto i = std::size_t{0}; i < x.size(); ++i) {
+    const auto is_escape = x[i] == '\\' && i + 1 < x.size();
+    i += is_escape ? 1 : 0;
+    if (!is_escape || x[i] != 'n')
+      result += x[i];
+  }
+  return result;
+}
+
 } // namespace
 
-expected<instance> find_sql_server(std::uint16_t port) {
+expected<instance> inspect_server(std::uint16_t port) {
   const auto process = process_with(listening_sockets(port));
   auto result = instance{};
   if (process)
@@ -396,24 +439,17 @@ expected<instance> find_sql_server(std::uint16_t port) {
   const auto answer = ask_at_any_socket(*process, result.process);
   if (!answer)
     return explain_refusal(result.process.dialect, port, answer.error());
-  auto values = std::vector<std::string>{};
-  auto in = std::istringstream{answer->substr(0, answer->find('\n')) + "\t"};
-  for (auto value = std::string{}; std::getline(in, value, '\t');)
-    values.push_back(value);
+  auto values = split(answer->substr(0, answer->find('\n')), '\t');
   values.resize(9);
-  const auto number_in = [](const std::string& text) {
-    auto number = std::uint32_t{0};
-    std::from_chars(text.data(), text.data() + text.size(), number);
-    return number;
-  };
   auto& x = result.process;
   x.data = values[0];
   x.pid_file = fs::path{values[1]}.is_absolute() ? values[1] : values[0] + values[1];
   x.binlog = values[6].empty() ? "troupe-bin" : values[6];
-  result.id = number_in(values[2]);
+  result.id = number_at_start<std::uint32_t>(values[2]);
   result.version = values[3];
   result.report_host = values[4];
-  result.report_port = static_cast<std::uint16_t>(number_in(values[5]));
+  result.report_port
+    = static_cast<std::uint16_t>(number_at_start<std::uint32_t>(values[5]));
   result.databases = values[7];
   result.runs_events = values[8] == "ON";
   if (x.dialect == sql_dialect::mysql)
@@ -427,13 +463,23 @@ expected<instance> find_sql_server(std::uint16_t port) {
 
 // -- its life
 
-int process_id(const process& x) { return process_of(x); }
+int process_id(const process& x) {
+  const auto number = number_at_start<int>(read_file(x.pid_file));
+  if (number <= 0)
+    return 0;
+  const auto folder = fs::path{"/proc"} / std::to_string(number);
+  const auto about = read_file(folder / "stat");
+  const auto after_name = about.rfind(')');
+  const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
+                         || about[after_name + 2] == 'Z';
+  return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
+}
 
-bool is_running(const process& x) { return process_of(x) != 0; }
+bool is_running(const process& x) { return process_id(x) != 0; }
 
 // A server removes this file when it ends in order.
 bool has_crashed(const process& x) {
-  return process_of(x) == 0 && fs::exists(x.pid_file);
+  return process_id(x) == 0 && fs::exists(x.pid_file);
 }
 
 expected<std::uint64_t> free_disk_of(const process& x) {
@@ -446,16 +492,16 @@ expected<std::uint64_t> free_disk_of(const process& x) {
   return failure ? data.available : std::min(data.available, binlogs.available);
 }
 
-error end_sql_server(const sql::process& x, bool at_once) {
-  const auto process = process_of(x);
+error end_server(const sql::process& x, bool at_once) {
+  const auto process = process_id(x);
   if (process == 0)
     return {};
   ::kill(process, at_once ? SIGKILL : SIGTERM);
-  return await_sql_end(x, process);
+  return await_exit(x, process);
 }
 
-error await_sql_end(const sql::process& x, int process) {
-  for (auto left = end_deadline; process != 0 && process_of(x) == process;
+error await_exit(const sql::process& x, int process) {
+  for (auto left = end_deadline; process != 0 && process_id(x) == process;
        left -= poll_time) {
     if (left <= duration{0})
       return fail(ec::deadline_exceeded, "the server does not end");
@@ -464,7 +510,7 @@ error await_sql_end(const sql::process& x, int process) {
   return {};
 }
 
-error start_sql_server(const process& x) {
+error start_server(const process& x) {
   if (!is_sql_server(x.command))
     return fail(ec::invalid_argument, "it is not known how the server was started");
   if (!is_running(x)) {
@@ -486,12 +532,12 @@ error start_sql_server(const process& x) {
       return begun.error();
     }
   }
-  return await_sql_server(x);
+  return await_server(x);
 }
 
-error await_sql_server(const process& x) {
+error await_server(const process& x) {
   auto silent = duration{0};
-  for (auto left = start_deadline; !ask_sql_server(x, "SELECT 1"); left -= poll_time) {
+  for (auto left = start_deadline; !query_locally(x, "SELECT 1"); left -= poll_time) {
     silent = is_running(x) ? duration{0} : silent + poll_time;
     if (left <= duration{0} || silent > duration{30s})
       return fail(
@@ -502,7 +548,7 @@ error await_sql_server(const process& x) {
   return {};
 }
 
-error write_sql_options(const process& x, sql::options options) {
+error write_options(const process& x, sql::options options) {
   const auto place = options_place_of(x);
   if (!place)
     return place.error();
@@ -524,9 +570,9 @@ error write_sql_options(const process& x, sql::options options) {
 }
 
 // Other wrong settings raise an alert. They must not fail the copies of an existing group.
-error check_sql_options(const member& on, std::uint32_t domain) {
+error check_options(const member& on, std::uint32_t domain) {
   const auto& x = on.process;
-  const auto found = ask_sql_row(
+  const auto found = query_local_row(
     x, fmt::format(
          "SELECT @@read_only AND @@log_bin AND @@server_id = {} AS is_member, {}",
          server_id_of(domain, on.id, 0), precondition_columns(x.dialect)));
@@ -543,6 +589,67 @@ error check_sql_options(const member& on, std::uint32_t domain) {
       "it does not use the options of troupe; remove {} from its command line, and from the "
       "files that it reads after that of troupe",
       wrong.empty() ? "read_only, log_bin and server_id" : to_string(wrong)));
+}
+
+std::string program_beside(const process& x, const std::string& name) {
+  const auto beside
+    = std::filesystem::path{x.command.empty() ? "" : x.command.front()}.replace_filename(
+      name);
+  return ::access(beside.c_str(), X_OK) == 0 ? beside.string() : name;
+}
+
+expected<std::string>
+query_locally(const process& x, std::string_view statements, duration deadline) {
+  return run_client(x, statements, deadline, false);
+}
+
+expected<sql_row> query_local_row(const process& x, std::string_view query) {
+  const auto answer = run_client(x, query, std::chrono::minutes{1}, true);
+  if (!answer)
+    return answer.error();
+  auto lines = std::istringstream{*answer};
+  const auto next_line = [&lines] {
+    auto line = std::string{};
+    std::getline(lines, line);
+    return std::istringstream{line};
+  };
+  auto names = next_line();
+  auto values = next_line();
+  auto result = sql_row{};
+  auto value = std::string{};
+  for (auto name = std::string{};
+       std::getline(names, name, '\t') && std::getline(values, value, '\t');)
+    result.emplace(name, without_line_breaks(value));
+  return result;
+}
+
+// The error of a statement has "at line" before its colon.
+bool is_refused_login(const error& x) {
+  return has_substring(sentence_of(x), "(28000): Access denied");
+}
+
+error explain_refusal(sql_dialect x, std::uint16_t port, const error& why) {
+  const auto text = sentence_of(why);
+  if (!has_substring(text, "Access denied"))
+    return fail(
+      ec::unauthorized,
+      fmt::format(
+        "the node cannot ask the server on port {} through its Unix socket: {}", port,
+        text));
+  const auto is_mysql = x == sql_dialect::mysql;
+  return fail(
+    ec::unauthorized,
+    fmt::format(
+      "the server on port {0} refuses the node's login through its Unix socket: {1}. Run "
+      "there: {2}CREATE USER {3} IDENTIFIED {4}; GRANT ALL ON *.* TO {3} WITH GRANT OPTION "
+      "(ALTER USER, if the account exists)",
+      port, text, is_mysql ? "INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; " : "",
+      own_account(), is_mysql ? "WITH auth_socket" : "VIA unix_socket"));
+}
+
+error execute_locally(const process& x, const std::string& statements) {
+  const auto done = query_locally(x, statements);
+  return done ? error{} : done.error();
 }
 
 } // namespace troupe::sql

@@ -1,11 +1,9 @@
 #include "router/sql/supervisor/posix_server_work.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/supervisor/domains.hpp"
-#include "router/sql/supervisor/posix_client.hpp"
-#include "router/sql/supervisor/posix_mysql_work.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/relay_log.hpp"
-#include "router/sql/supervisor/statement_parts.hpp"
 #include "router/sql/supervisor/statements.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
@@ -32,6 +30,7 @@ namespace troupe::sql {
 namespace {
 
 using namespace std::chrono_literals;
+
 namespace fs = std::filesystem;
 
 constexpr auto copy_deadline = duration{24h};
@@ -73,25 +72,24 @@ backup_command(const process& x, const std::vector<std::string>& arguments) {
 
 error restart_with(const member& on, std::uint32_t domain, bool cuts_log, bool at_once) {
   const auto& x = on.process;
-  if (auto why = write_sql_options(x, {on.id, domain, x.binlog, cuts_log}))
+  if (auto why = write_options(x, {on.id, domain, x.binlog, cuts_log}))
     return why;
-  if (auto why = end_sql_server(x, at_once))
+  if (auto why = end_server(x, at_once))
     return why;
-  return start_sql_server(x);
+  return start_server(x);
 }
 
 error install(const member& on, std::uint32_t domain, const sql::owner& owner) {
   if (auto why = restart_with(on, domain, false, false))
     return why;
-  if (auto why = check_sql_options(on, domain))
+  if (auto why = check_options(on, domain))
     return why;
-  const auto account = sql_text(owner.user) + "@'%'";
-  const auto done = ask_sql_server(
+  const auto account = quote_text(owner.user) + "@'%'";
+  return execute_locally(
     on.process, "SET sql_log_bin = 0, sql_mode = ''; CREATE USER IF NOT EXISTS " + account
                   + "; ALTER USER " + account + " IDENTIFIED BY "
-                  + sql_text(owner.password) + "; GRANT ALL ON *.* TO " + account
+                  + quote_text(owner.password) + "; GRANT ALL ON *.* TO " + account
                   + " WITH GRANT OPTION;" + create_tables());
-  return done ? error{} : done.error();
 }
 
 // -- the relay log of a server that was restarted
@@ -125,9 +123,9 @@ private:
 };
 
 /// What a slave has received and not applied.
-expected<std::optional<sql_relay_part>> unapplied_by(const process& x) {
-  const auto logged = ask_sql_server(x, "SELECT @@global.gtid_binlog_pos");
-  const auto replicated = ask_sql_server(x, "SELECT @@global.gtid_slave_pos");
+expected<std::optional<relay_range>> unapplied_by(const process& x) {
+  const auto logged = query_locally(x, "SELECT @@global.gtid_binlog_pos");
+  const auto replicated = query_locally(x, "SELECT @@global.gtid_slave_pos");
   if (!logged || !replicated)
     return logged ? replicated.error() : logged.error();
   auto applied = position{*logged};
@@ -156,10 +154,10 @@ error replay(const member& on, std::uint32_t domain) {
     return {};
   const auto& [begin, end, last] = **part;
   const auto place = [](const relay_place& at) {
-    return "RELAY_LOG_FILE = " + sql_text(at.file)
+    return "RELAY_LOG_FILE = " + quote_text(at.file)
            + ", RELAY_LOG_POS = " + std::to_string(at.offset);
   };
-  const auto begun = ask_sql_server(
+  const auto begun = query_locally(
     x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(replay_id)
          + "; CHANGE MASTER TO MASTER_USE_GTID = no, " + place(begin)
          + "; START SLAVE SQL_THREAD UNTIL " + place(end) + ";");
@@ -167,20 +165,19 @@ error replay(const member& on, std::uint32_t domain) {
     return begun.error();
   const auto wait = "SELECT COUNT(*) FROM information_schema.processlist "
                     "WHERE command = 'Slave_SQL'; SELECT MASTER_GTID_WAIT("
-                    + sql_text(to_string(last)) + ", 1);";
+                    + quote_text(to_string(last)) + ", 1);";
   auto progress = expected<std::string>{std::string{}};
   do
-    progress = ask_sql_server(x, wait);
+    progress = query_locally(x, wait);
   while (progress && *progress == "1\n-1\n");
   if (!progress)
     return progress.error();
   if (!progress->ends_with("\n0\n"))
     return fail(
       ec::wrong_state, "it cannot apply its relay log; SHOW SLAVE STATUS there says why");
-  const auto ended = ask_sql_server(
+  return execute_locally(
     x, fmt::format(
          "STOP SLAVE; SET GLOBAL server_id = {};", server_id_of(domain, on.id, 0)));
-  return ended ? error{} : ended.error();
 }
 
 // -- copies
@@ -211,19 +208,90 @@ error give_to(const fs::path& folder, const process& x) {
   return {};
 }
 
+// -- MySQL
+
+constexpr auto mysql_work_deadline = std::chrono::hours{24};
+
+/// The next start uses the options of troupe.
+error configure_mysql(const member& on, std::uint32_t domain) {
+  const auto& x = on.process;
+  if (auto why = write_options(x, {on.id, domain, x.binlog}))
+    return why;
+  if (auto why = start_server(x))
+    return why;
+  const auto resets = query_locally(x, mysql_persisted_query());
+  return resets ? execute_locally(x, *resets) : resets.error();
+}
+
+error restart_mysql(const process& x) {
+  auto why = end_server(x, false);
+  return why ? why : start_server(x);
+}
+
+/// Waits while the server applies its relay log. MySQL 8.0 then stops with an error if a
+/// crash has interrupted the last event, which no master was told of.
+error await_relay_log(const process& x) {
+  const auto query = mysql_queries().slave;
+  auto was_idle = false;
+  for (auto left = std::chrono::seconds{mysql_work_deadline}.count(); left > 0; --left) {
+    const auto row = query_local_row(x, query);
+    if (!row)
+      return row.error();
+    const auto received = position{value_of(*row, "Retrieved_Gtid_Set")};
+    if (position{value_of(*row, "Executed_Gtid_Set")}.covers(received))
+      return {};
+    const auto is_idle
+      = value_of(*row, "Replica_SQL_Running") != "Yes"
+        || has_substring(value_of(*row, "Replica_SQL_Running_State"), "has read all");
+    if (is_idle && was_idle)
+      break;
+    was_idle = is_idle;
+    if (
+      auto why = execute_locally(
+        x, fmt::format(
+             "DO WAIT_FOR_EXECUTED_GTID_SET({}, 1)", quote_text(to_string(received)))))
+      return why;
+  }
+  return fail(
+    ec::wrong_state, "it cannot apply its relay log; SHOW REPLICA STATUS there says why");
+}
+
+/// Returns when the server runs with the data of `from`.
+error fetch_clone(const sql::process& x, const member& from, const sql::owner& owner) {
+  const auto process = process_id(x);
+  const auto done = query_locally(
+    x,
+    fmt::format(
+      "SET sql_mode = ''; STOP REPLICA; SET GLOBAL read_only = 1; "
+      "SET GLOBAL super_read_only = 0; SET GLOBAL clone_valid_donor_list = {};\n"
+      "CLONE INSTANCE FROM {}@{}:{} IDENTIFIED BY {};",
+      quote_text(fmt::format("{}:{}", from.address.host, from.address.port)),
+      quote_text(owner.user), quote_text(from.address.host), from.address.port,
+      quote_text(owner.password)),
+    mysql_work_deadline);
+  // The copy is complete, and the server ends, but no systemd or mysqld_safe restarts it.
+  const auto needs_start
+    = !done && has_substring(sentence_of(done.error()), "ERROR 3707 ");
+  if (!done && !needs_start)
+    return fail(ec::system, "CLONE: " + sentence_of(done.error()));
+  if (auto why = await_exit(x, process))
+    return why;
+  return needs_start ? start_server(x) : await_server(x);
+}
+
 } // namespace
 
-error do_sql_job(
-  sql_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner) {
-  using enum sql_job_kind;
+error run_server_job(
+  server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner) {
+  using enum server_job_kind;
   const auto is_mysql = on.process.dialect == sql_dialect::mysql;
   switch (what) {
-    case sql_job_kind::install:
+    case server_job_kind::install:
       return is_mysql ? install_mysql(on, domain, owner)
                       : sql::install(on, domain, owner);
     case start:
       if (is_running(on.process) || has_crashed(on.process))
-        return start_sql_server(on.process);
+        return start_server(on.process);
       return fail(
         ec::wrong_state,
         "somebody has stopped it; start it, or remove it from the group");
@@ -234,11 +302,11 @@ error do_sql_job(
       // transactions. With its whole binlog, it follows the master or waits for an operator.
       return restart_with(on, domain, true, true) ? restart_with(on, domain, false, true)
                                                   : error{};
-    case sql_job_kind::replay:
+    case server_job_kind::replay:
       return is_mysql ? replay_mysql(on, domain) : sql::replay(on, domain);
     case cut_log:
     case keep_log:
-      return write_sql_options(
+      return write_options(
         on.process, {on.id, domain, on.process.binlog, what == cut_log});
     case copy:
       break;
@@ -350,7 +418,7 @@ error copy_target::finish(std::uint32_t domain) {
   if (auto why = run("--prepare"))
     return why;
   const auto position = position_in(folder);
-  if (auto why = end_sql_server(x, true))
+  if (auto why = end_server(x, true))
     return why;
   auto ignored = std::error_code{};
   for (const auto& entry : fs::directory_iterator{folder_of(x), ignored})
@@ -360,19 +428,83 @@ error copy_target::finish(std::uint32_t domain) {
   fs::remove_all(folder, ignored);
   if (auto why = give_to(folder_of(x), x))
     return why;
-  if (auto why = write_sql_options(x, {to_.id, domain, x.binlog, false}))
+  if (auto why = write_options(x, {to_.id, domain, x.binlog, false}))
     return why;
-  if (auto why = start_sql_server(x))
+  if (auto why = start_server(x))
     return why;
-  if (auto why = check_sql_options(to_, domain))
+  if (auto why = check_options(to_, domain))
     return why;
   // As a master, it would not check the position of slaves in domains that its binlog lacks.
-  const auto done = ask_sql_server(
+  return execute_locally(
     x,
     fmt::format(
       "RESET MASTER; SET GLOBAL gtid_binlog_state = {0}; SET GLOBAL gtid_slave_pos = {0};",
-      sql_text(position)));
-  return done ? error{} : done.error();
+      quote_text(position)));
+}
+
+// A supervisor of 0.3 opens the server as soon as it can log in. So the account is unlocked
+// last, and `super_read_only` is not turned on again.
+error install_mysql(const member& on, std::uint32_t domain, const sql::owner& owner) {
+  if (auto why = configure_mysql(on, domain))
+    return why;
+  if (auto why = restart_mysql(on.process))
+    return why;
+  if (auto why = check_options(on, domain))
+    return why;
+  return execute_locally(
+    on.process,
+    fmt::format(
+      "SET sql_log_bin = 0, sql_mode = ''; SET GLOBAL super_read_only = 0; {0} "
+      "CREATE USER IF NOT EXISTS {1}@'%' {2} ACCOUNT LOCK; "
+      "GRANT ALL ON *.* TO {1}@'%' WITH GRANT OPTION; ALTER USER {1}@'%' {2} ACCOUNT UNLOCK;",
+      create_tables(), quote_text(owner.user), mysql_identified_by(owner.password)));
+}
+
+error replay_mysql(const member& on, std::uint32_t domain) {
+  const auto stop_as = [&on](std::uint32_t id) {
+    return execute_locally(
+      on.process,
+      fmt::format("STOP REPLICA FOR CHANNEL ''; SET GLOBAL server_id = {};", id));
+  };
+  auto why = stop_as(replay_id);
+  if (!why)
+    why = execute_locally(on.process, "START REPLICA SQL_THREAD FOR CHANNEL ''");
+  if (!why)
+    why = await_relay_log(on.process);
+  auto unstopped = stop_as(server_id_of(domain, on.id, 0));
+  return why ? why : unstopped;
+}
+
+error check_mysql_donor(const process& x) {
+  const auto found = query_locally(x, mysql_uncopyable_query);
+  if (!found)
+    return found.error();
+  const auto tables = found->substr(0, found->find('\n'));
+  return tables.empty() ? error{} : fail(ec::wrong_state, text_for_uncopyable(tables));
+}
+
+error clone_mysql(
+  const member& on, const member& from, std::uint32_t domain, const sql::owner& owner) {
+  const auto& x = on.process;
+  if (auto why = configure_mysql(on, domain))
+    return why;
+  // A new server lacks the plugins.
+  if (!query_locally(x, "DO @@clone_valid_donor_list, @@rpl_semi_sync_source_enabled"))
+    if (auto why = restart_mysql(x))
+      return why;
+  // It starts with a new server_uuid. With the former one, it would use the GTIDs of the
+  // erased transactions again. A copy of a machine even has that of another server.
+  auto failure = std::error_code{};
+  std::filesystem::remove(std::filesystem::path{x.data} / "auto.cnf", failure);
+  if (failure)
+    return fail(
+      ec::system,
+      fmt::format("cannot delete auto.cnf in {}: {}", x.data, failure.message()));
+  if (auto why = fetch_clone(x, from, owner))
+    return why;
+  if (auto why = check_options(on, domain))
+    return why;
+  return execute_locally(x, "RESET REPLICA ALL"); // The copy has the channels of `from`.
 }
 
 } // namespace troupe::sql

@@ -1,15 +1,14 @@
-/// What a node does for the database servers of its machine: `job`. All functions
-/// block.
+/// Installs, restarts, recovers and clones the supervised SQL servers of this machine. All
+/// functions block.
 #pragma once
 
 #include "actors/base/error.hpp"
 #include "actors/os/posix_program.hpp"
-#include "router/sql/supervisor/orders.hpp"
 #include "router/sql/supervisor/record.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,8 +22,8 @@ struct owner {
 
 /// Every job except `copy`.
 /// @param domain of the group.
-[[nodiscard]] error do_sql_job(
-  sql_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
+[[nodiscard]] error run_server_job(
+  server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
 
 /// The data of a running MariaDB server, as a stream.
 class copy_source {
@@ -74,5 +73,20 @@ private:
   int stream_;
   std::unique_ptr<actors::memory_descriptor> errors_;
 };
+
+// -- the jobs that differ for MySQL
+
+[[nodiscard]] error
+install_mysql(const member& on, std::uint32_t domain, const sql::owner& owner);
+
+/// Applies the complete transactions in the relay log of a server that was restarted.
+[[nodiscard]] error replay_mysql(const member& on, std::uint32_t domain);
+
+/// Fails if a copy of this server would lack rows.
+[[nodiscard]] error check_mysql_donor(const process& x);
+
+/// Erases the data of the server, which then fetches those of `from` by itself.
+[[nodiscard]] error clone_mysql(
+  const member& on, const member& from, std::uint32_t domain, const sql::owner& owner);
 
 } // namespace troupe::sql

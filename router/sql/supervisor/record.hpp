@@ -1,9 +1,9 @@
 /// What the catalog stores about a supervised group of database servers. The supervisor
 /// changes it before each decision takes effect, and only if nobody else has changed it.
-/// `record_wire.hpp` converts it.
 #pragma once
 
 #include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
 #include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/gtid.hpp"
 #include "router/sql/protocol/roles.hpp"
@@ -16,22 +16,27 @@
 
 namespace troupe::sql {
 
+namespace v1 {
+class GroupMember;
+class ServerProcess;
+} // namespace v1
+
 /// The number of a server in its group. 0: no server.
-using sql_server_id = std::uint32_t;
-using server_ids = std::set<sql_server_id>;
+using member_id = std::uint32_t;
+using server_ids = std::set<member_id>;
 
 /// What has to be done before a server can be used. The numbers are stored.
-enum class sql_task : std::uint8_t {
+enum class member_task : std::uint8_t {
   none = 0,
   install = 1,     ///< It has never been in the group.
   restart = 2,     ///< It was the master, and may have writes that nobody else has.
   copy = 3,        ///< It needs the data of another server.
-  ask_copy = 4,    ///< The same, and an operator has to agree.
+  ask_copy = 4,    ///< As `copy`, and an operator has to agree.
   ask_restart = 5, ///< As `restart`, and an operator has to agree.
   leave = 6,       ///< It leaves the group.
 };
 
-[[nodiscard]] std::string_view to_string(sql_task x);
+[[nodiscard]] std::string_view to_string(member_task x);
 
 /// Why a server waits, and what `sql rejoin` would cost.
 [[nodiscard]] std::string with_rejoin_advice(std::string_view why);
@@ -42,7 +47,7 @@ struct process {
   std::string folder{}; ///< Its working directory.
   std::uint32_t user = 0;
   std::uint32_t group = 0;
-  std::string unit{}; ///< Of systemd. Empty: none.
+  std::string unit{}; ///< Its systemd unit. Empty: none.
   std::string socket{};
   std::string data{};
   std::string pid_file{};
@@ -54,14 +59,14 @@ struct process {
 };
 
 struct member {
-  sql_server_id id = 0;
+  member_id id = 0;
   actors::address address{};  ///< Where others reach it.
   std::string node{};         ///< The node on the same machine, which looks after it.
   std::uint16_t own_port = 0; ///< Where it listens on that machine.
-  sql_task task = sql_task::none;
-  std::string why{}; ///< Of the task, for people.
+  member_task task = member_task::none;
+  std::string why{}; ///< The reason for the task, for operators.
   sql::process process{};
-  /// Of a MySQL group. Writes that only it has were never acknowledged, so a copy may
+  /// Only MySQL needs it. Writes that only it has were never acknowledged, so a copy may
   /// replace them without an operator. Cleared when it is known to have none.
   bool was_master = false;
   bool operator==(const member&) const = default;
@@ -72,7 +77,7 @@ struct record {
 
   std::uint64_t epoch = 0; ///< Increases with each switch of the master.
   state what = state::serving;
-  sql_server_id master = 0; ///< 0: none has been chosen yet.
+  member_id master = 0; ///< 0: none has been chosen yet.
   std::vector<member> members{};
   std::string failure{}; ///< For people, if `lost`.
 
@@ -82,21 +87,41 @@ struct record {
 
   std::string supervisor{};  ///< Who makes the decisions.
   std::uint64_t term = 0;    ///< Increases with each new supervisor.
-  sql_server_id wanted = 0;  ///< The next master, if an operator has chosen it.
-  sql_server_id former = 0;  ///< The master before the switch.
+  member_id wanted = 0;      ///< The next master, if an operator has chosen it.
+  member_id former = 0;      ///< The master before the switch.
   bool is_alone = false;     ///< The master does not wait for slaves.
-  position newest{};         ///< Of the acknowledged transactions that were seen.
+  position newest{};         ///< The acknowledged transactions that were seen.
   bool checks_hosts = false; ///< The default of `sql.check_hosts`.
   bool runs_events = false;  ///< The master has `event_scheduler=ON`.
   std::uint32_t domain = 0;  ///< See `domains.hpp`. 0: it has none of its own.
-  sql_dialect dialect = sql_dialect::mariadb; ///< Of all members.
-  std::string cluster{};                      ///< Of the supervisor. Empty: not known.
+  sql_dialect dialect = sql_dialect::mariadb; ///< All members have it.
+  std::string cluster{};                      ///< The supervisor's cluster, if known.
   bool is_outdated = false; ///< It may be older than the servers: see `outdated.cpp`.
 
   bool operator==(const record&) const = default;
 
-  [[nodiscard]] const member* find(sql_server_id id) const;
-  [[nodiscard]] member* find(sql_server_id id);
+  [[nodiscard]] const member* find(member_id id) const;
+  [[nodiscard]] member* find(member_id id);
+
+  /// Returns the address of a server, or its number if it is no member.
+  [[nodiscard]] std::string name_of(member_id id) const;
 };
+
+// -- conversions to the entry in the catalog, and to rpcs
+
+[[nodiscard]] std::string encode(const record& x);
+
+/// Fails with ec::malformed.
+[[nodiscard]] expected<record> decode_record(std::string_view bytes);
+
+void to_wire(const member& x, v1::GroupMember& out);
+[[nodiscard]] member from_wire(const v1::GroupMember& x);
+
+void to_wire(const process& x, v1::ServerProcess& out);
+[[nodiscard]] process from_wire(const v1::ServerProcess& x);
+
+/// Is added to the number of a job on a MySQL server. A node of a release would give the
+/// server the options of MariaDB, but refuses unknown jobs.
+inline constexpr auto mysql_jobs = std::uint32_t{100};
 
 } // namespace troupe::sql

@@ -1,5 +1,7 @@
 #include "router/sql/supervisor/relay_log.hpp"
 
+#include "actors/base/bytes.hpp"
+
 #include <cstdint>
 #include <utility>
 
@@ -34,10 +36,7 @@ enum class relay_event : std::uint8_t {
 
 /// Reads a number whose first byte is the lowest. 0 beyond the end.
 std::uint64_t number_at(std::string_view x, std::size_t at, std::size_t size) {
-  auto result = std::uint64_t{0};
-  for (auto i = size; i-- > 0 && at + size <= x.size();)
-    result = result << 8 | static_cast<std::uint8_t>(x[at + i]);
-  return result;
+  return at + size <= x.size() ? load_little_endian(x.substr(at, size)) : 0;
 }
 
 bool is_about_log(relay_event x) {
@@ -87,7 +86,7 @@ public:
     return {};
   }
 
-  [[nodiscard]] const std::optional<sql_relay_part>& found() const { return found_; }
+  [[nodiscard]] const std::optional<relay_range>& found() const { return found_; }
 
 private:
   static relay_event type_of(std::string_view event) {
@@ -109,7 +108,7 @@ private:
     if (applied_.covers(gtid_))
       return;
     if (!found_)
-      found_ = sql_relay_part{*from, {}, applied_};
+      found_ = relay_range{*from, {}, applied_};
     found_->end = std::move(at);
     found_->last.add(gtid_);
   }
@@ -123,7 +122,7 @@ private:
   }
 
   const position& applied_;
-  std::optional<sql_relay_part> found_;
+  std::optional<relay_range> found_;
   std::optional<relay_place> begun_at_; // None between transactions.
   position gtid_;
   bool is_alone_ = false; // One statement without a COMMIT.
@@ -131,7 +130,7 @@ private:
 
 } // namespace
 
-expected<std::optional<sql_relay_part>>
+expected<std::optional<relay_range>>
 find_unapplied(const std::vector<relay_file>& files, const position& applied) {
   auto scan = relay_scan{applied};
   for (const auto& x : files)

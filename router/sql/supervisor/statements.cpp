@@ -1,10 +1,13 @@
 #include "router/sql/supervisor/statements.hpp"
 
-#include "router/sql/supervisor/mysql_statements.hpp"
-#include "router/sql/supervisor/statement_parts.hpp"
+#include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
+#include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
+#include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -17,7 +20,8 @@ constexpr auto stop_scheduler
   = "IF @@global.event_scheduler = 'ON' THEN SET GLOBAL event_scheduler = OFF; END IF";
 
 /// Not in the binlog: it is about connections to this server only.
-void admit_slaves(const server_command& x, const order_context& in, sql_script& out) {
+void admit_slaves(
+  const server_command& x, const command_context& in, command_script& out) {
   out.statements.emplace_back("SET SESSION sql_log_bin = 0");
   for (const auto& member : in.group->members) {
     if (member.id == x.to)
@@ -27,7 +31,7 @@ void admit_slaves(const server_command& x, const order_context& in, sql_script& 
     // Creates it if it is missing.
     out.statements.push_back(
       "GRANT REPLICATION SLAVE ON *.* TO " + account + " IDENTIFIED BY "
-      + sql_text(in.password));
+      + quote_text(in.password));
     out.statements.push_back(
       "ALTER USER " + account + " ACCOUNT " + (is_admitted ? "UNLOCK" : "LOCK"));
     if (!is_admitted)
@@ -44,7 +48,8 @@ constexpr auto take_position
     "CONCAT(@@global.gtid_slave_pos, ',', @@global.gtid_binlog_pos), "
     R"('(?<![^,])([0-9]+)-[0-9]+-[0-9]+,(?=(.*,)?\\1-)', '')))";
 
-void follow_master(const server_command& x, const order_context& in, sql_script& out) {
+void follow_master(
+  const server_command& x, const command_context& in, command_script& out) {
   const auto& master = in.group->find(x.master)->address;
   out.statements = {
     "STOP SLAVE",
@@ -54,17 +59,18 @@ void follow_master(const server_command& x, const order_context& in, sql_script&
     std::string{"SET GLOBAL rpl_semi_sync_slave_enabled = "} + (x.flag ? "1" : "0"),
     sync_received(x.flag),
     take_position,
-    "CHANGE MASTER TO MASTER_HOST = " + sql_text(master.host) + ", MASTER_PORT = "
+    "CHANGE MASTER TO MASTER_HOST = " + quote_text(master.host) + ", MASTER_PORT = "
       + std::to_string(master.port) + ", MASTER_USER = " + replication_user(in, x.to)
-      + ", MASTER_PASSWORD = " + sql_text(in.password)
+      + ", MASTER_PASSWORD = " + quote_text(in.password)
       + ", MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1"
       + (in.uses_tls ? ", MASTER_SSL = 1" : ""),
     "START SLAVE"};
   if (x.ends_clients) // After `read_only`, and before commits stop waiting.
-    out.statements.insert(out.statements.begin() + 2, sql_end_clients());
+    out.statements.insert(out.statements.begin() + 2, end_clients_script());
 }
 
-void open_server(const server_command& x, const order_context& in, sql_script& out) {
+void open_server(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   // mariadb-backup writes this position into a copy until the master has a transaction of
   // its own. After a replay or a restart, it can be too old.
@@ -83,7 +89,8 @@ void open_server(const server_command& x, const order_context& in, sql_script& o
 }
 
 /// The events stop after `read_only`, because that can fail and the server stay the master.
-void close_server(const server_command& x, const order_context& in, sql_script& out) {
+void close_server(
+  const server_command& x, const command_context& in, command_script& out) {
   auto& all = out.statements;
   all.push_back(limit_lock_waits(in));
   if (x.ends_clients)
@@ -91,7 +98,7 @@ void close_server(const server_command& x, const order_context& in, sql_script& 
   all.emplace_back("SET GLOBAL read_only = 1");
   all.emplace_back(stop_scheduler);
   if (x.ends_clients)
-    all.push_back(sql_end_clients());
+    all.push_back(end_clients_script());
 }
 
 /// The errors of MariaDB with these numbers stop replication for good.
@@ -99,10 +106,10 @@ void read_obstacle(const sql_row& slave, member_info& out) {
   constexpr auto fatal_master_error = 1236;
   constexpr auto out_of_order = 1950;
   const auto io_error = value_of(slave, "Last_IO_Error");
-  out.failure = replication_failure(slave);
   const auto sql_number = number_of<int>(slave, "Last_SQL_Errno").value_or(0);
   if (!out.receives && number_of<int>(slave, "Last_IO_Errno") == fatal_master_error)
-    out.obstacle = has_one_of(io_error, {"purged", "Could not find GTID state"})
+    out.obstacle = has_substring(io_error, "purged")
+                       || has_substring(io_error, "Could not find GTID state")
                      ? sql::obstacle::purged
                      : sql::obstacle::diverged;
   else if (!out.applies && sql_number == out_of_order)
@@ -111,9 +118,9 @@ void read_obstacle(const sql_row& slave, member_info& out) {
     out.obstacle = sql::obstacle::broken;
 }
 
-sql_script mariadb_script_of(const server_command& x, const order_context& in) {
-  using enum order_kind;
-  auto result = sql_script{};
+command_script mariadb_script_of(const server_command& x, const command_context& in) {
+  using enum command_kind;
+  auto result = command_script{};
   auto& all = result.statements;
   switch (x.what) {
     case check:
@@ -165,7 +172,7 @@ sql_script mariadb_script_of(const server_command& x, const order_context& in) {
         fmt::format(
           "SET GLOBAL gtid_domain_id = {0}, SESSION gtid_domain_id = {0}",
           in.group->domain),
-        sql_end_clients()};
+        end_clients_script()};
       break;
     case conform:
       correct_settings(x, result);
@@ -185,31 +192,20 @@ member_info read_mariadb_info(const sql_row& variables, const sql_row& slave) {
   result.domain = number_of<std::uint32_t>(variables, "domain").value_or(0);
   result.applied = position{value_of(variables, "binlog_position")};
   result.applied.add(position{value_of(variables, "slave_position")});
-  result.received = result.applied;
-  const auto host = value_of(slave, "Master_Host");
-  if (host.empty())
+
+  if (!read_slave_status(slave, "Master", "Slave", result))
     return result;
-  result.master
-    = actors::address{host, number_of<std::uint16_t>(slave, "Master_Port").value_or(0)};
-  const auto io = value_of(slave, "Slave_IO_Running");
-  result.receives = io != "No";
-  result.is_connected = io == "Yes";
   // Without GTIDs, its node replays what it had received before a restart.
   result.applies = value_of(slave, "Slave_SQL_Running") == "Yes"
                    && value_of(slave, "Using_Gtid") != "No";
   result.received.add(position{value_of(slave, "Gtid_IO_Pos")});
-  result.read_up_to = {
-    value_of(slave, "Master_Log_File"),
-    number_of<std::uint64_t>(slave, "Read_Master_Log_Pos").value_or(0)};
-  if (const auto lag = number_of<std::int64_t>(slave, "Seconds_Behind_Master"))
-    result.lag = std::chrono::seconds{*lag};
   read_obstacle(slave, result);
   return result;
 }
 
 } // namespace
 
-std::string sql_text(std::string_view x) {
+std::string quote_text(std::string_view x) {
   auto result = std::string{"'"};
   for (const auto character : x) {
     if (character == '\'' || character == '\\')
@@ -219,7 +215,7 @@ std::string sql_text(std::string_view x) {
   return result + "'";
 }
 
-sql_script script_of(const server_command& x, const order_context& in) {
+command_script script_of(const server_command& x, const command_context& in) {
   return in.group->dialect == sql_dialect::mysql ? mysql_script_of(x, in)
                                                  : mariadb_script_of(x, in);
 }
@@ -229,7 +225,7 @@ queries queries_of(sql_dialect x) {
     return mysql_queries();
   return {
     std::string{session_settings}, mariadb_variables_query(), "SHOW SLAVE STATUS",
-    sql_heartbeat()};
+    heartbeat_script()};
 }
 
 member_info read_info(
@@ -240,6 +236,129 @@ member_info read_info(
   for (const auto& each : result.wrong_settings)
     result.conforms = result.conforms && each.wanted.remedy != sql::remedy::set;
   return result;
+}
+
+// -- common to MariaDB and MySQL
+
+std::string replication_user(const command_context& in, member_id id) {
+  return quote_text(fmt::format("{}_{}", in.user, id));
+}
+
+std::string count_refused(const server_command& x, const command_context& in) {
+  auto refused = std::vector<std::string>{};
+  for (const auto& member : in.group->members)
+    if (member.id != x.to && !x.slaves.contains(member.id))
+      refused.push_back(replication_user(in, member.id));
+  if (refused.empty())
+    return {};
+  return fmt::format(
+    "SELECT COUNT(*) AS count FROM information_schema.processlist WHERE user IN ({})",
+    fmt::join(refused, ", "));
+}
+
+std::string sync_received(bool at_once) {
+  return fmt::format("SET GLOBAL sync_relay_log = {}", at_once ? 1 : 10'000);
+}
+
+std::string take_new_id(const server_command& x, const command_context& in) {
+  return fmt::format(
+    "SET GLOBAL server_id = {}", server_id_of(in.group->domain, x.to, in.group->epoch));
+}
+
+std::string limit_lock_waits(const command_context& in) {
+  using std::chrono::seconds;
+  const auto timeout
+    = std::clamp(std::chrono::ceil<seconds>(in.timeout), seconds{1}, seconds{3});
+  return fmt::format(
+    "SET SESSION lock_wait_timeout = {0}, innodb_lock_wait_timeout = {0}",
+    timeout.count());
+}
+
+// Source: COM_BINLOG_DUMP, which is `[0x12][u32 offset][u16 flags][u32 server_id][file]`,
+// little-endian. The flag 1 ends it at the binlog's end.
+std::string binlog_request(const binlog_place& place) {
+  const auto offset = std::min<std::uint64_t>(place.offset, 0xffff'ffffU);
+  auto result = std::string{"\x12"};
+  append_little_endian(result, offset, 4);
+  return result + std::string{1, 0, 0, 0, 0, 0} + place.file;
+}
+
+void correct_settings(const server_command& x, command_script& out) {
+  auto values = global_values{};
+  for (const auto& each : x.wrong_settings)
+    if (each.wanted.remedy == sql::remedy::set)
+      values.emplace(each.wanted.name, each.wanted.value);
+  for (auto& each : set_globals(values))
+    out.statements.push_back(std::move(each));
+}
+
+// A server computes all status variables for each table that a query names, so there is one.
+// It is a subquery, because beside an aggregate MariaDB returns 0 for each boolean variable.
+std::string common_columns(sql_dialect x) {
+  const auto is_mysql = x == sql_dialect::mysql;
+  return fmt::format(
+    "@@global.read_only AS read_only, @@global.server_id AS id, "
+    "@@global.rpl_semi_sync_{0}_enabled AS waits, @@global.rpl_semi_sync_{1}_enabled AS confirms, "
+    "@@global.event_scheduler AS runs_events, "
+    "(SELECT COUNT(*) FROM information_schema.innodb_trx) AS transactions, "
+    "counts.*{4}, {5} FROM (SELECT "
+    "{2}wait_sessions'{3} AS waiting_commits, {2}yes_tx'{3} AS confirmed_commits, "
+    "{2}no_tx'{3} AS unconfirmed_commits, {2}clients'{3} AS confirming_slaves, "
+    "{2}status'{3} AS waits_now FROM {6}_schema.global_status "
+    "WHERE variable_name LIKE 'Rpl_semi_sync_{0}%') AS counts",
+    is_mysql ? "source" : "master", is_mysql ? "replica" : "slave",
+    "MAX(IF(variable_name LIKE '%", ", variable_value, NULL))", global_columns(x),
+    precondition_columns(x), is_mysql ? "performance" : "information");
+}
+
+member_info read_common_info(const sql_row& variables) {
+  const auto is_true = [&variables](std::string_view column) {
+    const auto text = value_of(variables, column);
+    return text == "1" || text == "ON";
+  };
+  const auto count = [&variables](std::string_view column) {
+    return number_of<std::uint64_t>(variables, column).value_or(0);
+  };
+  auto result = member_info{};
+  result.is_read_only = is_true("read_only");
+  result.waits_for_slaves = is_true("waits");
+  result.confirms = is_true("confirms");
+  result.transactions = count("transactions");
+  result.waiting_commits = count("waiting_commits");
+  result.confirmed_commits = count("confirmed_commits");
+  result.runs_events = is_true("runs_events");
+  result.conforms = value_of(variables, "conforms") != "0";
+  result.server_id = number_of<std::uint32_t>(variables, "id").value_or(0);
+  result.confirming_slaves = count("confirming_slaves");
+  result.unconfirmed_commits = count("unconfirmed_commits");
+  result.has_given_up
+    = result.waits_for_slaves && value_of(variables, "waits_now") == "OFF";
+  result.globals = read_globals(variables);
+  return result;
+}
+
+bool read_slave_status(
+  const sql_row& row, const std::string& master, const std::string& slave,
+  member_info& out) {
+  constexpr auto failure_bytes_max = std::size_t{300};
+  out.received = out.applied;
+  const auto host = value_of(row, master + "_Host");
+  if (host.empty())
+    return false;
+  out.master
+    = actors::address{host, number_of<std::uint16_t>(row, master + "_Port").value_or(0)};
+  const auto io = value_of(row, slave + "_IO_Running");
+  out.receives = io != "No";
+  out.is_connected = io == "Yes";
+  out.read_up_to = {
+    value_of(row, master + "_Log_File"),
+    number_of<std::uint64_t>(row, "Read_" + master + "_Log_Pos").value_or(0)};
+  if (const auto lag = number_of<std::int64_t>(row, "Seconds_Behind_" + master))
+    out.lag = std::chrono::seconds{*lag};
+  const auto text = value_of(row, "Last_SQL_Error");
+  out.failure
+    = (text.empty() ? value_of(row, "Last_IO_Error") : text).substr(0, failure_bytes_max);
+  return true;
 }
 
 } // namespace troupe::sql

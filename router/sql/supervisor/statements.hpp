@@ -1,33 +1,34 @@
-/// The SQL behind a supervisor's orders, and what servers answer.
+/// The SQL behind a supervisor's commands, and what servers answer.
 /// `statements.cpp` has that of MariaDB 10.11, and `mysql_statements.cpp` that of MySQL.
 #pragma once
 
 #include "router/sql/protocol/table.hpp"
-#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/server_command.hpp"
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace troupe::sql {
 
-/// The lock that a supervisor's connection has on a server. Only its owner sends orders.
+/// The lock that a supervisor's connection has on a server. Only its owner sends commands.
 /// A server releases it when the connection has ended, and with it its last statement.
 inline constexpr auto control_lock = std::string_view{"troupe.control"};
 
-/// What the statements need besides the order.
-struct order_context {
+/// What the statements need besides the command.
+struct command_context {
   const record* group = nullptr;
   std::string user;      ///< Accounts for replication are called `<user>_<server_id>`.
-  std::string password;  ///< Of all these accounts.
+  std::string password;  ///< All these accounts have it.
   duration timeout{};    ///< For locks of the server.
   bool uses_tls = false; ///< For replication.
 };
 
 /// Stands before a statement whose failure does not end its script. KILL needs none.
-inline constexpr auto sql_may_fail = std::string_view{"/* may fail */ "};
+inline constexpr auto may_fail_mark = std::string_view{"/* may fail */ "};
 
-struct sql_script {
+struct command_script {
   /// MySQL has no loops outside of stored programs. So the rows of a SELECT are further
   /// statements, in the column `statement`. They are executed next, and may fail.
   std::vector<std::string> statements{};
@@ -40,13 +41,14 @@ struct sql_script {
 };
 
 /// @pre `x` is no `check`.
-[[nodiscard]] sql_script script_of(const server_command& x, const order_context& in);
+[[nodiscard]] command_script
+script_of(const server_command& x, const command_context& in);
 
-/// What a supervisor sends besides orders.
+/// What a supervisor sends besides commands.
 struct queries {
   std::string settings;  ///< Makes a session independent of the global settings.
-  std::string variables; ///< Of a check. Its first row goes to `read_info`.
-  std::string slave;     ///< The same.
+  std::string variables; ///< A check's first row goes to `read_info`.
+  std::string slave;     ///< The second query of a check.
   std::string heartbeat; ///< Commits a write that is replicated.
 };
 
@@ -59,6 +61,73 @@ struct queries {
   const sql_row& binlog = {});
 
 /// Quotes a text.
-[[nodiscard]] std::string sql_text(std::string_view x);
+[[nodiscard]] std::string quote_text(std::string_view x);
+
+// -- what the statements for MariaDB and for MySQL have in common
+
+/// The `server_id` of a slave while its node replays its relay log. A slave skips
+/// transactions with its own `server_id`, and may need some of them back.
+inline constexpr auto replay_id = std::uint32_t{4'294'967'295};
+
+/// The quoted user with which the server `id` replicates.
+[[nodiscard]] std::string replication_user(const command_context& in, member_id id);
+
+/// The query for `command_script::until_zero`: the connections of slaves that `x` does not admit.
+/// Empty if it admits all.
+[[nodiscard]] std::string
+count_refused(const server_command& x, const command_context& in);
+
+/// Only a slave that confirms writes has to have them on its disk at once. Others could not
+/// catch up with a busy master.
+[[nodiscard]] std::string sync_received(bool at_once);
+
+/// A server ignores transactions that have its own server_id. A former master may have lost
+/// some of its own, which it now gets back. So it has a new one whenever it follows.
+/// A master gets one too, because it shows the epoch.
+[[nodiscard]] std::string take_new_id(const server_command& x, const command_context& in);
+
+/// Limits the session's waits for locks.
+[[nodiscard]] std::string limit_lock_waits(const command_context& in);
+
+/// A semi-synchronous slave that asks for the binlog from a place on confirms all before
+/// that place. Returns the payload of this command.
+[[nodiscard]] std::string binlog_request(const binlog_place& place);
+
+/// Adds the statements that correct `x.wrong_settings`.
+void correct_settings(const server_command& x, command_script& out);
+
+/// The columns that the queries of variables have for both servers, and their `FROM`.
+[[nodiscard]] std::string common_columns(sql_dialect x);
+[[nodiscard]] member_info read_common_info(const sql_row& variables);
+
+/// Reads the columns of SHOW SLAVE STATUS that differ only in the words for `master` and `slave`.
+/// Returns false if the server follows nobody.
+[[nodiscard]] bool read_slave_status(
+  const sql_row& row, const std::string& master, const std::string& slave,
+  member_info& out);
+
+// -- MySQL 8.0.26 to 8.4
+
+[[nodiscard]] command_script
+mysql_script_of(const server_command& x, const command_context& in);
+[[nodiscard]] queries mysql_queries();
+[[nodiscard]] member_info
+read_mysql_info(const sql_row& variables, const sql_row& replica);
+
+/// `SET PERSIST` overrides all files of options. The rows of this query are the statements
+/// that undo it for those options on which supervision depends.
+[[nodiscard]] std::string mysql_persisted_query();
+
+/// Lists up to 10 tables whose rows CLONE would leave out, in one value.
+inline constexpr auto mysql_uncopyable_query = std::string_view{
+  "SELECT IFNULL(GROUP_CONCAT(name), '') FROM (SELECT CONCAT(table_schema, '.', table_name) "
+  "AS name FROM information_schema.tables WHERE engine IN ('MyISAM', 'ARCHIVE', 'CSV') "
+  "AND table_schema <> 'mysql' LIMIT 10) AS found"};
+
+/// Why a server with these tables cannot be copied, and the remedy.
+[[nodiscard]] std::string text_for_uncopyable(std::string_view tables);
+
+/// Follows `ALTER USER account`. The server's rules must not refuse or expire the password.
+[[nodiscard]] std::string mysql_identified_by(std::string_view password);
 
 } // namespace troupe::sql

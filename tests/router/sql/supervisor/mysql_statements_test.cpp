@@ -1,9 +1,9 @@
 #include "router/sql/protocol/record.pb.h"
 #include "router/sql/protocol/roles_wire.hpp"
-#include "router/sql/supervisor/mysql_statements.hpp"
 #include "router/sql/supervisor/newcomers.hpp"
 #include "router/sql/supervisor/options_file.hpp"
-#include "router/sql/supervisor/record_wire.hpp"
+#include "router/sql/supervisor/record.hpp"
+#include "router/sql/supervisor/statements.hpp"
 #include "tests/router/grpc/entities/notes_proto.hpp"
 
 #include <algorithm>
@@ -59,7 +59,8 @@ struct recorded_check {
   sql_row replica;
 };
 
-TEST_CASE("mysql facts: the recorded answers are those to the present query") {
+TEST_CASE(
+  "mysql replication status: the recorded answers are those to the present query") {
   const auto query = queries_of(sql_dialect::mysql).variables + ",";
   const auto row = recorded_check{"fresh"}.variables;
   for (const auto& column : row)
@@ -67,7 +68,7 @@ TEST_CASE("mysql facts: the recorded answers are those to the present query") {
   CHECK(recorded_check{"fresh"}.info().globals.contains("transaction_isolation"));
 }
 
-TEST_CASE("mysql facts: a server starts closed, and follows nobody") {
+TEST_CASE("mysql replication status: a server starts closed, and follows nobody") {
   const auto info = recorded_check{"fresh"}.info();
   CHECK(info.is_read_only);
   CHECK(info.conforms);
@@ -76,7 +77,7 @@ TEST_CASE("mysql facts: a server starts closed, and follows nobody") {
   CHECK(info.received.empty());
 }
 
-TEST_CASE("mysql facts: a slave says where it is") {
+TEST_CASE("mysql replication status: a slave says where it is") {
   const auto info = recorded_check{"slave"}.info();
   CHECK(info.master == actors::address{"127.0.0.1", 31971});
   CHECK((info.receives && info.is_connected && info.applies && info.confirms));
@@ -89,7 +90,7 @@ TEST_CASE("mysql facts: a slave says where it is") {
   CHECK_FALSE(recorded_check{"half_open"}.info().conforms);
 }
 
-TEST_CASE("mysql facts: a master has the commits that wait for a slave") {
+TEST_CASE("mysql replication status: a master has the commits that wait for a slave") {
   const auto check = recorded_check{"waiting"};
   CHECK(check.variables.at("executed").ends_with(":1-11"));
   CHECK(to_string(check.info().applied).ends_with(":1-12"));
@@ -97,13 +98,13 @@ TEST_CASE("mysql facts: a master has the commits that wait for a slave") {
   CHECK(check.info().confirmed_commits == 11);
 }
 
-TEST_CASE("mysql facts: a slave does not have what it is applying") {
+TEST_CASE("mysql replication status: a slave does not have what it is applying") {
   auto check = recorded_check{"slave"};
   check.variables["owned"] = recorded_check{"waiting"}.variables.at("owned");
   CHECK(to_string(check.info().applied).ends_with(":1-11"));
 }
 
-TEST_CASE("mysql facts: the obstacles of a slave differ") {
+TEST_CASE("mysql replication status: the obstacles of a slave differ") {
   CHECK(recorded_check{"purged"}.info().obstacle == sql::obstacle::purged);
   CHECK(recorded_check{"ahead"}.info().obstacle == sql::obstacle::diverged);
   const auto broken = recorded_check{"broken"}.info();
@@ -112,7 +113,8 @@ TEST_CASE("mysql facts: the obstacles of a slave differ") {
   CHECK_FALSE(recorded_check{"waiting"}.info().applied.covers(broken.applied));
 }
 
-TEST_CASE("mysql facts: a crash within a transaction leaves the complete ones") {
+TEST_CASE(
+  "mysql replication status: a crash within a transaction leaves the complete ones") {
   const auto before = recorded_check{"restarted"}.info();
   const auto after = recorded_check{"interrupted"}.info();
   CHECK_FALSE(before.applied.covers(before.received));
@@ -121,13 +123,13 @@ TEST_CASE("mysql facts: a crash within a transaction leaves the complete ones") 
   CHECK(after.obstacle == sql::obstacle::none);
 }
 
-TEST_CASE("mysql facts: a slave that replays its relay log is not ready") {
+TEST_CASE("mysql replication status: a slave that replays its relay log is not ready") {
   auto check = recorded_check{"slave"};
   check.variables["id"] = recorded_check{"interrupted"}.variables.at("id");
   CHECK_FALSE(check.info().applies);
 }
 
-// -- orders
+// -- commands
 
 sql::record mysql_group() {
   auto result = sql::record{.epoch = 3, .master = 1, .runs_events = true, .domain = 1002};
@@ -143,13 +145,14 @@ sql::record mysql_group() {
   return result;
 }
 
-sql_script mysql_script(const server_command& x, const std::string& password = "it's") {
+command_script
+mysql_script(const server_command& x, const std::string& password = "it's") {
   const auto group = mysql_group();
   return script_of(x, {&group, "troupe", password, 3s});
 }
 
-/// Checks that the statements have these parts, in this order.
-void check_order(const sql_script& x, const std::vector<std::string>& parts) {
+/// Checks that the statements have these parts, in this command.
+void check_order(const command_script& x, const std::vector<std::string>& parts) {
   auto at = x.statements.begin();
   for (const auto& part : parts) {
     at = std::find_if(at, x.statements.end(), [&part](const std::string& each) {
@@ -160,9 +163,10 @@ void check_order(const sql_script& x, const std::vector<std::string>& parts) {
   }
 }
 
-TEST_CASE("mysql orders: a new master waits for slaves before anybody can write") {
+TEST_CASE(
+  "mysql server commands: a new master waits for slaves before anybody can write") {
   const auto all
-    = mysql_script({.to = 2, .what = order_kind::open, .slaves = {3}, .flag = true});
+    = mysql_script({.to = 2, .what = command_kind::open, .slaves = {3}, .flag = true});
   check_order(
     all,
     {"RESET REPLICA ALL", "rpl_semi_sync_source_enabled = 1", "super_read_only = 0",
@@ -171,31 +175,33 @@ TEST_CASE("mysql orders: a new master waits for slaves before anybody can write"
   CHECK(all.until_zero.ends_with("('troupe_1')"));
 }
 
-TEST_CASE("mysql orders: clients are gone before their commits stop waiting") {
+TEST_CASE("mysql server commands: clients are gone before their commits stop waiting") {
   check_order(
     mysql_script(
-      {.to = 1, .what = order_kind::follow, .master = 2, .ends_clients = true}),
+      {.to = 1, .what = command_kind::follow, .master = 2, .ends_clients = true}),
     {"GLOBAL read_only = 1", "'KILL '", "rpl_semi_sync_source_enabled = 0",
      "super_read_only = 1", "server_id = 20003001", "rpl_semi_sync_replica_enabled = 0",
      R"(SOURCE_PASSWORD = 'it\'s')", "START REPLICA"});
   check_order(
-    mysql_script({.to = 1, .what = order_kind::close, .ends_clients = true}),
+    mysql_script({.to = 1, .what = command_kind::close, .ends_clients = true}),
     {"lock_wait_timeout = 3", "super_read_only = 1", "event_scheduler = OFF", "'KILL '"});
 }
 
-TEST_CASE("mysql orders: a long password ends before the character that does not fit") {
+TEST_CASE(
+  "mysql server commands: a long password ends before the character that does not fit") {
   const auto start = std::string(31, 'x');
   check_order(
-    mysql_script({.to = 1, .what = order_kind::follow, .master = 2}, start + "ö"),
+    mysql_script({.to = 1, .what = command_kind::follow, .master = 2}, start + "ö"),
     {"SOURCE_PASSWORD = '" + start + "',"});
   check_order(
-    mysql_script({.to = 2, .what = order_kind::admit}, start + "ö"),
+    mysql_script({.to = 2, .what = command_kind::admit}, start + "ö"),
     {"BY '" + start + "' "});
 }
 
-TEST_CASE("mysql orders: only a slave is closed when its settings are corrected") {
-  const auto last = [](sql_server_id id) {
-    return mysql_script({.to = id, .what = order_kind::conform}).statements.back();
+TEST_CASE(
+  "mysql server commands: only a slave is closed when its settings are corrected") {
+  const auto last = [](member_id id) {
+    return mysql_script({.to = id, .what = command_kind::conform}).statements.back();
   };
   CHECK(last(1) == mysql_persisted_query());
   CHECK(last(2) == "SET GLOBAL super_read_only = 1");
@@ -211,7 +217,7 @@ TEST_CASE("mysql record: it has a state that releases refuse") {
   auto stored = sql::v1::GroupRecord{};
   REQUIRE(stored.ParseFromString(bytes));
   CHECK(stored.state() > sql::v1::GroupRecord::LOST);
-  const auto read = decode_sql_record(bytes);
+  const auto read = decode_record(bytes);
   REQUIRE(read);
   CHECK(*read == group);
 }
@@ -228,7 +234,7 @@ TEST_CASE("mysql record: ports do not read from a former master before it is che
 TEST_CASE("mysql newcomers: the first server says the dialect") {
   const auto group = mysql_group();
   auto all
-    = std::vector<sql_newcomer>{{"a", group.members[0]}, {"b", group.members[1], "own"}};
+    = std::vector<new_server>{{"a", group.members[0]}, {"b", group.members[1], "own"}};
   all[1].member.process.dialect = sql_dialect::mariadb;
   CHECK(sentence_of(check_newcomers(all, {}))
           .starts_with("10.0.0.2:3306 is MariaDB, but the group has MySQL servers"));

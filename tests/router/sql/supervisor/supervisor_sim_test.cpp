@@ -99,6 +99,19 @@ TEST_CASE_FIXTURE(
   check(world);
 }
 
+TEST_CASE("sql supervisor: a master is replaced while a commit waits for its disk") {
+  auto world = group_world{1, 3, sql_dialect::mariadb};
+  world.run(15s);
+  world.server(1).awaits_disk = true;
+  world.run(4s); // The slaves seem to receive nothing before the disk is measured.
+  world.server(1).disk_free_bytes = 0;
+  world.run(30s);
+  CHECK(world.record().what == state::serving);
+  CHECK(world.record().master != 1);
+  world.check_writes();
+  check(world);
+}
+
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: a removed slave follows nobody") {
   for (const auto id : {2U, 3U}) {
     CHECK_FALSE(
@@ -129,7 +142,7 @@ TEST_CASE("sql supervisor: a first server that answers early opens after its res
   for (auto seed = 1U; seed <= 10; ++seed) {
     auto world = group_world{seed, 1, dialect};
     auto first = world.record();
-    first.members.front().task = sql_task::install;
+    first.members.front().task = member_task::install;
     first.is_alone = true;
     world.set_back(first, false);
     world.run(10s);
@@ -238,7 +251,7 @@ TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
       CHECK_FALSE(world.ask({}, 20s).failure);
       CHECK(world.record().master != former);
       world.run(10s);
-      CHECK(world.record().find(former)->task == sql_task::none);
+      CHECK(world.record().find(former)->task == member_task::none);
     }
     world.check_writes();
     check(world);
@@ -338,7 +351,7 @@ TEST_CASE_FIXTURE(
   world.run(2s);
   CHECK(
     world.server(2).globals
-    == sql_globals{{"sql_mode", "ANSI"}, {"time_zone", "+08:00"}});
+    == global_values{{"sql_mode", "ANSI"}, {"time_zone", "+08:00"}});
   CHECK(world.server(3).globals == world.server(1).globals);
 }
 

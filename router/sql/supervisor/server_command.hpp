@@ -1,4 +1,5 @@
-/// What a supervisor learns from the servers of its group, and what it tells them.
+/// What the supervisor of a SQL replication group exchanges with its members: the replication
+/// status of a server, commands that it gets as SQL, and jobs for the node on its machine.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -33,21 +34,22 @@ struct member_info {
   bool is_read_only = true;
   bool waits_for_slaves = false; ///< A commit waits until a slave has confirmed it.
   bool confirms = false;         ///< As a slave, it confirms what it has received.
-  std::optional<actors::address> master{}; ///< That it follows or has followed.
-  bool receives = false;                   ///< From its master, or tries to.
-  bool is_connected = false;               ///< To its master.
-  bool applies = false;                    ///< What it has received.
-  position applied{};                      ///< With the commits that wait for a slave.
-  position received{};                     ///< Includes what it has applied.
-  std::uint64_t transactions = 0;          ///< Of clients, in progress.
+  std::optional<actors::address>
+    master{};                     ///< The server that it follows or has followed.
+  bool receives = false;          ///< Its I/O thread runs.
+  bool is_connected = false;      ///< That thread reaches the master.
+  bool applies = false;           ///< Its SQL thread runs.
+  position applied{};             ///< With the commits that wait for a slave.
+  position received{};            ///< Includes what it has applied.
+  std::uint64_t transactions = 0; ///< Counts the open ones of clients.
   std::optional<duration> lag{};
   sql::obstacle obstacle = sql::obstacle::none;
   std::string failure{};             ///< The server's own words about the obstacle.
   binlog_place read_up_to{};         ///< The end of what it has received from its master.
-  std::uint64_t waiting_commits = 0; ///< For a slave's confirmation.
+  std::uint64_t waiting_commits = 0; ///< They wait for a slave's confirmation.
   std::uint64_t confirmed_commits = 0; ///< Increases when such a wait ends.
   bool runs_events = false;
-  sql_globals globals{};
+  global_values globals{};
   std::uint32_t domain = 0; ///< `gtid_domain_id`
   bool conforms = true;     ///< It has the settings that `conform` makes.
   sql_wrong_settings wrong_settings{};
@@ -57,15 +59,15 @@ struct member_info {
   bool has_given_up = false; ///< In spite of `waits_for_slaves`, as after a time-out.
 };
 
-enum class order_kind : std::uint8_t {
-  check, ///< Tell the facts.
+enum class command_kind : std::uint8_t {
+  check, ///< Tell the state.
   seal,  ///< Receive nothing more, but apply what has been received.
   open,  ///< Become the master: follow nobody, wait for slaves, accept writes.
   close, ///< Accept no writes, and run no events.
   admit, ///< Let only these slaves connect.
   follow,
   confirm,         ///< As a slave, confirm what is received from now on.
-  wait_for_slaves, ///< With each commit.
+  wait_for_slaves, ///< Wait for a slave with each commit.
   go_alone,        ///< Wait for no slaves.
   dismiss,         ///< Follow nobody any more.
   /// Take it as confirmed that a slave has the binlog up to a place. It ends the connection.
@@ -77,27 +79,27 @@ enum class order_kind : std::uint8_t {
   conform, ///< Undo changes of settings on which supervision and moves depend.
 };
 
-[[nodiscard]] std::string_view to_string(order_kind x);
+[[nodiscard]] std::string_view to_string(command_kind x);
 
 /// Sent to a server through the connection that the supervisor has to it.
 struct server_command {
-  sql_server_id to = 0;
-  order_kind what = order_kind::check;
-  server_ids slaves{};      ///< For `open` and `admit`.
-  sql_server_id master = 0; ///< For `follow`.
-  bool flag = false; ///< `follow`: confirm what is received. `open`: wait for slaves.
+  member_id to = 0;
+  command_kind what = command_kind::check;
+  server_ids slaves{};  ///< For `open` and `admit`.
+  member_id master = 0; ///< For `follow`.
+  bool flag = false;    ///< `follow`: confirm what is received. `open`: wait for slaves.
   /// For `close` and `follow`: it was the master, so end the connections of its clients.
   /// `read_only` does not stop administrators, and `follow` answers commits that wait.
   bool ends_clients = false;
   binlog_place up_to{};                ///< For `acknowledge`.
-  sql_globals globals{};               ///< For `adopt`.
+  global_values globals{};             ///< For `adopt`.
   sql_wrong_settings wrong_settings{}; ///< `open` and `conform` correct what they can.
   bool operator==(const server_command&) const = default;
 };
 
-enum class sql_job_kind : std::uint8_t {
+enum class server_job_kind : std::uint8_t {
   install, ///< Write its settings, restart it, and create the accounts.
-  start,   ///< If it has crashed.
+  start,   ///< Start it if it has crashed.
   restart, ///< End it at once. It is read-only. MariaDB drops what is unconfirmed.
   replay,  ///< Apply what it had received before it was restarted.
   copy,    ///< Replace its data by those of another server.
@@ -107,13 +109,13 @@ enum class sql_job_kind : std::uint8_t {
   keep_log, ///< A restart keeps all writes.
 };
 
-[[nodiscard]] std::string_view to_string(sql_job_kind x);
+[[nodiscard]] std::string_view to_string(server_job_kind x);
 
 /// Done by the node on the server's machine.
 struct job {
-  sql_server_id to = 0;
-  sql_job_kind what = sql_job_kind::start;
-  sql_server_id from = 0; ///< For `copy`.
+  member_id to = 0;
+  server_job_kind what = server_job_kind::start;
+  member_id from = 0; ///< For `copy`.
   bool operator==(const job&) const = default;
 };
 
