@@ -2,7 +2,10 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
+#include "apps/base/admin_client.hpp"
 
+#include <functional>
+#include <string_view>
 #include <vector>
 
 namespace troupe::apps {
@@ -15,5 +18,35 @@ namespace troupe::apps {
 
 /// The services of the app. Requires a `service_maker` in the locator.
 [[nodiscard]] parts::part services_part();
+
+/// An action of a part's command that the shell runs itself, because it reads a large local file.
+struct local_action {
+  /// `ask` turns the arguments into an rpc, and `view` computes the result from its reply.
+  template <class Query>
+  local_action(
+    std::string_view name, bool (*selects)(const parts::invocation&),
+    expected<Query> (*ask)(const parts::invocation&),
+    expected<parts::shown> (*view)(
+      const parts::invocation&, const typename Query::Reply&))
+      : command{name}, matches{selects} {
+    check = [ask](const parts::invocation& x) {
+      const auto query = ask(x);
+      return query ? error{} : query.error();
+    };
+    run = [ask, view](const parts::invocation& x, admin_client& node, duration deadline) {
+      const auto reply = node.ask(*ask(x), deadline);
+      return reply ? view(x, *reply) : reply.error();
+    };
+  }
+
+  std::string_view command;
+  bool (*matches)(const parts::invocation&);
+  std::function<error(const parts::invocation&)> check;
+  /// @pre `check` has accepted the arguments.
+  std::function<expected<parts::shown>(const parts::invocation&, admin_client&, duration)>
+    run;
+};
+
+[[nodiscard]] std::vector<local_action> local_actions();
 
 } // namespace troupe::apps

@@ -11,7 +11,6 @@
 #include "apps/shell/text_table.hpp"
 #include "apps/shell/user_name.hpp"
 #include "cluster/membership/admin.pb.h"
-#include "router/sql/advice/commands.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -126,8 +125,9 @@ exit_status interpreter::run(const typed_command& x) {
   }
   if (x.what.name() == "help")
     return print(help(where_->commands(), x.given));
-  if (x.what.name() == "sql" && sql::is_sql_log_check(x.given))
-    return check_log(x.given);
+  for (const auto& action : local_actions())
+    if (x.what.name() == action.command && action.matches(x.given))
+      return run_locally(action, x.given);
   if (!is_inject_command(x.what.name()))
     return run_on_node(x);
   if (const auto failure = check_inject(x.what.name(), x.given))
@@ -141,20 +141,13 @@ exit_status interpreter::run(const typed_command& x) {
   return result ? print(*result) : report(result.error(), exit_status::failed);
 }
 
-exit_status interpreter::check_log(const parts::invocation& x) {
-  for (auto i = std::size_t{2}; i < x.arguments.size();
-       ++i) // The file's name is not sent.
-    if (
-      const auto other
-      = find_other_encoding(x.arguments[i] + x.value_of("--key"), "the command"))
-      return report(fail(ec::invalid_argument, other->sentence), exit_status::misuse);
-  const auto question = sql::log_query(x);
-  if (!question)
-    return report(question.error(), exit_status::misuse);
+exit_status
+interpreter::run_locally(const local_action& action, const parts::invocation& x) {
+  if (const auto failure = action.check(x))
+    return report(failure, exit_status::misuse);
   if (const auto failure = where_->reach())
     return report(failure, exit_status::unconnected);
-  const auto basis = where_->client().ask(*question, where_->deadline());
-  const auto result = basis ? sql::check_sql_log(x, *basis) : basis.error();
+  const auto result = action.run(x, where_->client(), where_->deadline());
   return result ? print(*result) : report(result.error(), exit_status::failed);
 }
 

@@ -2,6 +2,7 @@
 /// sentence".
 #pragma once
 
+#include "apps/node/parts.hpp"
 #include "apps/shell/command.hpp"
 #include "apps/shell/place.hpp"
 
@@ -46,7 +47,7 @@ public:
   exit_status report(const error& why, exit_status status);
 
 private:
-  exit_status check_log(const parts::invocation& x);
+  exit_status run_locally(const local_action& action, const parts::invocation& x);
   exit_status run_on_node(const typed_command& x);
   [[nodiscard]] expected<parts::v1::RunCommand::Reply> ask(const typed_command& x);
   [[nodiscard]] error check_meant(
