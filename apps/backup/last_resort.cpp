@@ -2,7 +2,9 @@
 //
 // It opens the replicas as a node does at its start. That repairs and removes files, so it works on
 // a copy of each directory.
+#include "actors/base/containers.hpp"
 #include "actors/base/iso_time.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/backup/files.hpp"
@@ -354,8 +356,8 @@ private:
     const auto at = storage::check_copy(path);
     if (!at)
       return at.error();
-    const auto known = best_.find(shard);
-    if (*at <= (known != best_.end() ? known->second.at : storage::position{}))
+    const auto* known = find_or_null(best_, shard);
+    if (*at <= (known != nullptr ? known->at : storage::position{}))
       return {};
     const auto target = shard_path(order_->directory, shard);
     if (auto why = remove_tree(target))

@@ -3,6 +3,7 @@
 // The copies of a cut exist only at the masters. If one is lost, the backup makes another cut, and
 // keeps the files that it has already.
 #include "actors/base/iso_time.hpp"
+#include "actors/base/text.hpp"
 #include "apps/backup/orders.hpp"
 #include "apps/backup/repositories.hpp"
 #include "apps/backup/shard_copies.hpp"

@@ -1,5 +1,6 @@
 #include "apps/backup/manifest.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/base/text_gate.hpp"
 #include "actors/parts/readable.hpp"
 
@@ -68,8 +69,7 @@ listed_file read_listed_file(field_reader& in, const json& x) {
   auto result
     = listed_file{in.text(x, "name"), in.number(x, "bytes"), in.text(x, "sha256")};
   if (
-    result.name.empty() || result.name.starts_with('.')
-    || result.name.find('/') != std::string::npos
+    result.name.empty() || result.name.starts_with('.') || has_substring(result.name, "/")
     || result.name != parts::printable(result.name))
     in.refuse("name");
   return result;
@@ -179,10 +179,7 @@ std::string shard_path(const std::string& directory, shard_id shard) {
 }
 
 std::string slots_text(const std::vector<storage::slot_range>& x) {
-  auto result = std::string{};
-  for (const auto& range : x)
-    result += fmt::format("{}{}", result.empty() ? "" : ", ", to_string(range));
-  return result;
+  return join(x, ", ", [](const auto& range) { return to_string(range); });
 }
 
 std::string description_of(const manifest& x) {

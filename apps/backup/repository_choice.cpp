@@ -1,4 +1,5 @@
 // Finds the repository and the backup that the user means.
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/progress.hpp"
 #include "apps/backup/repositories.hpp"

@@ -1,5 +1,6 @@
 // Lists, verifies and downloads the backups of a repository.
 #include "actors/base/iso_time.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/files.hpp"
 #include "apps/backup/repositories.hpp"

@@ -1,5 +1,6 @@
 // Ends a backup of the command line: in its directory, or in a repository.
 #include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/files.hpp"
 #include "apps/backup/repositories.hpp"

@@ -5,6 +5,7 @@
 // (router/backups/slot_restore.hpp). Then it waits until the calls from before it have ended, and
 // lets a node restore the catalog (router/backups/entry_restore.hpp) and open the shards.
 #include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/files.hpp"
 #include "apps/backup/orders.hpp"

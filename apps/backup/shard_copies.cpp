@@ -1,5 +1,6 @@
 #include "apps/backup/shard_copies.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/backup/files.hpp"
 #include "router/backups/backups.pb.h"
@@ -54,7 +55,7 @@ bool is_passing(const error& why) {
   constexpr auto passing
     = std::array{ec::wrong_state, ec::busy,     ec::deadline_exceeded, ec::link_lost,
                  ec::unreachable, ec::stopping, ec::stale_incarnation};
-  return why && std::ranges::find(passing, code_of(why)) != passing.end();
+  return why && has_element(passing, code_of(why));
 }
 
 error keep_trying(duration timeout, const std::function<error()>& attempt) {
@@ -278,7 +279,7 @@ void shard_copies::give_back() {
   auto silent = std::vector<std::string>{};
   for (const auto& x : std::exchange(made_, {}))
     if (
-      fetched_[x.shard] != x.number && std::ranges::find(silent, x.node) == silent.end()
+      fetched_[x.shard] != x.number && !has_element(silent, x.node)
       && !ask<storage::copy_gone>(x, storage::copy_done{}))
       silent.push_back(x.node);
 }

@@ -1,7 +1,9 @@
 #include "apps/inject/fault_kind.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -107,15 +109,13 @@ std::string_view to_string(fault_kind x) { return describe(x).name; }
 expected<fault_kind>
 find_fault(std::string_view name, std::span<const fault_kind> supported) {
   auto known = std::vector<std::string>{};
-  auto list = std::string{};
   for (const auto kind : supported) {
     if (to_string(kind) == name)
       return kind;
     known.emplace_back(to_string(kind));
-    list += (list.empty() ? "" : ", ") + known.back();
   }
   for (const auto& [former, kind] : former_names)
-    if (former == name && std::ranges::find(supported, kind) != supported.end())
+    if (former == name && has_element(supported, kind))
       return kind;
   const auto elsewhere
     = std::ranges::find(faults, name, &fault_description::name) != faults.end();
@@ -123,7 +123,7 @@ find_fault(std::string_view name, std::span<const fault_kind> supported) {
     ec::invalid_argument,
     (elsewhere ? "the fault '" + std::string{name} + "' is not supported here."
                : "there is no fault '" + std::string{name} + "'" + guess_for(name, known))
-      + " Known: " + list);
+      + " Known: " + join(known, ", "));
 }
 
 } // namespace troupe::apps

@@ -1,5 +1,7 @@
 #include "apps/inject/fault_table.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -39,7 +41,7 @@ link_weather fault_table::over(const node_name& peer) const {
   auto result = link_weather{};
   for (const auto& x : faults_) {
     const auto& peers = x.what.peers;
-    if (!peers.empty() && std::ranges::find(peers, peer) == peers.end())
+    if (!peers.empty() && !has_element(peers, peer))
       continue;
     const auto kind = x.what.kind;
     const auto parts = kind == fault_kind::partition;

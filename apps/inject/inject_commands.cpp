@@ -1,6 +1,8 @@
 #include "apps/inject/inject_commands.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/inject/fault_wire.hpp"
 #include "apps/inject/inject_request.hpp"
@@ -21,33 +23,32 @@ constexpr auto inject_word = std::string_view{"inject"};
 constexpr auto heal_word = std::string_view{"heal"};
 constexpr auto list_word = std::string_view{"list"};
 
-std::string seconds(duration x) {
-  return to_text(std::chrono::duration<double>(x).count());
-}
+parts::raw_json json_seconds(duration x) { return {to_text(to_seconds(x))}; }
 
-std::string json_of(const std::string& node, std::uint64_t id, const injected_fault& x) {
-  return R"({"node":)" + parts::json_text(node) + R"(,"id":)" + std::to_string(id)
-         + R"(,"kind":)" + parts::json_text(to_string(x.kind)) + R"(,"target":)"
-         + parts::json_text(target_of(node_name{node}, x));
+std::string json_parameters(const injected_fault& x) {
+  if (x.kind == fault_kind::delay)
+    return parts::json_object(
+      {{"delay_seconds", json_seconds(x.delay)},
+       {"jitter_seconds", json_seconds(x.jitter)}});
+  if (x.kind == fault_kind::slow_disk)
+    return parts::json_object({{"stall_seconds", json_seconds(x.stall)}});
+  if (x.kind == fault_kind::wall_jump)
+    return parts::json_object({{"jump_seconds", json_seconds(x.jump)}});
+  return x.ratio > 0 ? parts::json_object({{"ratio", parts::raw_json{to_text(x.ratio)}}})
+                     : "{}";
 }
 
 std::string json_of(const std::string& node, const standing_fault& x) {
-  auto peers = std::string{};
-  for (const auto& peer : x.what.peers)
-    peers += (peers.empty() ? "" : ",") + parts::json_text(peer.value());
-  auto parameters = std::string{};
-  if (x.what.ratio > 0)
-    parameters = R"("ratio":)" + to_text(x.what.ratio);
-  if (x.what.kind == fault_kind::delay)
-    parameters = R"("delay_seconds":)" + seconds(x.what.delay) + R"(,"jitter_seconds":)"
-                 + seconds(x.what.jitter);
-  if (x.what.kind == fault_kind::slow_disk)
-    parameters = R"("stall_seconds":)" + seconds(x.what.stall);
-  if (x.what.kind == fault_kind::wall_jump)
-    parameters = R"("jump_seconds":)" + seconds(x.what.jump);
-  return json_of(node, x.id.value(), x.what) + R"(,"peers":[)" + peers
-         + R"(],"parameters":{)" + parameters + R"(},"remaining_seconds":)"
-         + seconds(x.remaining) + "}";
+  const auto peers
+    = join(x.what.peers, ",", [](const auto& y) { return parts::json_text(y.value()); });
+  return parts::json_object(
+    {{"node", node},
+     {"id", x.id.value()},
+     {"kind", to_string(x.what.kind)},
+     {"target", target_of(node_name{node}, x.what)},
+     {"peers", parts::raw_json{"[" + peers + "]"}},
+     {"parameters", parts::raw_json{json_parameters(x.what)}},
+     {"remaining_seconds", json_seconds(x.remaining)}});
 }
 
 /// Adds an element to a JSON array that is not closed yet.
@@ -67,11 +68,7 @@ expected<parts::shown> list_faults(admin_client& client, duration deadline) {
   const auto all = members::of(client, deadline);
   if (!all)
     return all.error();
-  auto result = parts::shown{
-    "[",
-    {{{"NODE"}, {"ID", true}, {"KIND"}, {"TARGET"}, {"VALUE"}, {"REMAINING", true}},
-     {},
-     "no injected faults"}};
+  auto result = parts::shown{"[", parts::empty_table("no injected faults")};
   for (const auto& row : all->rows()) {
     if (!row.inject())
       continue;
@@ -85,13 +82,13 @@ expected<parts::shown> list_faults(admin_client& client, duration deadline) {
       if (!from_wire(each.what(), x.what))
         return fail(ec::malformed, row.name() + " has a fault of an unknown kind");
       add(result.json, json_of(row.name(), x));
-      result.text.rows.push_back(
-        {{row.name()},
-         {to_string(x.id)},
-         {std::string{to_string(x.what.kind)}},
-         {target_of(node_name{row.name()}, x.what)},
-         {parameters_of(x.what)},
-         {to_text(std::chrono::ceil<std::chrono::seconds>(x.remaining))}});
+      result.text.add(
+        {{"NODE", row.name()},
+         {">ID", to_string(x.id)},
+         {"KIND", to_string(x.what.kind)},
+         {"TARGET", target_of(node_name{row.name()}, x.what)},
+         {"VALUE", parameters_of(x.what)},
+         {">REMAINING", to_text(std::chrono::ceil<std::chrono::seconds>(x.remaining))}});
     }
   }
   result.json += "]";
@@ -112,9 +109,8 @@ inject(admin_client& client, duration deadline, const parts::invocation& given) 
   auto names = std::vector<node_name>{};
   for (const auto& row : all->rows()) {
     const auto name = node_name{row.name()};
-    const auto has_name = [&](const std::vector<node_name>& group) {
-      return std::ranges::find(group, name) != group.end();
-    };
+    const auto has_name
+      = [&](const std::vector<node_name>& group) { return has_element(group, name); };
     if (row.state() != "dead" || std::ranges::any_of(order->groups, has_name))
       names.push_back(name);
   }
@@ -126,7 +122,7 @@ inject(admin_client& client, duration deadline, const parts::invocation& given) 
   for (const auto& x : *orders)
     if (const auto reply = all->ask(all->find(x.node), inject_v1::FaultsQuery{}); !reply)
       return reply.error();
-  auto result = parts::shown{"[", {{{"NODE"}, {"ID", true}, {"TARGET"}}, {}, {}}};
+  auto result = parts::shown{"[", {}};
   for (const auto& x : *orders) {
     auto command = inject_command_of(x.what);
     command.set_author(given.user);
@@ -137,9 +133,15 @@ inject(admin_client& client, duration deadline, const parts::invocation& given) 
       return fail(
         code_of(reply.error()),
         sentence_of(reply.error()) + "; other nodes have the fault: 'heal' ends it");
-    add(result.json, json_of(x.node.value(), reply->id(), x.what) + "}");
-    result.text.rows.push_back(
-      {{x.node.value()}, {std::to_string(reply->id())}, {target_of(x.node, x.what)}});
+    const auto& node = x.node.value();
+    const auto target = target_of(x.node, x.what);
+    const auto json = parts::json_object(
+      {{"node", node},
+       {"id", reply->id()},
+       {"kind", to_string(x.what.kind)},
+       {"target", target}});
+    add(result.json, json);
+    result.text.add({{"NODE", node}, {"ID", reply->id()}, {"TARGET", target}});
     if (!x.what.actor.empty())
       result.text.notes.push_back(
         {"the actor " + x.what.actor + " of " + x.node.value() + " ends"});
@@ -154,7 +156,7 @@ heal(admin_client& client, duration deadline, const parts::invocation& given) {
   const auto all = members::of(client, deadline);
   if (!all)
     return all.error();
-  auto result = parts::shown{"[", {{{"NODE"}, {"ENDED", true}}, {}, {}}};
+  auto result = parts::shown{"[", {}};
   auto failure = error{};
   for (const auto& row : all->rows()) {
     if (only.empty() ? !row.inject() : row.name() != only)
@@ -164,9 +166,9 @@ heal(admin_client& client, duration deadline, const parts::invocation& given) {
     const auto reply = all->ask(row, command);
     if (reply) {
       add(
-        result.json, R"({"node":)" + parts::json_text(row.name()) + R"(,"ended":)"
-                       + std::to_string(reply->ended()) + "}");
-      result.text.rows.push_back({{row.name()}, {std::to_string(reply->ended())}});
+        result.json,
+        parts::json_object({{"node", row.name()}, {"ended", reply->ended()}}));
+      result.text.add({{"NODE", row.name()}, {"ENDED", reply->ended()}});
     } else if (!failure && (row.state() != "dead" || !only.empty())) {
       failure = reply.error();
     }

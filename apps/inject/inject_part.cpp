@@ -24,40 +24,38 @@ namespace {
 using namespace std::chrono_literals;
 
 std::vector<actors::child_spec> inject_children(parts::environment& in) {
-  const auto seams = in.locator->get<std::optional<fault_seams>>();
+  const auto seams = in.get<std::optional<fault_seams>>();
   if (!seams)
     return {};
-  const auto start = [&in, seams](caf::actor_system& engine) {
-    const auto injector = engine.spawn(
+  auto result = std::vector<actors::child_spec>{};
+  result.push_back(in.child("injector", [&in, seams] {
+    auto injector = in.engine->spawn(
       make_injector, &in.context,
       injector_config{
         &seams->transport->below(), seams->disk, seams->pause,
         in.config_of<inject_config>().longest, seams->clock},
       in.random.fork());
     seams->transport->attach(injector);
-    in.locator->put(injector);
-    return expected<actors::child_handle>{injector};
-  };
+    return injector;
+  }));
   if (in.loops == nullptr) // Simulations have no sockets.
-    return {{"injector", start}};
-  const auto start_client = [&in](caf::actor_system&) -> expected<actors::child_handle> {
+    return result;
+  result.push_back(in.child("fault-client", [&in] {
     // The keys outlive all actors.
     const auto keys = std::shared_ptr<const cluster::tls_keys>{
-      std::shared_ptr<void>{}, in.locator->get<cluster::tls_keys*>()};
-    const auto client = in.spawn_blocking(
+      std::shared_ptr<void>{}, in.get<cluster::tls_keys*>()};
+    return in.spawn_blocking(
       make_fault_client, &in.context,
       to_string(in.config_of<cluster::link_config>().advertise), keys);
-    in.locator->put(client);
-    return actors::child_handle{client};
-  };
-  return {{"injector", start}, {"fault-client", start_client}};
+  }));
+  return result;
 }
 
 error not_allowed(const parts::rpc_context& in) {
   in.node->context.log.info("a request about faults was refused: they are not allowed");
   return fail(
     ec::wrong_state,
-    in.node->locator->get<cluster::stored_identity>().name.value()
+    in.get<cluster::stored_identity>().name.value()
       + " does not accept injected faults; restart it with --allow-inject "
         "(node.allow_inject = true)");
 }
@@ -67,7 +65,7 @@ template <class Reply, class Query, class Request, class Convert>
 void ask_injector(
   const parts::rpc_context& in, const parts::answer<Query>& to, Request request,
   Convert reply_of) {
-  const auto injector = in.node->locator->get<injector_actor>();
+  const auto injector = in.get<injector_actor>();
   if (!injector)
     return to.fail(not_allowed(in));
   in.self->request(injector, in.deadline, std::move(request))
@@ -77,7 +75,7 @@ void ask_injector(
 /// Tells the journal what somebody has done to this node.
 void record_fault(
   const parts::rpc_context& in, const std::string& what, const std::string& author) {
-  const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
+  const auto name = in.get<cluster::stored_identity>().name.value();
   monitor::record(
     *in.node->locator, {.kind = monitor::event_kind::fault,
                         .node = name,
@@ -104,9 +102,9 @@ bool has_running(const actors::tree_node& tree, const std::string& name) {
 void end_named_actor(
   const parts::rpc_context& in, const injected_fault& x, const std::string& author,
   const parts::answer<inject_v1::InjectCommand>& to) {
-  if (!in.node->locator->get<injector_actor>())
+  if (!in.get<injector_actor>())
     return to.fail(not_allowed(in));
-  const auto root = in.node->locator->get<actors::supervisor_actor>();
+  const auto root = in.get<actors::supervisor_actor>();
   in.self->request(root, in.deadline, actors::atom::tree_v, in.deadline / 2)
     .then(
       [in, x, author, to, root](const actors::tree_node& tree) {
@@ -176,7 +174,7 @@ void heal(
 template <class Query>
 void ask_client(
   const parts::rpc_context& in, fault_request x, const parts::answer<Query>& to) {
-  const auto client = in.node->locator->get<fault_client_actor>();
+  const auto client = in.get<fault_client_actor>();
   if (!client)
     return to.fail(not_allowed(in));
   in.self->request(client, in.deadline, std::move(x))
@@ -214,7 +212,7 @@ void ask_and_show(
   const parts::receiver<parts::shown>& done) {
   in.ask(x, [done](const expected<typename Query::Reply>& reply) {
     if (reply)
-      done(parts::shown{reply->json(), {{{}}, {{{reply->json()}}}, {}}});
+      done(parts::shown{reply->json(), parts::one_line(reply->json())});
     else
       done(reply.error());
   });
@@ -268,8 +266,6 @@ const std::vector<config_key>& inject_config::keys() {
       "Every injected fault ends after this time at the latest, even if nobody ends it.")};
   return result;
 }
-
-error inject_config::validate() const { return check_ranges(keys(), *this); }
 
 parts::part inject_part() {
   return {

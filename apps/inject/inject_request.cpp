@@ -2,6 +2,7 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 
@@ -23,7 +24,7 @@ expected<std::vector<node_name>> read_names(const std::string& text) {
     if (name.empty())
       return wrong_order("a name is missing in '" + text + "'");
     const auto known = node_name{name};
-    if (std::ranges::find(result, known) != result.end())
+    if (has_element(result, known))
       return wrong_order(name + " is there twice");
     result.push_back(known);
   }
@@ -37,7 +38,7 @@ error read_groups(const std::string& target, inject_request& order) {
     if (!group)
       return group.error();
     for (const auto& name : *group) {
-      if (std::ranges::find(all, name) != all.end())
+      if (has_element(all, name))
         return wrong_order(name.value() + " is in two groups");
       all.push_back(name);
     }
@@ -47,7 +48,7 @@ error read_groups(const std::string& target, inject_request& order) {
 }
 
 error read_target(const std::string& target, inject_request& order) {
-  if (target.find(':') != std::string::npos && order.what.kind == fault_kind::partition)
+  if (has_substring(target, ":") && order.what.kind == fault_kind::partition)
     return wrong_order("a partition has groups: inject partition n1,n2/n3");
   if (order.what.kind == fault_kind::partition)
     return read_groups(target, order);
@@ -71,7 +72,7 @@ error read_target(const std::string& target, inject_request& order) {
   if (!peers)
     return peers.error();
   order.peers = std::move(*peers);
-  if (std::ranges::find(order.peers, order.groups[0][0]) != order.peers.end())
+  if (has_element(order.peers, order.groups[0][0]))
     return wrong_order("a node has no link to itself");
   return {};
 }
@@ -120,7 +121,7 @@ error read_flags(const parts::invocation& call, injected_fault& fault) {
 error check_members(
   const std::vector<node_name>& names, const std::vector<node_name>& members) {
   for (const auto& x : names) {
-    if (std::ranges::find(members, x) != members.end())
+    if (has_element(members, x))
       continue;
     auto known = std::vector<std::string>{};
     for (const auto& y : members)
@@ -137,7 +138,7 @@ std::vector<node_name>
 without(const std::vector<node_name>& all, const std::vector<node_name>& some) {
   auto result = std::vector<node_name>{};
   std::ranges::copy_if(all, std::back_inserter(result), [&](const node_name& x) {
-    return std::ranges::find(some, x) == some.end();
+    return !has_element(some, x);
   });
   return result;
 }

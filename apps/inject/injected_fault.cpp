@@ -1,6 +1,7 @@
 #include "apps/inject/injected_fault.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -58,7 +59,7 @@ error check_values(const injected_fault& x) {
   if (x.kind == fault_kind::end_actor && x.length != none)
     return refused(
       "end_actor takes no --for: the actor's supervisor decides when it starts");
-  return std::ranges::find(injectable_faults, x.kind) != injectable_faults.end()
+  return has_element(injectable_faults, x.kind)
            ? error{}
            : refused("a live node cannot be ordered to have the fault " + name);
 }

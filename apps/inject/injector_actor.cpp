@@ -1,5 +1,7 @@
 #include "apps/inject/injector_actor.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "apps/inject/injected_transport.hpp"
 #include "cluster/link/link_wire.hpp"
 
@@ -30,9 +32,7 @@ constexpr auto first_repeat_after = duration{200ms};
 constexpr auto repeats_max = 6;
 
 std::string listed(const std::vector<node_name>& nodes) {
-  auto result = std::string{};
-  for (const auto& x : nodes)
-    result += (result.empty() ? "" : ",") + x.value();
+  const auto result = join(nodes, ",", [](const node_name& x) { return x.value(); });
   return result.empty() ? "all" : result;
 }
 
@@ -176,13 +176,12 @@ void injector_state::on(const actors::connected& x) {
     return;
   }
   const auto& what = found.mapped().what;
-  auto peer = names_.find(to_string(what.where));
+  auto* peer = find_or_null(names_, to_string(what.where));
   caf::anon_send(
     what.owner,
     actors::connected{
-      x.dial, adopt(
-                x.connection,
-                peer == names_.end() ? std::nullopt : std::optional{peer->second})});
+      x.dial,
+      adopt(x.connection, peer == nullptr ? std::nullopt : std::optional{*peer})});
 }
 
 void injector_state::on(const actors::dial_failed& x) {
@@ -224,8 +223,8 @@ link_weather injector_state::over(const stream& s) const {
 }
 
 link_weather injector_state::over(const actors::address& where) const {
-  auto found = names_.find(to_string(where));
-  return found == names_.end() ? link_weather{} : book_->over(found->second);
+  auto* found = find_or_null(names_, to_string(where));
+  return found == nullptr ? link_weather{} : book_->over(*found);
 }
 
 time_point injector_state::due(const link_weather& weather) {
@@ -242,10 +241,10 @@ time_point injector_state::due(const link_weather& weather) {
 bool injector_state::happens(double ratio) { return ratio > 0 && random_->chance(ratio); }
 
 void injector_state::on(injected_write& x) {
-  auto found = streams_.find(x.connection);
-  if (found == streams_.end())
+  auto* found = find_or_null(streams_, x.connection);
+  if (found == nullptr)
     return;
-  auto& s = found->second;
+  auto& s = *found;
   if (s.closing || s.ended) {
     s.backlog->bytes -= x.bytes.size();
     return;
@@ -258,27 +257,27 @@ void injector_state::on(injected_write& x) {
 }
 
 void injector_state::on(const injected_read& x) {
-  auto found = streams_.find(x.connection);
-  if (found == streams_.end())
+  auto* found = find_or_null(streams_, x.connection);
+  if (found == nullptr)
     return;
-  found->second.reader = x.owner;
+  found->reader = x.owner;
   move_bytes(x.connection);
 }
 
 void injector_state::on(const injected_close& x) {
-  auto found = streams_.find(x.connection);
-  if (found == streams_.end())
+  auto* found = find_or_null(streams_, x.connection);
+  if (found == nullptr)
     return;
-  found->second.closing = true;
-  found->second.reader = nullptr;
+  found->closing = true;
+  found->reader = nullptr;
   move_bytes(x.connection);
 }
 
 void injector_state::on(actors::received& x) {
-  auto found = streams_.find(x.connection);
-  if (found == streams_.end())
+  auto* found = find_or_null(streams_, x.connection);
+  if (found == nullptr)
     return;
-  auto& s = found->second;
+  auto& s = *found;
   s.reading = false;
   if (!s.known)
     get_to_know(s, x.bytes);
@@ -290,13 +289,13 @@ void injector_state::on(actors::received& x) {
 }
 
 void injector_state::on(const actors::disconnected& x) {
-  auto found = streams_.find(x.connection);
-  if (found == streams_.end())
+  auto* found = find_or_null(streams_, x.connection);
+  if (found == nullptr)
     return;
-  found->second.reading = false;
-  found->second.known = true;
-  found->second.ended = x.why;
-  drop_held(found->second);
+  found->reading = false;
+  found->known = true;
+  found->ended = x.why;
+  drop_held(*found);
   move_bytes(x.connection);
 }
 

@@ -18,9 +18,6 @@ struct inject_config {
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// None, or ec::invalid_config naming key, value and range.
-  [[nodiscard]] error validate() const;
 };
 
 /// Where injected faults take effect, in a node that accepts them.

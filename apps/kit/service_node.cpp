@@ -1,6 +1,8 @@
 #include "apps/kit/service_node.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -38,9 +40,9 @@ void detail::read_setting(
 
 void detail::read_setting(
   const std::string& name, const std::string& text, std::int64_t& result) {
-  const auto* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, result);
-  if (read.ec != std::errc{} || read.ptr != end)
+  if (const auto number = parse_number<std::int64_t>(text))
+    result = *number;
+  else
     refuse(name, text, "a whole number");
 }
 
@@ -62,8 +64,7 @@ void detail::read_setting(
 namespace apps {
 
 const std::string* service_node::setting(const std::string& name) const {
-  const auto found = place_.settings.find(name);
-  return found == place_.settings.end() ? nullptr : &found->second;
+  return find_or_null(place_.settings, name);
 }
 
 void service_node::log(

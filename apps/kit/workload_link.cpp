@@ -1,6 +1,7 @@
 #include "apps/kit/workload_link.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/containers.hpp"
 #include "apps/kit/service_object.hpp"
 #include "router/calls/outside_attachments.hpp"
 
@@ -33,7 +34,7 @@ bool detail::is_refusal(const failure& why) {
     ec::app_failed,   ec::invalid_argument, ec::not_found,     ec::already_exists,
     ec::wrong_state,  ec::unauthorized,     ec::busy,          ec::unreachable,
     ec::caller_limit, ec::provider_limit,   ec::consumer_limit};
-  return std::ranges::find(certain, code_of(apps::to_error(why))) != certain.end();
+  return has_element(certain, code_of(apps::to_error(why)));
 }
 
 namespace apps {

@@ -46,8 +46,8 @@ service_environment::service_environment(
       locator_{part.locator},
       gateway_{engine_->spawn(
         router::make_gateway, context_, locator_,
-        part.locator->get<const router::service_client_environment*>()->router)},
-      data_{part.locator->get<router::data_client_actor>()} {}
+        part.get<const router::service_client_environment*>()->router)},
+      data_{part.get<router::data_client_actor>()} {}
 
 void service_environment::call(
   const std::string& service, router::call_request what, callback done) const {

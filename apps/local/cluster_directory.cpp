@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/disk.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/node/config_file.hpp"
@@ -38,7 +39,7 @@ error check_not_foreign(const std::string& path) {
     return fail(
       ec::system, "cannot use " + path + ": " + sentence_of(names.error())
                     + "; name a directory that this user may write to with --dir");
-  if (std::ranges::find(*names, options_file) != names->end())
+  if (has_element(*names, options_file))
     return {};
   const auto stranger = std::ranges::find_if(*names, [](const std::string& name) {
     return name != cluster_lock_file && !name.starts_with(options_file);

@@ -1,5 +1,7 @@
 #include "apps/local/log_excerpt.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -25,7 +27,7 @@ bool warns(std::string_view line) {
     std::string_view{" level=warn "}, std::string_view{" level=error "},
     std::string_view{R"("level":"warn")"}, std::string_view{R"("level":"error")"}};
   return std::ranges::any_of(
-    marks, [line](auto mark) { return line.find(mark) != std::string_view::npos; });
+    marks, [line](auto mark) { return has_substring(line, mark); });
 }
 
 /// Appends `line`. If there are then more than `max` lines, removes and returns the

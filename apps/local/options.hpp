@@ -1,6 +1,7 @@
 /// The options of `troupe up`, and those that a cluster's directory stores.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "storage/model/shard_config.hpp"
@@ -37,8 +38,8 @@ struct cluster_options {
   std::map<std::string, std::string> programs{}; ///< Exceptions from `program`, by node.
 
   [[nodiscard]] const std::string& program_of(const std::string& node) const {
-    const auto found = programs.find(node);
-    return found == programs.end() ? program : found->second;
+    const auto* found = find_or_null(programs, node);
+    return found == nullptr ? program : *found;
   }
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;

@@ -125,7 +125,7 @@ public:
 
   void report(std::ostream& out) const {
     const auto& x = floor_->totals();
-    auto seconds = std::chrono::duration<double>{took_}.count();
+    auto seconds = to_seconds(took_);
     out << x.orders << " orders in " << std::fixed << std::setprecision(1) << seconds
         << " s, " << static_cast<std::uint64_t>(static_cast<double>(x.orders) / seconds)
         << " orders per second; " << x.refused << " refused (sold out), " << x.retries

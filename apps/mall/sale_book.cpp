@@ -1,6 +1,7 @@
 #include "apps/mall/sale_book.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <array>
@@ -109,8 +110,7 @@ verdict judge(const journal& x, const findings& found) {
     }
   }
   for (const auto& [item, count] : x.stocked) {
-    auto stock = found.stocks.find(item);
-    auto now = stock == found.stocks.end() ? mall::stock{} : stock->second;
+    const auto now = find_or(found.stocks, item);
     result.stocked += count;
     result.sold += now.sold;
     result.left += now.left;

@@ -1,5 +1,6 @@
 #include "apps/migration/migration.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/migration/marker.hpp"
 #include "apps/migration/old_log.hpp"
 #include "apps/migration/replica_migration.hpp"
@@ -52,7 +53,7 @@ expected<bool> exists(disk& files, const std::string& name) {
   const auto names = files.list("");
   if (!names)
     return names.error();
-  return std::ranges::find(*names, name) != names->end();
+  return has_element(*names, name);
 }
 
 /// Returns the replicas whose IDENT is of 7d9aa6a; none if one is of a later release.

@@ -1,5 +1,6 @@
 #include "apps/migration/old_log.hpp"
 
+#include "actors/base/text.hpp"
 #include "storage/model/block.hpp"
 
 #include <algorithm>
@@ -53,13 +54,9 @@ std::uint32_t seed_of(std::uint64_t segment) {
 
 std::optional<std::uint64_t> segment_in(std::string_view name) {
   constexpr auto digits = std::size_t{20};
-  auto result = std::uint64_t{0};
   if (name.size() <= digits || name.substr(digits) != ".seg")
     return std::nullopt;
-  const auto read = std::from_chars(name.data(), name.data() + digits, result);
-  if (read.ec != std::errc{} || read.ptr != name.data() + digits)
-    return std::nullopt;
-  return result;
+  return parse_number<std::uint64_t>(name.substr(0, digits));
 }
 
 std::optional<chain_link> base_of(byte_view bytes, std::uint64_t segment) {

@@ -1,5 +1,6 @@
 #include "apps/migration/old_mall.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/migration/old.pb.h"
 #include "router/entities/entity_rows.hpp"
 
@@ -17,19 +18,10 @@ namespace {
 /// Whether the text can name an item, an order or a buyer.
 bool is_mall_name(std::string_view text) {
   constexpr auto length_max = std::size_t{64};
-  const auto is_letter = [](char x) {
-    return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9')
-           || x == '-' || x == '_' || x == '.';
-  };
+  const auto is_letter
+    = [](char x) { return is_alnum(x) || x == '-' || x == '_' || x == '.'; };
   return !text.empty() && text.size() <= length_max
          && std::ranges::all_of(text, is_letter);
-}
-
-template <class Number>
-bool read_number(std::string_view text, Number& out) {
-  const auto* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, out);
-  return read.ec == std::errc{} && read.ptr == end;
 }
 
 /// Returns what is before and behind the first `separator`.
@@ -43,26 +35,26 @@ halves_of(std::string_view text, std::string_view separator) {
 
 std::optional<std::string> stock_of(std::string_view text) {
   const auto [first, second] = halves_of(text, " ");
-  auto left = std::uint64_t{0};
-  auto sold = std::uint64_t{0};
-  if (!read_number(first, left) || !read_number(second, sold))
+  const auto left = parse_number<std::uint64_t>(first);
+  const auto sold = parse_number<std::uint64_t>(second);
+  if (!left || !sold)
     return std::nullopt;
   auto result = v1::MallStock{};
   result.set_on_sale(true);
-  result.set_left(left);
-  result.set_sold(sold);
+  result.set_left(*left);
+  result.set_sold(*sold);
   return result.SerializeAsString();
 }
 
 std::optional<std::string> order_of(std::string_view text) {
   const auto [first, buyer] = halves_of(text, " ");
-  auto quantity = std::uint32_t{0};
-  if (!read_number(first, quantity) || !is_mall_name(buyer))
+  const auto quantity = parse_number<std::uint32_t>(first);
+  if (!quantity || !is_mall_name(buyer))
     return std::nullopt;
   auto result = v1::MallOrder{};
   result.set_found(true);
   result.set_buyer(std::string{buyer});
-  result.set_quantity(quantity);
+  result.set_quantity(*quantity);
   return result.SerializeAsString();
 }
 

@@ -3,6 +3,8 @@
 /// An app names them only when it reads them. So the node accepts any name and any value.
 #pragma once
 
+#include "actors/base/containers.hpp"
+
 #include <map>
 #include <string>
 
@@ -14,10 +16,7 @@ struct app_settings {
   /// By the name of the app. Values are written as those of other settings.
   std::map<std::string, values> apps{};
 
-  [[nodiscard]] values of(const std::string& app) const {
-    const auto found = apps.find(app);
-    return found == apps.end() ? values{} : found->second;
-  }
+  [[nodiscard]] values of(const std::string& app) const { return find_or(apps, app); }
 };
 
 } // namespace troupe::apps

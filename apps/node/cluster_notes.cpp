@@ -1,5 +1,6 @@
 #include "apps/node/cluster_notes.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/parts/alerts.hpp"
 #include "actors/parts/part.hpp"
 #include "monitor/alerts/alerts.pb.h"
@@ -19,16 +20,9 @@ using parts::tone;
 // For reading the alerts in the catalog.
 constexpr auto alerts_timeout_ms = 2'000U;
 
-std::string with_commas(const std::vector<std::string>& words) {
-  auto result = std::string{};
-  for (const auto& word : words)
-    result += (result.empty() ? "" : ", ") + word;
-  return result;
-}
-
 std::string keys_problem(const std::vector<std::string>& shards) {
   return (shards.size() == 1 ? "shard " + shards.front() + " has no master: its"
-                             : "shards " + with_commas(shards) + " have no master: their")
+                             : "shards " + join(shards, ", ") + " have no master: their")
          + " keys cannot be read or written";
 }
 
@@ -107,12 +101,9 @@ void add_notes(const storage::v1::SlotMoves& x, parts::text_table& out) {
 
 /// Adds rows, and the field `problems` to a JSON object that has other fields.
 void add_problems(const std::vector<std::string>& problems, parts::shown& out) {
-  auto list = std::string{};
-  for (const auto& x : problems) {
+  for (const auto& x : problems)
     out.text.rows.push_back({{"problem"}, {x, tone::bad}});
-    list += (list.empty() ? "" : ",") + parts::json_text(x);
-  }
-  out.json.insert(out.json.rfind('}'), R"(,"problems":[)" + list + "]");
+  out.json.insert(out.json.rfind('}'), R"(,"problems":)" + parts::json_array(problems));
 }
 
 bool catalog_has_master(const storage::v1::ShardsQuery::Reply& x) {

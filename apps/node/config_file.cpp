@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/config.hpp"
+#include "actors/base/encoding.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
@@ -83,14 +84,13 @@ void take_sections(const toml_entry& root, config_settings& result) {
 }
 
 std::string toml_text(std::string_view text) {
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
   auto result = std::string{"\""};
   for (const auto x : text) {
     const auto code = static_cast<unsigned char>(x);
     if (x == '"' || x == '\\')
       (result += '\\') += x;
     else if (code < 0x20 || code == 0x7f)
-      ((result += "\\u00") += digits[code >> 4U]) += digits[code & 15U];
+      result += "\\u00" + to_hex({&x, 1});
     else
       result += x;
   }
@@ -104,11 +104,11 @@ std::string toml_value(const std::string& value, key_kind kind) {
     return lower_case(without_spaces(value)); // A flag may say TRUE; TOML may not.
   if (kind != key_kind::list)
     return toml_text(value);
-  auto result = std::string{};
+  auto result = std::vector<std::string>{};
   auto items = std::istringstream{value};
   for (auto item = std::string{}; std::getline(items, item, ',');)
-    result += (result.empty() ? "" : ", ") + toml_text(item);
-  return "[" + result + "]";
+    result.push_back(toml_text(item));
+  return "[" + join(result, ", ") + "]";
 }
 
 expected<config_settings> read_config_file(const std::string& path) {

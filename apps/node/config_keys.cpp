@@ -1,5 +1,6 @@
 #include "apps/node/config_keys.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/node/parts.hpp"
@@ -20,7 +21,7 @@ std::vector<config_key> all_keys() {
   for (const auto& part : node_parts())
     for (const auto& schema : part.config)
       for (const auto& key : schema.keys) {
-        if (std::ranges::find(sections, key.section) == sections.end())
+        if (!has_element(sections, key.section))
           sections.push_back(key.section);
         result.push_back(key);
       }
@@ -70,7 +71,7 @@ bool is_common(const config_key& key) {
     "front.access_log", "acme.agree_to_terms", "sql.listen", "sql.servers",
     "sql.group", "sql.user", "sql.password_file", "zookeeper.listen"});
   // clang-format on
-  return std::ranges::find(common, key.full()) != common.end();
+  return has_element(common, key.full());
 }
 
 bool is_section(std::string_view section) {

@@ -1,6 +1,7 @@
 #include "apps/node/config_settings.hpp"
 
 #include "actors/base/any_case.hpp"
+#include "actors/base/containers.hpp"
 
 #include <utility>
 
@@ -35,8 +36,7 @@ void config_settings::override_with(const config_settings& others) {
 }
 
 const setting* config_settings::find(std::string_view full) const {
-  const auto found = settings_.find(full);
-  return found == settings_.end() ? nullptr : &found->second;
+  return find_or_null(settings_, full);
 }
 
 error config_settings::apply_to(config_set& config) const {

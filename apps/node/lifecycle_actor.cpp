@@ -1,5 +1,7 @@
 #include "apps/node/lifecycle_actor.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "actors/engine/ask_each.hpp"
 #include "actors/parts/awaited_rules.hpp"
 #include "apps/node/exit_codes.hpp"
@@ -235,15 +237,15 @@ void lifecycle_state::on(const cluster::link_news& x) {
 }
 
 void lifecycle_state::met(const cluster::peer_identity& peer) {
-  auto found = rivals_.find(peer.id);
-  if (found == rivals_.end() || std::exchange(found->second.told, true))
+  auto* found = find_or_null(rivals_, peer.id);
+  if (found == nullptr || std::exchange(found->told, true))
     return;
   auto why = fail(
-    ec::already_exists,
-    "the name " + config_.name.value() + " belongs to the live member "
-      + to_string(peer.id) + " at " + found->second.address + ", and to node "
-      + to_string(config_.self) + "; start one of them with another node.name (--name)");
-  if (found->second.stays && phase_ != node_phase::leaving)
+    ec::already_exists, "the name " + config_.name.value()
+                          + " belongs to the live member " + to_string(peer.id) + " at "
+                          + found->address + ", and to node " + to_string(config_.self)
+                          + "; start one of them with another node.name (--name)");
+  if (found->stays && phase_ != node_phase::leaving)
     give_up(as_mistake(why));
   else
     context_->log.error("two members have one name", "why", render(why));

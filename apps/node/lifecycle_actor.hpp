@@ -15,6 +15,7 @@
 /// Each step has a deadline. All steps together may take `node.leave_max`.
 #pragma once
 
+#include "actors/base/text.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/engine/supervisor_actor.hpp"

@@ -1,5 +1,7 @@
 #include "apps/node/node_config.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "apps/node/parts.hpp"
 #include "cluster/link/link_config.hpp"
 #include "monitor/http/port_config.hpp"
@@ -210,11 +212,10 @@ std::string print_value(const founder& x) {
 }
 
 error check_name(std::string_view key, std::string_view text) {
-  auto plain = [](char x) { return std::isalnum(static_cast<unsigned char>(x)) != 0; };
-  auto usable = [&plain](char x) { return plain(x) || x == '_' || x == '-' || x == '.'; };
+  auto usable = [](char x) { return is_alnum(x) || x == '_' || x == '-' || x == '.'; };
   constexpr auto length_max = std::size_t{64};
   if (
-    !text.empty() && text.size() <= length_max && plain(text.front())
+    !text.empty() && text.size() <= length_max && is_alnum(text.front())
     && std::ranges::all_of(text, usable))
     return {};
   return invalid_setting(
@@ -319,8 +320,7 @@ void complete(config_set& config, std::string_view host_name) {
       return;
     port.advertise = port.listen;
     // A port on 0.0.0.0 cannot be reached at an address of IPv6.
-    const auto misses_host
-      = port.listen.host == "0.0.0.0" && host.find(':') != std::string::npos;
+    const auto misses_host = port.listen.host == "0.0.0.0" && has_substring(host, ":");
     if (is_wildcard(port.listen.host) && !misses_host)
       port.advertise.host = host;
   };
@@ -354,9 +354,7 @@ bool is_founder(const config_set& config) {
 std::vector<actors::address> seeds_of(const config_set& config) {
   auto result = std::vector<actors::address>{};
   auto add = [&](const actors::address& x) {
-    if (
-      x != config.of<link_config>().advertise
-      && std::ranges::find(result, x) == result.end())
+    if (x != config.of<link_config>().advertise && !has_element(result, x))
       result.push_back(x);
   };
   for (const auto& x : config.of<node_config>().founders)

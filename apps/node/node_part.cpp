@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "actors/engine/engine_config.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
@@ -118,19 +119,9 @@ void tree(
   in.self
     ->request(
       locator.get<actors::supervisor_actor>(), in.deadline, actors::atom::tree_v, each)
-    .then(
-      [all](const actors::tree_node& x) {
-        all->state.root = x;
-        all->one_less();
-      },
-      to.failed());
+    .then(into(all, &tree_info::root), to.failed());
   in.self->request(locator.get<cluster::links_actor>(), each, cluster::atom::list_links_v)
-    .then(
-      [all](const std::vector<cluster::link_summary>& x) {
-        all->state.links = x;
-        all->one_less();
-      },
-      omitted);
+    .then(into(all, &tree_info::links), omitted);
   if (shards)
     in.self->request(shards, each, storage::atom::list_shards_v)
       .then(
@@ -145,7 +136,7 @@ void tree(
 /// would remain, because then nobody misses them.
 std::string
 shards_that_need(const std::string& leaving, const storage::v1::ShardsQuery::Reply& all) {
-  auto result = std::string{};
+  auto result = std::vector<std::string>{};
   for (const auto& shard : all.shards()) {
     auto voters = 0;
     auto remaining = 0;
@@ -154,19 +145,18 @@ shards_that_need(const std::string& leaving, const storage::v1::ShardsQuery::Rep
       remaining += x.voter() && x.state() == "alive" && x.node() != leaving ? 1 : 0;
     }
     if (shard.has_master() && remaining > 0 && remaining <= voters / 2)
-      result += (result.empty() ? "" : ", ") + std::to_string(shard.shard());
+      result.push_back(std::to_string(shard.shard()));
   }
-  return result;
+  return join(result, ", ");
 }
 
 void leave_now(
   const parts::rpc_context& in, const std::string& name, const std::string& author,
   const parts::answer<v1::LeaveCommand>& to) {
   monitor::record(
-    *in.node->locator,
-    leave_event(in.node->locator->get<cluster::stored_identity>(), author));
+    *in.node->locator, leave_event(in.get<cluster::stored_identity>(), author));
   const auto limit = in.node->config_of<node_config>().leave_max;
-  in.self->request(in.node->locator->get<lifecycle_actor>(), limit, atom::leave_v)
+  in.self->request(in.get<lifecycle_actor>(), limit, atom::leave_v)
     .then(
       [to, name](caf::ok_atom) {
         auto reply = v1::LeaveCommand::Reply{};
@@ -181,7 +171,7 @@ void leave_now(
 void leave_for_good(
   const parts::rpc_context& in, const std::string& name, const std::string& author,
   const parts::answer<v1::LeaveCommand>& to) {
-  const auto id = in.node->locator->get<cluster::stored_identity>().id;
+  const auto id = in.get<cluster::stored_identity>().id;
   const auto timeout
     = in.deadline - duration{in.node->config_of<node_config>().leave_max} - 1s;
   auto change = router::order_change{};
@@ -195,16 +185,13 @@ void leave_for_good(
       return leave_now(in, name, author, to);
     auto query = storage::v1::AwaitEmptied{};
     query.set_node(cluster::uuid_to_wire(id.value()));
-    query.set_within_ms(static_cast<std::uint64_t>(
-      std::chrono::floor<std::chrono::milliseconds>(timeout).count()));
-    in.ask(query, [=](const expected<storage::v1::AwaitEmptied::Reply>& left) {
-      if (!left)
-        return to.fail(left.error());
-      if (left->replicas() == 0)
+    query.set_within_ms(static_cast<std::uint64_t>(to_milliseconds(timeout)));
+    in.ask(to, query, [=](const storage::v1::AwaitEmptied::Reply& left) {
+      if (left.replicas() == 0)
         return leave_now(in, name, author, to);
       to.fail(fail(
         ec::deadline_exceeded,
-        name + " still has " + std::to_string(left->replicas())
+        name + " still has " + std::to_string(left.replicas())
           + " replicas, which are moving to other nodes, and keeps running; repeat 'leave "
           + name + "' to go on, add --force to end it now, or use 'drain " + name
           + " --undo' to keep it"));
@@ -252,7 +239,7 @@ void let_leave(
 void leave(
   const parts::rpc_context& in, const v1::LeaveCommand& x,
   const parts::answer<v1::LeaveCommand>& to) {
-  const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
+  const auto name = in.get<cluster::stored_identity>().name.value();
   const auto author = parts::author_of(in, x.author());
   if (!x.node().empty() && x.node() != name) {
     auto order = x;
@@ -304,7 +291,7 @@ parts::shown view_status(const v1::StatusQuery::Reply& x, const parts::invocatio
 error run_status(
   const parts::rpc_context& in, const parts::invocation& typed,
   const parts::receiver<parts::shown>& done) {
-  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   const auto accepts_two_keys
     = keys != nullptr && keys->keys()->cluster_keys().size() > 1;
   in.ask(v1::StatusQuery{}, [=](const expected<v1::StatusQuery::Reply>& x) {
@@ -340,10 +327,10 @@ tone tone_of(std::string_view state) {
 void add_rows(
   const v1::TreeNode& x, const std::string& branch, const std::string& indent,
   parts::text_table& result) {
-  result.rows.push_back(
-    {{branch + x.name()},
-     {x.state(), tone_of(x.state())},
-     {std::to_string(x.restarts()), x.restarts() > 0 ? tone::warning : tone::plain}});
+  result.add(
+    {{"ACTOR", branch + x.name()},
+     {"STATE", x.state(), tone_of(x.state())},
+     {"RESTARTS", x.restarts(), x.restarts() > 0 ? tone::warning : tone::plain}});
   for (int i = 0; i < x.children_size(); ++i) {
     const auto last = i + 1 == x.children_size();
     add_rows(
@@ -372,7 +359,7 @@ v1::TreeNode without_part_supervisors(const v1::TreeNode& root) {
 }
 
 parts::shown view_tree(const v1::TreeQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{{{"ACTOR"}, {"STATE"}, {"RESTARTS", true}}, {}, {}};
+  auto text = parts::empty_table();
   add_rows(x.root(), "", "", text);
   return {parts::to_json(without_part_supervisors(x.root())), std::move(text)};
 }
@@ -380,7 +367,7 @@ parts::shown view_tree(const v1::TreeQuery::Reply& x, const parts::invocation&) 
 parts::shown view_leave(const v1::LeaveCommand::Reply& x, const parts::invocation&) {
   auto named = x;
   named.set_left(x.node());
-  return {parts::to_json(named), {{{}}, {{{x.node() + " has left the cluster"}}}, {}}};
+  return {parts::to_json(named), parts::one_line(x.node() + " has left the cluster")};
 }
 
 expected<v1::LeaveCommand> ask_leave(const parts::invocation& call) {

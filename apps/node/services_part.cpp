@@ -46,7 +46,7 @@ actors::child_spec host_of(
 void withdraw_at_end(
   parts::environment& in, const actors::supervisor_actor& hosts,
   const router::service_definition& service) {
-  const auto registry = in.locator->get<registry::registry_actor>();
+  const auto registry = in.get<registry::registry_actor>();
   hosts->attach_functor(
     [&in, registry, name = service.name, count = service.instances](const error& why) {
       if (actors::ended_normally(why))
@@ -86,13 +86,13 @@ actors::child_spec hosts_of(
 
 std::vector<actors::child_spec> children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto self = in.locator->get<cluster::stored_identity>();
+    const auto self = in.get<cluster::stored_identity>();
     auto all = std::vector<actors::child_spec>{};
     const auto* tools
       = in.make<router::service_host_environment>(router::host_environment_of(in));
     const auto node = service_environment{
       &in.context, in.config, {self.id, self.name, self.incarnation}, &in, &all, tools};
-    const auto make_services = in.locator->get<service_maker>();
+    const auto make_services = in.get<service_maker>();
     const auto services
       = make_services ? make_services(node) : std::vector<router::service_definition>{};
     for (const auto& service : services)

@@ -67,7 +67,7 @@ actors::start_function beginning_with(
       return *std::exchange(*first, std::nullopt);
     ++in.restart_count;
     auto result = start(engine);
-    if (const auto root = in.locator->get<actors::supervisor_actor>(); root && result)
+    if (const auto root = in.get<actors::supervisor_actor>(); root && result)
       for (const auto& x : dependents)
         caf::anon_send(root, actors::atom::renew_v, x);
     return result;
@@ -123,12 +123,11 @@ std::vector<actors::child_spec> supervised_children(
   const auto start = [name, others, dependents = dependents_of(part, all), &in](auto&) {
     return start_part(name, others, dependents, in);
   };
-  if (auto unused = in.locator->get<parts::unused_parts>();
-      unused.starts.contains(name)) {
+  if (auto unused = in.get<parts::unused_parts>(); unused.starts.contains(name)) {
     unused.starts[name] = [name, start, &in] {
       const auto started = [running = start(*in.engine)](auto&) { return running; };
       caf::anon_send(
-        in.locator->get<actors::supervisor_actor>(), caf::add_atom_v,
+        in.get<actors::supervisor_actor>(), caf::add_atom_v,
         actors::child_spec{
           .name = name, .start = started, .shutdown_deadline = actors::no_deadline});
     };

@@ -1,6 +1,7 @@
 #include "apps/report/privacy.hpp"
 
 #include "actors/base/error.hpp"
+#include "actors/base/text.hpp"
 #include "actors/base/text_gate.hpp"
 #include "monitor/inventory/setting_rules.hpp"
 
@@ -39,7 +40,7 @@ constexpr auto quoting_keys
   = std::string_view{" change entry item key text value values what who "};
 
 bool is_listed(std::string_view word, std::string_view list) {
-  return word.find(' ') == std::string_view::npos
+  return !has_substring(word, " ")
          && list.find(fmt::format(" {} ", word)) != std::string_view::npos;
 }
 
@@ -142,7 +143,7 @@ std::string as_field(const std::string& key, const std::string& value) {
 
 bool tells_of_end(std::string_view line) {
   constexpr auto error_start = std::string_view{"error: "};
-  return line.find(": assertion failed: ") != std::string_view::npos
+  return has_substring(line, ": assertion failed: ")
          || line.starts_with("terminate called ")
          || line.substr(0, line.find(' ')).ends_with(".service:") // Of systemd.
          || (line.starts_with(error_start) && !error_code_in(line.substr(error_start.size())).empty());
@@ -173,16 +174,15 @@ std::optional<std::string> harmless_line(std::string_view line) {
   const auto part = text_at(fields, "part");
   // An app chooses the message and the keys of its lines.
   const auto is_of_app = part == "service" && fields.contains("service");
-  auto result = std::string{};
+  auto result = std::vector<std::string>{};
   for (const auto& field : fields.items()) {
     if (is_of_app && !is_listed(field.key(), " time level node part service "))
       continue;
     const auto value = field.value().is_string() ? field.value().get<std::string>()
                                                  : field.value().dump();
-    result += (result.empty() ? "" : " ")
-              + as_field(field.key(), harmless_value(field.key(), value, part));
+    result.push_back(as_field(field.key(), harmless_value(field.key(), value, part)));
   }
-  return result;
+  return join(result, " ");
 }
 
 } // namespace troupe::apps::report

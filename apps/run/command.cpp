@@ -1,5 +1,6 @@
 #include "apps/run/command.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/base/key_command.hpp"
 #include "apps/node/process_signals.hpp"

@@ -1,6 +1,7 @@
 #include "apps/setup/config_plan.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/text.hpp"
 #include "apps/node/load_config.hpp"
 #include "apps/node/node_config.hpp"
 #include "cluster/keys/client_keys.hpp"
@@ -39,14 +40,14 @@ void plan_port(
   if (cluster::is_loopback(host))
     listen.host = host;
   else
-    listen.host = host.find(':') == host.npos ? "0.0.0.0" : "::";
+    listen.host = !has_substring(host, ":") ? "0.0.0.0" : "::";
   listen = address_in(given, listen_key).value_or(listen);
   put_setting(to, listen_key, to_string(listen));
   // Others must reach the link port, also if a router passes `host` on to it. The other ports follow
   // it, unless it is named apart from `host`, or is of another IP version.
   const auto link = address_in(given, "link.advertise");
   const auto follows = (!link || link->host == host)
-                       && (listen.host != "0.0.0.0" || host.find(':') == host.npos);
+                       && (listen.host != "0.0.0.0" || !has_substring(host, ":"));
   if (
     section == "link" ? listen.host != host
                       : means_all_interfaces(listen.host) && !follows)
@@ -142,9 +143,7 @@ with_host(std::string text, const config_settings& given, const std::string& hos
     for (const auto quote : {'"', '\''}) {
       const auto from = quote + x.value + quote;
       const auto to = quote + to_string(actors::address{host, old->port}) + quote;
-      for (auto at = text.find(from); at != text.npos;
-           at = text.find(from, at + to.size()))
-        text.replace(at, from.size(), to);
+      text = replace_all(text, from, to);
     }
   }
   return text;

@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/setup/commands.hpp"
@@ -44,7 +45,7 @@ expected<actors::address> member_named(const std::string& text) {
   if (text.empty())
     return fail(
       ec::invalid_argument, "name a node of the cluster, such as 10.0.0.1:7400");
-  const auto has_port = text.find(':') != text.npos && !text.ends_with(']');
+  const auto has_port = has_substring(text, ":") && !text.ends_with(']');
   const auto usual_port = cluster::link_config{}.listen.port;
   return actors::parse_address(has_port ? text : text + ":" + std::to_string(usual_port));
 }
@@ -153,7 +154,7 @@ error fetch_missing(machine& x, const std::string& member_text) {
   const auto text = read_token_text(!is_whole, x.options.deadline);
   if (!text)
     return text.error();
-  if (is_whole && text->find_first_not_of(" \t\r\n") == text->npos)
+  if (is_whole && trimmed(*text, " \t\r\n").empty())
     return {};
   const auto token = parse_join_token(*text);
   if (!token)

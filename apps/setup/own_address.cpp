@@ -1,5 +1,6 @@
 #include "apps/setup/own_address.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/os/system_error.hpp"
 #include "cluster/keys/client_keys.hpp"
@@ -118,7 +119,7 @@ std::string default_device_in(std::string_view routes) {
 expected<std::string> choose_address(
   const std::vector<interface_address>& all, const std::string& default_device) {
   const auto is_v6
-    = [](const interface_address& x) { return x.host.find(':') != x.host.npos; };
+    = [](const interface_address& x) { return has_substring(x.host, ":"); };
   auto left = all;
   if (!std::ranges::all_of(left, is_v6))
     std::erase_if(left, is_v6);

@@ -1,5 +1,6 @@
 #include "apps/setup/setup_options.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/setup/config_plan.hpp"
 
 #include <algorithm>
@@ -14,10 +15,8 @@ error read_host(std::string_view text, std::string& result) {
   text = trimmed(text);
   if (text.starts_with('[') && text.ends_with(']'))
     text = text.substr(1, text.size() - 2);
-  const auto is_usable = [](char x) {
-    return std::isalnum(static_cast<unsigned char>(x)) != 0 || x == '.' || x == '-'
-           || x == '_' || x == ':';
-  };
+  const auto is_usable
+    = [](char x) { return is_alnum(x) || x == '.' || x == '-' || x == '_' || x == ':'; };
   if (
     text.empty() || !std::ranges::all_of(text, is_usable)
     || std::ranges::count(text, ':') == 1)

@@ -1,6 +1,7 @@
 #include "apps/setup/start.hpp"
 
 #include "actors/base/log.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/posix_program.hpp"
 #include "actors/os/process.hpp"
 #include "apps/local/log_excerpt.hpp"

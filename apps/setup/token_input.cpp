@@ -1,5 +1,6 @@
 #include "apps/setup/token_input.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/os/posix_program.hpp"
 
 #include <cctype>
@@ -44,9 +45,7 @@ expected<std::string> read_token_text(bool is_needed, duration deadline) {
 expected<cluster::key_ring> parse_join_token(std::string_view text) {
   // A terminal may have broken the long line.
   auto plain = std::string{text};
-  std::erase_if(plain, [](char x) {
-    return std::isspace(static_cast<unsigned char>(x)) != 0 || x == '"' || x == '\'';
-  });
+  std::erase_if(plain, [](char x) { return is_space(x) || x == '"' || x == '\''; });
   if (plain.empty())
     return fail(
       ec::invalid_argument,

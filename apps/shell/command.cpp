@@ -1,6 +1,8 @@
 #include "apps/shell/command.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/shell_wire.hpp"
 #include "apps/inject/inject_commands.hpp"
 #include "apps/node/parts.hpp"
@@ -34,7 +36,7 @@ std::string suggestion(const std::string& wrong, const std::vector<std::string>&
 }
 
 error unknown_command(const std::vector<std::string>& names, const std::string& name) {
-  if (name.starts_with("troupe-") && name.find("-key") != name.npos)
+  if (name.starts_with("troupe-") && has_substring(name, "-key"))
     return misuse(
       "a key is no command; name its file with --key-file when you start the shell");
   if (name == "backup" || name == "restore")
@@ -72,7 +74,7 @@ error take_flag(std::span<std::string>& rest, typed_command& x) {
     return misuse(name + " needs " + found->value() + "; usage: " + usage_of(x.what));
   auto& value = x.given.flags[name];
   const auto takes_list
-    = found->value().find('=') != std::string::npos || found->value().ends_with(",...");
+    = has_substring(found->value(), "=") || found->value().ends_with(",...");
   if (takes_list && !value.empty())
     value += ',' + rest[1];
   else
@@ -112,7 +114,7 @@ std::vector<description> commands_of_program() {
 }
 
 expected<typed_command> parse_line(const command_list& commands, std::string_view line) {
-  auto words = split_words(line);
+  auto words = split_line(line);
   if (!words)
     return words.error();
   if (words->empty())
@@ -138,14 +140,14 @@ expected<typed_command> parse_line(const command_list& commands, std::string_vie
   if (what->name() != "help" || first.empty() || commands.find(first) != nullptr)
     return result;
   const auto subjects = help_subjects(commands);
-  if (std::ranges::find(subjects, first) == subjects.end())
+  if (!has_element(subjects, first))
     return unknown_command(subjects, first);
   return result;
 }
 
 bool is_blank_line(std::string_view line) {
-  const auto first = line.find_first_not_of(" \t\r");
-  return first == std::string_view::npos || line[first] == '#';
+  line = trimmed(line, " \t\r");
+  return line.empty() || line.starts_with('#');
 }
 
 } // namespace troupe::apps::shell

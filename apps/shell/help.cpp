@@ -1,5 +1,6 @@
 #include "apps/shell/help.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/parts/shell_wire.hpp"
 
 #include <algorithm>
@@ -58,12 +59,11 @@ commands_in(const help_topic& topic, const command_list& commands) {
 }
 
 std::string json_of(const description& x, bool with_details) {
-  auto result = R"({"command":)" + parts::json_text(usage_of(x)) + R"(,"about":)"
-                + parts::json_text(x.about()) + R"(,"topic":)"
-                + parts::json_text(std::string{help_topic_of(x.name())});
+  auto result = parts::json_object(
+    {{"command", usage_of(x)}, {"about", x.about()}, {"topic", help_topic_of(x.name())}});
   if (with_details)
-    result += R"(,"details":)" + parts::json_text(x.details());
-  return result + "}";
+    result.insert(result.size() - 1, R"(,"details":)" + parts::json_text(x.details()));
+  return result;
 }
 
 parts::shown help_on(const description& x) {
@@ -80,7 +80,7 @@ parts::shown help_on(const description& x) {
 
 std::string_view help_topic_of(std::string_view command) {
   for (const auto& x : help_topics())
-    if (std::ranges::find(x.commands, command) != x.commands.end())
+    if (has_element(x.commands, command))
       return x.name;
   return help_topics().back().name;
 }

@@ -1,5 +1,6 @@
 #include "apps/shell/interpreter.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/file_flag.hpp"
@@ -14,8 +15,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <google/protobuf/stubs/strutil.h>
 
 namespace troupe::apps::shell {
 
@@ -218,7 +217,7 @@ expected<parts::v1::RunCommand::Reply> interpreter::ask(const typed_command& x) 
       const auto content = actors::read_text("the file", x.given.value_of(flag.name()));
       if (!content)
         return content.error();
-      google::protobuf::Base64Escape(*content, &(*request.mutable_flags())[flag.name()]);
+      (*request.mutable_flags())[flag.name()] = to_base64(*content);
     }
   if (auto why = check_encoding(request))
     return why;

@@ -1,6 +1,7 @@
 #include "apps/shell/key_rotation.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/text.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/base/key_command.hpp"
 #include "apps/inject/members.hpp"
@@ -138,18 +139,15 @@ expected<int> list(const key_request& x) {
   const auto found = users_of(x);
   if (!found)
     return found.error();
-  auto table = parts::text_table{
-    {{"NAME"}, {"ROLE"}, {"ISSUED"}, {"EXPIRES"}, {"CLUSTER KEY"}, {"IDLE", true}},
-    {},
-    "nobody has connected with a key of their own"};
+  auto table = parts::empty_table("nobody has connected with a key of their own");
   for (const auto& [place, user] : *found)
-    table.rows.push_back(
-      {{user.name()},
-       {user.role()},
-       {date_of(user.issued())},
-       {user.expires() > 0 ? date_of(user.expires()) : "never"},
-       {user.cluster_key()},
-       {to_text(std::chrono::seconds{user.idle_seconds()})}});
+    table.add(
+      {{"NAME", user.name()},
+       {"ROLE", user.role()},
+       {"ISSUED", date_of(user.issued())},
+       {"EXPIRES", user.expires() > 0 ? date_of(user.expires()) : "never"},
+       {"CLUSTER KEY", user.cluster_key()},
+       {">IDLE", to_text(std::chrono::seconds{user.idle_seconds()})}});
   std::cout << shell::render_table(table, false);
   return EXIT_SUCCESS;
 }
@@ -160,20 +158,20 @@ error check_unused(
   const auto found = users_of(x);
   if (!found)
     return found.error();
-  auto names = std::string{};
+  auto names = std::vector<std::string>{};
   for (const auto& [place, user] : *found) {
     const auto has_new_key = found->contains({user.name(), used});
     if (
       user.cluster_key() == former
       && (!has_new_key || user.idle_seconds() < idle_seconds_min))
-      names += (names.empty() ? "" : ", ") + user.name();
+      names.push_back(user.name());
   }
   if (names.empty())
     return {};
   return fail(
     ec::wrong_state,
     "all nodes use the new key, but still accept the old one, because these still use it: "
-      + names
+      + join(names, ", ")
       + ". Make new keys for them with 'troupe key make', or revoke theirs, and finish. "
         "--force ends the old keys now");
 }

@@ -70,7 +70,7 @@ error write_translation(const dubbo::translation& x, const std::string& settings
   }
   for (const auto& remark : x.remarks) {
     std::cerr << remark + '\n';
-    if (remark.find(": not translated: ") != std::string::npos)
+    if (has_substring(remark, ": not translated: "))
       std::cout << "# " << remark << '\n';
   }
   std::cout << (x.omitted_count > 0 ? "\n" : "") << x.rules;

@@ -125,7 +125,7 @@ private:
 
 scanned_line scan_line(std::string_view line) { return scanner{line}.scan(); }
 
-expected<std::vector<std::string>> split_words(std::string_view line) {
+expected<std::vector<std::string>> split_line(std::string_view line) {
   auto scanned = scan_line(line);
   if (scanned.unfinished == '\\')
     return fail(

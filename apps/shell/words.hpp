@@ -33,9 +33,9 @@ struct scanned_line {
 
 /// Returns the words of a complete line. Fails with ec::invalid_argument when a quote or
 /// bracket is not closed.
-[[nodiscard]] expected<std::vector<std::string>> split_words(std::string_view line);
+[[nodiscard]] expected<std::vector<std::string>> split_line(std::string_view line);
 
-/// Quotes `text` if necessary, so that `split_words` returns it as one word.
+/// Quotes `text` if necessary, so that `split_line` returns it as one word.
 [[nodiscard]] std::string quote_word(std::string_view text);
 
 } // namespace troupe::apps::shell

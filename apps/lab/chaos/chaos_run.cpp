@@ -1,5 +1,6 @@
 #include "apps/lab/chaos/chaos_run.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/lab/chaos/node_client.hpp"
 #include "apps/lab/chaos/watcher.hpp"
 #include "apps/lab/check/history_file.hpp"
@@ -334,8 +335,7 @@ void chaos_run::add(violation x) {
   const auto optional = x.property == alive || x.property == live || x.property == bounded
                         || x.property == property::nothing_lost;
   const auto wanted
-    = !what_.properties || !optional
-      || std::ranges::find(*what_.properties, x.property) != what_.properties->end();
+    = !what_.properties || !optional || has_element(*what_.properties, x.property);
   if (!wanted)
     return;
   own_.push_back(std::move(x));

@@ -1,6 +1,7 @@
 #include "apps/lab/chaos/fault_requests.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <array>
@@ -77,8 +78,7 @@ private:
 
   fault_requests cut_off(const places& side) {
     result_.targets = side;
-    const auto inside
-      = [&side](std::size_t x) { return std::ranges::find(side, x) != side.end(); };
+    const auto inside = [&side](std::size_t x) { return has_element(side, x); };
     return cut([&](auto a, auto b) { return inside(a) != inside(b); });
   }
 
@@ -167,7 +167,7 @@ std::span<const fault_kind> ordered_faults() { return order_kinds; }
 fault_requests make_orders(
   fault_kind kind, std::size_t target, const std::vector<std::string>& names,
   random_source& random) {
-  TROUPE_ASSERT(std::ranges::find(order_kinds, kind) != order_kinds.end());
+  TROUPE_ASSERT(has_element(order_kinds, kind));
   return order_maker{kind, target, names, random}.make();
 }
 

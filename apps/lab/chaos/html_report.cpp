@@ -1,6 +1,8 @@
 #include "apps/lab/chaos/html_report.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "apps/lab/chaos/text_report.hpp"
 
 #include <algorithm>
@@ -56,7 +58,7 @@ std::optional<duration> end_of(const run_record& x, const mastership& of) {
   for (const auto& y : x.strikes)
     if (
       kills(y.fault.kind) && y.begun >= of.from && y.begun < result.value_or(x.ended)
-      && std::ranges::find(y.nodes, of.node) != y.nodes.end())
+      && has_element(y.nodes, of.node))
       result = y.begun;
   return result;
 }
@@ -159,10 +161,8 @@ std::string report_page(const run_record& x) {
   auto result = std::string{page};
   const auto at = result.find(place);
   TROUPE_ASSERT(at != std::string::npos);
-  auto data = report_json(x);
   // A "</script>" in a text would end the element that holds the data.
-  for (auto i = data.find('<'); i != std::string::npos; i = data.find('<', i))
-    data.replace(i, 1, "\\u003c");
+  const auto data = replace_all(report_json(x), "<", "\\u003c");
   return result.replace(at, place.size(), data);
 }
 

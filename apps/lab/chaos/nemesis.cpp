@@ -1,5 +1,6 @@
 #include "apps/lab/chaos/nemesis.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/lab/chaos/node_client.hpp"
 
 #include <algorithm>
@@ -246,15 +247,13 @@ nemesis::target_of(const planned_fault& fault, random_source& random) const {
 }
 
 bool nemesis::is_taken(std::size_t node) const {
-  return std::ranges::any_of(grips_, [node](const grip& x) {
-    return std::ranges::find(x.taken, node) != x.taken.end();
-  });
+  return std::ranges::any_of(
+    grips_, [node](const grip& x) { return has_element(x.taken, node); });
 }
 
 bool nemesis::is_paused(std::size_t node) const {
   return std::ranges::any_of(grips_, [node](const grip& x) {
-    return x.kind == fault_kind::pause
-           && std::ranges::find(x.taken, node) != x.taken.end();
+    return x.kind == fault_kind::pause && has_element(x.taken, node);
   });
 }
 

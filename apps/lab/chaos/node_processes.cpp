@@ -1,6 +1,7 @@
 #include "apps/lab/chaos/node_processes.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "actors/os/process.hpp"
 #include "apps/lab/plan/cut_log_end.hpp"
@@ -120,9 +121,8 @@ error node_processes::wait_ready(duration timeout) const {
 }
 
 std::optional<actors::process> node_processes::process_of(std::size_t node) const {
-  const auto found = running_.find(node);
-  return found == running_.end() ? std::nullopt
-                                 : actors::process::open(found->second.process);
+  const auto* found = find_or_null(running_, node);
+  return found == nullptr ? std::nullopt : actors::process::open(found->process);
 }
 
 bool node_processes::runs(std::size_t node) const { return process_of(node).has_value(); }
@@ -218,8 +218,8 @@ error node_processes::heal(std::size_t node) {
 }
 
 std::optional<node_usage> node_processes::usage(std::size_t node) const {
-  const auto found = running_.find(node);
-  return found == running_.end() ? std::nullopt : usage_of(found->second.process);
+  const auto* found = find_or_null(running_, node);
+  return found == nullptr ? std::nullopt : usage_of(found->process);
 }
 
 } // namespace troupe::lab

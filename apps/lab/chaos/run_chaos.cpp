@@ -1,5 +1,6 @@
 #include "apps/lab/chaos/run_chaos.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/lab/chaos/chaos_run.hpp"
 #include "apps/lab/chaos/default_scenario.hpp"
 #include "apps/lab/chaos/html_report.hpp"
@@ -31,7 +32,7 @@ options_of(const scenario& what, const fault_plan& plan, const chaos_request& re
   // Without need, links do not go through the injector, as in production.
   result.allow_inject = std::ranges::any_of(plan, [](const planned_fault& x) {
     const auto ordered = ordered_faults();
-    return std::ranges::find(ordered, x.kind) != ordered.end();
+    return has_element(ordered, x.kind);
   });
   return result;
 }

@@ -1,5 +1,7 @@
 #include "apps/lab/chaos/strike.hpp"
 
+#include "actors/base/text.hpp"
+
 namespace troupe::lab {
 
 bool kills(fault_kind x) {

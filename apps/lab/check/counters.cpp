@@ -1,5 +1,6 @@
 #include "apps/lab/check/counters.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/lab/check/high_water.hpp"
 
 #include <charconv>
@@ -15,11 +16,7 @@ namespace {
 std::optional<std::int64_t> number_in(const recorded_operation& x) {
   if (!x.value)
     return x.call == operation_call::read ? std::optional{std::int64_t{0}} : std::nullopt;
-  auto result = std::int64_t{0};
-  const auto* end = x.value->data() + x.value->size();
-  const auto parsed = std::from_chars(x.value->data(), end, result);
-  return parsed.ec == std::errc{} && parsed.ptr == end ? std::optional{result}
-                                                       : std::nullopt;
+  return parse_number<std::int64_t>(*x.value);
 }
 
 class counter_check {

@@ -23,9 +23,7 @@ find_name(const std::array<std::string_view, Count>& names, std::string_view tex
   return static_cast<Enum>(found - names.begin());
 }
 
-std::string seconds_of(duration x) {
-  return fixed(std::chrono::duration<double>(x).count(), 6) + " s";
-}
+std::string timestamp_text(duration x) { return fixed(to_seconds(x), 6) + " s"; }
 
 /// Shortens long values to their end, because lists differ there.
 std::string quoted(const std::string& value) {
@@ -82,9 +80,9 @@ std::optional<operation_outcome> parse_outcome(std::string_view text) {
 }
 
 std::string to_string(const recorded_operation& x) {
-  auto result = seconds_of(x.invoked) + " to "
-                + (x.returned ? seconds_of(*x.returned) : std::string{"?"}) + ", client "
-                + std::to_string(x.client) + " at " + x.node + ": "
+  auto result = timestamp_text(x.invoked) + " to "
+                + (x.returned ? timestamp_text(*x.returned) : std::string{"?"})
+                + ", client " + std::to_string(x.client) + " at " + x.node + ": "
                 + std::string{to_string(x.call)} + " " + x.key;
   if (x.call != operation_call::read)
     result += " " + quoted(x.argument);

@@ -1,5 +1,6 @@
 #include "apps/lab/check/history_file.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text_gate.hpp"
 #include "actors/os/system_error.hpp"
 
@@ -62,10 +63,10 @@ public:
       result_.push_back(read_invocation(line));
       return;
     }
-    const auto place = places_.find(who);
-    if (place == places_.end())
+    const auto* place = find_or_null(places_, who);
+    if (place == nullptr)
       throw std::invalid_argument{"returns what was not invoked"};
-    read_return(line, result_[place->second]);
+    read_return(line, result_[*place]);
   }
 
   history end() { return std::move(result_); }

@@ -1,5 +1,6 @@
 #include "apps/lab/check/lists.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/lab/check/high_water.hpp"
 
 #include <algorithm>
@@ -117,10 +118,8 @@ private:
     for (const auto* x : in_order_) {
       if (!x->done() || !x->value)
         continue;
-      auto length = place{0};
-      const auto& text = *x->value;
-      const auto parsed = std::from_chars(text.data(), text.data() + text.size(), length);
-      if (parsed.ec != std::errc{} || length != places_.find(x->argument)->second)
+      auto text = std::string_view{*x->value};
+      if (take_number<place>(text) != places_.find(x->argument)->second)
         add(
           property::ordered, "an append was told another length than it has made",
           {*x, *longest_});

@@ -1,5 +1,6 @@
 #include "apps/lab/check/queues.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 
 #include <algorithm>
@@ -96,9 +97,7 @@ private:
 
   /// Behind all others if no audit has seen it.
   [[nodiscard]] std::size_t place_of(const std::string& job) const {
-    const auto found = places_.find(job);
-    return found == places_.end() ? std::numeric_limits<std::size_t>::max()
-                                  : found->second;
+    return find_or(places_, job, std::numeric_limits<std::size_t>::max());
   }
 
   void check_push(const queue_operation& x) {

@@ -1,5 +1,7 @@
 #include "apps/lab/check/register_sessions.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -84,8 +86,8 @@ private:
   [[nodiscard]] std::optional<operation> writer_of(const recorded_operation& x) const {
     if (!x.value)
       return operation{};
-    const auto found = writers_.find(*x.value);
-    return found == writers_.end() ? std::nullopt : std::optional{found->second};
+    const auto* found = find_or_null(writers_, *x.value);
+    return found == nullptr ? std::nullopt : std::optional{*found};
   }
 
   void take(const recorded_operation& x, operation by) {

@@ -1,5 +1,6 @@
 #include "apps/lab/check/replication_checker.hpp"
 
+#include "actors/base/containers.hpp"
 #include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
@@ -210,10 +211,10 @@ void replication_checker::promise_up_to(const follower& f, lsn commit, epoch in)
 }
 
 void replication_checker::check_executed_once(position at) {
-  const auto write = writes_.find(at);
-  if (write == writes_.end())
+  const auto* write = find_or_null(writes_, at);
+  if (write == nullptr)
     return;
-  const auto first = executed_.try_emplace(write->second, at).first->second;
+  const auto first = executed_.try_emplace(*write, at).first->second;
   must(
     first == at, "dedup: one request was executed as " + to_string(first) + " and as "
                    + to_string(at));
@@ -253,9 +254,9 @@ void replication_checker::applied(replica_id who, position at, std::uint64_t dig
 
 void replication_checker::acknowledged(const request_id& request, position at) const {
   acknowledged(at);
-  const auto write = writes_.find(at);
+  const auto* write = find_or_null(writes_, at);
   must(
-    write != writes_.end() && write->second == request,
+    write != nullptr && *write == request,
     "answers: a client got the answer to another request, " + to_string(at));
 }
 

@@ -1,5 +1,6 @@
 #include "apps/lab/check/run_checks.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/lab/check/counters.hpp"
 #include "apps/lab/check/linearizability.hpp"
 #include "apps/lab/check/lists.hpp"
@@ -75,7 +76,7 @@ checks_result run_checks(
   alarm_undecided(result);
   std::ranges::move(check_masterships(masterships), std::back_inserter(result.found));
   std::erase_if(result.found, [&config](const violation& x) {
-    return std::ranges::find(config.properties, x.property) == config.properties.end();
+    return !has_element(config.properties, x.property);
   });
   return result;
 }

@@ -1,5 +1,6 @@
 #include "apps/lab/cores/key_histories.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/lab/check/replication_checker.hpp"
 
 #include <algorithm>
@@ -17,12 +18,12 @@ constexpr auto long_search_steps = std::size_t{100'000'000};
 } // namespace
 
 bool key_histories::is_full(const std::string& key) const {
-  const auto found = seen_.find(key);
-  if (found == seen_.end())
+  const auto* found = find_or_null(seen_, key);
+  if (found == nullptr)
     return false;
   const auto unknown = std::ranges::count_if(
-    found->second, [](const register_operation& x) { return !x.returned; });
-  return found->second.size() >= operations_max || unknown >= unknown_max;
+    *found, [](const register_operation& x) { return !x.returned; });
+  return found->size() >= operations_max || unknown >= unknown_max;
 }
 
 void key_histories::check(const std::function<void(const std::string&)>& count) const {

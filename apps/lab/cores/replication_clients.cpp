@@ -1,5 +1,6 @@
 #include "apps/lab/cores/replication_clients.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/lab/cores/append_evaluator.hpp"
 #include "apps/lab/cores/wall_time.hpp"
 #include "storage/model/key_slot.hpp"
@@ -164,23 +165,21 @@ void replication_clients::record(const operation& x, histories& in) {
 }
 
 void replication_clients::attempt(client& c, std::uint64_t number) {
-  const auto found = c.under_way.find(number);
-  if (found == c.under_way.end())
+  auto* found = find_or_null(c.under_way, number);
+  if (found == nullptr)
     return;
-  if (in_.events->now() >= found->second.deadline) {
+  if (in_.events->now() >= found->deadline) {
     give_up(c, number);
     return;
   }
-  if (!found->second.reads() && in_.random->chance(0.1)) // To two replicas at once.
+  if (!found->reads() && in_.random->chance(0.1)) // To two replicas at once.
     send(c, number, in_.random->below(in_.replica_count()));
   const auto to = c.target;
-  const auto ticket = found->second.newest = send(c, number, to);
+  const auto ticket = found->newest = send(c, number, to);
   const auto timeout = in_.random->between(duration{100ms}, duration{500ms});
   in_.events->after(timeout, [this, &c, number, to, ticket] {
-    const auto late = c.under_way.find(number);
-    if (
-      late == c.under_way.end() || late->second.newest != ticket
-      || !late->second.open.contains(ticket))
+    auto* late = find_or_null(c.under_way, number);
+    if (late == nullptr || late->newest != ticket || !late->open.contains(ticket))
       return;
     if (c.target == to)
       c.target = (to + 1) % in_.replica_count();
@@ -226,12 +225,12 @@ void replication_clients::answered(const answer& x) {
   }
   const auto [index, number] = tickets_.at(x.to);
   auto& c = clients_[index];
-  const auto found = c.under_way.find(number);
-  if (found == c.under_way.end() || !found->second.open.contains(x.to))
+  auto* found = find_or_null(c.under_way, number);
+  if (found == nullptr || !found->open.contains(x.to))
     return;
   if (in_.random->chance(0.02)) // The connection breaks before the answer arrives.
     return;
-  found->second.open.erase(x.to);
+  found->open.erase(x.to);
   in_.count(std::string{"answer "} + to_string(x.status));
   switch (x.status) {
     case answer_status::ok:
@@ -257,7 +256,7 @@ void replication_clients::answered(const answer& x) {
     case answer_status::too_large:
       throw property_violated{"dedup: a reply was lost while its client waited"};
     case answer_status::unknown:
-      found->second.unknown = true;
+      found->unknown = true;
       [[fallthrough]];
     case answer_status::no_quorum:
     case answer_status::restoring:

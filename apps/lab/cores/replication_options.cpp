@@ -2,6 +2,7 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
 #include "apps/lab/cores/replication_nemesis.hpp"
 #include "apps/lab/plan/words.hpp"
 

@@ -359,8 +359,7 @@ void replication_world::check_liveness() {
   if (!first)
     throw property_violated{
       "I14: no write is acknowledged 10 T after all faults ended" + describe_hosts()};
-  auto outage = std::chrono::duration_cast<std::chrono::milliseconds>(*first - healed);
-  counters_["recovery ms"] = static_cast<std::uint64_t>(outage.count());
+  counters_["recovery ms"] = static_cast<std::uint64_t>(to_milliseconds(*first - healed));
   events_.run_until(events_.now() + 1s); // Clients read once more.
   clients_->stop();
   readers_->stop();

@@ -14,9 +14,8 @@ namespace troupe::lab {
 inline constexpr auto wall_skew_ms = std::uint64_t{50};
 
 [[nodiscard]] inline std::uint64_t draw_wall_ms(time_point now, random_source& random) {
-  const auto since_start
-    = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch());
-  return static_cast<std::uint64_t>(since_start.count()) + random.below(wall_skew_ms);
+  const auto since_start = to_milliseconds(now.time_since_epoch());
+  return static_cast<std::uint64_t>(since_start) + random.below(wall_skew_ms);
 }
 
 /// Returns the earliest time at which a clock may show `wall_ms`.

@@ -1,6 +1,7 @@
 #include "apps/lab/plan/run_trace.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/encoding.hpp"
 
 #include <algorithm>
 #include <array>
@@ -84,11 +85,7 @@ std::string run_trace::hash() const {
   const auto done = EVP_MD_CTX_copy_ex(copy.get(), digest_->state.get()) == 1
                     && EVP_DigestFinal_ex(copy.get(), bytes.data(), nullptr) == 1;
   TROUPE_ASSERT(done);
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
-  auto result = std::string{};
-  for (std::size_t i = 0; i < hash_bytes; ++i)
-    result.append(1, digits[bytes[i] >> 4U]).append(1, digits[bytes[i] & 15U]);
-  return result;
+  return to_hex(std::string(bytes.begin(), bytes.begin() + hash_bytes));
 }
 
 std::vector<std::string> run_trace::last_lines() const {

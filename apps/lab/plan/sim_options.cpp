@@ -1,6 +1,7 @@
 #include "apps/lab/plan/sim_options.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
@@ -56,7 +57,7 @@ expected<duration> parse_seconds(std::string_view text) {
 }
 
 std::string print_seconds(duration x) {
-  auto result = fixed(std::chrono::duration<double>(x).count(), 9);
+  auto result = fixed(to_seconds(x), 9);
   result.erase(result.find_last_not_of('0') + 1);
   if (result.back() == '.')
     result.pop_back();
@@ -71,7 +72,7 @@ expected<fault_kinds> parse_faults(std::string_view text, const fault_kinds& kno
   const auto words = split(text, ',');
   if (words.size() > 1)
     for (const auto* alone : {"all", "none"})
-      if (std::ranges::find(words, alone) != words.end())
+      if (has_element(words, alone))
         return bad_option(
           in_quotes(alone)
           + " is no kind of fault; write it alone, or the kinds without it");
@@ -83,8 +84,7 @@ expected<fault_kinds> parse_faults(std::string_view text, const fault_kinds& kno
     wanted.push_back(*kind);
   }
   auto result = known;
-  std::erase_if(
-    result, [&](const auto& x) { return std::ranges::find(wanted, x) == wanted.end(); });
+  std::erase_if(result, [&](const auto& x) { return !has_element(wanted, x); });
   return result;
 }
 

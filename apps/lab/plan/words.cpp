@@ -5,25 +5,12 @@
 
 namespace troupe::lab {
 
-std::string join(const std::vector<std::string>& words, std::string_view between) {
-  auto result = std::string{};
-  auto separator = std::string_view{""};
-  for (const auto& word : words) {
-    result.append(separator).append(word);
-    separator = between;
-  }
-  return result;
-}
-
 std::string shell_quoted(std::string_view word) {
   constexpr auto plain = std::string_view{
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./,:=+@%"};
   if (!word.empty() && word.find_first_not_of(plain) == std::string_view::npos)
     return std::string{word};
-  auto result = std::string{"'"};
-  for (const auto x : word)
-    result += x == '\'' ? std::string{"'\\''"} : std::string(1, x);
-  return result + "'";
+  return "'" + replace_all(word, "'", "'\\''") + "'";
 }
 
 std::string unknown_word(
@@ -35,9 +22,7 @@ std::string unknown_word(
          + " Known: " + join(known, ", ");
 }
 
-std::string seconds_text(duration x) {
-  return fixed(std::chrono::duration<double>(x).count(), 3) + " s";
-}
+std::string seconds_text(duration x) { return fixed(to_seconds(x), 3) + " s"; }
 
 std::vector<std::string> names_of(const fault_kinds& kinds) {
   auto result = std::vector<std::string>{};

@@ -13,9 +13,6 @@ namespace troupe::lab {
 using apps::fault_kind;
 using apps::fault_kinds;
 
-[[nodiscard]] std::string
-join(const std::vector<std::string>& words, std::string_view between);
-
 /// The word as a POSIX shell reads it: in quotes where it needs them.
 [[nodiscard]] std::string shell_quoted(std::string_view word);
 

@@ -1,5 +1,7 @@
 #include "apps/lab/run/fault_table.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "apps/inject/injected_fault.hpp"
 #include "apps/lab/chaos/nemesis.hpp"
 #include "apps/lab/cores/cores.hpp"
@@ -20,7 +22,7 @@ void print_faults(std::ostream& out) {
   for (const auto& fault : apps::all_faults()) {
     auto names = std::vector<std::string>{};
     for (const auto& [name, kinds] : tools)
-      if (std::ranges::find(kinds, fault.kind) != kinds.end())
+      if (has_element(kinds, fault.kind))
         names.push_back(name);
     auto line = std::string{fault.name};
     line.resize(17, ' ');

@@ -1,5 +1,6 @@
 #include "apps/lab/run/run_sim.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
 #include "apps/lab/run/determinism.hpp"
 #include "apps/lab/run/seed_process.hpp"

@@ -1,5 +1,6 @@
 #include "apps/lab/run/sim_report.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "apps/base/build_words.hpp"
 #include "apps/lab/plan/words.hpp"
@@ -22,8 +23,6 @@ std::string counts_of(const std::map<Key, std::uint64_t>& counts) {
     words.push_back(std::string{name_of(key)} + " " + std::to_string(count));
   return words.empty() ? "none" : join(words, ", ");
 }
-
-double seconds_of(duration x) { return std::chrono::duration<double>(x).count(); }
 
 } // namespace
 
@@ -64,10 +63,7 @@ faults_that_never_struck(const sim_options& options, const sim_totals& totals) {
   const auto all_count = options.seeds.last - options.seeds.first;
   if (!request.plan && all_count + 1 >= seeds_for_every_fault)
     due.insert(request.fault_kinds.begin(), request.fault_kinds.end());
-  std::erase_if(due, [&](fault_kind kind) {
-    const auto found = totals.faults.find(kind);
-    return found != totals.faults.end() && found->second > 0;
-  });
+  std::erase_if(due, [&](fault_kind kind) { return find_or(totals.faults, kind) > 0; });
   return {due.begin(), due.end()};
 }
 
@@ -102,14 +98,14 @@ void print_plan(std::ostream& out, const fault_plan& plan) {
 }
 
 void print_totals(std::ostream& out, const sim_totals& totals, duration real) {
-  const auto spent = std::max(seconds_of(real), 1e-6);
+  const auto spent = std::max(to_seconds(real), 1e-6);
   out << totals.seed_count << (totals.seed_count == 1 ? " seed, " : " seeds, ")
       << totals.failed_count << " failed: " << totals.acked_count << " acknowledged, "
       << totals.election_count << " elections, " << totals.crash_count << " crashes\n"
       << "faults that struck: " << counts_of(totals.faults) << '\n'
       << "also: " << counts_of(totals.counters) << '\n'
-      << fixed(seconds_of(totals.simulated), 0) << " simulated seconds in "
-      << fixed(spent, 1) << " s: " << fixed(seconds_of(totals.simulated) / spent, 0)
+      << fixed(to_seconds(totals.simulated), 0) << " simulated seconds in "
+      << fixed(spent, 1) << " s: " << fixed(to_seconds(totals.simulated) / spent, 0)
       << " simulated seconds per second, "
       << fixed(static_cast<double>(totals.event_count) / spent, 0)
       << " events per second\n";

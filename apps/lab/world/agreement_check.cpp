@@ -1,5 +1,6 @@
 #include "apps/lab/world/agreement_check.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "cluster/membership/messages.hpp"
@@ -125,9 +126,8 @@ void agreement_check::compare_masters(
         masters.insert(words(shard, x->identity()->id, *in_.groups->epoch_of(shard)));
   if (announced != masters)
     disagreements_.push_back(
-      "registry: " + of.name() + " sees the masters\n  "
-      + join({announced.begin(), announced.end()}, "\n  ") + "\nand not\n  "
-      + join({masters.begin(), masters.end()}, "\n  "));
+      "registry: " + of.name() + " sees the masters\n  " + join(announced, "\n  ")
+      + "\nand not\n  " + join(masters, "\n  "));
 }
 
 void agreement_check::compare_catalog(

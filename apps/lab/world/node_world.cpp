@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
 #include "apps/lab/world/ordered_maps.hpp"
 #include "apps/lab/world/world_knobs.hpp"
@@ -328,9 +329,8 @@ bool node_world::must_write() {
     violated(
       "I14: not every shard has acknowledged a write 10 T after all nodes were ready"
       + describe());
-  const auto took
-    = std::chrono::duration_cast<std::chrono::milliseconds>(engine_.now() - since);
-  counters_["recovery ms"] = static_cast<std::uint64_t>(took.count());
+  const auto took = to_milliseconds(engine_.now() - since);
+  counters_["recovery ms"] = static_cast<std::uint64_t>(took);
   return violations_.empty();
 }
 

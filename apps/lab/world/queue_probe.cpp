@@ -1,5 +1,6 @@
 #include "apps/lab/world/queue_probe.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/lab/world/data_connection.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/pubsub/hub.hpp"
@@ -128,7 +129,7 @@ void queue_probe::answered(client& c, const expected<router::data_reply>& reply)
   if (!reply)
     return reply.error() == ec::deadline_exceeded ? give_up(c) : act_later(c);
   const auto is_too_early = reply->reply.starts_with("-EXECABORT")
-                            && reply->reply.find("format level") != std::string::npos;
+                            && has_substring(reply->reply, "format level");
   if (x.form == queue_form::transaction && (reply->reply == "*-1\r\n" || is_too_early))
     return act_later(c);
   if (!take_reply(reply->reply, x))

@@ -1,5 +1,7 @@
 #include "apps/lab/world/replica_watch.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -62,14 +64,12 @@ void group_checks::damaged(const std::string& node, bool is_visible) {
 }
 
 void group_checks::check_leases(shard_id shard) {
-  if (!leases_checked_)
-    return;
   auto holders = std::size_t{0};
   for (const auto* watch : watches_) {
-    auto found = watch->replicas_.find(shard);
+    const auto* found = find_or_null(watch->replicas_, shard);
     if (
-      found != watch->replicas_.end() && !found->second.core->state().quarantined
-      && holds_lease(*found->second.core, watch->clock_->now()))
+      found != nullptr && !found->core->state().quarantined
+      && holds_lease(*found->core, watch->clock_->now()))
       ++holders;
   }
   check(shard, [&](const replication_checker&) { replication_checker::leases(holders); });
@@ -93,10 +93,10 @@ const replica_watch* group_checks::master_of(shard_id shard) const {
   auto newest = epoch{0};
   const replica_watch* result = nullptr;
   for (const auto* watch : watches_) {
-    auto found = watch->replicas_.find(shard);
-    if (found == watch->replicas_.end())
+    const auto* found = find_or_null(watch->replicas_, shard);
+    if (found == nullptr)
       continue;
-    const auto& s = found->second.core->state();
+    const auto& s = found->core->state();
     if (s.master && s.at >= newest) {
       newest = s.at;
       result = watch;
@@ -132,10 +132,10 @@ bool group_checks::converged() const {
   return std::ranges::all_of(shards(), [this](shard_id shard) {
     auto end = std::optional<position>{};
     for (const auto* watch : watches_) {
-      auto found = watch->replicas_.find(shard);
-      if (found == watch->replicas_.end())
+      const auto* found = find_or_null(watch->replicas_, shard);
+      if (found == nullptr)
         continue;
-      const auto& s = found->second.core->state();
+      const auto& s = found->core->state();
       if (s.quarantined || s.applied != s.log.end().seq || (end && *end != s.log.end()))
         return false;
       end = s.log.end();

@@ -31,10 +31,6 @@ public:
 
   explicit group_checks(violated_hook violated) : violated_{std::move(violated)} {}
 
-  /// Whether two lease holders at one moment are a violation. That must be off when
-  /// clocks drift more than leases allow.
-  void expect_leases(bool x) { leases_checked_ = x; }
-
   /// The disk of `node`, which does not run, has lost what was durable. `is_visible`: its
   /// files show that.
   void damaged(const std::string& node, bool is_visible);
@@ -74,7 +70,6 @@ private:
   void check_leases(shard_id shard);
 
   violated_hook violated_;
-  bool leases_checked_ = true;
   std::map<shard_id, replication_checker> groups_;
   /// The replicas that each node has ever had.
   std::map<std::string, std::set<std::pair<shard_id, replica_id>>> hosted_;

@@ -1,5 +1,6 @@
 #include "apps/lab/world/world_knobs.hpp"
 
+#include "actors/base/containers.hpp"
 #include "cluster/link/link_config.hpp"
 #include "cluster/membership/membership_config.hpp"
 #include "registry/registry_config.hpp"
@@ -184,7 +185,7 @@ std::vector<std::string> draw_knobs(random_source& random) {
 
 void turn_knobs(const std::vector<std::string>& names, config_set& config) {
   for (const auto& x : knobs)
-    if (std::ranges::find(names, x.name) != names.end())
+    if (has_element(names, x.name))
       x.turn(config);
 }
 

@@ -37,7 +37,7 @@ TEST_CASE("words: blanks separate them, quotes and backslashes keep blanks") {
   };
   for (const auto& each : rows) {
     CAPTURE(each.line);
-    const auto result = split_words(each.line);
+    const auto result = split_line(each.line);
     REQUIRE(result);
     CHECK(*result == each.expected);
   }
@@ -45,14 +45,14 @@ TEST_CASE("words: blanks separate them, quotes and backslashes keep blanks") {
 
 TEST_CASE("words: an open quote is refused, and named") {
   CHECK(
-    render(split_words("get 'a").error())
+    render(split_line("get 'a").error())
     == "invalid_argument: the quote ' is not closed");
   CHECK(
-    render(split_words("get \"a").error())
+    render(split_line("get \"a").error())
     == "invalid_argument: the quote \" is not closed");
-  CHECK(split_words("get a\\").error() == ec::invalid_argument);
+  CHECK(split_line("get a\\").error() == ec::invalid_argument);
   CHECK(
-    render(split_words("get {a: [1}").error())
+    render(split_line("get {a: [1}").error())
     == "invalid_argument: the { is not closed; write it in quotes if it is no JSON");
 }
 
@@ -69,7 +69,7 @@ TEST_CASE("words: what is quoted reads back as one word") {
   for (const auto& text : words{
          "", "a", "a b", "a\"b", "a\\b", "it's", "#", "\t", "{", "{a b}", "[\"", "a{"}) {
     CAPTURE(text);
-    CHECK(*split_words(quote_word(text)) == words{text});
+    CHECK(*split_line(quote_word(text)) == words{text});
   }
   CHECK(quote_word("shop/Inventory:1") == "shop/Inventory:1");
 }
