@@ -1,6 +1,5 @@
 troupe_library(NAME apps_backup
   COLD
-    cluster_backup.cpp
     commands.cpp
     files.cpp
     last_resort.cpp
@@ -11,7 +10,6 @@ troupe_library(NAME apps_backup
     repository_reading.cpp
     repository_upload.cpp
     restore.cpp
-    scratch.cpp
     shard_copies.cpp
     target_checks.cpp
     verify.cpp

@@ -3,7 +3,6 @@
 #include "actors/parts/readable.hpp"
 #include "apps/backup/progress.hpp"
 #include "apps/backup/repositories.hpp"
-#include "apps/node/config_environment.hpp"
 #include "apps/node/load_config.hpp"
 #include "router/backups/backup_config.hpp"
 #include "storage/repository/series.hpp"

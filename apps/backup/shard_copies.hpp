@@ -3,8 +3,9 @@
 
 #include "apps/backup/progress.hpp"
 #include "apps/base/admin_client.hpp"
-#include "apps/shell/shard_places.hpp"
+#include "apps/inject/members.hpp"
 #include "storage/model/copy_protocol.hpp"
+#include "storage/shards/admin.pb.h"
 
 #include <chrono>
 #include <cstdint>
@@ -12,7 +13,30 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
+
+namespace troupe::apps {
+
+// The nodes of a cluster, and where its shards are.
+
+struct shard_places {
+  members nodes;
+  storage::v1::ShardsQuery::Reply shards;
+};
+
+[[nodiscard]] inline expected<shard_places>
+find_shards(admin_client& client, duration deadline) {
+  auto nodes = members::of(client, deadline);
+  if (!nodes)
+    return nodes.error();
+  auto shards = client.ask(storage::v1::ShardsQuery{}, deadline);
+  if (!shards)
+    return shards.error();
+  return shard_places{std::move(*nodes), std::move(*shards)};
+}
+
+} // namespace troupe::apps
 
 namespace troupe::apps::backup {
 

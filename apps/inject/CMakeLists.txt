@@ -4,10 +4,8 @@ troupe_library(NAME apps_inject LEVEL 1
     injected_disk.cpp
     injected_transport.cpp
     injector_actor.cpp
-    stall_gate.cpp
   COLD
     admin.proto
-    fault_client_actor.cpp
     fault_kind.cpp
     fault_wire.cpp
     inject_commands.cpp

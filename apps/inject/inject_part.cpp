@@ -1,27 +1,73 @@
+#include "actors/engine/behavior.hpp"
+#include "actors/parts/command.hpp"
 #include "actors/parts/journal_note.hpp"
-#include "apps/inject/fault_client_actor.hpp"
+#include "apps/base/connection.hpp"
 #include "apps/inject/fault_wire.hpp"
 #include "apps/inject/inject_commands.hpp"
 #include "apps/inject/injector_actor.hpp"
 #include "apps/inject/parts.hpp"
 #include "cluster/founding/identity_store.hpp"
+#include "cluster/keys/tls_channel.hpp"
 #include "cluster/link/link_config.hpp"
 #include "monitor/journal/journal_actor.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/send.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::apps {
+
+// Runs `inject` and `heal` on a node, for HTTP clients. Shells run them themselves.
+//
+// The actor connects to the nodes as a shell does, and blocks meanwhile.
+
+struct fault_request {
+  std::string name; ///< inject or heal
+  parts::invocation given;
+};
+
+using fault_client_actor = caf::typed_actor<
+  // Returns JSON. Fails as the command does.
+  caf::replies_to<fault_request>::with<std::string>>;
+
+} // namespace troupe::apps
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::fault_request)
 
 namespace troupe::apps {
 
 namespace {
 
 using namespace std::chrono_literals;
+
+// Short, because a node that ends waits for it.
+constexpr auto answer_deadline = duration{2s};
+
+/// Spawn function.
+/// @param node The link address of this node.
+/// @param keys Of this node; null if it uses none.
+fault_client_actor::behavior_type make_fault_client(
+  fault_client_actor::pointer self, const actors::actor_context* context,
+  const std::string& node, const std::shared_ptr<const cluster::tls_keys>& keys) {
+  actors::install_defaults(self, context);
+  return {[=](const fault_request& x) -> caf::result<std::string> {
+    auto client = connection{reach::one_node, keys};
+    if (auto why = client.connect(node, answer_deadline))
+      return why;
+    auto done = run_inject(client, answer_deadline, x.name, x.given);
+    if (!done)
+      return std::move(done.error());
+    return std::move(done->json);
+  }};
+}
 
 std::vector<actors::child_spec> inject_children(parts::environment& in) {
   const auto seams = in.get<std::optional<fault_seams>>();

@@ -12,8 +12,8 @@
 #include "apps/inject/fault_table.hpp"
 #include "apps/inject/held_bytes.hpp"
 #include "apps/inject/injected_clock.hpp"
-#include "apps/inject/messages.hpp"
-#include "apps/inject/stall_gate.hpp"
+#include "apps/inject/injected_disk.hpp"
+#include "apps/inject/injected_fault.hpp"
 #include "cluster/link/frame.hpp"
 #include "cluster/link/framing.hpp"
 
@@ -32,6 +32,29 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::apps {
+
+/// Disturb this node.
+struct inject_command {
+  injected_fault what;
+};
+
+struct inject_reply {
+  injection_id id;
+};
+
+/// Which faults does this node have?
+struct faults_query {};
+
+struct faults_reply {
+  std::vector<standing_fault> faults;
+};
+
+/// End them.
+struct heal_command {};
+
+struct heal_reply {
+  std::uint32_t ended = 0; ///< How many there were.
+};
 
 /// Requests of `injected_transport` and its connections.
 struct injected_listen {
@@ -194,6 +217,13 @@ injector_actor::behavior_type make_injector(
   const actors::actor_context* context, injector_config config, random_source random);
 
 } // namespace troupe::apps
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::inject_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::inject_reply)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::faults_query)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::faults_reply)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::heal_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::heal_reply)
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::injected_listen)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::injected_dial)

@@ -3,8 +3,8 @@
 
 #include "actors/parts/part.hpp"
 #include "apps/inject/injected_clock.hpp"
+#include "apps/inject/injected_disk.hpp"
 #include "apps/inject/injected_transport.hpp"
-#include "apps/inject/stall_gate.hpp"
 
 #include <chrono>
 #include <functional>

@@ -39,25 +39,16 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 troupe_library(NAME ${kit}
   SOURCES
-    actor_object.cpp
     app.cpp
     app_actors.cpp
     connection.cpp
-    connection_streams.cpp
-    entity_calls.cpp
-    entity_jobs.cpp
     entity_object.cpp
-    entity_runner.cpp
     entity_service.cpp
     entity_timers.cpp
     mailbox.cpp
-    pages.cpp
-    node_streams.cpp
     scheduled_calls.cpp
-    served_service.cpp
     service_node.cpp
     service_object.cpp
-    service_streams.cpp
     service_waits.cpp
     sessions.cpp
     json.cpp
@@ -66,7 +57,6 @@ troupe_library(NAME ${kit}
     stored_types.cpp
     table_rows.cpp
     timing.cpp
-    workload_link.cpp
     workload_run.cpp
   ALONE test_cluster.cpp
   DEPS troupe::entry troupe_options doctest::doctest)

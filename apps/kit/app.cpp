@@ -1,20 +1,191 @@
+#include "actors/base/random.hpp"
 #include "apps/entry/entry.hpp"
 #include "apps/kit/app_actors.hpp"
 #include "apps/kit/app_services.hpp"
-#include "apps/kit/served_service.hpp"
+#include "apps/kit/entity_service.hpp"
+#include "apps/kit/service_node.hpp"
 #include "apps/kit/service_object.hpp"
+#include "apps/kit/stored_types.hpp"
 #include "apps/kit/workload_run.hpp"
-#include "apps/node/app_settings.hpp"
+#include "apps/node/config_settings.hpp"
+#include "apps/node/service_environment.hpp"
 #include "router/balance/app_balancer.hpp"
 #include "router/rules/app_mode.hpp"
 #include "router/rules/app_rule.hpp"
 #include "router/rules/call_filter.hpp"
 
+#include <chrono>
 #include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <stdexcept>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
+#include <fmt/format.h>
 #include <troupe/app.hpp>
+#include <troupe/service.hpp>
+
+namespace troupe::apps {
+
+namespace {
+
+/// A host without effects. An object of an entity is created in it once, because only its
+/// constructor knows which types it stores, and the first call comes too late for that.
+class probe_host final : public detail::host, detail::entity_access, detail::row_access {
+public:
+  probe_host(std::string service, service_place place)
+      : node_{std::move(service), std::move(place)} {}
+
+  [[nodiscard]] const std::string* setting(const std::string& name) const override {
+    return node_.setting(name);
+  }
+  [[nodiscard]] const std::string& node() const override { return node_.name(); }
+  [[nodiscard]] std::chrono::system_clock::time_point wall_time() const override {
+    return std::chrono::system_clock::time_point{
+      node_.context()->clock->wall_time().time_since_epoch()};
+  }
+  [[nodiscard]] std::uint64_t random_bits() override { return random_(); }
+  [[nodiscard]] const attachments& attached() const override { return attached_; }
+  [[nodiscard]] std::string trace() const override { return {}; }
+  [[nodiscard]] detail::row_access& rows() override { return *this; }
+  [[nodiscard]] detail::entity_access* entity() override { return this; }
+  [[nodiscard]] std::function<void(const std::function<void()>&)> answering() override {
+    return [](const std::function<void()>&) {};
+  }
+  [[nodiscard]] std::function<void()>
+  expect(const detail::expectation&, std::function<void(outcome<void>)>) override {
+    return [] {};
+  }
+
+  std::uint64_t call(detail::outgoing_call, reply) override { return 0; }
+  void cancel(std::uint64_t) override {}
+  void log(detail::log_severity, std::string_view, const detail::log_pairs&) override {}
+  void measure(detail::measurement, const std::string&, double) override {}
+  void after(std::chrono::milliseconds, std::function<void()>) override {}
+  void pause(std::chrono::milliseconds, std::function<void(outcome<void>)>) override {}
+  void schedule(
+    std::string, detail::job_time, detail::outgoing_call,
+    std::function<void(outcome<bool>)>) override {}
+  void unschedule(std::string, std::function<void(outcome<bool>)>) override {}
+
+private:
+  // Tables.
+  void get(
+    const std::string&, const std::string&, detail::row_recency,
+    std::function<void(detail::found_row)>) override {}
+  void put(
+    const std::string&, const std::string&, detail::row_change,
+    std::function<void(outcome<bool>)>) override {}
+
+  // The entity.
+  void keep(detail::entity_state&) override {}
+  void get(const std::string&, std::function<void(outcome<std::optional<std::string>>)>)
+    override {}
+  void put(const std::string&, std::optional<std::string>) override {}
+  void later(std::uint64_t, const detail::later_options&) override {}
+  [[nodiscard]] const std::string& key() const override {
+    static const auto none = std::string{};
+    return none;
+  }
+  void erase() override {}
+  void cancel_timer(const std::string&) override {}
+  void set_expiry(const std::optional<detail::job_time>&) override {}
+  void publish(const std::string&, std::string) override {}
+
+  service_node node_;
+  random_source random_{0};
+  attachments attached_;
+};
+
+using object_maker = std::function<std::unique_ptr<service>()>;
+
+/// Lets the objects of `make` know their group and version.
+object_maker knowing(detail::served_name name, object_maker make) {
+  return [name = std::make_shared<const detail::served_name>(std::move(name)),
+          make = std::move(make)] {
+    struct forget {
+      ~forget() { detail::name_in_creation = nullptr; }
+    };
+    const auto at_end = forget{};
+    detail::name_in_creation = name.get();
+    return make();
+  };
+}
+
+void create_sample(
+  const std::string& name, const object_maker& make, const service_place& place) {
+  auto host = probe_host{name, place};
+  try {
+    static_cast<void>(create_service(host, make));
+  } catch (
+    ...) { // It may need a real key. Members before the exception have been declared.
+    place.context->log.warn(
+      "the constructor of an entity throws without a key, so some of its stored types may "
+      "not be checked",
+      "service", name);
+  }
+}
+
+/// Returns why a node cannot provide these services, or none.
+error check_served(const std::vector<troupe::app::served>& all) {
+  auto names = std::set<std::string>{};
+  for (const auto& x : all) {
+    const auto& interface_name = x.methods->service;
+    try {
+      const auto name = detail::full_name(interface_name, detail::checked(x.as));
+      if (!names.insert(name).second)
+        return troupe::fail(
+          ec::invalid_argument,
+          fmt::format(
+            "{} is served twice; remove one, or give it another group or version", name));
+    } catch (const std::invalid_argument& why) {
+      return troupe::fail(
+        ec::invalid_argument, fmt::format("{}: {}", interface_name, why.what()));
+    }
+  }
+  return {};
+}
+
+/// Prints why the app cannot run, and returns its exit code.
+int refuse_app(const error& why) {
+  fmt::print(stderr, "{}\n", sentence_of(why));
+  return EXIT_FAILURE;
+}
+
+/// The service has its group and version. If it stores something, it becomes a provider when
+/// its types are checked.
+router::service_definition define_served(
+  const troupe::app::served& x, service_place place, const service_environment& node) {
+  const auto& methods = *x.methods;
+  auto make = x.make;
+  if (auto name = detail::full_name(methods.service, x.as); name != methods.service) {
+    make = knowing({methods.service, name}, std::move(make));
+    place.served_as = std::move(name);
+  }
+  auto result
+    = methods.entity_key.empty()
+        ? define_service(methods, make, place)
+        : define_entities(methods, make, place, node.config->of<router::entity_config>());
+  result.name = {x.as.group, methods.service, x.as.version};
+  result.instances = x.options.instances;
+  result.own_thread = x.options.own_thread;
+  auto sample = std::function<void()>{};
+  if (result.entity_field != 0)
+    sample = [&methods, make, place] { create_sample(methods.service, make, place); };
+  check_stored_types(result, *node.part->locator, std::move(sample));
+  return result;
+}
+
+} // namespace
+
+} // namespace troupe::apps
 
 namespace troupe {
 

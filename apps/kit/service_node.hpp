@@ -2,18 +2,46 @@
 #pragma once
 
 #include "actors/base/metrics.hpp"
+#include "actors/base/random.hpp"
 #include "actors/engine/behavior.hpp"
-#include "apps/kit/session_access.hpp"
-#include "apps/kit/shared_random.hpp"
+#include "actors/parts/locator.hpp"
 
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 
 #include <troupe/environment.hpp>
 
+namespace troupe::detail {
+
+/// What `troupe::sessions` uses of its node.
+struct session_access {
+  const parts::locator* locator = nullptr; ///< Has the actor of the sessions.
+  bool simulated = false;
+};
+
+} // namespace troupe::detail
+
 namespace troupe::apps {
+
+/// The random numbers of an app on one node.
+/// Thread-safe. It outlives the objects of the app, so one that starts again draws other numbers.
+class shared_random {
+public:
+  explicit shared_random(std::uint64_t seed) : source_{seed} {}
+
+  [[nodiscard]] std::uint64_t draw() {
+    const auto lock = std::lock_guard{mutex_};
+    return source_();
+  }
+
+private:
+  std::mutex mutex_;
+  random_source source_;
+};
 
 class app_actors;
 

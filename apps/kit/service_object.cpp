@@ -2,10 +2,9 @@
 
 #include "actors/base/assert.hpp"
 #include "apps/kit/app_actors.hpp"
-#include "apps/kit/held_calls.hpp"
 #include "apps/kit/scheduled_calls.hpp"
-#include "apps/kit/service_streams.hpp"
 #include "apps/kit/service_waits.hpp"
+#include "apps/kit/stream_inboxes.hpp"
 #include "apps/kit/table_rows.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/calls/service_wire.hpp"
@@ -14,11 +13,125 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include <google/protobuf/descriptor.h>
+#include <troupe/service.hpp>
+
+namespace troupe::apps {
+
+namespace {
+
+// Connects the streams of an app's service with its actor: those that it sends, and those that
+// it reads.
+
+class app_source final : public router::message_source {
+public:
+  app_source(
+    stream<std::string> from, std::function<void(const std::function<void()>&)> on_behalf)
+      : from_{std::move(from)}, on_behalf_{std::move(on_behalf)} {}
+
+  void next(receiver done) override {
+    on_behalf_([&] {
+      from_.next().then([to = std::move(done)](outcome<std::optional<std::string>> x) {
+        if (x)
+          to(std::move(*x));
+        else
+          to(to_error(x.why()));
+      });
+    });
+  }
+
+private:
+  stream<std::string> from_;
+  std::function<void(const std::function<void()>&)> on_behalf_;
+};
+
+/// Runs a method that returns a stream.
+/// @pre `in` answers `x` at the moment.
+expected<std::shared_ptr<router::message_source>> serve_stream(
+  detail::host& in, service& object, const detail::method& what,
+  const router::invocation& x) {
+  auto request = std::shared_ptr<detail::Message>{what.request->New()};
+  if (auto why = router::read_content(x.form, x.content, *request))
+    return why;
+  auto messages = what.open(object, *request);
+  messages.keep(request);
+  return std::shared_ptr<router::message_source>{
+    std::make_shared<app_source>(std::move(messages), in.answering())};
+}
+
+/// Opens a stream as a call of `from`.
+/// @param credit Gets the number of the call, and how many messages are consumed.
+/// @pre `from` owns `inboxes`, and calls no callback after their end.
+stream<std::string> read_stream(
+  detail::caller& from, stream_inboxes& inboxes, detail::outgoing_call what,
+  std::function<void(std::uint64_t call, std::uint64_t consumed)> credit) {
+  auto made = inboxes.add();
+  const auto number = made.first;
+  what.each = std::make_shared<const std::function<void(std::string)>>(
+    [&inboxes, number](std::string x) { inboxes.arrived(number, std::move(x)); });
+  const auto call
+    = from.call(std::move(what), [&inboxes, number](const outcome<std::string>& x) {
+        inboxes.ended(number, x ? outcome<void>{} : outcome<void>{x.why()});
+      });
+  inboxes.connect(
+    number, {[call, report = std::move(credit)](std::uint64_t consumed) {
+               report(call, consumed);
+             },
+             [&from, call] { from.cancel(call); }});
+  return std::move(made.second);
+}
+
+/// Holds calls back until the code of the service returns, so that `later` can refuse them in a
+/// service that is no entity. See `detail::may_be_stored`.
+class held_calls {
+public:
+  /// Runs code of the service, and then sends its calls.
+  template <class Code>
+  void around(const Code& code) {
+    ++depth_;
+    try {
+      code();
+    } catch (...) {
+      leave();
+      throw;
+    }
+    leave();
+  }
+
+  /// Calls leave in the order in which they were made, so one that is held holds all later ones.
+  [[nodiscard]] bool must_hold(bool may_be_stored) const {
+    return depth_ > 0 && (may_be_stored || !held_.empty());
+  }
+  void hold(std::uint64_t call, std::function<void()> send) {
+    held_.emplace(call, std::move(send));
+  }
+
+  /// Returns whether the call was held. Then it is never sent.
+  [[nodiscard]] bool withdraw(std::uint64_t call) { return held_.erase(call) > 0; }
+
+private:
+  void leave() {
+    if (--depth_ > 0)
+      return;
+    while (!held_.empty())
+      held_.extract(held_.begin()).mapped()();
+  }
+
+  int depth_ = 0;
+  std::map<std::uint64_t, std::function<void()>> held_;
+};
+
+} // namespace
+
+} // namespace troupe::apps
 
 namespace troupe {
 

@@ -1,4 +1,4 @@
-#include "apps/kit/session_access.hpp"
+#include "apps/kit/service_node.hpp"
 #include "router/sessions/web_session_actor.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "apps/kit/app_services.hpp"
-#include "apps/kit/node_streams.hpp"
 #include "apps/kit/service_object.hpp"
+#include "apps/kit/stream_inboxes.hpp"
 #include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/types/type_check.hpp"
@@ -9,12 +9,96 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
+#include <memory>
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 #include <caf/send.hpp>
 #include <troupe/test.hpp>
+
+namespace troupe::apps {
+
+namespace {
+
+// A reader outside would notice that its connection breaks.
+constexpr auto node_loss_noticed_after = duration{std::chrono::seconds{1}};
+
+} // namespace
+
+/// The streams that a test reads through a node of a simulated cluster.
+class node_streams {
+public:
+  struct simulated_node {
+    std::function<std::uint64_t()> life; ///< Counts its starts. 0: it is not running.
+    std::function<router::external_calls_actor()> calls;
+    std::function<void(duration, std::function<void()>)> after;
+  };
+
+  /// @pre this object outlives the last step of the simulation.
+  explicit node_streams(simulated_node node) : node_{std::move(node)} {}
+
+  [[nodiscard]] stream<std::string> open(detail::outgoing_call what) {
+    const auto life = node_.life();
+    if (life == 0 || !node_.calls())
+      return fail(code::unreachable, "the node is not running");
+    auto made = inboxes_.add();
+    const auto number = made.first;
+    const auto ticket = uuid{1, number};
+    const auto tell = [this, life](auto message) {
+      if (!lives(life))
+        return;
+      if (const auto calls = node_.calls())
+        caf::anon_send(calls, std::move(message));
+    };
+    auto request = router::external_call{
+      .service = std::move(what.service),
+      .method = what.what->name,
+      .content = std::move(what.request),
+      .form = router::content_form::protobuf,
+      .idempotent = what.what->idempotent,
+      .deadline = what.deadline,
+      .attachments = std::move(what.attachments),
+      .ticket = ticket};
+    request.each = std::make_shared<const std::function<void(std::string)>>(
+      [this, life, number](std::string x) {
+        if (lives(life))
+          inboxes_.arrived(number, std::move(x));
+      });
+    tell(router::external_request{
+      std::move(request), [this, life, number](const router::external_answer& x) {
+        if (lives(life))
+          inboxes_.ended(
+            number, x.why ? outcome<void>{to_failure(x.why)} : outcome<void>{});
+      }});
+    inboxes_.connect(
+      number, {[tell, ticket](std::uint64_t consumed) {
+                 tell(router::credit_external_stream{ticket, consumed});
+               },
+               [tell, ticket] { tell(router::cancel_external_call{ticket}); }});
+    watch_node(number, life);
+    return std::move(made.second);
+  }
+
+private:
+  [[nodiscard]] bool lives(std::uint64_t life) const { return node_.life() == life; }
+
+  void watch_node(std::uint64_t number, std::uint64_t life) {
+    node_.after(node_loss_noticed_after, [this, number, life] {
+      if (!lives(life))
+        inboxes_.ended(number, fail(code::link_lost, "the reader's node has ended"));
+      else if (inboxes_.is_open(number))
+        watch_node(number, life);
+    });
+  }
+
+  simulated_node node_;
+  stream_inboxes inboxes_;
+};
+
+} // namespace troupe::apps
 
 namespace troupe {
 

@@ -1,14 +1,11 @@
-#include "apps/local/rolling.hpp"
-
 #include "actors/base/config.hpp"
 #include "actors/os/process.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/local/cluster_directory.hpp"
 #include "apps/local/error_rate.hpp"
-#include "apps/local/program_copies.hpp"
-#include "apps/local/runners.hpp"
-#include "apps/local/start_node.hpp"
+#include "apps/local/processes.hpp"
+#include "apps/local/up.hpp"
 #include "apps/local/wait_ready.hpp"
 #include "apps/node/admin.pb.h"
 #include "registry/admin.pb.h"
@@ -18,6 +15,7 @@
 #include <chrono>
 #include <cstddef>
 #include <filesystem>
+#include <fstream>
 #include <numeric>
 #include <set>
 #include <string>
@@ -26,12 +24,114 @@
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/types.h>
 #include <unistd.h>
 
 namespace troupe::apps {
 
 namespace {
+
+/// Empty if the folder cannot be read.
+std::vector<std::filesystem::path> entries_of(const std::filesystem::path& folder) {
+  auto result = std::vector<std::filesystem::path>{};
+  auto problem = std::error_code{};
+  for (auto x = std::filesystem::directory_iterator{folder, problem};
+       !problem && x != std::filesystem::directory_iterator{}; x.increment(problem))
+    result.push_back(x->path());
+  return result;
+}
+
+std::error_code sync_path(const std::filesystem::path& path) {
+  const auto file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const auto number = file >= 0 && ::fsync(file) == 0 ? 0 : errno;
+  if (file >= 0)
+    ::close(file);
+  return {number, std::generic_category()};
+}
+
+/// A path from which the program of a process can be read, also if its file was replaced.
+std::string executable_of(pid_t process) { return fmt::format("/proc/{}/exe", process); }
+
+/// Returns false if one of the files cannot be read.
+bool has_same_bytes(const std::string& one, const std::string& other) {
+  auto problem = std::error_code{};
+  if (std::filesystem::equivalent(one, other, problem))
+    return true;
+  constexpr auto block_bytes = std::streamsize{1} << 16;
+  auto first = std::ifstream{one, std::ios::binary};
+  auto second = std::ifstream{other, std::ios::binary};
+  auto x = std::string(block_bytes, '\0');
+  auto y = x;
+  while (first && second) {
+    first.read(x.data(), block_bytes);
+    second.read(y.data(), block_bytes);
+    if (first.gcount() != second.gcount() || x != y)
+      return false;
+  }
+  return first.eof() && second.eof();
+}
+
+/// Whether the file starts another program, by its first line.
+bool is_script(const std::string& path) {
+  auto in = std::ifstream{path, std::ios::binary};
+  return in.get() == '#' && in.get() == '!';
+}
+
+/// Copies of the programs that nodes run, in DIR/programs, so that a rollback does not depend
+/// on a path that a rebuild has replaced.
+///
+/// They are no hard links, because a linker or `cp` may write into the file once no process
+/// runs it.
+class program_copies {
+public:
+  explicit program_copies(const std::string& cluster_directory)
+      : folder_{cluster_directory + "/programs"} {}
+
+  /// Returns the path of a copy of `source`, which keeps its name. Programs with equal bytes
+  /// share one copy. Fails with ec::system.
+  [[nodiscard]] expected<std::string>
+  keep(const std::string& source, const std::string& name) const {
+    for (const auto& folder : entries_of(folder_))
+      if (has_same_bytes(folder / name, source))
+        return (folder / name).string();
+    auto problem = std::error_code{};
+    auto folder = std::filesystem::path{};
+    for (auto i = 1; folder.empty() || std::filesystem::exists(folder, problem); ++i)
+      folder = fmt::format("{}/{}", folder_, i);
+    const auto copy = folder / name;
+    std::filesystem::create_directories(folder, problem);
+    if (!problem)
+      std::filesystem::copy_file(source, copy, problem);
+    for (const auto& path : {copy, folder, folder.parent_path()})
+      if (!problem)
+        problem = sync_path(path);
+    if (!problem)
+      return copy.string();
+    auto ignored = std::error_code{}; // `drop_unused` tries again.
+    std::filesystem::remove_all(folder, ignored);
+    return fail(
+      ec::system,
+      fmt::format("cannot copy {} to {}: {}", source, copy.string(), problem.message()));
+  }
+
+  /// Deletes the copies that no node starts with.
+  void drop_unused(const cluster_options& options) const {
+    auto used = std::vector<std::filesystem::path>{options.program};
+    for (const auto& [node, program] : options.programs)
+      used.emplace_back(program);
+    auto ignored = std::error_code{}; // What stays only takes room.
+    for (const auto& folder : entries_of(folder_))
+      if (std::ranges::none_of(used, [&](const std::filesystem::path& x) {
+            return std::filesystem::equivalent(x.parent_path(), folder, ignored);
+          }))
+        std::filesystem::remove_all(folder, ignored);
+  }
+
+private:
+  std::string folder_;
+};
 
 using namespace std::chrono_literals;
 

@@ -2,10 +2,8 @@
 
 #include "actors/os/system_error.hpp"
 #include "apps/local/cluster_directory.hpp"
-#include "apps/local/ports.hpp"
+#include "apps/local/processes.hpp"
 #include "apps/local/redis_url.hpp"
-#include "apps/local/runners.hpp"
-#include "apps/local/start_node.hpp"
 #include "apps/local/wait_ready.hpp"
 
 #include <algorithm>

@@ -20,4 +20,17 @@ up(const up_request& request, const std::string& program, std::ostream& out);
 /// The absolute path of the program that this process runs.
 [[nodiscard]] expected<std::string> own_program();
 
+/// Lets one node after the other leave, which ends its calls first, and starts it again with
+/// `request.program`. Goes on when the node is ready and has served calls for
+/// `request.watch`.
+///
+/// All replaced nodes get their former program back if a node is not ready within
+/// `request.timeout`, if its error rate grows by more than 1 percentage point, if it lacks a
+/// method that it provided before, or if the next node refuses to leave. Then it fails with
+/// ec::wrong_state and the reason. Fails with ec::not_found when there is no cluster.
+///
+/// Holds the lock of the directory until it returns.
+/// @pre `request.program` is set.
+[[nodiscard]] error roll(const up_request& request, std::ostream& out);
+
 } // namespace troupe::apps

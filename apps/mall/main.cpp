@@ -1,6 +1,6 @@
 // The mall: troupe with a shop's services, and a sale to try them.
 #include "apps/entry/entry.hpp"
-#include "apps/lab/plan/workload_group.hpp"
+#include "apps/lab/plan/workload.hpp"
 #include "apps/mall/inventory.hpp"
 #include "apps/mall/sale.hpp"
 #include "apps/mall/sale_simulation.hpp"

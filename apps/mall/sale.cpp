@@ -2,14 +2,19 @@
 
 #include "actors/base/config.hpp"
 #include "actors/os/system_error.hpp"
+#include "apps/base/connection.hpp"
 #include "apps/local/up.hpp"
-#include "apps/mall/mall_client.hpp"
+#include "apps/mall/inventory_calls.hpp"
+#include "apps/mall/sale_book.hpp"
 #include "apps/mall/sale_floor.hpp"
-#include "apps/mall/sale_watch.hpp"
+#include "cluster/membership/admin.pb.h"
+#include "storage/shards/admin.pb.h"
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <condition_variable>
+#include <cstddef>
 #include <cstdio>
 #include <cstdlib>
 #include <deque>
@@ -17,10 +22,16 @@
 #include <fstream>
 #include <iomanip>
 #include <iostream>
+#include <iterator>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <sstream>
+#include <string>
+#include <thread>
 #include <utility>
+#include <vector>
 
 #include <spawn.h>
 #include <sys/wait.h>
@@ -31,6 +42,72 @@ namespace troupe::mall {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr auto ask_deadline = 2s;
+constexpr auto interval = 250ms;
+
+std::string summary(
+  const storage::v1::ShardsQuery::Reply& shards,
+  const cluster::v1::MembersQuery::Reply& members) {
+  auto masters = std::map<std::string, std::size_t>{};
+  auto without = std::size_t{0};
+  for (const auto& x : shards.shards())
+    if (x.has_master())
+      ++masters[x.master()];
+    else
+      ++without;
+  auto result = std::string{"masters"};
+  for (const auto& [name, count] : masters)
+    result += " " + name + ":" + std::to_string(count);
+  if (without > 0)
+    result += ", shards without a master " + std::to_string(without);
+  auto down = std::string{};
+  for (const auto& x : members.members())
+    if (x.state() != "alive")
+      down += " " + x.name();
+  return down.empty() ? result : result + ", down" + down;
+}
+
+/// Looks at the cluster while a sale goes on: who is master of what, who is down.
+class sale_watch {
+public:
+  /// Looks through any of the nodes at these link addresses, on a thread of its own.
+  explicit sale_watch(std::vector<std::string> nodes)
+      : thread_{[this, nodes = std::move(nodes)](const std::stop_token& stop) {
+          watch(stop, nodes);
+        }} {}
+
+  /// "masters n1:2 n2:2 n3:1, down n2"; empty until something was seen.
+  [[nodiscard]] std::string seen() const {
+    auto guard = std::lock_guard{mutex_};
+    return seen_;
+  }
+
+private:
+  void watch(const std::stop_token& stop, std::vector<std::string> nodes) {
+    auto client = apps::connection{};
+    auto connected = false;
+    for (std::size_t next = 0; !stop.stop_requested();
+         std::this_thread::sleep_for(interval)) {
+      if (!connected)
+        connected = !client.connect(nodes[next++ % nodes.size()], ask_deadline);
+      if (!connected)
+        continue;
+      auto shards = client.ask(storage::v1::ShardsQuery{}, ask_deadline);
+      auto members = client.ask(cluster::v1::MembersQuery{}, ask_deadline);
+      connected = shards && members;
+      if (!connected)
+        continue;
+      auto guard = std::lock_guard{mutex_};
+      seen_ = summary(*shards, *members);
+    }
+  }
+
+  mutable std::mutex mutex_;
+  std::string seen_;
+  std::jthread thread_; // Last: it uses the others.
+};
+
 using clock_type = std::chrono::steady_clock;
 
 // After the ports close: answers that are still under way.
@@ -245,6 +322,78 @@ error write_file(const std::string& path, const std::string& text) {
   return {};
 }
 
+void print(const verdict& x, std::ostream& out) {
+  out << "stocked " << x.stocked << " = sold " << x.sold << " + left " << x.left << "; "
+      << x.acknowledged << " acknowledged orders read back, of " << x.unknown
+      << " without an answer " << x.happened << " had happened\n";
+  if (x.ghosts > 0)
+    out << "refused orders that exist: " << x.ghosts << '\n';
+  if (x.unbalanced > 0)
+    out << "items whose books do not balance: " << x.unbalanced << '\n';
+  out << "oversold " << x.oversold << "\nlost " << x.lost << '\n';
+}
+
+/// Reads back what the journal names, with many questions under way.
+class reader {
+public:
+  explicit reader(const journal& book) : book_{book} {
+    found_.orders.resize(book.attempts.size());
+  }
+
+  expected<findings> read(mall_client& client) {
+    for (const auto& [item, count] : book_.stocked)
+      ask([&, name = item](auto done) {
+        client.stock(name, std::nullopt, [this, name, done](const auto& x) {
+          auto guard = std::lock_guard{mutex_};
+          if (x && *x)
+            found_.stocks[name] = **x;
+          done(x ? error{} : x.error());
+        });
+      });
+    for (std::size_t i = 0; i < book_.attempts.size(); ++i)
+      ask([&, i](auto done) {
+        const auto& x = book_.attempts[i];
+        client.find_order(x.item, x.name, [this, i, done](const auto& order) {
+          auto guard = std::lock_guard{mutex_};
+          if (order)
+            found_.orders[i] = *order;
+          done(order ? error{} : order.error());
+        });
+      });
+    auto lock = std::unique_lock{mutex_};
+    ended_.wait(lock, [this] { return under_way_ == 0; });
+    if (failure_)
+      return failure_;
+    return std::move(found_);
+  }
+
+private:
+  /// Begins `question` when there is room for it. Each ends by the client's deadline.
+  template <class Question>
+  void ask(Question question) {
+    constexpr auto under_way_max = std::size_t{256};
+    {
+      auto lock = std::unique_lock{mutex_};
+      ended_.wait(lock, [this] { return under_way_ < under_way_max; });
+      ++under_way_;
+    }
+    // Called with the mutex held.
+    question([this](const error& why) {
+      if (why)
+        failure_ = why;
+      --under_way_;
+      ended_.notify_one();
+    });
+  }
+
+  const journal& book_;
+  findings found_;
+  std::mutex mutex_;
+  std::condition_variable ended_;
+  std::size_t under_way_ = 0;
+  error failure_;
+};
+
 } // namespace
 
 expected<int> run_sale(const sale_options& given) {
@@ -272,6 +421,30 @@ expected<int> run_sale(const sale_options& given) {
   sale.report(std::cout);
   return run_fresh(
     {"check", "--connect", sale.other_node(), "--journal", options.journal});
+}
+
+// The check of a sale (sale.hpp): everything is read back, through one node.
+
+expected<int> run_check(const check_options& options) {
+  auto file = std::ifstream{options.journal, std::ios::binary};
+  auto text = std::string{std::istreambuf_iterator<char>{file}, {}};
+  if (!file.good() && !file.eof())
+    return actors::system_error("cannot read the journal " + options.journal, errno);
+  auto book = parse_journal(text);
+  if (!book || book->stocked.empty())
+    return fail(
+      ec::invalid_argument,
+      options.journal + " is no journal of a sale; name one with --journal");
+  auto client = mall_client{};
+  if (auto why = client.connect(to_string(options.connect)))
+    return why;
+  auto found = read_at_rest(*book, [&] { return reader{*book}.read(client); });
+  if (!found)
+    return found.error();
+  std::cout << "checked by a fresh process through " << client.node_name() << ":\n";
+  auto result = judge(*book, *found);
+  print(result, std::cout);
+  return result.good() ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 } // namespace troupe::mall

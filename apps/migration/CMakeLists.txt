@@ -2,12 +2,10 @@ troupe_library(NAME apps_migration LEVEL 1
   SOURCES
     conversion.cpp
     old_log.cpp
-    old_mall.cpp
     old_wire.cpp
     rocksdb_old_store.cpp
   COLD
     at_start.cpp
     migration.cpp
     old.proto
-    replica_migration.cpp
   DEPS troupe::storage_shards troupe::router_entities)

@@ -11,9 +11,31 @@
 /// that was ever used, because the node starts only after step 5.
 #pragma once
 
-#include "apps/migration/tools.hpp"
+#include "actors/base/disk.hpp"
+#include "actors/base/log.hpp"
+#include "apps/migration/conversion.hpp"
+#include "storage/log/node_log.hpp"
+
+#include <functional>
+#include <string>
 
 namespace troupe::migration {
+
+/// What a migration works with.
+struct migration_tools {
+  disk* files = nullptr; ///< Its root is the data directory.
+  storage::node_log_config log_config;
+
+  /// Does what `migrate_rocksdb_store` describes, with paths of `files`.
+  std::function<expected<storage::position>(
+    const std::string& from, const std::string& to, conversion& rules)>
+    migrate_store;
+
+  /// Called after every few megabytes. Its error interrupts the migration.
+  std::function<error()> go_on = [] { return error{}; };
+
+  logger log{};
+};
 
 /// Where the files of 7d9aa6a remain.
 inline constexpr auto old_shards_name = "shards.7d9aa6a";

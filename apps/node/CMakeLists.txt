@@ -2,8 +2,6 @@ troupe_library(NAME apps_node
   SOURCES masterships.cpp
   COLD
     admin.proto
-    cluster_notes.cpp
-    config_environment.cpp
     config_file.cpp
     config_keys.cpp
     config_settings.cpp
@@ -11,18 +9,15 @@ troupe_library(NAME apps_node
     effective_sizes.cpp
     exit_codes.cpp
     lifecycle_actor.cpp
-    lifecycle_copies_actor.cpp
     line_file.cpp
     load_config.cpp
     node.cpp
     node_command.cpp
     node_config.cpp
     node_part.cpp
-    own_inventory.cpp
     parts.cpp
     posix_stacks.cpp
     process_signals.cpp
-    retired_keys.cpp
     run_node.cpp
     service_manager.cpp
     services_part.cpp

@@ -2,12 +2,16 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
+#include "apps/node/config_settings.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/node/parts.hpp"
-#include "apps/node/retired_keys.hpp"
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
+#include <string_view>
+
+#include <fmt/format.h>
 
 namespace troupe::apps {
 
@@ -28,6 +32,22 @@ std::vector<config_key> all_keys() {
   std::ranges::stable_sort(result, {}, [&sections](const config_key& x) {
     return std::ranges::find(sections, x.section);
   });
+  return result;
+}
+
+config_key
+retired_key(std::string_view section, std::string_view name, std::string_view about) {
+  auto result = config_key{};
+  result.section = section;
+  result.name = name;
+  result.kind = key_kind::number;
+  result.about = about;
+  result.read = [full = result.full()](config_set& all, std::string_view text) {
+    all.of<retired_settings>().keys.push_back(full);
+    auto value = std::uint64_t{};
+    return read_value(text, value);
+  };
+  result.print = [](const config_set&) { return std::string{}; };
   return result;
 }
 
@@ -101,6 +121,32 @@ error validate(const config_set& config) {
         if (auto failure = schema.validate(config))
           return failure;
   return check_together(config);
+}
+
+const std::vector<config_key>& retired_keys() {
+  static const auto result = std::vector{
+    retired_key("node", "threads", "Has no effect; see engine.loops.")
+      .with_flag("--threads"),
+    retired_key("door", "threads", "Has no effect; see engine.data_loops."),
+    retired_key("storage", "sync_threads", "Has no effect: all shards share one log."),
+    retired_key(
+      "service", "callers_max", "Has no effect; see service.result_bytes_max.")};
+  return result;
+}
+
+bool is_retired(const config_key& key) {
+  return std::ranges::count(retired_keys(), key.full(), &config_key::full) > 0;
+}
+
+std::vector<monitor::node_setting> listed_settings(const config_set& config) {
+  const auto defaults = config_set{};
+  auto result = std::vector<monitor::node_setting>{};
+  for (const auto& key : config_keys())
+    result.push_back({key.full(), key.print(config), key.print(defaults)});
+  for (const auto& [app, values] : config.of<app_settings>().apps)
+    for (const auto& [name, value] : values)
+      result.push_back({fmt::format("app.{}.{}", app, name), value});
+  return result;
 }
 
 } // namespace troupe::apps

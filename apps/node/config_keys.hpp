@@ -3,6 +3,7 @@
 
 #include "actors/base/config_key.hpp"
 #include "actors/base/config_set.hpp"
+#include "monitor/inventory/setting_rules.hpp"
 
 #include <string>
 #include <string_view>
@@ -33,5 +34,22 @@ namespace troupe::apps {
 /// ec::invalid_config with the key as its subject.
 /// @pre `complete` has set the derived settings.
 [[nodiscard]] error validate(const config_set& config);
+
+// Settings of the release 7d9aa6a that have no effect any more. A node accepts them, and says
+// so in its log.
+
+/// The retired keys that were set.
+struct retired_settings {
+  std::vector<std::string> keys; ///< section.name
+};
+
+/// Reading one checks that the value is a number, and notes it in `retired_settings`.
+[[nodiscard]] const std::vector<config_key>& retired_keys();
+
+[[nodiscard]] bool is_retired(const config_key& key);
+
+/// The settings of all parts and apps, with their secrets.
+[[nodiscard]] std::vector<monitor::node_setting>
+listed_settings(const config_set& config);
 
 } // namespace troupe::apps

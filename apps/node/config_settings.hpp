@@ -2,8 +2,8 @@
 #pragma once
 
 #include "actors/base/config_set.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/error.hpp"
-#include "apps/node/app_settings.hpp"
 #include "apps/node/config_keys.hpp"
 
 #include <map>
@@ -12,6 +12,18 @@
 #include <utility>
 
 namespace troupe::apps {
+
+/// The settings of apps: the sections `[app.NAME]` of troupe.toml.
+///
+/// An app names them only when it reads them. So the node accepts any name and any value.
+struct app_settings {
+  using values = std::map<std::string, std::string>;
+
+  /// By the name of the app. Values are written as those of other settings.
+  std::map<std::string, values> apps{};
+
+  [[nodiscard]] values of(const std::string& app) const { return find_or(apps, app); }
+};
 
 struct setting {
   std::string value;  ///< In the form that `read_value` parses.

@@ -1,15 +1,123 @@
 #include "apps/node/load_config.hpp"
 
-#include "apps/node/config_environment.hpp"
+#include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 #include "apps/node/config_file.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/node_config.hpp"
 
+#include <algorithm>
 #include <array>
+#include <string_view>
 
 #include <unistd.h>
 
 namespace troupe::apps {
+
+namespace {
+
+constexpr auto variable_prefix = std::string_view{"TROUPE_"};
+
+const config_key* find_variable(std::string_view name) {
+  const auto found = std::ranges::find_if(
+    keys_and_aliases(), [name](const config_key& x) { return x.variable() == name; });
+  return found == keys_and_aliases().end() ? nullptr : &*found;
+}
+
+bool begins_with_section(std::string_view name) {
+  return std::ranges::any_of(keys_and_aliases(), [name](const config_key& x) {
+    const auto variable = x.variable();
+    return name.starts_with(
+      variable.substr(0, variable_prefix.size() + x.section.size() + 1));
+  });
+}
+
+/// Variables that other commands of troupe read. They may be set for a node, too.
+bool is_of_other_command(std::string_view name) {
+  return name == "TROUPE_KEY" || name == "TROUPE_TOKEN" || name == "TROUPE_HISTORY"
+         || name == "TROUPE_REDIS_PASSWORD";
+}
+
+/// Whether Kubernetes or a link of Docker has set the variable, for a Service or container whose
+/// name begins with troupe. Only the value tells some of them from settings: the Service
+/// troupe-resp-cluster gives TROUPE_RESP_CLUSTER_PORT=tcp://10.96.0.7:6401, and the container
+/// troupe-node gives TROUPE_NODE_NAME=/web/troupe-node.
+/// Source: pkg/kubelet/envvars of Kubernetes, and daemon/links of Moby.
+bool has_value_of_link(std::string_view name, std::string_view value) {
+  if (name.ends_with("_NAME"))
+    return value.starts_with('/') && value.find('/', 1) != std::string_view::npos;
+  return name.ends_with("_PORT")
+         && (value.starts_with("tcp://") || value.starts_with("udp://") || value.starts_with("sctp://"));
+}
+
+/// The same for the variables whose names no setting has.
+bool has_name_of_link(std::string_view name) {
+  const auto words = split(name, '_');
+  const auto word = [&words](std::size_t i) {
+    return i < words.size() ? std::string_view{words[i]} : std::string_view{};
+  };
+  const auto is_number = [](std::string_view x) {
+    return !x.empty() && x.find_first_not_of("0123456789") == std::string_view::npos;
+  };
+  const auto is_protocol
+    = [](std::string_view x) { return x == "TCP" || x == "UDP" || x == "SCTP"; };
+  for (auto i = std::size_t{1}; i + 1 < words.size(); ++i)
+    if (
+      (word(i) == "SERVICE" && word(i + 1) == "PORT")
+      || (word(i) == "PORT" && is_number(word(i + 1)) && is_protocol(word(i + 2)))
+      || word(i) == "ENV") // A variable of the linked container follows.
+      return true;
+  return name.ends_with("_SERVICE_HOST");
+}
+
+error check_unknown(const std::string& name) {
+  if (is_of_other_command(name) || has_name_of_link(name))
+    return {};
+  auto names = std::vector<std::string>{};
+  for (const auto& x : keys_and_aliases())
+    names.push_back(x.variable());
+  const auto guess = nearest(name, names);
+  constexpr auto slips_max = std::size_t{2};
+  const auto resembles = !guess.empty() && edit_distance(name, guess) <= slips_max;
+  if (!resembles && !begins_with_section(name))
+    return {};
+  return fail(
+    ec::invalid_config,
+    "environment variable " + name + " is no setting"
+      + (guess.empty() ? std::string{"; unset it"} : "; did you mean " + guess + "?"));
+}
+
+} // namespace
+
+expected<config_settings> read_environment(const std::vector<std::string>& environment) {
+  auto result = config_settings{};
+  for (const auto& entry : environment) {
+    if (!entry.starts_with(variable_prefix))
+      continue;
+    const auto equals = std::min(entry.find('='), entry.size());
+    const auto name = entry.substr(0, equals);
+    const auto value = entry.substr(std::min(equals + 1, entry.size()));
+    if (has_value_of_link(name, value))
+      continue;
+    if (const auto* key = find_variable(name)) {
+      result.put(*key, value, "environment variable " + name);
+    } else if (name == standalone_port_variable) {
+      if (result.find("resp.standalone_port") == nullptr)
+        result.put(
+          *find_key("resp.standalone_port"), value, "environment variable " + name);
+    } else if (auto failure = check_unknown(name)) {
+      return failure;
+    }
+  }
+  return result;
+}
+
+std::vector<std::string> process_environment() {
+  auto result = std::vector<std::string>{};
+  for (auto* const* entry = environ; *entry != nullptr; ++entry)
+    result.emplace_back(*entry);
+  return result;
+}
 
 expected<config_set> load_config(const config_sources& sources) {
   auto settings = config_settings{};

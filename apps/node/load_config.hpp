@@ -11,6 +11,22 @@
 
 namespace troupe::apps {
 
+/// How `up` sets `resp.standalone_port`. It also starts programs of earlier releases, which ignore
+/// this variable, but refuse a setting that they do not know. The setting's own variable wins.
+inline constexpr auto standalone_port_variable = "TROUPE_UP_STANDALONE_PORT";
+
+/// Returns the settings in `environment`, a list of `NAME=value`.
+///
+/// Fails with ec::invalid_config for a variable that was probably meant to be a setting:
+/// its name begins with TROUPE_ and a section, or is similar to a setting's. Other
+/// variables that begin with TROUPE_ are ignored, because other programs may use them. So
+/// are those that Kubernetes and Docker set for a Service or a linked container.
+[[nodiscard]] expected<config_settings>
+read_environment(const std::vector<std::string>& environment);
+
+/// The environment of this process.
+[[nodiscard]] std::vector<std::string> process_environment();
+
 struct config_sources {
   std::string file;                     ///< Path; empty: no file.
   std::vector<std::string> environment; ///< NAME=value

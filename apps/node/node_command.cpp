@@ -1,6 +1,5 @@
 #include "apps/node/node_command.hpp"
 
-#include "apps/node/config_environment.hpp"
 #include "apps/node/config_file.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/exit_codes.hpp"

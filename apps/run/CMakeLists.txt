@@ -1,1 +1,1 @@
-troupe_library(NAME apps_run COLD child.cpp command.cpp DEPS troupe::apps_node)
+troupe_library(NAME apps_run COLD command.cpp DEPS troupe::apps_node)

@@ -6,10 +6,8 @@ troupe_library(NAME apps_setup
     machine.cpp
     own_address.cpp
     own_node.cpp
-    places.cpp
     protos.cpp
     setup_files.cpp
-    setup_options.cpp
     start.cpp
     token_input.cpp
   DEPS troupe::apps_local troupe::cluster_authority troupe::router_join)

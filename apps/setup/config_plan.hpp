@@ -4,7 +4,7 @@
 #include "actors/base/address.hpp"
 #include "actors/base/config_set.hpp"
 #include "apps/node/config_settings.hpp"
-#include "apps/setup/places.hpp"
+#include "apps/setup/setup_files.hpp"
 
 #include <string>
 #include <string_view>

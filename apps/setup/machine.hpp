@@ -5,17 +5,31 @@
 #pragma once
 
 #include "actors/base/config_set.hpp"
+#include "apps/base/app_command.hpp"
 #include "apps/node/config_settings.hpp"
 #include "apps/setup/commands.hpp"
-#include "apps/setup/places.hpp"
-#include "apps/setup/setup_options.hpp"
+#include "apps/setup/setup_files.hpp"
 #include "cluster/keys/tls_channel.hpp"
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace troupe::apps {
+
+// The flags that `init` and `join` share.
+
+struct setup_options {
+  std::string address; ///< A host. Empty: it is found out.
+  std::string dir;
+  config_settings settings; ///< For the config file.
+  std::chrono::milliseconds deadline{120'000};
+};
+
+/// @pre `x` outlives the flags.
+[[nodiscard]] std::vector<app_flag> setup_flags(setup_options& x);
 
 struct machine {
   program_names program;

@@ -3,7 +3,6 @@
 #include "apps/node/node_config.hpp"
 #include "apps/setup/commands.hpp"
 #include "apps/setup/config_plan.hpp"
-#include "apps/setup/places.hpp"
 #include "apps/setup/setup_files.hpp"
 #include "cluster/keys/own_keys.hpp"
 

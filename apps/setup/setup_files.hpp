@@ -2,12 +2,50 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "apps/setup/places.hpp"
 
 #include <optional>
 #include <string>
 
+#include <sys/types.h>
+
 namespace troupe::apps {
+
+// Where `init` and `join` put the files of a node.
+
+struct file_owner {
+  uid_t user = 0;
+  gid_t group = 0;
+};
+
+/// All paths are absolute.
+struct node_places {
+  std::string program;
+  std::string config_dir;
+  std::string data_dir;   ///< Unless the configuration names another.
+  std::string log_file{}; ///< Of a node in the background.
+  /// The user of the package's unit. None: the node runs in the background, as this user.
+  std::optional<file_owner> unit_user{};
+
+  [[nodiscard]] std::string unit() const { return program + ".service"; }
+  [[nodiscard]] std::string config_file() const {
+    return config_dir + "/" + program + ".toml";
+  }
+  [[nodiscard]] std::string operator_key() const { return config_dir + "/operator.key"; }
+  [[nodiscard]] std::string root_certificate() const { return config_dir + "/ca.pem"; }
+
+  /// Proves that a join is repeated by the same machine.
+  [[nodiscard]] std::string claim_file() const { return config_dir + "/join-claim"; }
+
+  /// Has what the node needs to return without its data. The node writes there, too.
+  [[nodiscard]] std::string cluster_dir() const { return config_dir + "/cluster"; }
+  [[nodiscard]] std::string cluster_key() const { return cluster_dir() + "/cluster.key"; }
+};
+
+/// Returns `dir` if it is not empty; else the folders of the package, if this is root, systemd
+/// runs and the package is installed; else those of the user. Fails with ec::invalid_argument if
+/// the user has no home.
+[[nodiscard]] expected<node_places>
+find_places(const std::string& program, const std::string& dir);
 
 /// Also true for a link that leads nowhere.
 [[nodiscard]] bool path_exists(const std::string& path);

@@ -6,13 +6,9 @@ troupe_library(NAME apps_shell
     history_file.cpp
     interpreter.cpp
     key_ca.cpp
-    key_holders.cpp
     key_rotation.cpp
     line_editor.cpp
-    place.cpp
     rules_command.cpp
-    rules_import.cpp
-    shell.cpp
     shell_command.cpp
     text_table.cpp
     user_name.cpp

@@ -1,7 +1,6 @@
-#include "apps/shell/key_ca.hpp"
-
 #include "apps/base/connection.hpp"
 #include "apps/base/key_command.hpp"
+#include "apps/shell/subcommands.hpp"
 #include "cluster/authority/authority.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "router/http/client_tls.pb.h"

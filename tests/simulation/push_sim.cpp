@@ -1,7 +1,7 @@
 /// How fast the registry tells the nodes that want to know: measured with real calls.
 ///
 /// PUSH_SEEDS is the number of seeds; 200 for the figure in docs/performance.md.
-#include "apps/lab/world/service_call.hpp"
+#include "apps/lab/world/ask.hpp"
 #include "tests/simulation/node_cluster.hpp"
 
 #include <algorithm>

@@ -1,23 +1,17 @@
 troupe_library(NAME apps_lab_chaos
   COLD
     app_load.cpp
-    chaos_run.cpp
     client_pool.cpp
     client_words.cpp
     fault_requests.cpp
-    html_report.cpp
     key_supply.cpp
-    live_stage.cpp
     nemesis.cpp
     node_client.cpp
     node_processes.cpp
-    resp_client.cpp
     run_chaos.cpp
     run_folder.cpp
     run_record.cpp
-    starvation.cpp
-    strike.cpp
-    text_report.cpp
+    report.cpp
     watcher.cpp
   DEPS troupe::apps_local troupe::apps_lab_check)
 

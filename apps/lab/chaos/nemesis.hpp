@@ -7,7 +7,7 @@
 #include "apps/lab/chaos/chaos_world.hpp"
 #include "apps/lab/chaos/fault_requests.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
-#include "apps/lab/chaos/strike.hpp"
+#include "apps/lab/chaos/run_record.hpp"
 #include "apps/lab/plan/fault_plan.hpp"
 
 #include <cstddef>

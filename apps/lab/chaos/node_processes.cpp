@@ -3,11 +3,9 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/os/posix_disk.hpp"
-#include "actors/os/process.hpp"
-#include "apps/lab/plan/cut_log_end.hpp"
+#include "apps/lab/plan/log_damage.hpp"
 #include "apps/local/cluster_directory.hpp"
-#include "apps/local/ports.hpp"
-#include "apps/local/start_node.hpp"
+#include "apps/local/processes.hpp"
 #include "storage/shards/messages.hpp"
 #include "storage/store/directory.hpp"
 
@@ -25,6 +23,9 @@ namespace troupe::lab {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr auto stopped = 90ms;
+constexpr auto running = 10ms;
 
 constexpr auto look_again = 5ms;
 constexpr auto start_deadline = 5s; // Until then, a new process need not answer.
@@ -67,6 +68,21 @@ error find_ports(apps::cluster_options& options) {
 }
 
 } // namespace
+
+starvation::~starvation() {
+  thread_.request_stop();
+  thread_.join();
+}
+
+void starvation::run(const std::stop_token& stop) {
+  // Signals to a process that has ended have no effect.
+  while (!stop.stop_requested()) {
+    static_cast<void>(whom_.signal(SIGSTOP));
+    std::this_thread::sleep_for(stopped);
+    static_cast<void>(whom_.signal(SIGCONT));
+    std::this_thread::sleep_for(running);
+  }
+}
 
 expected<std::unique_ptr<node_processes>> node_processes::make(
   const std::string& directory, apps::cluster_options options, bool fixed_ports) {

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "actors/os/process.hpp"
 #include "apps/lab/chaos/chaos_world.hpp"
 #include "apps/lab/chaos/node_client.hpp"
-#include "apps/lab/chaos/starvation.hpp"
 #include "apps/lab/plan/node_usage.hpp"
 #include "apps/local/options.hpp"
 #include "apps/local/wait_ready.hpp"
@@ -12,9 +12,28 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <thread>
 #include <utility>
 
 namespace troupe::lab {
+
+/// Leaves a process a tenth of its CPU time, as on an overloaded machine: it is stopped
+/// for 90 of each 100 ms.
+class starvation {
+public:
+  /// Begins. The destructor lets the process continue.
+  explicit starvation(actors::process whom)
+      : whom_{std::move(whom)}, thread_{[this](const std::stop_token& x) { run(x); }} {}
+  starvation(const starvation&) = delete;
+  starvation& operator=(const starvation&) = delete;
+  ~starvation();
+
+private:
+  void run(const std::stop_token& stop);
+
+  actors::process whom_;
+  std::jthread thread_; // Last: it uses the other.
+};
 
 /// Used by the thread that started the nodes. They end with it, however it ends.
 class node_processes final : public chaos_world {

@@ -1,5 +1,6 @@
 #include "apps/lab/chaos/run_record.hpp"
 
+#include "actors/base/text.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
@@ -56,6 +57,20 @@ write_pause longest(std::size_t place, const strike& after, const first_acks& ac
 }
 
 } // namespace
+
+bool kills(fault_kind x) {
+  return x == fault_kind::kill || x == fault_kind::kill_all || x == fault_kind::restart
+         || x == fault_kind::lost_end;
+}
+
+std::string to_string(const strike& x) {
+  auto shown = x.fault;
+  shown.at = x.begun;
+  shown.target = x.struck() ? join(x.nodes, ", ") : "no node";
+  if (x.ended)
+    shown.length = *x.ended - x.begun;
+  return to_string(shown);
+}
 
 std::optional<std::uint64_t> shard_of(const run_record& x, const std::string& key) {
   const auto slot = storage::key_slot(key);

@@ -2,11 +2,10 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "apps/lab/chaos/strike.hpp"
 #include "apps/lab/chaos/watcher.hpp"
 #include "apps/lab/check/history.hpp"
-#include "apps/lab/check/masterships.hpp"
 #include "apps/lab/check/run_checks.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/plan/node_usage.hpp"
 #include "storage/model/record.hpp"
 
@@ -17,6 +16,23 @@
 #include <vector>
 
 namespace troupe::lab {
+
+// A fault of a chaos run as it happened, for checkers and reports.
+
+struct strike {
+  planned_fault fault;
+  duration begun{};                 ///< Since the run's start, as is `ended`.
+  std::optional<duration> ended{};  ///< None: not yet.
+  std::vector<std::string> nodes{}; ///< Its targets; none: no node was free for it.
+
+  [[nodiscard]] bool struck() const { return !nodes.empty(); }
+};
+
+/// Whether the fault ends processes.
+[[nodiscard]] bool kills(fault_kind x);
+
+/// One line for people: "#2 at 3.001 s: kill of n2 for 1.500 s".
+[[nodiscard]] std::string to_string(const strike& x);
 
 /// Times are since the run's start.
 struct run_record {

@@ -8,12 +8,9 @@ troupe_library(NAME apps_lab_check LEVEL 1
     linearizability.cpp
     lists.cpp
     lost_records.cpp
-    masterships.cpp
     queues.cpp
-    register_sessions.cpp
     registers.cpp
     replication_checker.cpp
     run_checks.cpp
     slot_checker.cpp
-    violation.cpp
   DEPS troupe::apps_lab_plan troupe::router_redis_commands)

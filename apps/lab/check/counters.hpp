@@ -3,7 +3,6 @@
 
 #include "actors/base/time.hpp"
 #include "apps/lab/check/history.hpp"
-#include "apps/lab/check/violation.hpp"
 
 namespace troupe::lab {
 

@@ -96,4 +96,11 @@ std::string to_string(const recorded_operation& x) {
   return result;
 }
 
+std::string to_string(const violation& x) {
+  auto result = x.property + ": " + x.what + "\n";
+  for (const auto& operation : x.operations)
+    result += "  " + to_string(operation) + "\n";
+  return result + x.explanation;
+}
+
 } // namespace troupe::lab

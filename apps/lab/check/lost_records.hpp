@@ -7,7 +7,6 @@
 
 #include "actors/base/error.hpp"
 #include "apps/lab/check/history.hpp"
-#include "apps/lab/check/violation.hpp"
 #include "storage/model/record.hpp"
 
 #include <set>

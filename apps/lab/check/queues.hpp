@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "apps/lab/check/violation.hpp"
+#include "apps/lab/check/history.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,11 +5,29 @@
 #pragma once
 
 #include "apps/lab/check/history.hpp"
-#include "apps/lab/check/violation.hpp"
 
 #include <cstddef>
 
 namespace troupe::lab {
+
+// Checks what a client may expect of a register even when reads may be old: it sees
+// its own writes, it never sees an older state than before, and no read is older than
+// allowed.
+//
+// Values are unique, so a value identifies its write. Two orders must agree: that of
+// writes which did not overlap, and that in which a client saw values. They contradict
+// each other exactly when a client sees a value that it has seen overwritten, or a
+// value whose write had ended before the write of another value that it has seen
+// began. (The first order is an interval order, so longer cycles contain such a short
+// one.) Cost: O(n log n).
+
+/// Finds violations of `sessions` and `fresh`. A read violates `fresh` when it returns
+/// a value that was surely overwritten before the read began; a read from a slave, when
+/// that was more than `lag_max` before.
+/// @pre all of `operations` are of one key, sorted by invocation, and no value is read
+/// before it was sent.
+[[nodiscard]] violations
+check_register_sessions(const history& operations, duration lag_max);
 
 struct register_checks {
   violations found;

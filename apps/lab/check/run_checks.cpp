@@ -8,6 +8,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <utility>
 
 namespace troupe::lab {
 
@@ -53,6 +55,22 @@ void alarm_undecided(checks_result& result) {
 }
 
 } // namespace
+
+violations check_masterships(const std::vector<mastership>& all) {
+  auto result = violations{};
+  auto first = std::map<std::pair<std::uint64_t, std::uint64_t>, std::string>{};
+  for (const auto& x : all) {
+    const auto& other = first.emplace(std::pair{x.shard, x.epoch}, x.node).first->second;
+    if (other != x.node)
+      result.push_back(
+        {property::one_master,
+         other + " and " + x.node + " were both master of shard "
+           + std::to_string(x.shard) + " in epoch " + std::to_string(x.epoch),
+         {},
+         {}});
+  }
+  return result;
+}
 
 const std::vector<std::string>& checked_properties() {
   static const auto result

@@ -3,17 +3,12 @@ troupe_library(NAME apps_lab_cores LEVEL 1
     append_evaluator.cpp
     cores.cpp
     key_histories.cpp
-    partner_shard.cpp
     replication_clients.cpp
     replication_host.cpp
-    replication_host_output.cpp
     replication_members.cpp
     replication_nemesis.cpp
-    replication_nemesis_links.cpp
-    replication_nemesis_masters.cpp
     replication_network.cpp
     replication_options.cpp
-    replication_world.cpp
     slave_readers.cpp
     slot_movers.cpp
   DEPS troupe::apps_lab_check)

@@ -1,13 +1,12 @@
 troupe_library(NAME apps_lab_plan LEVEL 1
   SOURCES
-    cut_log_end.cpp
+    log_damage.cpp
     fault_plan.cpp
-    flip_log_bit.cpp
     memory_file.cpp
     node_usage.cpp
     run_trace.cpp
     scenario.cpp
     sim_options.cpp
     words.cpp
-    workload_group.cpp
+    workload.cpp
   DEPS troupe::actors_sim troupe::router_calls troupe::apps_inject)

@@ -1,10 +1,7 @@
 troupe_library(NAME apps_lab_run
   COLD
     chaos_command.cpp
-    determinism.cpp
-    fault_table.cpp
     run_sim.cpp
-    seed_process.cpp
     seed_runner.cpp
     shrink.cpp
     sim_command.cpp

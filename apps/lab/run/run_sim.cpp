@@ -2,8 +2,6 @@
 
 #include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
-#include "apps/lab/run/determinism.hpp"
-#include "apps/lab/run/seed_process.hpp"
 #include "apps/lab/run/seed_runner.hpp"
 #include "apps/lab/run/shrink.hpp"
 #include "apps/lab/run/sim_report.hpp"

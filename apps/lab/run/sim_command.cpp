@@ -1,9 +1,8 @@
-#include "apps/lab/run/sim_command.hpp"
-
 #include "actors/base/config.hpp"
 #include "apps/lab/chaos/run_chaos.hpp"
 #include "apps/lab/cores/cores.hpp"
 #include "apps/lab/plan/sim_options.hpp"
+#include "apps/lab/run/commands.hpp"
 #include "apps/lab/run/run_sim.hpp"
 #include "apps/lab/world/node_world.hpp"
 

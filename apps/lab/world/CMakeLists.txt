@@ -4,12 +4,10 @@ troupe_library(NAME apps_lab_world LEVEL 1
     backup_probe.cpp
     call_probe.cpp
     quiet_periods.cpp
-    catalog_probe.cpp
     command_pipe.cpp
     data_connection.cpp
     expiry_probe.cpp
-    life_clock.cpp
-    life_disk.cpp
+    life.cpp
     machine.cpp
     node_cluster.cpp
     node_world.cpp
@@ -18,17 +16,13 @@ troupe_library(NAME apps_lab_world LEVEL 1
     rebuilt_view.cpp
     reference_probe.cpp
     replica_watch.cpp
-    service_call.cpp
+    ask.cpp
     session_probe.cpp
     sight_probe.cpp
     view_probe.cpp
     virtual_engine.cpp
     world_clients.cpp
-    world_knobs.cpp
     world_nemesis.cpp
-    world_nemesis_disks.cpp
-    world_nemesis_links.cpp
-    world_nemesis_orders.cpp
     world_options.cpp
     world_stage.cpp
   DEPS troupe::apps_backup troupe::apps_node troupe::apps_lab_check)

@@ -3,8 +3,11 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
+#include "apps/lab/world/machine.hpp"
+#include "router/calls/call_table.hpp"
 
 #include <functional>
+#include <string>
 #include <utility>
 
 #include <caf/actor_system.hpp>
@@ -40,5 +43,15 @@ void ask(
         });
   });
 }
+
+/// Whether the node can make calls.
+[[nodiscard]] bool takes_calls(const machine& x);
+
+/// Fails as `service_client` does, and with ec::link_lost when the node ends.
+/// @param key See `external_call::key`.
+/// @pre `takes_calls(through)`.
+void call_service(
+  caf::actor_system& system, const machine& through, const std::string& service,
+  router::call_request what, const router::call_ended& done, std::string key = {});
 
 } // namespace troupe::lab

@@ -1,6 +1,6 @@
 #include "apps/lab/world/call_probe.hpp"
 
-#include "apps/lab/world/service_call.hpp"
+#include "apps/lab/world/ask.hpp"
 #include "router/calls/policy_texts.hpp"
 
 #include <algorithm>

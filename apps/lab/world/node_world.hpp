@@ -10,7 +10,6 @@
 #include "apps/lab/world/agreement_check.hpp"
 #include "apps/lab/world/backup_probe.hpp"
 #include "apps/lab/world/call_probe.hpp"
-#include "apps/lab/world/catalog_probe.hpp"
 #include "apps/lab/world/expiry_probe.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/queue_probe.hpp"

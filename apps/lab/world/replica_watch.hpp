@@ -5,7 +5,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
-#include "apps/lab/world/life_gate.hpp"
+#include "apps/lab/world/life.hpp"
 #include "storage/shards/replica_observer.hpp"
 
 #include <cstddef>

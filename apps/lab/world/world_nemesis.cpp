@@ -1,9 +1,18 @@
 #include "apps/lab/world/world_nemesis.hpp"
 
 #include "actors/base/assert.hpp"
+#include "apps/lab/world/ask.hpp"
+#include "apps/lab/world/backup_probe.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "storage/catalog/first_placement.hpp"
+#include "storage/catalog/placement_wire.hpp"
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <memory>
 #include <utility>
 
 namespace troupe::lab {
@@ -375,6 +384,310 @@ bool world_nemesis::were_clocks_unchecked() const {
   };
   return wrong_clock_->life_count() != life_with_right_clock_
          && (in_.replica_count == 1 || !were_all_ready_ || std::ranges::any_of(*in_.machines, has_restarted));
+}
+
+// The faults that take data or room from a machine's disk.
+
+/// A shard without replicas would wait for a lost founder. So all shards must be placed.
+bool world_nemesis::may_damage(const machine& x) const {
+  return damaged_ == nullptr && x.ready() && in_.replica_count >= 3
+         && in_.groups->shards().size() > in_.shard_count;
+}
+
+bool world_nemesis::bit_flip(blow& x) {
+  auto& one = pick(x);
+  if (!may_damage(one))
+    return false;
+  end(one, crash_kind::process, x.length);
+  if (!one.flip_a_bit())
+    return false;
+  damaged_ = &one;
+  return true;
+}
+
+bool world_nemesis::wipe(blow& x) {
+  auto& one = pick(x);
+  if (!may_damage(one))
+    return false;
+  end(one, crash_kind::process, x.length);
+  one.wipe();
+  damaged_ = &one;
+  return true;
+}
+
+bool world_nemesis::lost_end(blow& x) {
+  auto& one = pick(x);
+  if (!may_damage(one))
+    return false;
+  damaged_ = &one;
+  if (x.random.chance(0.5)) {
+    hide_damage(x, [&one] { one.cut_log(log_cut::zeros); });
+    return true;
+  }
+  end(one, crash_kind::process, x.length);
+  return one.cut_log(log_cut::shorter);
+}
+
+/// The copy is taken now, of the running node or of the ended one.
+bool world_nemesis::rollback(blow& x) {
+  auto& one = pick(x);
+  if (!may_damage(one))
+    return false;
+  damaged_ = &one;
+  if (x.random.chance(0.5))
+    end(one, crash_kind::process, x.length);
+  hide_damage(x, [&one, copy = one.copy_disk()] { one.roll_back(*copy); });
+  return true;
+}
+
+void world_nemesis::hide_damage(blow& x, std::function<void()> damage) {
+  hidden_damage_ = std::move(damage);
+  hidden_pause_ = x.random.between(duration{}, duration{std::chrono::seconds{3}});
+  if (x.random.chance(0.3)) // Meanwhile, the others end their links with the node.
+    hidden_pause_ += std::chrono::seconds{10};
+}
+
+duration world_nemesis::cause_hidden_damage() {
+  if (!hidden_damage_)
+    return {};
+  auto& one = *damaged_;
+  // The other replicas of its shards elect masters that know what it has acknowledged.
+  const auto election = duration{std::chrono::seconds{5}};
+  const auto is_master = one.up() && one.watch()->mastership_count() > 0;
+  const auto away = hidden_pause_ + (is_master ? election : duration{});
+  end(one, crash_kind::process, away);
+  std::exchange(hidden_damage_, {})();
+  return away + std::chrono::milliseconds{1};
+}
+
+/// Strikes one machine at a time, so that a majority has room.
+bool world_nemesis::disk_fills(blow& x) {
+  constexpr auto mebibyte = std::uint64_t{1} << 20U;
+  auto& one = pick(x);
+  if (is_a_disk_full_ || in_.replica_count < 3)
+    return false;
+  is_a_disk_full_ = true;
+  one.leave_free(x.random.between(4 * mebibyte, 16 * mebibyte));
+  calm_.disturb_node(index_of(one), in_.engine->now() + x.length);
+  in_.engine->after(x.length, [this, &one] {
+    one.make_room();
+    is_a_disk_full_ = false;
+  });
+  return true;
+}
+
+// The faults of links.
+
+std::size_t world_nemesis::index_of(const machine& x) const {
+  const auto found
+    = std::ranges::find_if(*in_.machines, [&x](const auto& m) { return m.get() == &x; });
+  return static_cast<std::size_t>(found - in_.machines->begin());
+}
+
+/// Cuts each directed link for which `wanted(from, to)` is true.
+void world_nemesis::cut_pairs(
+  duration length, const std::function<bool(std::size_t, std::size_t)>& wanted) {
+  const auto& machines = *in_.machines;
+  for (std::size_t from = 0; from < machines.size(); ++from)
+    for (std::size_t to = 0; to < machines.size(); ++to)
+      if (from != to && wanted(from, to))
+        cut(*machines[from], *machines[to], length);
+}
+
+void world_nemesis::disturb(const machine& from, const machine& to, duration length) {
+  calm_.disturb_link(index_of(from), index_of(to), in_.engine->now() + length);
+}
+
+void world_nemesis::cut(const machine& from, const machine& to, duration length) {
+  disturb(from, to, length);
+  in_.network->strike(sim::cut{from.name(), to.name()});
+  in_.engine->after(length, [this, from = from.name(), to = to.name()] {
+    in_.network->strike(sim::heal{from, to});
+  });
+}
+
+/// Cuts the cluster into two parts. The links between them heal one by one.
+bool world_nemesis::partition(blow& x) {
+  auto left = std::vector<machine*>{};
+  auto right = std::vector<machine*>{};
+  for (const auto& m : *in_.machines)
+    (x.random.chance(0.5) ? left : right).push_back(m.get());
+  for (const auto* a : left)
+    for (const auto* b : right) {
+      const auto length = x.random.between(x.length, x.length + x.length / 4);
+      cut(*a, *b, length);
+      cut(*b, *a, length);
+    }
+  return !left.empty() && !right.empty();
+}
+
+/// Cuts off a minority that includes the target.
+bool world_nemesis::halves(blow& x) {
+  const auto& machines = *in_.machines;
+  const auto first = index_of(pick(x));
+  const auto inside = [&](std::size_t i) {
+    return (i + machines.size() - first) % machines.size()
+           < std::max<std::size_t>((machines.size() - 1) / 2, 1);
+  };
+  cut_pairs(x.length, [&](auto from, auto to) { return inside(from) != inside(to); });
+  return true;
+}
+
+/// Leaves each node the links to its two neighbours.
+bool world_nemesis::ring(blow& x) {
+  const auto count = in_.machines->size();
+  cut_pairs(x.length, [count](auto from, auto to) {
+    const auto apart = from < to ? to - from : from - to;
+    return apart != 1 && apart != count - 1;
+  });
+  return count > 3;
+}
+
+/// The others do not receive what the target sends. Without a target, half of the time,
+/// that holds for some random pairs instead.
+bool world_nemesis::one_way(blow& x) {
+  if (x.what->target || x.random.chance(0.5)) {
+    const auto one = index_of(pick(x));
+    cut_pairs(x.length, [one](auto from, auto) { return from == one; });
+    return true;
+  }
+  auto struck = false;
+  for (const auto& a : *in_.machines)
+    for (const auto& b : *in_.machines)
+      if (a != b && x.random.chance(0.3)) {
+        cut(*a, *b, x.length);
+        struck = true;
+      }
+  return struck;
+}
+
+bool world_nemesis::single_link(blow& x) {
+  auto& one = pick(x);
+  auto& other = other_than(one, x.random);
+  cut(one, other, x.length);
+  cut(other, one, x.length);
+  return true;
+}
+
+/// Cuts off the target.
+bool world_nemesis::isolate(blow& x) {
+  const auto one = index_of(pick(x));
+  cut_pairs(x.length, [one](auto from, auto to) { return from == one || to == one; });
+  return true;
+}
+
+bool world_nemesis::flap(blow& x) {
+  auto& one = pick(x);
+  auto& other = other_than(one, x.random);
+  for (auto at = duration{}; at < x.length; at += x.random.between(20ms, 400ms)) {
+    const auto length = x.random.between(duration{10ms}, duration{300ms});
+    in_.engine->after(at, [this, &one, &other, length] {
+      if (healed_)
+        return;
+      cut(one, other, length);
+      cut(other, one, length);
+    });
+  }
+  return true;
+}
+
+bool world_nemesis::stall(blow& x) {
+  auto& one = pick(x);
+  const auto& other = other_than(one, x.random);
+  disturb(one, other, x.length);
+  in_.network->strike(sim::stall{one.name(), other.name(), x.length});
+  return true;
+}
+
+bool world_nemesis::delay(blow& x) {
+  auto& one = pick(x);
+  const auto extra = x.random.between(duration{2ms}, duration{700ms});
+  const auto& other = other_than(one, x.random);
+  disturb(one, other, x.length + extra);
+  in_.network->strike(sim::delay{one.name(), other.name(), extra, x.length});
+  return true;
+}
+
+bool world_nemesis::reset(blow& x) {
+  auto& one = pick(x);
+  const auto& other = other_than(one, x.random);
+  disturb(one, other, duration::zero());
+  in_.network->strike(sim::reset{one.name(), other.name()});
+  return true;
+}
+
+/// For a while, connections between the caller and the provider of some calls break just
+/// before the reply is sent, while it is in transit, or just after it has arrived.
+bool world_nemesis::lost_reply(blow& x) {
+  replies_lost_until_ = in_.engine->now() + x.length;
+  reply_random_ = x.random.fork();
+  return true;
+}
+
+void world_nemesis::replying(std::size_t from, std::size_t to) {
+  constexpr auto chance = 0.3;
+  constexpr auto transit_max = duration{20ms};
+  if (
+    healed_ || from == to || in_.engine->now() > replies_lost_until_
+    || !reply_random_.chance(chance))
+    return;
+  in_.engine->after(reply_random_.between(duration{}, transit_max), [this, from, to] {
+    calm_.disturb_link(from, to, in_.engine->now());
+    in_.network->strike(
+      sim::reset{(*in_.machines)[from]->name(), (*in_.machines)[to]->name()});
+  });
+}
+
+// The part of `world_nemesis` that acts as an operator: it moves replicas and slots, and restores.
+
+bool world_nemesis::order(
+  const std::string& key, std::string value, random_source& random) {
+  constexpr auto deadline = duration{2s};
+  const auto& through = *(*in_.machines)[random.below(in_.machines->size())];
+  if (!through.up() || !through.ready())
+    return false;
+  ask<router::data_reply>(
+    in_.engine->system(), through.find<router::data_client_actor>(), 2 * deadline,
+    router::write_catalog(
+      router::declared_entry::of_other_part(),
+      storage::catalog_put{key, std::move(value), storage::is_anything{}}, deadline),
+    [](const router::data_reply&) {}, [](const error&) {});
+  return true;
+}
+
+/// Drains a node, and lets the one that was drained before get replicas again.
+bool world_nemesis::members(blow& x) {
+  const auto& one = pick(x);
+  if (!one.up() || !one.ready() || in_.node_count <= in_.replica_count)
+    return false;
+  auto orders = storage::node_orders{};
+  orders.of(one.find<cluster::stored_identity>().id).drained = true;
+  return order(storage::node_orders_key, encode(orders), x.random);
+}
+
+/// Wants some slots at another shard, and all others where they were at first.
+bool world_nemesis::move_slots(blow& x) {
+  if (in_.shard_count < 2)
+    return false;
+  const auto any_slot = [&] {
+    return slot{static_cast<std::uint16_t>(x.random.below(storage::slot_count))};
+  };
+  const auto a = any_slot();
+  const auto b = any_slot();
+  const auto to
+    = shard_id{static_cast<std::uint32_t>(x.random.between(1, in_.shard_count))};
+  const auto wanted = with_owner(
+    storage::initial_slots(static_cast<std::uint32_t>(in_.shard_count)),
+    {std::min(a, b), std::max(a, b)}, to);
+  return order(storage::wanted_slots_key, encode(wanted), x.random);
+}
+
+// NOLINTNEXTLINE(readability-make-member-function-const): all faults have one signature.
+bool world_nemesis::set_back(blow& x) {
+  if (!in_.backups->idle())
+    return false;
+  in_.backups->set_back(std::min(x.length, duration{4s}));
+  return true;
 }
 
 } // namespace troupe::lab

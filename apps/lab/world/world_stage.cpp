@@ -1,7 +1,7 @@
 #include "apps/lab/world/world_stage.hpp"
 
 #include "actors/sim/clock.hpp"
-#include "apps/lab/world/service_call.hpp"
+#include "apps/lab/world/ask.hpp"
 
 #include <utility>
 

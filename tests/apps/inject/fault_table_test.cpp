@@ -1,6 +1,6 @@
 #include "apps/inject/fault_table.hpp"
 #include "apps/inject/held_bytes.hpp"
-#include "apps/inject/stall_gate.hpp"
+#include "apps/inject/injected_disk.hpp"
 
 #include <chrono>
 #include <string>

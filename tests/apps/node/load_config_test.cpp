@@ -3,12 +3,11 @@
 #include "actors/base/nearest.hpp"
 #include "actors/limits/limits_config.hpp"
 #include "apps/inject/parts.hpp"
-#include "apps/node/config_environment.hpp"
 #include "apps/node/config_file.hpp"
+#include "apps/node/config_keys.hpp"
 #include "apps/node/load_config.hpp"
 #include "apps/node/node_command.hpp"
 #include "apps/node/node_config.hpp"
-#include "apps/node/retired_keys.hpp"
 #include "cluster/membership/membership_config.hpp"
 #include "tests/support/source_path.hpp"
 

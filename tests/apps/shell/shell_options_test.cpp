@@ -1,4 +1,4 @@
-#include "apps/shell/shell_command.hpp"
+#include "apps/shell/subcommands.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,6 +1,5 @@
-#include "apps/lab/chaos/html_report.hpp"
+#include "apps/lab/chaos/report.hpp"
 #include "apps/lab/chaos/run_record.hpp"
-#include "apps/lab/chaos/text_report.hpp"
 #include "tests/apps/lab/check/recorded.hpp"
 
 #include <sstream>

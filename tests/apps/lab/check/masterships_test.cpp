@@ -1,4 +1,4 @@
-#include "apps/lab/check/masterships.hpp"
+#include "apps/lab/check/run_checks.hpp"
 #include "tests/apps/lab/check/recorded.hpp"
 
 #include <doctest/doctest.h>

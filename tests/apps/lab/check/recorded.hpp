@@ -2,7 +2,6 @@
 #pragma once
 
 #include "apps/lab/check/history.hpp"
-#include "apps/lab/check/violation.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -1,5 +1,4 @@
 #include "actors/base/random.hpp"
-#include "apps/lab/check/register_sessions.hpp"
 #include "apps/lab/check/registers.hpp"
 #include "tests/apps/lab/check/recorded.hpp"
 

@@ -1,0 +1,45 @@
+#include "apps/lab/world/ask.hpp"
+
+#include "router/calls/external_calls_actor.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace troupe::lab {
+
+namespace {
+
+// The node keeps the deadline of the call. This one is for a node that is stuck.
+constexpr auto answer_max = duration{std::chrono::minutes{1}};
+
+} // namespace
+
+bool takes_calls(const machine& x) {
+  return x.up() && x.find<router::external_calls_actor>() != nullptr;
+}
+
+void call_service(
+  caf::actor_system& system, const machine& through, const std::string& service,
+  router::call_request what, const router::call_ended& done, std::string key) {
+  const auto limit = answer_max + what.deadline.value_or(duration{});
+  ask<router::external_answer>(
+    system, through.find<router::external_calls_actor>(), limit,
+    router::external_call{
+      .service = service,
+      .method = std::move(what.method),
+      .content = std::move(what.content),
+      .form = what.form,
+      .idempotent = what.idempotent,
+      .key = std::move(key),
+      .deadline = what.deadline,
+      .attachments = std::move(what.attachments)},
+    [done](router::external_answer& x) {
+      if (x.why)
+        done(std::move(x.why));
+      else
+        done(router::call_answer{std::move(x.content), x.attempts, x.took, x.trace});
+    },
+    [done](error& why) { done(std::move(why)); });
+}
+
+} // namespace troupe::lab
