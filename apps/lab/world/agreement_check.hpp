@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::lab {
@@ -20,13 +21,8 @@ namespace troupe::lab {
 /// entries as the catalog when the cluster is idle.
 class catalog_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-  };
-
-  catalog_probe(environment in, random_source random) : in_{in}, random_{random} {}
+  catalog_probe(probe_environment in, random_source random)
+      : in_{std::move(in)}, random_{random} {}
 
   void start() { act_later(); }
 
@@ -47,7 +43,7 @@ private:
   void act_later();
   void act();
 
-  environment in_;
+  probe_environment in_;
   random_source random_;
   std::optional<entries> read_; // By key. None before `stop`.
   bool stopped_ = false;
@@ -55,15 +51,12 @@ private:
 
 class agreement_check {
 public:
-  /// Everything in it outlives the check.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  struct environment : probe_environment {
     const group_checks* groups = nullptr;
     const catalog_probe* catalog = nullptr;
   };
 
-  explicit agreement_check(environment in) : in_{in} {}
+  explicit agreement_check(environment in) : in_{std::move(in)} {}
 
   /// A comparison ends within this time, even if a node does not answer.
   static constexpr auto length_max = duration{std::chrono::seconds{10}};

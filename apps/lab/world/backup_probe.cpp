@@ -112,10 +112,6 @@ void backup_probe::run_step() {
   });
 }
 
-machine& backup_probe::any_machine() {
-  return *(*in_.machines)[random_.below(in_.machines->size())];
-}
-
 template <class Query>
 void backup_probe::ask_node(
   const machine& whom, const Query& x, const outcome& done,
@@ -143,7 +139,7 @@ void backup_probe::ask_node(
 }
 
 void backup_probe::write(router::data_write_request x, const outcome& done) {
-  const auto& through = any_machine();
+  const auto& through = in_.any_machine(random_);
   if (!through.ready())
     return done(false);
   ask<router::data_reply>(
@@ -171,28 +167,30 @@ void backup_probe::take_cut(cut& to, const outcome& done) {
   query.set_pause_max_ms(300);
   for (std::uint32_t shard = 0; shard <= in_.shard_count; ++shard)
     query.add_shards(shard);
-  ask_node(any_machine(), query, done, [this, &to](router::v1::MakeCut::Reply& reply) {
-    auto books = std::map<shard_id, storage::slot_ownership>{};
-    for (auto& x : *reply.mutable_copies()) {
-      auto made = storage::copy_answer{};
-      if (!from_wire(*x.mutable_list(), made))
-        continue;
-      to.shards[made.shard] = in_.copies->find(std::get<storage::copy_list>(made.what));
-      if (made.shard != storage::catalog_shard)
-        books[made.shard] = to.shards[made.shard]->clone()->load()->slots;
-      auto give_back = storage::v1::CopyQuery{};
-      to_wire(
-        storage::copy_query{made.shard, made.copy, storage::copy_done{}},
-        *give_back.mutable_question());
-      for (const auto& each : *in_.machines)
-        ask_node(*each, give_back, [](bool) {});
-    }
-    to.sources = apps::backup::sources_of(books);
-    if (!apps::backup::slots_without(to.sources).empty()) {
-      in_.violated("backups: a cut lacks slots");
-      stop();
-    }
-  });
+  ask_node(
+    in_.any_machine(random_), query, done,
+    [this, &to](router::v1::MakeCut::Reply& reply) {
+      auto books = std::map<shard_id, storage::slot_ownership>{};
+      for (auto& x : *reply.mutable_copies()) {
+        auto made = storage::copy_answer{};
+        if (!from_wire(*x.mutable_list(), made))
+          continue;
+        to.shards[made.shard] = in_.copies->find(std::get<storage::copy_list>(made.what));
+        if (made.shard != storage::catalog_shard)
+          books[made.shard] = to.shards[made.shard]->clone()->load()->slots;
+        auto give_back = storage::v1::CopyQuery{};
+        to_wire(
+          storage::copy_query{made.shard, made.copy, storage::copy_done{}},
+          *give_back.mutable_question());
+        for (const auto& each : *in_.machines)
+          ask_node(*each, give_back, [](bool) {});
+      }
+      to.sources = apps::backup::sources_of(books);
+      if (!apps::backup::slots_without(to.sources).empty()) {
+        in_.violated("backups: a cut lacks slots");
+        stop();
+      }
+    });
 }
 
 // -- the backup
@@ -217,7 +215,8 @@ void backup_probe::set_back(duration pause) {
   wait(pause);
   then([this](const outcome& done) {
     ask_node(
-      any_machine(), with_entries<storage::v1::RestoreRows>(backup_.entries()), done);
+      in_.any_machine(random_), with_entries<storage::v1::RestoreRows>(backup_.entries()),
+      done);
   });
 }
 
@@ -254,10 +253,11 @@ void backup_probe::restore() {
   put_entries({{}, "# after", storage::is_anything{}});
   then([this](const outcome& done) {
     ask_node(
-      any_machine(), router::v1::RestoreBeginning{}, done, [this](const auto& reply) {
+      in_.any_machine(random_), router::v1::RestoreBeginning{}, done,
+      [this](const auto& reply) {
         restore_number_ = reply.number();
         in_.engine->after(random_.between(duration{}, backup_step_pause), [this] {
-          if (auto& victim = any_machine(); victim.up() && !stopped_) {
+          if (auto& victim = in_.any_machine(random_); victim.up() && !stopped_) {
             victim.crash(crash_kind::power);
             victim.boot();
           }
@@ -269,7 +269,7 @@ void backup_probe::restore() {
   then([this](const outcome& done) {
     auto end = with_entries<router::v1::RestoreEnd>(backup_.entries());
     end.set_number(restore_number_);
-    ask_node(any_machine(), end, done);
+    ask_node(in_.any_machine(random_), end, done);
   });
   then([this](const outcome& done) { take_cut(present_, done); });
   then([this](const outcome& done) {
@@ -294,7 +294,7 @@ void backup_probe::restore_rows(const outcome& done) {
     if (!planned)
       return in_.violated("backups: " + sentence_of(planned.error()));
   }
-  ask_node(any_machine(), part, done);
+  ask_node(in_.any_machine(random_), part, done);
 }
 
 void backup_probe::judge_restore() {

@@ -25,13 +25,9 @@ namespace troupe::lab {
 
 class backup_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  struct environment : probe_environment {
     const storage::memory_copies* copies = nullptr;
     std::size_t shard_count = 1;
-    std::function<void(const std::string&)> violated;
   };
 
   backup_probe(environment in, random_source random);
@@ -63,7 +59,6 @@ private:
 
   void then(step x);
   void run_step();
-  [[nodiscard]] machine& any_machine();
 
   template <class Query>
   void ask_node(

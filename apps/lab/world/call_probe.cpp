@@ -73,7 +73,7 @@ call_probe::call_probe(environment in, std::size_t caller_count, random_source r
     : in_{std::move(in)}, caller_count_{caller_count}, random_{random} {}
 
 std::vector<router::service_definition> call_probe::services_of(std::size_t index) {
-  const auto life = (*in_.machines)[index]->life_count();
+  const auto life = in_.at(index).life_count();
   auto handle = [this, index,
                  life](const router::invocation& what, const router::responder& respond) {
     execute({index, life, what.id}, what, respond);
@@ -88,7 +88,7 @@ std::vector<router::service_definition> call_probe::services_of(std::size_t inde
 
 void call_probe::execute(
   execution x, const router::invocation& what, const router::responder& respond) {
-  auto& where = *(*in_.machines)[x.machine];
+  auto& where = in_.at(x.machine);
   if (!where.up() || where.life_count() != x.life)
     return; // Its process was killed.
   executed_count_ += what.keyed ? 0 : 1;
@@ -111,8 +111,7 @@ void call_probe::execute(
     if (first != x)
       in_.violated(
         "calls: " + where.name() + " executes call " + what.content
-        + ", which is not idempotent and ran on "
-        + (*in_.machines)[first.machine]->name());
+        + ", which is not idempotent and ran on " + in_.at(first.machine).name());
   }
   after_work(draw_work(), [this, respond, x, content = what.content] {
     answer(x.machine, content, respond);
@@ -171,7 +170,7 @@ void call_probe::call_any() {
   if (stopped_)
     return;
   const auto through = random_.below(in_.machines->size());
-  const auto& where = *(*in_.machines)[through];
+  const auto& where = in_.at(through);
   if (!takes_calls(where)) {
     think();
     return;
@@ -197,7 +196,7 @@ void call_probe::check() {
 
 /// Makes one call after the other, to each service in turn.
 void call_probe::check_from(std::size_t machine, std::size_t call_count) {
-  if (call_count == 0 || !(*in_.machines)[machine]->up()) // After a violation, all end.
+  if (call_count == 0 || !in_.at(machine).up()) // After a violation, all end.
     return;
   const auto next = call_count % (in_.machines->size() + 1);
   const auto service
@@ -222,7 +221,7 @@ void call_probe::call(
   if (keyed)
     repeat(service, request);
   call_service(
-    in_.engine->system(), *(*in_.machines)[through], service, std::move(request),
+    in_.engine->system(), in_.at(through), service, std::move(request),
     [this, content](const expected<router::call_answer>& x) { ended(content, x); },
     keyed ? content : "");
 }
@@ -231,7 +230,7 @@ void call_probe::call(
 void call_probe::repeat(const std::string& service, const router::call_request& what) {
   in_.engine->after(
     random_.between(duration{}, duration{repeated_within}), [this, service, what] {
-      const auto& through = *(*in_.machines)[random_.below(in_.machines->size())];
+      const auto& through = in_.any_machine(random_);
       if (!stopped_ && takes_calls(through))
         call_service(
           in_.engine->system(), through, service, what,
@@ -253,8 +252,8 @@ void call_probe::ended(
   const auto failure = failure_with(call, x);
   if (!failure.empty() && (checking_ || undisturbed(call)))
     in_.violated(
-      "calls: call " + content + " through " + (*in_.machines)[call.through]->name() + " "
-      + failure + ", though nothing disturbs it");
+      "calls: call " + content + " through " + in_.at(call.through).name() + " " + failure
+      + ", though nothing disturbs it");
   call.done();
 }
 
@@ -264,7 +263,7 @@ bool call_probe::undisturbed(const call_under_way& x) const {
   constexpr auto settled_after = duration{5s};
   auto leaving_count = 0;
   for (std::size_t i = 0; i < in_.machines->size(); ++i) {
-    const auto& each = *(*in_.machines)[i];
+    const auto& each = in_.at(i);
     if (!each.up() || each.paused() || (i == x.through && !each.ready()))
       return false;
     if (each.disk_failed()) // Its node is ending, but still counts as ready.

@@ -28,12 +28,8 @@ namespace troupe::lab {
 
 class call_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  struct environment : probe_environment {
     run_trace* trace = nullptr;
-    std::function<void(const std::string& what)> violated;
     /// A handler on the machine `from` answers a call that was made through `to`.
     std::function<void(std::size_t from, std::size_t to)> replying;
     const quiet_periods* calm = nullptr;

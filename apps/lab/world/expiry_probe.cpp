@@ -4,6 +4,7 @@
 #include "storage/model/row_fetch.hpp"
 
 #include <chrono>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -30,10 +31,7 @@ void expiry_probe::act_later() {
 }
 
 void expiry_probe::act() {
-  const auto& through = *(*in_.machines)[random_.below(in_.machines->size())];
-  auto client = router::data_client_actor{};
-  if (through.up())
-    client = through.find<router::data_client_actor>();
+  const auto client = in_.any_actor<router::data_client_actor>(random_);
   if (!client)
     act_later();
   else if (acknowledged_.empty() || random_.chance(0.3))

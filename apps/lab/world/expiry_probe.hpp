@@ -18,11 +18,7 @@ namespace troupe::lab {
 
 class expiry_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    std::function<void(const std::string& what)> violated;
+  struct environment : probe_environment {
     /// Whether a node may have used a wrong clock, because it could not compare it.
     std::function<bool()> is_excused;
   };

@@ -188,4 +188,24 @@ private:
   std::vector<std::unique_ptr<life>> past_; // Some of their actors may still run.
 };
 
+/// What the clients and checks of a simulated cluster share. All that it points to outlives them.
+struct probe_environment {
+  virtual_engine* engine = nullptr;
+  const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  std::function<void(const std::string& what)> violated; ///< Fails the run.
+
+  [[nodiscard]] machine& at(std::size_t index) const { return *(*machines)[index]; }
+
+  [[nodiscard]] machine& any_machine(random_source& random) const {
+    return at(random.below(machines->size()));
+  }
+
+  /// Returns the `Actor` of a random machine, or null if it does not run there.
+  template <class Actor>
+  [[nodiscard]] Actor any_actor(random_source& random) const {
+    const auto& chosen = any_machine(random);
+    return chosen.up() ? chosen.find<Actor>() : Actor{};
+  }
+};
+
 } // namespace troupe::lab

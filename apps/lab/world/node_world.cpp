@@ -61,47 +61,35 @@ node_world::node_world(const sim_request& request, simulated_app app)
     : request_{request}, app_{std::move(app)}, random_{request.seed ^ 0x6e6f646573},
       options_{draw_options(request)}, trace_{request.trace}, engine_{random_()},
       network_{engine_.system(), network_of(options_), random_()},
-      groups_{[this](const std::string& what) { violated(what); }},
-      views_{{&engine_, &machines_, [this](const std::string& what) { violated(what); }}},
+      groups_{[this](const std::string& what) { violated(what); }}, views_{for_probes()},
       backups_{
-        {&engine_, &machines_, &copies_, options_.shard_count,
-         [this](const std::string& what) { violated(what); }},
-        random_source{request.seed + 1}},
+        {for_probes(), &copies_, options_.shard_count}, random_source{request.seed + 1}},
       nemesis_{
         {&engine_, &network_, &machines_, &groups_, &trace_, options_.shard_count,
          options_.replica_count, options_.node_count, &backups_}},
       clients_{
-        {&engine_, &machines_, &groups_, &trace_,
-         [this](const std::string& what) { violated(what); }, &nemesis_.calm()},
+        {for_probes(), &groups_, &trace_, &nemesis_.calm()},
         clients_of(options_),
         random_.fork()},
       calls_{
-        {&engine_, &machines_, &trace_,
-         [this](const std::string& what) { violated(what); },
+        {for_probes(), &trace_,
          [this](std::size_t from, std::size_t to) { nemesis_.replying(from, to); },
          &nemesis_.calm(), std::ranges::count(options_.knobs, busy_providers_knob) > 0},
         caller_count,
         random_.fork()},
-      catalog_{{&engine_, &machines_}, random_.fork()},
-      agreement_{{&engine_, &machines_, &groups_, &catalog_}},
-      sights_{
-        {&engine_, &machines_, &nemesis_.calm(), &service_count_,
-         [this](const std::string& what) { violated(what); }}},
-      references_{
-        {&engine_, &machines_, [this](const std::string& what) { violated(what); }}},
+      catalog_{for_probes(), random_.fork()},
+      agreement_{{for_probes(), &groups_, &catalog_}},
+      sights_{{for_probes(), &nemesis_.calm(), &service_count_}},
+      references_{for_probes()},
       stage_{{&engine_, &machines_, &trace_, &nemesis_.skipped_time()}, random_.fork()},
-      user_{
-        {&engine_, &machines_, [this](const std::string& what) { violated(what); }},
-        random_.fork()},
+      user_{for_probes(), random_.fork()},
       expiries_{
-        {&engine_, &machines_, [this](const std::string& what) { violated(what); },
+        {for_probes(),
          [this] {
            return nemesis_.were_clocks_unchecked() || nemesis_.skipped_time() > 0s;
          }},
         random_source{request.seed}},
-      queues_{
-        {&engine_, &machines_, [this](const std::string& what) { violated(what); }},
-        random_source{~request.seed}} {
+      queues_{for_probes(), random_source{~request.seed}} {
   apps::register_all_codecs(codecs_);
   network_.set_trace([this](
                        time_point, const std::string& from, const std::string& to,
@@ -136,6 +124,10 @@ node_world::~node_world() {
   TROUPE_ASSERT(ended && "an actor of a killed node does not end");
   // Requests between them fail now.
   engine_.run_until(engine_.now() + 1s, [] { return false; });
+}
+
+probe_environment node_world::for_probes() {
+  return {&engine_, &machines_, [this](const std::string& what) { violated(what); }};
 }
 
 config_set node_world::config_of(std::size_t index) const {

@@ -52,6 +52,7 @@ public:
 
 private:
   [[nodiscard]] config_set config_of(std::size_t index) const;
+  [[nodiscard]] probe_environment for_probes();
   void make_machines();
   [[nodiscard]] apps::service_maker services_of(std::size_t index);
   void boot_all();

@@ -21,7 +21,7 @@ constexpr auto queue_timeout = duration{std::chrono::seconds{10}};
 
 } // namespace
 
-queue_probe::queue_probe(environment in, random_source random)
+queue_probe::queue_probe(probe_environment in, random_source random)
     : in_{std::move(in)}, random_{random},
       histories_{
         queue_histories{"{q" + std::to_string(random_.below(1'000)) + "}"},
@@ -44,7 +44,7 @@ bool queue_probe::connect(client& c) {
   if (c.pipe && c.to->up() && c.to->life_count() == c.life && !random_.chance(0.05))
     return true;
   c.pipe.reset();
-  c.to = (*in_.machines)[random_.below(in_.machines->size())].get();
+  c.to = &in_.any_machine(random_);
   if (!data_connection::accepts(*c.to) || !c.to->find<router::data_client_actor>())
     return false;
   c.life = c.to->life_count();

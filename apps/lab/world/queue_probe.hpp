@@ -21,14 +21,7 @@ namespace troupe::lab {
 
 class queue_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    std::function<void(const std::string& what)> violated;
-  };
-
-  queue_probe(environment in, random_source random);
+  queue_probe(probe_environment in, random_source random);
 
   void start();
 
@@ -61,7 +54,7 @@ private:
   [[nodiscard]] command_pipe::callback
   while_under_way(client& c, command_pipe::callback f);
 
-  environment in_;
+  probe_environment in_;
   random_source random_;
   std::array<queue_histories, 2> histories_;
   std::vector<client> clients_;

@@ -39,8 +39,8 @@ void reference_probe::look_around() {
 }
 
 void reference_probe::look_at(std::size_t index) {
-  const auto& holder = *(*in_.machines)[index];
-  const auto& subject = *(*in_.machines)[(index + 1) % references_.size()];
+  const auto& holder = in_.at(index);
+  const auto& subject = in_.at((index + 1) % references_.size());
   auto& held = references_[index];
   if (!holder.ready() || holder.paused())
     return;

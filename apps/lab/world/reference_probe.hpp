@@ -11,20 +11,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::lab {
 
 class reference_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    std::function<void(const std::string& what)> violated;
-  };
-
-  explicit reference_probe(environment in) : in_{std::move(in)} {}
+  explicit reference_probe(probe_environment in) : in_{std::move(in)} {}
 
   void start();
   void stop() { stopped_ = true; }
@@ -47,7 +41,7 @@ private:
   void judge(reference& x, const machine& holder, const machine& subject);
   [[nodiscard]] reference_ptr refer(const machine& holder, const machine& subject);
 
-  environment in_;
+  probe_environment in_;
   std::vector<reference_ptr> references_; // By holder. Null before the first one.
   std::uint64_t ended_count_ = 0;
   bool stopped_ = false;

@@ -43,10 +43,7 @@ void session_probe::act_later() {
 }
 
 void session_probe::act() {
-  const auto& through = *(*in_.machines)[random_.below(in_.machines->size())];
-  auto client = router::data_client_actor{};
-  if (through.up())
-    client = through.find<router::data_client_actor>();
+  const auto client = in_.any_actor<router::data_client_actor>(random_);
   if (!client)
     act_later();
   else if (random_.chance(0.4))

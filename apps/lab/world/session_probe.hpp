@@ -13,20 +13,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::lab {
 
 class session_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    std::function<void(const std::string& what)> violated;
-  };
-
-  session_probe(environment in, random_source random)
+  session_probe(probe_environment in, random_source random)
       : in_{std::move(in)}, random_{random} {}
 
   void start() { act_later(); }
@@ -46,7 +40,7 @@ private:
   take(storage::read_level level, std::uint64_t key, const router::data_reply& reply);
   void saw(const router::data_reply& reply);
 
-  environment in_;
+  probe_environment in_;
   random_source random_;
   std::uint64_t number_ = 1; ///< The next one to write.
   std::uint64_t newest_ = 0; ///< The newest one that the user has seen.

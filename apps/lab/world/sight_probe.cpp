@@ -29,17 +29,17 @@ void sight_probe::look_around() {
   if (stopped_)
     return;
   for (std::size_t i = 0; i < in_.machines->size(); ++i)
-    if (works(at(i)))
+    if (works(in_.at(i)))
       look_from(i);
   in_.engine->after(look_every, [this] { look_around(); });
 }
 
 void sight_probe::look_from(std::size_t observer) {
-  const auto current = [this, observer, life = at(observer).life_count()] {
-    return !stopped_ && at(observer).life_count() == life && works(at(observer));
+  const auto current = [this, observer, life = in_.at(observer).life_count()] {
+    return !stopped_ && in_.at(observer).life_count() == life && works(in_.at(observer));
   };
   const auto silent = [](const error&) {}; // Its node has ended, or is busy.
-  if (const auto membership = at(observer).find<cluster::membership_actor>())
+  if (const auto membership = in_.at(observer).find<cluster::membership_actor>())
     ask<std::vector<cluster::member>>(
       in_.engine->system(), membership, look_within, cluster::atom::members_v,
       [this, observer, current](const std::vector<cluster::member>& seen) {
@@ -47,7 +47,7 @@ void sight_probe::look_from(std::size_t observer) {
           compare_members(observer, seen);
       },
       silent);
-  const auto registry = at(observer).find<registry::registry_actor>();
+  const auto registry = in_.at(observer).find<registry::registry_actor>();
   for (const auto kind : shared_kinds)
     if (registry)
       ask<std::vector<registry::view_entry>>(
@@ -65,12 +65,12 @@ void sight_probe::look_from(std::size_t observer) {
 void sight_probe::compare_members(
   std::size_t observer, const std::vector<cluster::member>& seen) {
   for (std::size_t i = 0; i < in_.machines->size(); ++i) {
-    const auto wrong = works(at(i)) && std::ranges::any_of(seen, [&](const auto& x) {
+    const auto wrong = works(in_.at(i)) && std::ranges::any_of(seen, [&](const auto& x) {
                          return x.state == cluster::member_state::dead
-                                && x.node.id == at(i).identity()->id;
+                                && x.node.id == in_.at(i).identity()->id;
                        });
     judge(
-      "membership: " + at(observer).name() + " sees " + at(i).name()
+      "membership: " + in_.at(observer).name() + " sees " + in_.at(i).name()
         + ", which runs and can be reached, as dead",
       observer, i, wrong);
   }
@@ -80,14 +80,14 @@ void sight_probe::compare_members(
 void sight_probe::compare_providers(
   std::size_t observer, const std::vector<registry::view_entry>& seen) {
   for (std::size_t i = 0; i < in_.machines->size(); ++i) {
-    const auto due = works(at(i)) && at(i).ready() && at(observer).ready();
+    const auto due = works(in_.at(i)) && in_.at(i).ready() && in_.at(observer).ready();
     const auto count = !due ? 0 : std::ranges::count_if(seen, [&](const auto& x) {
-      return x.owner == registry::owner_id{at(i).identity()->id};
+      return x.owner == registry::owner_id{in_.at(i).identity()->id};
     });
     const auto wrong = due && static_cast<std::size_t>(count) != *in_.service_count;
     judge(
-      "registry: " + at(observer).name() + " does not see the services of " + at(i).name()
-        + ", which can be reached,",
+      "registry: " + in_.at(observer).name() + " does not see the services of "
+        + in_.at(i).name() + ", which can be reached,",
       observer, i, wrong);
   }
 }
@@ -97,13 +97,14 @@ void sight_probe::compare_gone(
   std::size_t observer, registry::entry_kind kind,
   const std::vector<registry::view_entry>& seen) {
   for (std::size_t i = 0; i < in_.machines->size(); ++i) {
-    const auto wrong
-      = !at(i).up() && at(i).identity() && std::ranges::any_of(seen, [&](const auto& x) {
-          return x.owner == registry::owner_id{at(i).identity()->id} && !x.unconfirmed;
-        });
+    const auto wrong = !in_.at(i).up() && in_.at(i).identity()
+                       && std::ranges::any_of(seen, [&](const auto& x) {
+                            return x.owner == registry::owner_id{in_.at(i).identity()->id}
+                                   && !x.unconfirmed;
+                          });
     judge(
-      "registry: " + at(observer).name() + " sees entries of the kind "
-        + registry::to_string(kind) + " of " + at(i).name() + ", which is down,",
+      "registry: " + in_.at(observer).name() + " sees entries of the kind "
+        + registry::to_string(kind) + " of " + in_.at(i).name() + ", which is down,",
       observer, i, wrong);
   }
 }
@@ -112,7 +113,7 @@ void sight_probe::judge(
   const std::string& failure, std::size_t observer, std::size_t subject, bool wrong) {
   const auto now = in_.engine->now();
   const auto calm = std::max(
-    {at(observer).undisturbed_since(), at(subject).undisturbed_since(),
+    {in_.at(observer).undisturbed_since(), in_.at(subject).undisturbed_since(),
      in_.calm->calm_since(observer, subject)});
   judged_count_ += calm + timeout < now ? 1 : 0;
   if (!wrong) {
@@ -120,7 +121,8 @@ void sight_probe::judge(
     return;
   }
   auto& known = errors_[failure];
-  const auto lives = std::pair{at(observer).life_count(), at(subject).life_count()};
+  const auto lives
+    = std::pair{in_.at(observer).life_count(), in_.at(subject).life_count()};
   if (std::pair{known.observer_life, known.subject_life} != lives)
     known = {lives.first, lives.second, now};
   const auto lasted = now - std::max(known.since, calm);

@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::lab {
@@ -27,13 +28,9 @@ public:
   /// Then it connects, the other node refutes its death, and the registry follows.
   static constexpr auto timeout = duration{std::chrono::seconds{15}};
 
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  struct environment : probe_environment {
     const quiet_periods* calm = nullptr;
     const std::size_t* service_count = nullptr; ///< Of each node that is ready.
-    std::function<void(const std::string& what)> violated;
   };
 
   explicit sight_probe(environment in) : in_{std::move(in)} {}
@@ -64,9 +61,6 @@ private:
   /// `failure` is what is wrong if `wrong` is true, in words.
   void judge(
     const std::string& failure, std::size_t observer, std::size_t subject, bool wrong);
-  [[nodiscard]] const machine& at(std::size_t index) const {
-    return *(*in_.machines)[index];
-  }
 
   environment in_;
   std::map<std::string, error_of_sight> errors_; // By what is wrong.

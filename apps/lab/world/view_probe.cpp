@@ -43,7 +43,7 @@ void view_probe::look_around() {
 }
 
 void view_probe::subscribe(std::size_t index, registry::entry_kind kind) {
-  const auto& where = *(*in_.machines)[index];
+  const auto& where = in_.at(index);
   if (!where.up())
     return;
   const auto at = where.find<registry::registry_actor>();
@@ -114,7 +114,7 @@ void view_probe::judge() {
 }
 
 bool view_probe::runs(const subscriber& x) const {
-  const auto& where = *(*in_.machines)[x.machine];
+  const auto& where = in_.at(x.machine);
   return where.up() && where.life_count() == x.life
          && where.find<registry::registry_actor>() == x.registry;
 }
@@ -123,7 +123,7 @@ void view_probe::violated(const subscriber& of, const std::string& what) const {
   if (runs(of))
     in_.violated(
       "subscriptions: of " + registry::to_string(of.kind) + " at "
-      + (*in_.machines)[of.machine]->name() + ": " + what);
+      + in_.at(of.machine).name() + ": " + what);
 }
 
 } // namespace troupe::lab

@@ -23,14 +23,7 @@ namespace troupe::lab {
 
 class view_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    std::function<void(const std::string& what)> violated;
-  };
-
-  explicit view_probe(environment in) : in_{std::move(in)} {}
+  explicit view_probe(probe_environment in) : in_{std::move(in)} {}
 
   /// From now on, subscribes to each registry that starts.
   void start();
@@ -65,7 +58,7 @@ private:
   void violated(const subscriber& of, const std::string& what) const;
   [[nodiscard]] bool runs(const subscriber& x) const;
 
-  environment in_;
+  probe_environment in_;
   std::map<std::pair<std::size_t, registry::entry_kind>, subscriber_ptr> subscribers_;
   std::uint64_t compared_count_ = 0;
   std::uint64_t look_count_ = 0;

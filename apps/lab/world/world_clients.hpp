@@ -41,13 +41,9 @@ struct world_clients_config {
 
 class world_clients {
 public:
-  /// Everything in it outlives the clients.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  struct environment : probe_environment {
     group_checks* groups = nullptr;
     run_trace* trace = nullptr;
-    std::function<void(const std::string& what)> violated;
     const quiet_periods* calm = nullptr;
   };
 
