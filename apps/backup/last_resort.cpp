@@ -392,7 +392,7 @@ private:
     const auto contents = check_shards(order_->directory, made_.shards);
     if (!contents)
       return contents.error();
-    made_.missing_slots = slots_without(sources_of(contents->books));
+    made_.missing_slots = slots_without(sources_of(contents->ownerships));
     auto lacks = std::vector<std::string>{};
     if (!made_.has(storage::catalog_shard))
       lacks.emplace_back("the catalog");

@@ -38,7 +38,8 @@ error half_restored() {
 bool is_each_slot_served_once(const shard_contents& x) {
   for (auto each = slot{0}; each < slot{storage::slot_count}; each = each.next())
     if (
-      std::ranges::count_if(x.books, [&](const auto& y) { return y.second.serves(each); })
+      std::ranges::count_if(
+        x.ownerships, [&](const auto& y) { return y.second.serves(each); })
       != 1)
       return false;
   return true;
@@ -194,7 +195,7 @@ private:
                                              : contents.error();
     if (contents->is_half_restored)
       return half_restored();
-    sources_ = sources_of(contents->books);
+    sources_ = sources_of(contents->ownerships);
     if (
       made_.one_cut ? !slots_without(sources_).empty()
                     : !is_each_slot_served_once(*contents))

@@ -186,7 +186,8 @@ expected<verified_backup> download_backup(const order& x, const std::string& dir
   say_intact(*list);
   const auto location = from->store->location();
   return verified_backup{
-    std::move(listed), sha256_of(to_text(*list)), sources_of(contents->books), directory,
+    std::move(listed), sha256_of(to_text(*list)), sources_of(contents->ownerships),
+    directory,
     fmt::format(
       "{} ({}{})", storage::is_url(location) ? location : full_path(location), list->name,
       list->partial ? ", partial" : "")};

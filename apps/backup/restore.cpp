@@ -603,9 +603,9 @@ error release_drill(const order& x) {
   auto client = connection{};
   if (auto why = client.connect(x.address(), x.deadline))
     return why;
-  auto question = router::v1::ReleaseDrill{};
-  question.set_author(shell::user_name());
-  const auto reply = ask_patiently(client, question, x.deadline);
+  auto query = router::v1::ReleaseDrill{};
+  query.set_author(shell::user_name());
+  const auto reply = ask_patiently(client, query, x.deadline);
   if (!reply)
     return reply.error();
   for (const auto& note : reply->notes())

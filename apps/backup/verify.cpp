@@ -87,17 +87,17 @@ error check_shard(const std::string& path, const listed_shard& x, shard_contents
   };
   if (auto why = storage::with_rows_of_copy(path, look))
     return why;
-  out.books.emplace(x.shard, std::move(*slots));
+  out.ownerships.emplace(x.shard, std::move(*slots));
   return {};
 }
 
 } // namespace
 
-slot_sources sources_of(const std::map<shard_id, storage::slot_ownership>& books) {
+slot_sources sources_of(const std::map<shard_id, storage::slot_ownership>& ownerships) {
   auto result = slot_sources(storage::slot_count);
   auto bases = std::vector<std::uint64_t>(storage::slot_count);
-  for (const auto& [shard, book] : books)
-    for (const auto& range : book.owned)
+  for (const auto& [shard, ownership] : ownerships)
+    for (const auto& range : ownership.owned)
       for (auto i = std::size_t{range.first.value()}; i <= range.last.value(); ++i)
         if (!result.at(i) || range.version_base > bases[i]) {
           result[i] = shard;
@@ -157,7 +157,7 @@ expected<verified_backup> verify(const std::string& directory) {
   const auto contents = check_shards(directory, listed->shards);
   if (!contents)
     return contents.error();
-  auto sources = sources_of(contents->books);
+  auto sources = sources_of(contents->ownerships);
   if (const auto missing = slots_without(sources); missing != listed->missing_slots)
     return damaged(
       path, fmt::format(

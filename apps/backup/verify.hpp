@@ -17,13 +17,13 @@ using slot_sources = std::vector<std::optional<shard_id>>;
 /// At the end of a move, two shards own a slot. The target has the higher versions then, and all
 /// rows. Before that, the source has all rows, also if it has frozen the slot.
 [[nodiscard]] slot_sources
-sources_of(const std::map<shard_id, storage::slot_ownership>& books);
+sources_of(const std::map<shard_id, storage::slot_ownership>& ownerships);
 
 [[nodiscard]] std::vector<storage::slot_range> slots_without(const slot_sources& x);
 
 /// What the databases of a backup say about themselves.
 struct shard_contents {
-  std::map<shard_id, storage::slot_ownership> books; ///< Without the catalog.
+  std::map<shard_id, storage::slot_ownership> ownerships; ///< Without the catalog.
   bool is_half_restored = false; ///< A restore to the cluster had not ended.
 };
 

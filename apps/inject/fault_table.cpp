@@ -37,8 +37,8 @@ std::optional<time_point> fault_table::next_end() const {
   return std::ranges::min_element(faults_, {}, &entry::end)->end;
 }
 
-link_weather fault_table::over(const node_name& peer) const {
-  auto result = link_weather{};
+link_conditions fault_table::over(const node_name& peer) const {
+  auto result = link_conditions{};
   for (const auto& x : faults_) {
     const auto& peers = x.what.peers;
     if (!peers.empty() && !has_element(peers, peer))
@@ -55,8 +55,8 @@ link_weather fault_table::over(const node_name& peer) const {
   return result;
 }
 
-disk_weather fault_table::disk() const {
-  auto result = disk_weather{};
+disk_conditions fault_table::disk() const {
+  auto result = disk_conditions{};
   for (const auto& x : faults_) {
     result.stalled = result.stalled || x.what.kind == fault_kind::stall_disk;
     result.full = result.full || x.what.kind == fault_kind::full_disk;

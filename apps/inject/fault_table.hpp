@@ -14,7 +14,7 @@
 namespace troupe::apps {
 
 /// What disturbs the link to one peer.
-struct link_weather {
+struct link_conditions {
   bool cut_out = false;   ///< Sent data waits.
   bool cut_in = false;    ///< Arriving data waits.
   double reset_ratio = 0; ///< Of the portions: break the connection.
@@ -22,18 +22,18 @@ struct link_weather {
   duration delay{};
   duration jitter{};
 
-  [[nodiscard]] bool calm() const { return *this == link_weather{}; }
-  friend bool operator==(const link_weather&, const link_weather&) = default;
+  [[nodiscard]] bool calm() const { return *this == link_conditions{}; }
+  friend bool operator==(const link_conditions&, const link_conditions&) = default;
 };
 
 /// What disturbs the disk.
-struct disk_weather {
+struct disk_conditions {
   bool stalled = false; ///< No sync returns.
   bool full = false;    ///< No write succeeds.
   duration each_sync{}; ///< Added to each sync.
   bool filled = false;  ///< Only a few megabytes seem to be free.
 
-  friend bool operator==(const disk_weather&, const disk_weather&) = default;
+  friend bool operator==(const disk_conditions&, const disk_conditions&) = default;
 };
 
 class fault_table {
@@ -54,8 +54,8 @@ public:
   /// When the next fault ends.
   [[nodiscard]] std::optional<time_point> next_end() const;
 
-  [[nodiscard]] link_weather over(const node_name& peer) const;
-  [[nodiscard]] disk_weather disk() const;
+  [[nodiscard]] link_conditions over(const node_name& peer) const;
+  [[nodiscard]] disk_conditions disk() const;
 
   /// The sum of all jumps.
   [[nodiscard]] duration wall_error() const;

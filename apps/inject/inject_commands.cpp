@@ -99,9 +99,9 @@ expected<parts::shown> list_faults(admin_client& client, duration deadline) {
 
 expected<parts::shown>
 inject(admin_client& client, duration deadline, const parts::invocation& given) {
-  const auto order = read_order(given);
-  if (!order)
-    return order.error();
+  const auto request = read_inject_request(given);
+  if (!request)
+    return request.error();
   const auto all = members::of(client, deadline);
   if (!all)
     return all.error();
@@ -111,19 +111,19 @@ inject(admin_client& client, duration deadline, const parts::invocation& given) 
     const auto name = node_name{row.name()};
     const auto has_name
       = [&](const std::vector<node_name>& group) { return has_element(group, name); };
-    if (row.state() != "dead" || std::ranges::any_of(order->groups, has_name))
+    if (row.state() != "dead" || std::ranges::any_of(request->groups, has_name))
       names.push_back(name);
   }
-  const auto orders = spread(*order, names);
-  if (!orders)
-    return orders.error();
+  const auto requests = spread(*request, names);
+  if (!requests)
+    return requests.error();
   // First ask all nodes whether they accept faults. Otherwise a refusal could leave the
   // fault on some of the nodes only.
-  for (const auto& x : *orders)
+  for (const auto& x : *requests)
     if (const auto reply = all->ask(all->find(x.node), inject_v1::FaultsQuery{}); !reply)
       return reply.error();
   auto result = parts::shown{"[", {}};
-  for (const auto& x : *orders) {
+  for (const auto& x : *requests) {
     auto command = inject_command_of(x.what);
     command.set_author(given.user);
     const auto reply = all->ask(all->find(x.node), command);
@@ -247,8 +247,8 @@ error check_inject(std::string_view name, const parts::invocation& given) {
   if (name == heal_word)
     return {};
   if (given.first_argument() != list_word) {
-    const auto order = read_order(given);
-    return order ? error{} : order.error();
+    const auto request = read_inject_request(given);
+    return request ? error{} : request.error();
   }
   return given.arguments.size() == 1 && given.flags.empty()
            ? error{}

@@ -242,13 +242,13 @@ void list_all(
 void run_for_all(
   const parts::rpc_context& in, const inject_v1::RunFaultCommand& x,
   const parts::answer<inject_v1::RunFaultCommand>& to) {
-  auto order
+  auto request
     = fault_request{x.name(), {{x.arguments().begin(), x.arguments().end()}, {}}};
-  order.given.flags.insert(x.flags().begin(), x.flags().end());
-  order.given.user = parts::author_of(in, x.author());
-  if (auto why = check_inject(order.name, order.given))
+  request.given.flags.insert(x.flags().begin(), x.flags().end());
+  request.given.user = parts::author_of(in, x.author());
+  if (auto why = check_inject(request.name, request.given))
     return to.fail(why);
-  ask_client(in, std::move(order), to);
+  ask_client(in, std::move(request), to);
 }
 
 /// Shows what the node's client returns. The shell has a table of its own.
@@ -276,13 +276,13 @@ std::vector<parts::command> commands_for_all() {
         ask_and_show(in, inject_v1::AllFaultsQuery{}, done);
         return error{};
       }
-      auto order = inject_v1::RunFaultCommand{};
-      order.set_name(name);
-      order.mutable_arguments()->Add(x.arguments.begin(), x.arguments.end());
+      auto request = inject_v1::RunFaultCommand{};
+      request.set_name(name);
+      request.mutable_arguments()->Add(x.arguments.begin(), x.arguments.end());
       for (const auto& [flag, value] : x.flags)
-        (*order.mutable_flags())[flag] = value;
-      order.set_author(x.user);
-      ask_and_show(in, order, done);
+        (*request.mutable_flags())[flag] = value;
+      request.set_author(x.user);
+      ask_and_show(in, request, done);
       return error{};
     };
   return result;

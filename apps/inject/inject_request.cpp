@@ -14,7 +14,7 @@ namespace troupe::apps {
 
 namespace {
 
-error wrong_order(std::string what) {
+error wrong_request(std::string what) {
   return fail(ec::invalid_argument, std::move(what));
 }
 
@@ -22,16 +22,16 @@ expected<std::vector<node_name>> read_names(const std::string& text) {
   auto result = std::vector<node_name>{};
   for (const auto& name : split(text, ',')) {
     if (name.empty())
-      return wrong_order("a name is missing in '" + text + "'");
+      return wrong_request("a name is missing in '" + text + "'");
     const auto known = node_name{name};
     if (has_element(result, known))
-      return wrong_order(name + " is there twice");
+      return wrong_request(name + " is there twice");
     result.push_back(known);
   }
   return result;
 }
 
-error read_groups(const std::string& target, inject_request& order) {
+error read_groups(const std::string& target, inject_request& request) {
   auto all = std::vector<node_name>{};
   for (const auto& text : split(target, '/')) {
     auto group = read_names(text);
@@ -39,48 +39,49 @@ error read_groups(const std::string& target, inject_request& order) {
       return group.error();
     for (const auto& name : *group) {
       if (has_element(all, name))
-        return wrong_order(name.value() + " is in two groups");
+        return wrong_request(name.value() + " is in two groups");
       all.push_back(name);
     }
-    order.groups.push_back(std::move(*group));
+    request.groups.push_back(std::move(*group));
   }
   return {};
 }
 
-error read_target(const std::string& target, inject_request& order) {
-  if (has_substring(target, ":") && order.what.kind == fault_kind::partition)
-    return wrong_order("a partition has groups: inject partition n1,n2/n3");
-  if (order.what.kind == fault_kind::partition)
-    return read_groups(target, order);
+error read_target(const std::string& target, inject_request& request) {
+  if (has_substring(target, ":") && request.what.kind == fault_kind::partition)
+    return wrong_request("a partition has groups: inject partition n1,n2/n3");
+  if (request.what.kind == fault_kind::partition)
+    return read_groups(target, request);
   const auto parts = split(target, ':');
-  const auto kind = std::string{to_string(order.what.kind)};
-  const auto disturbs = disturbs_links(order.what.kind);
+  const auto kind = std::string{to_string(request.what.kind)};
+  const auto disturbs = disturbs_links(request.what.kind);
   if (parts.size() > 2 || (parts.size() == 2 && !disturbs)) {
     const auto* form
       = disturbs ? "n1, or n1:n2,n3 for some of its links" : "the name of a node";
-    return wrong_order("'" + target + "' is no target of " + kind + "; write " + form);
+    return wrong_request("'" + target + "' is no target of " + kind + "; write " + form);
   }
   auto node = read_names(parts.front());
   if (!node)
     return node.error();
   if (node->size() > 1)
-    return wrong_order(kind + " strikes one node; order it for each of '" + target + "'");
-  order.groups.push_back(std::move(*node));
+    return wrong_request(
+      kind + " strikes one node; order it for each of '" + target + "'");
+  request.groups.push_back(std::move(*node));
   if (parts.size() == 1)
     return {};
   auto peers = read_names(parts.back());
   if (!peers)
     return peers.error();
-  order.peers = std::move(*peers);
-  if (has_element(order.peers, order.groups[0][0]))
-    return wrong_order("a node has no link to itself");
+  request.peers = std::move(*peers);
+  if (has_element(request.peers, request.groups[0][0]))
+    return wrong_request("a node has no link to itself");
   return {};
 }
 
 error take_time(const std::string& text, duration& result) {
   const auto parsed = parse_duration(text);
   if (!parsed)
-    return wrong_order(sentence_of(parsed.error()));
+    return wrong_request(sentence_of(parsed.error()));
   result = *parsed;
   return {};
 }
@@ -88,7 +89,7 @@ error take_time(const std::string& text, duration& result) {
 error read_value_of(const std::string& text, injected_fault& fault) {
   if (fault.kind == fault_kind::reset || fault.kind == fault_kind::loss) {
     const auto failure = troupe::read_value(text, fault.ratio);
-    return failure ? wrong_order(sentence_of(failure)) : error{};
+    return failure ? wrong_request(sentence_of(failure)) : error{};
   }
   if (fault.kind == fault_kind::delay)
     return take_time(text, fault.delay);
@@ -100,7 +101,7 @@ error read_value_of(const std::string& text, injected_fault& fault) {
     fault.actor = text;
     return {};
   }
-  return wrong_order(std::string{to_string(fault.kind)} + " takes no value");
+  return wrong_request(std::string{to_string(fault.kind)} + " takes no value");
 }
 
 error read_flags(const parts::invocation& call, injected_fault& fault) {
@@ -108,13 +109,13 @@ error read_flags(const parts::invocation& call, injected_fault& fault) {
     if (auto failure = take_time(given->second, fault.length))
       return failure;
     if (fault.length == duration::zero())
-      return wrong_order("--for is 0");
+      return wrong_request("--for is 0");
   }
   const auto jitter = call.flags.find("--jitter");
   if (jitter == call.flags.end())
     return {};
   if (fault.kind != fault_kind::delay)
-    return wrong_order("--jitter is of delay alone");
+    return wrong_request("--jitter is of delay alone");
   return take_time(jitter->second, fault.jitter);
 }
 
@@ -144,20 +145,20 @@ without(const std::vector<node_name>& all, const std::vector<node_name>& some) {
 }
 
 /// Each node gets the names of all nodes in other groups, so both ends of a link are cut.
-expected<std::vector<node_order>>
-spread_groups(const inject_request& order, const std::vector<node_name>& members) {
-  auto groups = order.groups;
+expected<std::vector<node_fault>>
+spread_groups(const inject_request& request, const std::vector<node_name>& members) {
+  auto groups = request.groups;
   if (groups.size() == 1)
     groups.push_back(without(members, groups.front()));
   if (groups.back().empty())
-    return wrong_order("everybody is in one group: nobody would be cut off");
+    return wrong_request("everybody is in one group: nobody would be cut off");
   auto all = std::vector<node_name>{};
   for (const auto& group : groups)
     all.insert(all.end(), group.begin(), group.end());
-  auto result = std::vector<node_order>{};
+  auto result = std::vector<node_fault>{};
   for (const auto& group : groups)
     for (const auto& node : group) {
-      result.push_back({node, order.what});
+      result.push_back({node, request.what});
       result.back().what.peers = without(all, group);
     }
   return result;
@@ -165,7 +166,7 @@ spread_groups(const inject_request& order, const std::vector<node_name>& members
 
 } // namespace
 
-expected<inject_request> read_order(const parts::invocation& call) {
+expected<inject_request> read_inject_request(const parts::invocation& call) {
   auto result = inject_request{};
   const auto& words = call.arguments;
   const auto kind = find_fault(call.first_argument(), injectable_faults);
@@ -175,7 +176,7 @@ expected<inject_request> read_order(const parts::invocation& call) {
   const auto is_slow = words.front() == "disk_stall" && words.size() > 2;
   result.what.kind = is_slow ? fault_kind::slow_disk : *kind;
   if (words.size() < 2)
-    return wrong_order("name the target: inject " + words.front() + " n1 ...");
+    return wrong_request("name the target: inject " + words.front() + " n1 ...");
   if (auto failure = read_target(words[1], result))
     return failure;
   if (words.size() > 2)
@@ -189,17 +190,17 @@ expected<inject_request> read_order(const parts::invocation& call) {
   return result;
 }
 
-expected<std::vector<node_order>>
-spread(const inject_request& order, const std::vector<node_name>& members) {
-  auto named = order.peers;
-  for (const auto& group : order.groups)
+expected<std::vector<node_fault>>
+spread(const inject_request& request, const std::vector<node_name>& members) {
+  auto named = request.peers;
+  for (const auto& group : request.groups)
     named.insert(named.end(), group.begin(), group.end());
   if (auto failure = check_members(named, members))
     return failure;
-  if (order.what.kind == fault_kind::partition)
-    return spread_groups(order, members);
-  auto result = std::vector<node_order>{{order.groups.front().front(), order.what}};
-  result.back().what.peers = order.peers;
+  if (request.what.kind == fault_kind::partition)
+    return spread_groups(request, members);
+  auto result = std::vector<node_fault>{{request.groups.front().front(), request.what}};
+  result.back().what.peers = request.peers;
   return result;
 }
 

@@ -22,19 +22,19 @@ struct inject_request {
 };
 
 /// The fault to inject into one node.
-struct node_order {
+struct node_fault {
   node_name node;
   injected_fault what;
 };
 
 /// Reads the arguments of `inject`. Fails with ec::invalid_argument.
-[[nodiscard]] expected<inject_request> read_order(const parts::invocation& call);
+[[nodiscard]] expected<inject_request> read_inject_request(const parts::invocation& call);
 
 /// Returns the faults to inject into each node of a cluster with these `members`. Fails
 /// with ec::not_found, naming an unknown node, and with ec::invalid_argument when a
 /// partition would separate no nodes.
-[[nodiscard]] expected<std::vector<node_order>>
-spread(const inject_request& order, const std::vector<node_name>& members);
+[[nodiscard]] expected<std::vector<node_fault>>
+spread(const inject_request& request, const std::vector<node_name>& members);
 
 /// The target of a fault that was injected into `node`, in the form that `inject`
 /// accepts.

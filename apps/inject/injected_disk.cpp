@@ -55,35 +55,37 @@ wrapped(expected<std::unique_ptr<disk_file>> file, stall_gate& gate) {
 
 } // namespace
 
-void stall_gate::set(const disk_weather& weather) {
+void stall_gate::set(const disk_conditions& conditions) {
   {
     auto guard = std::lock_guard{mutex_};
-    weather_ = weather;
+    conditions_ = conditions;
   }
   changed_.notify_all();
 }
 
 void stall_gate::pass() {
   auto lock = std::unique_lock{mutex_};
-  changed_.wait_for(
-    lock, weather_.each_sync, [this] { return weather_.each_sync == duration::zero(); });
-  changed_.wait(lock, [this] { return !weather_.stalled; });
+  changed_.wait_for(lock, conditions_.each_sync, [this] {
+    return conditions_.each_sync == duration::zero();
+  });
+  changed_.wait(lock, [this] { return !conditions_.stalled; });
 }
 
 error stall_gate::check_room() const {
   auto guard = std::lock_guard{mutex_};
-  return weather_.full ? fail(ec::system, "no space left on the disk (an injected fault)")
-                       : error{};
+  return conditions_.full
+           ? fail(ec::system, "no space left on the disk (an injected fault)")
+           : error{};
 }
 
 bool stall_gate::is_calm() const {
   auto guard = std::lock_guard{mutex_};
-  return weather_ == disk_weather{};
+  return conditions_ == disk_conditions{};
 }
 
 bool stall_gate::is_filled() const {
   auto guard = std::lock_guard{mutex_};
-  return weather_.filled;
+  return conditions_.filled;
 }
 
 expected<std::unique_ptr<disk_file>> injected_disk::open(const std::string& path) {

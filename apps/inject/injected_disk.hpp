@@ -22,7 +22,7 @@ namespace troupe::apps {
 class stall_gate {
 public:
   /// Applies from now on, also to the syncs that wait.
-  void set(const disk_weather& weather);
+  void set(const disk_conditions& conditions);
 
   /// Waits as long as a sync must.
   void pass();
@@ -39,7 +39,7 @@ public:
 private:
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  disk_weather weather_;
+  disk_conditions conditions_;
 };
 
 class injected_disk final : public disk {

@@ -53,7 +53,7 @@ void injector_state::start(
   config_ = std::move(config);
   random_.emplace(random);
   metrics_.emplace(*context->metrics);
-  book_.emplace(config_.longest);
+  faults_.emplace(config_.longest);
   context->log.warn("faults may be injected", "longest_ms", config_.longest / 1ms);
 }
 
@@ -76,10 +76,10 @@ void injector_state::tick(std::uint64_t plan) {
   if (plan != plan_)
     return; // An earlier time has been planned since.
   wakes_at_.reset();
-  if (auto ended = book_->tick(now()); !ended.empty()) {
+  if (auto ended = faults_->tick(now()); !ended.empty()) {
     tell_ended(ended);
-    weather_changed();
-  } else if (auto end = book_->next_end()) {
+    conditions_changed();
+  } else if (auto end = faults_->next_end()) {
     wake_at(*end);
   }
   move_all();
@@ -88,7 +88,7 @@ void injector_state::tick(std::uint64_t plan) {
 // -- orders
 
 caf::result<inject_reply> injector_state::on(const inject_command& x) {
-  auto id = book_->add(x.what, now());
+  auto id = faults_->add(x.what, now());
   if (!id)
     return id.error();
   metrics_->injected.add();
@@ -97,19 +97,19 @@ caf::result<inject_reply> injector_state::on(const inject_command& x) {
     listed(x.what.peers), "values", parameters_of(x.what));
   if (x.what.kind == fault_kind::pause)
     context_->clock->after(self_, pause_begins_after, x.what.length);
-  weather_changed();
+  conditions_changed();
   move_all();
   return inject_reply{*id};
 }
 
 caf::result<faults_reply> injector_state::faults() {
-  return faults_reply{book_->standing(now())};
+  return faults_reply{faults_->standing(now())};
 }
 
 caf::result<heal_reply> injector_state::heal() {
-  auto ended = book_->heal(now());
+  auto ended = faults_->heal(now());
   tell_ended(ended);
-  weather_changed();
+  conditions_changed();
   move_all();
   return heal_reply{static_cast<std::uint32_t>(ended.size())};
 }
@@ -120,12 +120,12 @@ void injector_state::tell_ended(const std::vector<standing_fault>& faults) const
       "injected fault ended", "id", x.id.value(), "kind", to_string(x.what.kind));
 }
 
-void injector_state::weather_changed() {
-  config_.disk->set(book_->disk());
+void injector_state::conditions_changed() {
+  config_.disk->set(faults_->disk());
   if (config_.clock != nullptr)
-    config_.clock->set_wall_error(book_->wall_error());
-  metrics_->standing.set(static_cast<double>(book_->standing(now()).size()));
-  if (auto end = book_->next_end())
+    config_.clock->set_wall_error(faults_->wall_error());
+  metrics_->standing.set(static_cast<double>(faults_->standing(now()).size()));
+  if (auto end = faults_->next_end())
     wake_at(*end);
 }
 
@@ -148,7 +148,7 @@ void injector_state::on(const injected_dial& x) {
 void injector_state::move_dials() {
   for (auto i = dials_.begin(); i != dials_.end();) {
     auto& [id, x] = *i;
-    const auto weather = over(x.what.where);
+    const auto conditions = over(x.what.where);
     const auto left = x.end - now();
     if (!x.under_way && left <= duration::zero()) {
       caf::anon_send(
@@ -158,7 +158,7 @@ void injector_state::move_dials() {
       i = dials_.erase(i);
       continue;
     }
-    if (!x.under_way && !weather.cut_in && !weather.cut_out) {
+    if (!x.under_way && !conditions.cut_in && !conditions.cut_out) {
       x.under_way = true;
       config_.transport->dial(
         x.what.where, id, left, caf::actor_cast<actors::dial_owner>(self_));
@@ -218,20 +218,20 @@ actors::connection_ptr injector_state::adopt(
     below, caf::actor_cast<injector_actor>(self_), std::move(backlog));
 }
 
-link_weather injector_state::over(const stream& s) const {
-  return s.peer ? book_->over(*s.peer) : link_weather{};
+link_conditions injector_state::over(const stream& s) const {
+  return s.peer ? faults_->over(*s.peer) : link_conditions{};
 }
 
-link_weather injector_state::over(const actors::address& where) const {
+link_conditions injector_state::over(const actors::address& where) const {
   auto* found = find_or_null(names_, to_string(where));
-  return found == nullptr ? link_weather{} : book_->over(*found);
+  return found == nullptr ? link_conditions{} : faults_->over(*found);
 }
 
-time_point injector_state::due(const link_weather& weather) {
+time_point injector_state::due(const link_conditions& conditions) {
   auto result
-    = now() + weather.delay + random_->between(duration::zero(), weather.jitter);
+    = now() + conditions.delay + random_->between(duration::zero(), conditions.jitter);
   auto repeat_after = first_repeat_after;
-  for (auto i = 0; i < repeats_max && happens(weather.loss_ratio); ++i) {
+  for (auto i = 0; i < repeats_max && happens(conditions.loss_ratio); ++i) {
     result += repeat_after;
     repeat_after *= 2;
   }
@@ -249,9 +249,9 @@ void injector_state::on(injected_write& x) {
     s.backlog->bytes -= x.bytes.size();
     return;
   }
-  const auto weather = over(s);
-  s.out.push(std::move(x.bytes), due(weather));
-  if (happens(weather.reset_ratio))
+  const auto conditions = over(s);
+  s.out.push(std::move(x.bytes), due(conditions));
+  if (happens(conditions.reset_ratio))
     break_off(s);
   move_bytes(x.connection);
 }
@@ -280,10 +280,10 @@ void injector_state::on(actors::received& x) {
   auto& s = *found;
   s.reading = false;
   if (!s.known)
-    get_to_know(s, x.bytes);
-  const auto weather = over(s);
-  s.in.push(std::move(x.bytes), due(weather));
-  if (happens(weather.reset_ratio))
+    identify_peer(s, x.bytes);
+  const auto conditions = over(s);
+  s.in.push(std::move(x.bytes), due(conditions));
+  if (happens(conditions.reset_ratio))
     break_off(s);
   move_bytes(x.connection);
 }
@@ -312,7 +312,7 @@ void injector_state::drop_held(stream& s) {
   s.out = {};
 }
 
-void injector_state::get_to_know(stream& s, byte_view bytes) {
+void injector_state::identify_peer(stream& s, byte_view bytes) {
   s.first_frame.feed(bytes);
   auto body = s.first_frame.next();
   if (body && !*body)
@@ -347,20 +347,20 @@ void injector_state::meet(stream& s, const cluster::link_frame& frame) {
 
 void injector_state::move_bytes(actors::connection_id id) {
   auto& s = streams_.at(id);
-  const auto weather = over(s);
-  write_below(s, weather);
-  deliver(id, s, weather);
-  const auto gone = s.ended || (s.out.empty() && !weather.cut_out);
+  const auto conditions = over(s);
+  write_below(s, conditions);
+  deliver(id, s, conditions);
+  const auto gone = s.ended || (s.out.empty() && !conditions.cut_out);
   if (s.closing && gone) {
     s.below->close();
     streams_.erase(id);
     return;
   }
-  read_below(s, weather);
+  read_below(s, conditions);
 }
 
-void injector_state::write_below(stream& s, const link_weather& weather) {
-  if (s.ended || weather.cut_out)
+void injector_state::write_below(stream& s, const link_conditions& conditions) {
+  if (s.ended || conditions.cut_out)
     return;
   while (auto bytes = s.out.pop(now())) {
     s.backlog->bytes -= bytes->size();
@@ -371,8 +371,8 @@ void injector_state::write_below(stream& s, const link_weather& weather) {
 }
 
 void injector_state::deliver(
-  actors::connection_id id, stream& s, const link_weather& weather) {
-  if (!s.reader || weather.cut_in || (!s.known && !book_->empty()))
+  actors::connection_id id, stream& s, const link_conditions& conditions) {
+  if (!s.reader || conditions.cut_in || (!s.known && !faults_->empty()))
     return;
   if (auto bytes = s.in.pop(now()))
     caf::anon_send(std::exchange(s.reader, {}), actors::received{id, std::move(*bytes)});
@@ -382,13 +382,13 @@ void injector_state::deliver(
     wake_at(*next);
 }
 
-void injector_state::read_below(stream& s, const link_weather& weather) {
-  if (s.reading || s.ended || weather.cut_in)
+void injector_state::read_below(stream& s, const link_conditions& conditions) {
+  if (s.reading || s.ended || conditions.cut_in)
     return;
-  const auto late
-    = weather.delay + weather.jitter > duration::zero() || weather.loss_ratio > 0;
+  const auto late = conditions.delay + conditions.jitter > duration::zero()
+                    || conditions.loss_ratio > 0;
   // While there are faults, the first frame is needed to learn the name of the peer.
-  const auto unknown = !s.known && !book_->empty();
+  const auto unknown = !s.known && !faults_->empty();
   const auto wanted
     = (s.reader && (s.in.empty() || unknown)) || (late && s.in.size() < read_ahead_bytes);
   if (!wanted)

@@ -177,21 +177,21 @@ private:
 
   actors::connection_ptr
   adopt(const actors::connection_ptr& below, std::optional<node_name> peer);
-  void get_to_know(stream& s, byte_view bytes);
+  void identify_peer(stream& s, byte_view bytes);
   void meet(stream& s, const cluster::link_frame& frame);
   void move_bytes(actors::connection_id id);
-  void write_below(stream& s, const link_weather& weather);
-  void read_below(stream& s, const link_weather& weather);
+  void write_below(stream& s, const link_conditions& conditions);
+  void read_below(stream& s, const link_conditions& conditions);
   [[nodiscard]] bool happens(double ratio);
   static void break_off(stream& s);
   static void drop_held(stream& s);
-  void deliver(actors::connection_id id, stream& s, const link_weather& weather);
+  void deliver(actors::connection_id id, stream& s, const link_conditions& conditions);
   void move_dials();
   void move_all();
-  void weather_changed();
-  [[nodiscard]] link_weather over(const stream& s) const;
-  [[nodiscard]] link_weather over(const actors::address& where) const;
-  [[nodiscard]] time_point due(const link_weather& weather);
+  void conditions_changed();
+  [[nodiscard]] link_conditions over(const stream& s) const;
+  [[nodiscard]] link_conditions over(const actors::address& where) const;
+  [[nodiscard]] time_point due(const link_conditions& conditions);
   void tell_ended(const std::vector<standing_fault>& faults) const;
   void wake_at(time_point when);
   [[nodiscard]] time_point now() const { return context_->clock->now(); }
@@ -201,7 +201,7 @@ private:
   injector_config config_;
   std::optional<random_source> random_;
   std::optional<injector_metrics> metrics_;
-  std::optional<fault_table> book_;
+  std::optional<fault_table> faults_;
   actors::listener_owner listener_;
   std::map<actors::connection_id, stream> streams_;
   std::map<actors::dial_id, dial> dials_;

@@ -25,15 +25,15 @@ namespace troupe::apps {
 namespace {
 
 /// After so many, the answers to the actor's own calls and its timers get their turn.
-constexpr auto letters_per_turn = 64;
+constexpr auto messages_per_turn = 64;
 
 /// What a letter takes in its mailbox until its method ends, with or without a result.
-class letter_room {
+class mailbox_slot {
 public:
-  explicit letter_room(std::shared_ptr<mailbox> in) : in_{std::move(in)} {}
-  letter_room(const letter_room&) = delete;
-  letter_room& operator=(const letter_room&) = delete;
-  ~letter_room() { leave(); }
+  explicit mailbox_slot(std::shared_ptr<mailbox> in) : in_{std::move(in)} {}
+  mailbox_slot(const mailbox_slot&) = delete;
+  mailbox_slot& operator=(const mailbox_slot&) = delete;
+  ~mailbox_slot() { leave(); }
 
   void leave() {
     if (const auto in = std::exchange(in_, nullptr))
@@ -48,16 +48,16 @@ class actor_object : public std::enable_shared_from_this<actor_object> {
 public:
   actor_object(
     router::service_runtime& runtime, std::string type, const service_place& place,
-    std::shared_ptr<mailbox> letters)
+    std::shared_ptr<mailbox> inbox)
       : runtime_{runtime}, type_{std::move(type)}, name_{place.actor_name},
-        context_{*place.context}, letters_{std::move(letters)} {}
+        context_{*place.context}, inbox_{std::move(inbox)} {}
   actor_object(const actor_object&) = delete;
   actor_object& operator=(const actor_object&) = delete;
-  ~actor_object() { letters_->detach(); }
+  ~actor_object() { inbox_->detach(); }
 
   void start(object_entrance object) {
     object_ = std::move(object);
-    letters_->attach([&to = runtime_, turn = next_turn()] { to.post(turn); });
+    inbox_->attach([&to = runtime_, turn = next_turn()] { to.post(turn); });
   }
 
 private:
@@ -69,8 +69,8 @@ private:
   }
 
   void take_turn() {
-    for (auto i = 0; i < letters_per_turn; ++i) {
-      const auto next = broken_ ? std::nullopt : letters_->take();
+    for (auto i = 0; i < messages_per_turn; ++i) {
+      const auto next = broken_ ? std::nullopt : inbox_->take();
       if (!next)
         return;
       run(*next);
@@ -78,8 +78,8 @@ private:
     runtime_.post(next_turn());
   }
 
-  void run(const mailbox::letter& x) {
-    const auto room = std::make_shared<letter_room>(letters_);
+  void run(const mailbox::message& x) {
+    const auto room = std::make_shared<mailbox_slot>(inbox_);
     if (x.from.deadline <= runtime_.now()) {
       x.what.refuse(fail(code::deadline_exceeded, "an actor has not answered in time"));
       return;
@@ -113,7 +113,7 @@ private:
   std::string type_;
   std::string name_;
   const actors::actor_context& context_;
-  std::shared_ptr<mailbox> letters_;
+  std::shared_ptr<mailbox> inbox_;
   line_limit lines_{10, std::chrono::seconds{1}};
   bool broken_ = false;
   object_entrance object_;
@@ -124,15 +124,15 @@ private:
 /// @param type Names the actor in the log, in metrics and as a caller.
 router::service_definition define_actor(
   std::string type, detail::object_maker make, service_place place,
-  std::shared_ptr<mailbox> letters) {
+  std::shared_ptr<mailbox> inbox) {
   auto result = router::service_definition{{"", type, ""}, {}};
   result.is_provider = false;
   // Each host has a copy of this function, and so the object ends with its host.
   result.make_methods
     = [type = std::move(type), make = std::move(make), place = std::move(place),
-       letters = std::move(letters),
+       inbox = std::move(inbox),
        kept = std::shared_ptr<actor_object>{}](router::service_runtime& runtime) mutable {
-        kept = std::make_shared<actor_object>(runtime, type, place, letters);
+        kept = std::make_shared<actor_object>(runtime, type, place, inbox);
         kept->start(create_object(runtime, type, place, make));
         return std::vector<router::method_definition>{};
       };
@@ -242,7 +242,7 @@ app_actors* app_actors::install(
 
 app_actors::app_actors(const service_environment& node, service_place place)
     : part_{*node.part}, hosts_{node.hosts}, place_{std::move(place)},
-      troubles_{parts::alerts_of(*part_.locator)} {
+      alerts_{parts::alerts_of(*part_.locator)} {
   place_.actors = this;
 }
 
@@ -270,12 +270,12 @@ outcome<void> app_actors::spawn(const detail::actor_plan& what) {
   return {};
 }
 
-outcome<void> app_actors::send(const detail::actor_address& to, mailbox::letter what) {
+outcome<void> app_actors::send(const detail::actor_address& to, mailbox::message what) {
   auto lock = std::unique_lock{mutex_};
   const auto found = known_.find({*to.type, to.name});
-  const auto letters = found == known_.end() ? nullptr : found->second.letters;
+  const auto inbox = found == known_.end() ? nullptr : found->second.inbox;
   lock.unlock();
-  auto result = letters ? letters->put(std::move(what)) : no_actor(to);
+  auto result = inbox ? inbox->put(std::move(what)) : no_actor(to);
   if (!result)
     count_refusal(to, result.why());
   return result;
@@ -285,10 +285,10 @@ outcome<void> app_actors::stop(const detail::actor_address& which) {
   auto lock = std::unique_lock{mutex_};
   const auto found = known_.extract({*which.type, which.name});
   lock.unlock();
-  troubles_->end("actor_withdrawn", actor_label(which));
+  alerts_->end("actor_withdrawn", actor_label(which));
   if (found.empty())
     return no_actor(which);
-  found.mapped().letters->seal([this, child = found.mapped().child] {
+  found.mapped().inbox->seal([this, child = found.mapped().child] {
     const auto again = std::lock_guard{mutex_};
     if (supervisor_)
       caf::anon_send(supervisor_, caf::delete_atom_v, child);
@@ -306,10 +306,10 @@ actors::child_spec app_actors::add(const detail::actor_plan& what) {
     fmt::format("{}#{}", label, ++spawned_)};
   known_.emplace(address{*what.at.type, what.at.name}, entry);
   ++alive_;
-  troubles_->end("actor_withdrawn", label);
+  alerts_->end("actor_withdrawn", label);
   auto place = place_;
   place.actor_name = what.at.name;
-  auto definition = define_actor(type, what.make, std::move(place), entry.letters);
+  auto definition = define_actor(type, what.make, std::move(place), entry.inbox);
   definition.own_thread = what.options.own_thread;
   if (what.at.name.empty()) // Those with names are many, and start while the node serves.
     check_stored_types(definition, *part_.locator);
@@ -354,13 +354,13 @@ void app_actors::ended(
   if (is_current)
     known_.erase(found);
   lock.unlock();
-  x.letters->close(fail(code::unreachable, fmt::format("the actor {} has ended", label)));
+  x.inbox->close(fail(code::unreachable, fmt::format("the actor {} has ended", label)));
   if (!is_current || actors::ended_normally(why))
     return;
   part_.context.log.error(
     "an actor has failed too often, and is withdrawn", "actor", label, "why",
     render(why));
-  troubles_->raise(
+  alerts_->raise(
     {"actor_withdrawn", label,
      fmt::format(
        "the actor {} has failed too often on {}, and does not start again; the log of that "

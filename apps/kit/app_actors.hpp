@@ -41,7 +41,8 @@ public:
   app_actors(const service_environment& node, service_place place);
 
   [[nodiscard]] outcome<void> spawn(const detail::actor_plan& what);
-  [[nodiscard]] outcome<void> send(const detail::actor_address& to, mailbox::letter what);
+  [[nodiscard]] outcome<void>
+  send(const detail::actor_address& to, mailbox::message what);
   [[nodiscard]] outcome<void> stop(const detail::actor_address& which);
 
   /// See `parts::environment::keep`.
@@ -51,7 +52,7 @@ private:
   using address = std::pair<std::type_index, std::string>;
 
   struct known_actor {
-    std::shared_ptr<mailbox> letters;
+    std::shared_ptr<mailbox> inbox;
     std::string child; // Its name in the supervisor.
   };
 
@@ -63,7 +64,7 @@ private:
   parts::environment& part_;
   const router::service_host_environment* hosts_;
   service_place place_;
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alerts_;
   std::mutex mutex_;
   actors::supervisor_actor supervisor_;
   std::map<address, known_actor> known_;

@@ -45,34 +45,34 @@ public:
   [[nodiscard]] bool empty() const { return inboxes_.empty(); }
 
 private:
-  class asker;
+  class poller;
 
   random_source tickets_{entropy_seed()};
   stream_inboxes inboxes_;
-  std::shared_ptr<asker> asker_;
+  std::shared_ptr<poller> poller_;
 };
 
 namespace {
 
 // A node answers each question about a stream within a second.
-constexpr auto stream_question_deadline = duration{std::chrono::seconds{10}};
+constexpr auto stream_poll_deadline = duration{std::chrono::seconds{10}};
 
 } // namespace
 
 /// Thread-safe.
-class connection_streams::asker : public std::enable_shared_from_this<asker> {
+class connection_streams::poller : public std::enable_shared_from_this<poller> {
 public:
   using open_command = router::v1::OpenStreamCommand;
   using read_command = router::v1::ReadStreamCommand;
 
-  asker(connection& node, poster post, stream_inboxes& to)
+  poller(connection& node, poster post, stream_inboxes& to)
       : node_{node}, post_{std::move(post)}, inboxes_{to} {}
 
   void open(std::uint64_t number, const open_command& x) {
     const auto guard = std::scoped_lock{mutex_};
     open_[number].set_ticket(x.ticket());
     node_.ask_later(
-      x, stream_question_deadline,
+      x, stream_poll_deadline,
       [self = shared_from_this(), number](const expected<open_command::Reply>& got) {
         self->answered(
           number,
@@ -90,7 +90,7 @@ public:
     auto report = found->second;
     report.set_only_credit(true);
     node_.ask_later(
-      report, stream_question_deadline, [](const expected<read_command::Reply>&) {});
+      report, stream_poll_deadline, [](const expected<read_command::Reply>&) {});
   }
 
   void cancel(std::uint64_t number) {
@@ -98,10 +98,10 @@ public:
     const auto found = open_.extract(number);
     if (found.empty())
       return;
-    auto order = router::v1::CancelCommand{};
-    order.set_ticket(found.mapped().ticket());
+    auto command = router::v1::CancelCommand{};
+    command.set_ticket(found.mapped().ticket());
     node_.ask_later(
-      order, stream_question_deadline,
+      command, stream_poll_deadline,
       [](const expected<router::v1::CancelCommand::Reply>&) {});
   }
 
@@ -129,7 +129,7 @@ private:
       });
     if (goes_on)
       node_.ask_later(
-        found->second, stream_question_deadline,
+        found->second, stream_poll_deadline,
         [self = shared_from_this(), number](expected<read_command::Reply> got) {
           self->answered(number, std::move(got));
         });
@@ -145,13 +145,13 @@ private:
 };
 
 connection_streams::connection_streams(connection& node, poster post)
-    : asker_{std::make_shared<asker>(node, std::move(post), inboxes_)} {}
+    : poller_{std::make_shared<poller>(node, std::move(post), inboxes_)} {}
 
 // The node ends the streams when nobody asks for them any more.
-connection_streams::~connection_streams() { asker_->forget_all(); }
+connection_streams::~connection_streams() { poller_->forget_all(); }
 
 stream<std::string> connection_streams::open(detail::outgoing_call what) {
-  auto command = asker::open_command{};
+  auto command = poller::open_command{};
   command.set_ticket(cluster::uuid_to_wire(tickets_.draw_uuid()));
   command.set_service(std::move(what.service));
   command.set_method(what.what->name);
@@ -163,9 +163,10 @@ stream<std::string> connection_streams::open(detail::outgoing_call what) {
   auto made = inboxes_.add();
   const auto number = made.first;
   inboxes_.connect(
-    number, {[this, number](std::uint64_t consumed) { asker_->credit(number, consumed); },
-             [this, number] { asker_->cancel(number); }});
-  asker_->open(number, command);
+    number,
+    {[this, number](std::uint64_t consumed) { poller_->credit(number, consumed); },
+     [this, number] { poller_->cancel(number); }});
+  poller_->open(number, command);
   return std::move(made.second);
 }
 
@@ -306,10 +307,10 @@ void connection::cancel(std::uint64_t call) {
   const auto done = std::exchange(found->second.done, nullptr);
   if (!done)
     return;
-  auto order = router::v1::CancelCommand{};
-  order.set_ticket(found->second.ticket);
+  auto command = router::v1::CancelCommand{};
+  command.set_ticket(found->second.ticket);
   engine_->node.ask_later(
-    order, connect_deadline, [](const expected<router::v1::CancelCommand::Reply>&) {});
+    command, connect_deadline, [](const expected<router::v1::CancelCommand::Reply>&) {});
   done(fail(code::cancelled, "the caller has withdrawn the call"));
 }
 

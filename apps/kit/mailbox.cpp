@@ -4,7 +4,7 @@
 
 namespace troupe::apps {
 
-outcome<void> mailbox::put(letter x) {
+outcome<void> mailbox::put(message x) {
   const auto lock = std::lock_guard{mutex_};
   if (refusal_)
     return *refusal_;
@@ -50,7 +50,7 @@ void mailbox::detach() {
   wake_ = nullptr;
 }
 
-std::optional<mailbox::letter> mailbox::take() {
+std::optional<mailbox::message> mailbox::take() {
   const auto lock = std::lock_guard{mutex_};
   awake_ = !waiting_.empty();
   if (!awake_)

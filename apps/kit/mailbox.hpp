@@ -18,7 +18,7 @@ namespace troupe::apps {
 /// Thread-safe.
 class mailbox {
 public:
-  struct letter {
+  struct message {
     detail::actor_message what;
     call_origin from;
   };
@@ -28,7 +28,7 @@ public:
       : label_{std::move(label)}, count_max_{count_max} {}
 
   // For senders.
-  [[nodiscard]] outcome<void> put(letter x);
+  [[nodiscard]] outcome<void> put(message x);
 
   /// Takes no more letters, and calls `done` once all are finished.
   void seal(std::function<void()> done);
@@ -43,7 +43,7 @@ public:
   void detach();
 
   /// The letter takes room until `finished`.
-  [[nodiscard]] std::optional<letter> take();
+  [[nodiscard]] std::optional<message> take();
   void finished();
 
 private:
@@ -52,7 +52,7 @@ private:
   const std::string label_;
   const std::size_t count_max_;
   std::mutex mutex_;
-  std::deque<letter> waiting_;
+  std::deque<message> waiting_;
   std::size_t running_ = 0;
   std::function<void()> wake_;
   bool awake_ = false;

@@ -21,9 +21,9 @@ constexpr auto thread_wait_max = std::chrono::seconds{2};
 } // namespace
 
 /// What timers and other threads reach the waits through, as long as these exist.
-class service_waits::door : public std::enable_shared_from_this<door> {
+class service_waits::waker : public std::enable_shared_from_this<waker> {
 public:
-  door(service_waits& to, bool simulated) : to_{&to}, simulated_{simulated} {}
+  waker(service_waits& to, bool simulated) : to_{&to}, simulated_{simulated} {}
 
   [[nodiscard]] bool simulated() const { return simulated_; }
 
@@ -42,7 +42,7 @@ public:
   }
 
   /// For any thread. `arrived` is only for `await_thread`.
-  void knock(std::uint64_t number, bool& arrived) {
+  void notify(std::uint64_t number, bool& arrived) {
     const auto lock = std::lock_guard{mutex_};
     arrived = true;
     // No other thread may touch a simulation.
@@ -69,9 +69,9 @@ private:
 };
 
 service_waits::service_waits(router::service_runtime& runtime, bool simulated)
-    : runtime_{runtime}, door_{std::make_shared<door>(*this, simulated)} {}
+    : runtime_{runtime}, waker_{std::make_shared<waker>(*this, simulated)} {}
 
-service_waits::~service_waits() { door_->close(); }
+service_waits::~service_waits() { waker_->close(); }
 
 void service_waits::pause(duration length, wait what) {
   const auto kind = length <= what.time_left ? awaited::time : awaited::too_long_time;
@@ -84,13 +84,13 @@ std::function<void()> service_waits::expect(wait what, bool from_thread) {
   const auto number
     = add(std::move(what), from_thread ? awaited::thread : awaited::actor, until);
   const auto arrived = std::make_shared<bool>(false);
-  if (from_thread && door_->simulated())
+  if (from_thread && waker_->simulated())
     runtime_.after(
-      thread_awaited_after, door_->entering([number, arrived](service_waits& x) {
-        if (x.waits_.contains(number) && x.door_->await_thread(*arrived))
+      thread_awaited_after, waker_->entering([number, arrived](service_waits& x) {
+        if (x.waits_.contains(number) && x.waker_->await_thread(*arrived))
           x.end(number, {});
       }));
-  return [at = door_, number, arrived] { at->knock(number, *arrived); };
+  return [at = waker_, number, arrived] { at->notify(number, *arrived); };
 }
 
 void service_waits::give_up(const router::call_id& x) {
@@ -117,7 +117,7 @@ void service_waits::arm() {
   armed_ = std::min(by_time_.begin()->first, runtime_.now() + std::chrono::minutes{1});
   runtime_.after(
     std::max(armed_ - runtime_.now(), duration::zero()),
-    door_->entering([due = armed_](service_waits& x) { x.tick(due); }));
+    waker_->entering([due = armed_](service_waits& x) { x.tick(due); }));
 }
 
 void service_waits::tick(time_point armed_for) {

@@ -41,7 +41,7 @@ public:
   void give_up(const router::call_id& x);
 
 private:
-  class door;
+  class waker;
 
   enum class awaited : std::uint8_t { time, too_long_time, thread, actor };
 
@@ -57,7 +57,7 @@ private:
   void end(std::uint64_t number, outcome<void> how);
 
   router::service_runtime& runtime_;
-  std::shared_ptr<door> door_;
+  std::shared_ptr<waker> waker_;
   std::uint64_t last_ = 0;
   // Timers cannot be cancelled, so one for each wait would outlive it by far.
   time_point armed_ = time_point::max();

@@ -41,13 +41,13 @@ error check_not_foreign(const std::string& path) {
                     + "; name a directory that this user may write to with --dir");
   if (has_element(*names, options_file))
     return {};
-  const auto stranger = std::ranges::find_if(*names, [](const std::string& name) {
+  const auto foreign = std::ranges::find_if(*names, [](const std::string& name) {
     return name != cluster_lock_file && !name.starts_with(options_file);
   });
-  if (stranger == names->end())
+  if (foreign == names->end())
     return {};
   return fail(
-    ec::already_exists, path + " is not a cluster's directory: it holds '" + *stranger
+    ec::already_exists, path + " is not a cluster's directory: it holds '" + *foreign
                           + "' and no " + options_file
                           + "; name an empty directory, or one that is not there yet, "
                             "with --dir");

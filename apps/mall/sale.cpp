@@ -336,12 +336,12 @@ void print(const verdict& x, std::ostream& out) {
 /// Reads back what the journal names, with many questions under way.
 class reader {
 public:
-  explicit reader(const journal& book) : book_{book} {
+  explicit reader(const journal& book) : journal_{book} {
     found_.orders.resize(book.attempts.size());
   }
 
   expected<findings> read(mall_client& client) {
-    for (const auto& [item, count] : book_.stocked)
+    for (const auto& [item, count] : journal_.stocked)
       ask([&, name = item](auto done) {
         client.stock(name, std::nullopt, [this, name, done](const auto& x) {
           auto guard = std::lock_guard{mutex_};
@@ -350,9 +350,9 @@ public:
           done(x ? error{} : x.error());
         });
       });
-    for (std::size_t i = 0; i < book_.attempts.size(); ++i)
+    for (std::size_t i = 0; i < journal_.attempts.size(); ++i)
       ask([&, i](auto done) {
-        const auto& x = book_.attempts[i];
+        const auto& x = journal_.attempts[i];
         client.find_order(x.item, x.name, [this, i, done](const auto& order) {
           auto guard = std::lock_guard{mutex_};
           if (order)
@@ -386,7 +386,7 @@ private:
     });
   }
 
-  const journal& book_;
+  const journal& journal_;
   findings found_;
   std::mutex mutex_;
   std::condition_variable ended_;

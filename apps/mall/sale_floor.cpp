@@ -14,7 +14,7 @@ sale_floor::sale_floor(
   TROUPE_ASSERT(!stocked.empty());
   for (const auto& [item, count] : stocked)
     on_sale_.push_back(item);
-  book_.stocked = std::move(stocked);
+  journal_.stocked = std::move(stocked);
   for (std::uint32_t i = 1; i <= buyer_count; ++i)
     buyers_.emplace_back().name = "b" + std::to_string(i);
 }
@@ -68,14 +68,14 @@ void sale_floor::answered(
     if (done->what.quantity == 1)
       std::erase(on_sale_, done->item);
   }
-  book_.attempts.push_back(std::move(*done));
+  journal_.attempts.push_back(std::move(*done));
 }
 
 journal sale_floor::close() {
   for (auto& x : buyers_)
     if (auto open = std::exchange(x.wanted, std::nullopt))
-      book_.attempts.push_back(std::move(*open));
-  return book_;
+      journal_.attempts.push_back(std::move(*open));
+  return journal_;
 }
 
 std::size_t sale_floor::under_way_count() const {

@@ -68,7 +68,7 @@ private:
 
   void want(buyer& x, time_point now);
 
-  journal book_;
+  journal journal_;
   std::vector<std::string> on_sale_; // Items that nobody was told are sold out.
   std::vector<buyer> buyers_;
   random_source random_;

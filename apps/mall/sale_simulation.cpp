@@ -94,11 +94,11 @@ void sale_simulation::check() {
     checked_ = true;
     return;
   }
-  book_ = floor_->close();
-  found_.orders.resize(book_.attempts.size());
-  for (std::size_t i = 0; i < book_.attempts.size(); ++i)
+  journal_ = floor_->close();
+  found_.orders.resize(journal_.attempts.size());
+  for (std::size_t i = 0; i < journal_.attempts.size(); ++i)
     to_read_.emplace_back([this, i] { read_order(i); });
-  for (const auto& [item, count] : book_.stocked)
+  for (const auto& [item, count] : journal_.stocked)
     to_read_.emplace_back([this, name = item] { read_stock(name); });
   read_next();
 }
@@ -130,7 +130,7 @@ void sale_simulation::read_stock(const std::string& item) {
 }
 
 void sale_simulation::read_order(std::size_t attempt) {
-  const auto& x = book_.attempts[attempt];
+  const auto& x = journal_.attempts[attempt];
   find_order(x.item, x.name, [this, attempt](const auto& order) {
     if (order)
       found_.orders[attempt] = *order;
@@ -141,12 +141,12 @@ void sale_simulation::read_order(std::size_t attempt) {
 /// What each item's books say, for whoever looks for an error in them.
 std::string sale_simulation::books() const {
   auto ordered = std::map<std::string, std::uint64_t>{};
-  for (std::size_t i = 0; i < book_.attempts.size(); ++i)
+  for (std::size_t i = 0; i < journal_.attempts.size(); ++i)
     if (const auto& there = found_.orders[i])
-      ordered[book_.attempts[i].item] += there->quantity;
+      ordered[journal_.attempts[i].item] += there->quantity;
   auto result = std::string{};
   for (const auto& [item, now] : found_.stocks)
-    result += "\n  " + item + ": stocked " + std::to_string(book_.stocked.at(item))
+    result += "\n  " + item + ": stocked " + std::to_string(journal_.stocked.at(item))
               + ", left " + std::to_string(now.left) + ", sold "
               + std::to_string(now.sold) + ", in orders " + std::to_string(ordered[item]);
   return result;
@@ -156,7 +156,7 @@ std::vector<std::string> sale_simulation::violations() const {
   auto result = std::vector<std::string>{};
   if (!floor_)
     return result;
-  const auto found = judge(book_, found_);
+  const auto found = judge(journal_, found_);
   const auto note = [&](std::uint64_t count, const std::string& what) {
     if (count > 0)
       result.push_back("sale: " + std::to_string(count) + " " + what);

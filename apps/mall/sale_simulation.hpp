@@ -65,7 +65,7 @@ private:
   std::map<std::string, std::uint64_t> stocked_;
   std::size_t stocking_count_ = 0; ///< Items that are not on sale yet.
   std::optional<sale_floor> floor_;
-  journal book_;
+  journal journal_;
   findings found_;
   std::vector<std::function<void()>> to_read_;
   std::size_t under_way_ = 0;

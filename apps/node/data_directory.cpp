@@ -85,11 +85,11 @@ error check_ours(actors::posix_disk& files, const std::string& path) {
   // It has lost only its marker, which is written again.
   if (std::ranges::count(*names, "NODE") > 0 && std::ranges::count(*names, "CHARTER") > 0)
     return {};
-  const auto stranger = std::ranges::find_if_not(*names, may_precede_marker);
-  if (stranger == names->end())
+  const auto foreign = std::ranges::find_if_not(*names, may_precede_marker);
+  if (foreign == names->end())
     return {};
   return fail(
-    ec::already_exists, path + " is not a node's data directory: it holds '" + *stranger
+    ec::already_exists, path + " is not a node's data directory: it holds '" + *foreign
                           + "'; name an empty directory, or one that is not there yet "
                             "(node.data_dir, --data-dir)");
 }

@@ -508,8 +508,8 @@ void lifecycle_state::meet_copy(const cluster::member_news& x) {
     "directory. Stop that process, and then restart {0}.",
     config_.name.value());
   context_->log.error("another process has the identity of this node", "remedy", text);
-  if (const auto troubles = locator_->get<std::shared_ptr<parts::alerts>>())
-    troubles->raise({"clone_accepted", config_.name.value(), text, true});
+  if (const auto own_alerts = locator_->get<std::shared_ptr<parts::alerts>>())
+    own_alerts->raise({"clone_accepted", config_.name.value(), text, true});
 }
 
 // A service manager starts the node again, and at some point its incarnation is the latest.

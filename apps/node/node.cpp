@@ -364,18 +364,17 @@ void node::drain_ports(duration within, const std::function<void()>& done) {
 }
 
 expected<actors::child_handle> node::start_admin() {
-  auto questions = std::vector<parts::rpc>{};
+  auto rpcs = std::vector<parts::rpc>{};
   auto commands = std::vector<parts::command>{};
   auto names = std::vector<parts::name_source>{};
   for (const auto& part : *in_.part_list) {
-    questions.insert(questions.end(), part.rpcs.begin(), part.rpcs.end());
+    rpcs.insert(rpcs.end(), part.rpcs.begin(), part.rpcs.end());
     commands.insert(commands.end(), part.commands.begin(), part.commands.end());
     names.insert(names.end(), part.names.begin(), part.names.end());
   }
   for (auto& x : parts::shell_rpcs(std::move(commands), std::move(names)))
-    questions.push_back(std::move(x));
-  const auto admin
-    = in_.engine->spawn(parts::make_admin, &environment_of("node"), questions);
+    rpcs.push_back(std::move(x));
+  const auto admin = in_.engine->spawn(parts::make_admin, &environment_of("node"), rpcs);
   directory_.put(parts::admin_name, caf::actor_cast<caf::strong_actor_ptr>(admin));
   locator_.put(admin);
   return actors::child_handle{admin};

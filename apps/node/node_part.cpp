@@ -75,14 +75,14 @@ std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
 
 /// Adds the troubles of this node, which may be too new for an alert, and the other alerts.
 void add_alerts(
-  const std::vector<parts::alert>& troubles, const AlertsQuery::Reply& x,
+  const std::vector<parts::alert>& own_alerts, const AlertsQuery::Reply& x,
   bool lacks_master, std::vector<std::string>& out) {
-  for (const auto& each : troubles)
+  for (const auto& each : own_alerts)
     out.push_back(each.text);
   for (const auto& row : x.alerts()) {
     const auto is_told
       = (lacks_master && row.condition() == "shard_without_master")
-        || std::ranges::any_of(troubles, [&](const parts::alert& each) {
+        || std::ranges::any_of(own_alerts, [&](const parts::alert& each) {
              return each.condition == row.condition() && each.subject == row.subject();
            });
     if (!is_told)
@@ -362,9 +362,9 @@ error dead_node_cannot_leave(const std::string& name) {
 /// Asks another node to leave. Its answer is usually lost, because links to nodes that have
 /// left are closed. Then the members say whether it has left.
 void let_leave(
-  const parts::rpc_context& in, const std::string& name, v1::LeaveCommand order,
+  const parts::rpc_context& in, const std::string& name, v1::LeaveCommand command,
   const parts::answer<v1::LeaveCommand>& to) {
-  order.clear_node();
+  command.clear_node();
   const auto look = [=](const expected<v1::LeaveCommand::Reply>& reply) {
     if (reply) {
       to(*reply);
@@ -386,7 +386,7 @@ void let_leave(
         to(std::move(result));
       });
   };
-  cluster::ask_member(in, name, order, parts::answer<v1::LeaveCommand>{look});
+  cluster::ask_member(in, name, command, parts::answer<v1::LeaveCommand>{look});
 }
 
 /// A node that has not joined yet does not know the shards, and no shard needs it.
@@ -396,9 +396,9 @@ void leave(
   const auto name = in.get<cluster::stored_identity>().name.value();
   const auto author = parts::author_of(in, x.author());
   if (!x.node().empty() && x.node() != name) {
-    auto order = x;
-    order.set_author(author);
-    let_leave(in, x.node(), std::move(order), to);
+    auto command = x;
+    command.set_author(author);
+    let_leave(in, x.node(), std::move(command), to);
     return;
   }
   if (x.force()) {

@@ -31,7 +31,7 @@ public:
   ~process_signals();
 
   /// The error that occurred in the constructor, or none.
-  [[nodiscard]] const error& trouble() const { return failure_; }
+  [[nodiscard]] const error& last_error() const { return failure_; }
 
   /// `wait` calls `reopen` for each request to reopen the log, and goes on waiting.
   void on_reopen(std::function<void()> reopen) { reopen_ = std::move(reopen); }

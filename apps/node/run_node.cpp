@@ -478,8 +478,8 @@ error run_on_disk(
 }
 
 error run_in(own_process& own, const config_set& config, service_maker services) {
-  if (own.signals.trouble())
-    return own.signals.trouble();
+  if (own.signals.last_error())
+    return own.signals.last_error();
   const auto keys = check_start(config);
   if (!keys)
     return keys.error();

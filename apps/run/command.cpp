@@ -251,8 +251,8 @@ expected<int> run_server(run_options& x) {
   if (auto why = load_descriptors(x.server))
     return why;
   auto signals = process_signals{};
-  if (signals.trouble())
-    return signals.trouble();
+  if (signals.last_error())
+    return signals.last_error();
   ::setenv("PORT", std::to_string(own->port).c_str(), 1);
   const auto child = start_child(x.program);
   if (!child)

@@ -98,10 +98,10 @@ tokens_for_missing(const machine& x, connection& client, std::uint32_t node_coun
       names.insert(row.name());
     if (names.size() >= node_count)
       return error{};
-    auto question = v1::MakeJoinTokens{};
-    question.set_count(node_count - static_cast<std::uint32_t>(names.size()));
-    question.set_life_seconds(static_cast<std::uint32_t>(router::token_life_max.count()));
-    const auto reply = client.ask(question, setup_answer_deadline);
+    auto query = v1::MakeJoinTokens{};
+    query.set_count(node_count - static_cast<std::uint32_t>(names.size()));
+    query.set_life_seconds(static_cast<std::uint32_t>(router::token_life_max.count()));
+    const auto reply = client.ask(query, setup_answer_deadline);
     if (!reply)
       return reply.error();
     result = *reply;

@@ -68,11 +68,11 @@ expected<welcome> redeem_token(
   const auto claim = claim_of(x);
   if (!claim)
     return claim.error();
-  auto question = v1::RedeemJoinToken{};
-  question.set_claim(*claim);
-  question.set_name(x.config.of<node_config>().name.value());
-  question.set_name_is_chosen(x.has_chosen_name);
-  question.set_link(to_string(x.config.of<cluster::link_config>().advertise));
+  auto query = v1::RedeemJoinToken{};
+  query.set_claim(*claim);
+  query.set_name(x.config.of<node_config>().name.value());
+  query.set_name_is_chosen(x.has_chosen_name);
+  query.set_link(to_string(x.config.of<cluster::link_config>().advertise));
   auto client
     = connection{reach::one_node, std::make_shared<cluster::tls_keys>(token, [] {
                    return std::int64_t{std::time(nullptr)};
@@ -86,7 +86,7 @@ expected<welcome> redeem_token(
   const auto why = keep_trying(x.options.deadline, [&] {
     if (auto failure = dial())
       return failure;
-    const auto reply = client.ask(question, setup_answer_deadline);
+    const auto reply = client.ask(query, setup_answer_deadline);
     if (!reply)
       return reply.error();
     result = *reply;

@@ -38,7 +38,7 @@ void link_world::on_arrival(
   auto& self = processes_[i];
   auto& model = self.peers[peer];
   auto number = static_cast<std::size_t>(std::stoull(x.payload.content));
-  auto& sent = letters_.at(number);
+  auto& sent = messages_.at(number);
   expect(model.up, "nothing arrives before the link is up");
   expect(!sent.arrived, "a message arrives at most once");
   expect(!sent.undelivered, "what never left does not arrive");
@@ -53,7 +53,7 @@ void link_world::on_arrival(
     sent.to_incarnation == incarnation{} || sent.to_incarnation == self.incarnation,
     "a message for one incarnation never reaches another");
   auto stream = std::pair{x.association, x.lane};
-  auto [last, is_first] = model.last_letter.try_emplace(stream, number);
+  auto [last, is_first] = model.last_message.try_emplace(stream, number);
   expect(
     is_first || last->second < number, "a lane keeps its order within an association");
   last->second = number;
@@ -88,7 +88,7 @@ void link_world::on_failure(
   if (auto call = processes_[i].peers[peer].calls.find(x.call);
       peer_left && call != processes_[i].peers[peer].calls.end())
     expect(
-      !letters_[call->second].answer_sent, "who has left has given all answers before");
+      !messages_[call->second].answer_sent, "who has left has given all answers before");
   count("failed: " + std::string{to_string(code_of(x.why))});
   end_call(i, peer, x.call, false);
 }
@@ -100,7 +100,7 @@ void link_world::end_call(
   expect(found != calls.end(), "a request has one outcome");
   if (found == calls.end())
     return;
-  auto& request = letters_[found->second];
+  auto& request = messages_[found->second];
   ++(answered ? request.answers : request.failures);
   count(answered ? "answered" : "failed");
   expect(
@@ -132,7 +132,7 @@ void link_world::on_ended(std::size_t i, std::size_t peer, const cluster::ended&
 }
 
 void link_world::on_undelivered(const cluster::payload& x) {
-  auto& sent = letters_.at(static_cast<std::size_t>(std::stoull(x.content)));
+  auto& sent = messages_.at(static_cast<std::size_t>(std::stoull(x.content)));
   expect(x.kind == payload_kind::note, "only notes come back");
   expect(!sent.arrived && !sent.undelivered, "what comes back did not arrive");
   sent.undelivered = true;
@@ -204,9 +204,9 @@ void link_world::check_link(std::size_t i, std::size_t peer) {
 
 // -- checks after the run
 
-bool link_world::delivered(const std::vector<std::size_t>& letters) const {
-  return std::ranges::all_of(letters, [this](auto number) {
-    const auto& x = letters_[number];
+bool link_world::delivered(const std::vector<std::size_t>& numbers) const {
+  return std::ranges::all_of(numbers, [this](auto number) {
+    const auto& x = messages_[number];
     return x.arrived && x.failures == 0
            && (x.kind != payload_kind::request || x.answers == 1);
   });

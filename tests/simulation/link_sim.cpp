@@ -44,9 +44,9 @@ verdict run_links(std::uint64_t seed) {
   auto result = verdict{};
   result.disagreement = world.disagreement();
   auto agreed_on = world.open_ends();
-  auto letters = world.greet_all();
+  auto numbers = world.greet_all();
   world.run_for(2s);
-  result.flows = world.delivered(letters);
+  result.flows = world.delivered(numbers);
   world.run_for(2 * link_world::config().call_age_max);
   result.steady = world.open_ends() == agreed_on;
   result.unfinished = world.unfinished();

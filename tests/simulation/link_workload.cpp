@@ -90,9 +90,9 @@ void link_world::traffic(std::size_t i) {
 std::size_t
 link_world::send(std::size_t i, std::size_t peer, payload_kind kind, lane lane) {
   auto& self = processes_[i];
-  auto number = letters_.size();
+  auto number = messages_.size();
   auto call = kind == payload_kind::request ? ++self.next_call : 0;
-  auto& x = letters_.emplace_back();
+  auto& x = messages_.emplace_back();
   x.kind = kind;
   x.lane = lane;
   if (call > 0)
@@ -106,7 +106,7 @@ link_world::send(std::size_t i, std::size_t peer, payload_kind kind, lane lane) 
 void link_world::post(
   std::size_t i, std::size_t peer, std::size_t number, cluster::payload what) {
   const auto& model = processes_[i].peers[peer];
-  auto& x = letters_[number];
+  auto& x = messages_[number];
   x.from = i;
   x.to = peer;
   x.from_incarnation = processes_[i].incarnation;
@@ -135,9 +135,9 @@ void link_world::answer(
     // As far as this process knows, the receiver is gone.
     if (processes_[i].peers[peer].generation != generation)
       return;
-    letters_[asked].answer_sent = true;
-    auto number = letters_.size();
-    auto& x = letters_.emplace_back();
+    messages_[asked].answer_sent = true;
+    auto number = messages_.size();
+    auto& x = messages_.emplace_back();
     x.kind = payload_kind::answer;
     x.lane = lane;
     post(i, peer, number, {payload_kind::answer, sender, sender, call, "t", {}});

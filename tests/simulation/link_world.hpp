@@ -49,7 +49,7 @@ public:
   /// Sends a note and a request on both lanes between all processes. Returns the letters.
   std::vector<std::size_t> greet_all();
   /// Returns true if all letters arrived and the requests were answered.
-  [[nodiscard]] bool delivered(const std::vector<std::size_t>& letters) const;
+  [[nodiscard]] bool delivered(const std::vector<std::size_t>& numbers) const;
 
   /// Checks that each pair of processes has one association, that both ends agree on it,
   /// and that there are no other connections. Returns a description of the error, or an
@@ -80,7 +80,7 @@ public:
 
 private:
   /// A message of the workload.
-  struct letter {
+  struct sent_message {
     std::size_t from = 0;
     std::size_t to = 0;
     troupe::incarnation from_incarnation;
@@ -110,7 +110,7 @@ private:
     troupe::incarnation incarnation;
     std::uint64_t generation = 0; // How often it was down.
     std::map<std::pair<cluster::association_id, actors::lane>, std::uint64_t> unconsumed;
-    std::map<std::pair<cluster::association_id, actors::lane>, std::size_t> last_letter;
+    std::map<std::pair<cluster::association_id, actors::lane>, std::size_t> last_message;
     std::map<std::uint64_t, std::size_t> calls; // Unanswered calls.
     std::map<std::string, time_point> watches;  // When each watch began.
   };
@@ -198,7 +198,7 @@ private:
   byte_network network_;
   std::vector<process> processes_;
   std::map<cluster::connection_id, std::size_t> owners_;
-  std::vector<letter> letters_;
+  std::vector<sent_message> messages_;
   std::map<std::string, mortal> mortals_;
   bool disturbed_ = false;
   bool damaged_ = false; // A bit was flipped.

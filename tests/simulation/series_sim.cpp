@@ -51,7 +51,7 @@ public:
     const auto now = nodes_.at(0).clock().wall_time();
     const auto window = monitor::window_of({}, now, minutes, 0, false);
     REQUIRE(window);
-    auto question = monitor::series_question{
+    auto query = monitor::series_question{
       .step = window->step,
       .first = window->first,
       .count = window->count,
@@ -61,7 +61,7 @@ public:
     auto result = std::optional<monitor::series_answer>{};
     lab::ask<monitor::series_answer>(
       nodes_.engine().system(), nodes_.at(0).find<monitor::series_reader_actor>(), 10s,
-      monitor::read_series{std::move(question), 5s},
+      monitor::read_series{std::move(query), 5s},
       [&](monitor::series_answer x) { result = std::move(x); },
       [](const error& why) { FAIL(render(why)); });
     REQUIRE(nodes_.run_until(10s, [&] { return result.has_value(); }));

@@ -170,7 +170,7 @@ public:
     return false;
   }
 
-  [[nodiscard]] const error& trouble() const { return failure_; }
+  [[nodiscard]] const error& last_error() const { return failure_; }
 
 private:
   [[nodiscard]] const apps::local_node& node() const { return pool_.what_.nodes[node_]; }
@@ -276,8 +276,8 @@ error client_pool::stop() {
     x.join();
   threads_.clear();
   for (const auto& x : clients_)
-    if (x->trouble())
-      return x->trouble();
+    if (x->last_error())
+      return x->last_error();
   return {};
 }
 
@@ -289,8 +289,8 @@ error client_pool::read_all_keys(duration deadline) {
   for (const auto& key : keys_.all()) {
     const auto until = what_.clock.now() + deadline;
     while (!reader.read(key)) {
-      if (reader.trouble())
-        return reader.trouble();
+      if (reader.last_error())
+        return reader.last_error();
       if (what_.clock.now() >= until)
         return fail(ec::deadline_exceeded, "no node has an answer to a read of " + key);
       std::this_thread::sleep_for(pause_after_failure);

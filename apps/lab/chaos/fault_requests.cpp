@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto order_kinds
+constexpr auto injected_kinds
   = std::array{fault_kind::partition,  fault_kind::halves,      fault_kind::isolate,
                fault_kind::one_way,    fault_kind::single_link, fault_kind::ring,
                fault_kind::loss,       fault_kind::delay,       fault_kind::reset,
@@ -22,9 +22,9 @@ constexpr auto order_kinds
                fault_kind::disk_fills, fault_kind::wall_jump,   fault_kind::duplicate,
                fault_kind::reorder};
 
-class order_maker {
+class request_maker {
 public:
-  order_maker(
+  request_maker(
     fault_kind kind, std::size_t target, const std::vector<std::string>& names,
     random_source& random)
       : kind_{kind}, target_{target}, names_{names}, random_{random} {}
@@ -49,7 +49,7 @@ public:
       case fault_kind::reorder:
         return disturb_all();
       default: // One node has it alone.
-        result_.orders.push_back({target_, fault()});
+        result_.requests.push_back({target_, fault()});
         return std::move(result_);
     }
   }
@@ -104,7 +104,7 @@ private:
   /// again and has no faults.
   fault_requests cut(const std::function<bool(std::size_t, std::size_t)>& wanted) {
     for (std::size_t node = 0; node < count(); ++node)
-      order_links(node, [&](auto peer) { return peer != node && wanted(node, peer); });
+      request_links(node, [&](auto peer) { return peer != node && wanted(node, peer); });
     return std::move(result_);
   }
 
@@ -113,19 +113,19 @@ private:
     result_.targets = side_of(count());
     const auto what = fault();
     for (std::size_t node = 0; node < count(); ++node)
-      order_links(
+      request_links(
         node, [node](auto peer) { return peer > node; }, what);
     return std::move(result_);
   }
 
-  void order_links(
+  void request_links(
     std::size_t node, const std::function<bool(std::size_t)>& wanted,
     apps::injected_fault what = {}) {
     for (std::size_t peer = 0; peer < count(); ++peer)
       if (wanted(peer))
         what.peers.emplace_back(names_[peer]);
     if (!what.peers.empty())
-      result_.orders.push_back({node, std::move(what)});
+      result_.requests.push_back({node, std::move(what)});
   }
 
   [[nodiscard]] apps::injected_fault fault() {
@@ -162,13 +162,13 @@ private:
 
 } // namespace
 
-std::span<const fault_kind> ordered_faults() { return order_kinds; }
+std::span<const fault_kind> injected_faults() { return injected_kinds; }
 
-fault_requests make_orders(
+fault_requests make_requests(
   fault_kind kind, std::size_t target, const std::vector<std::string>& names,
   random_source& random) {
-  TROUPE_ASSERT(has_element(order_kinds, kind));
-  return order_maker{kind, target, names, random}.make();
+  TROUPE_ASSERT(has_element(injected_kinds, kind));
+  return request_maker{kind, target, names, random}.make();
 }
 
 } // namespace troupe::lab

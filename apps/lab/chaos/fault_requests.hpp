@@ -13,8 +13,8 @@
 
 namespace troupe::lab {
 
-/// The kinds that `make_orders` supports.
-[[nodiscard]] std::span<const fault_kind> ordered_faults();
+/// The kinds that `make_requests` supports.
+[[nodiscard]] std::span<const fault_kind> injected_faults();
 
 /// What one node is ordered to have. The length is left open.
 struct fault_request {
@@ -23,14 +23,14 @@ struct fault_request {
 };
 
 struct fault_requests {
-  std::vector<std::size_t> targets;  ///< The nodes that a report names.
-  std::vector<fault_request> orders; ///< Empty: so few nodes cannot have the fault.
+  std::vector<std::size_t> targets;    ///< The nodes that a report names.
+  std::vector<fault_request> requests; ///< Empty: so few nodes cannot have the fault.
 };
 
 /// The orders for the fault `kind` of the node `target`. Nodes are named by their place
 /// in `names`. `random` draws all values.
-/// @pre `kind` is one of `ordered_faults()`.
-[[nodiscard]] fault_requests make_orders(
+/// @pre `kind` is one of `injected_faults()`.
+[[nodiscard]] fault_requests make_requests(
   fault_kind kind, std::size_t target, const std::vector<std::string>& names,
   random_source& random);
 

@@ -38,7 +38,7 @@ const fault_kinds& chaos_faults() {
     auto kinds = fault_kinds{
       fault_kind::kill, fault_kind::kill_all, fault_kind::restart, fault_kind::pause,
       fault_kind::starve};
-    for (const auto x : ordered_faults())
+    for (const auto x : injected_faults())
       kinds.push_back(x);
     kinds.push_back(fault_kind::lost_end);
     kinds.push_back(fault_kind::rollback);
@@ -55,7 +55,7 @@ std::optional<duration> nemesis::next() const {
   auto result = std::optional<duration>{};
   if (next_fault_ < plan_.size())
     result = plan_[next_fault_].at;
-  for (const auto& x : grips_)
+  for (const auto& x : active_)
     result = std::min(result.value_or(duration::max()), x.end);
   return result;
 }
@@ -63,10 +63,10 @@ std::optional<duration> nemesis::next() const {
 error nemesis::act() {
   for (;;) {
     const auto now = clock_.now();
-    const auto over = std::ranges::min_element(grips_, {}, &grip::end);
-    if (over != grips_.end() && over->end <= now) {
+    const auto over = std::ranges::min_element(active_, {}, &active_fault::end);
+    if (over != active_.end() && over->end <= now) {
       const auto held = std::move(*over);
-      grips_.erase(over);
+      active_.erase(over);
       if (auto failure = end(held))
         return failure;
     } else if (next_fault_ < plan_.size() && plan_[next_fault_].at <= now) {
@@ -81,8 +81,8 @@ error nemesis::act() {
 error nemesis::heal() {
   next_fault_ = plan_.size();
   auto ordered = false;
-  for (const auto& held : std::exchange(grips_, {})) {
-    ordered = ordered || !held.orders.empty();
+  for (const auto& held : std::exchange(active_, {})) {
+    ordered = ordered || !held.requests.empty();
     if (auto failure = end(held))
       return failure;
   }
@@ -108,7 +108,7 @@ std::vector<std::string> nemesis::deaths() {
 error nemesis::begin(const planned_fault& fault) {
   auto random = random_source{fault.seed};
   const auto length = length_of(fault, random);
-  auto held = grip{strikes_.size(), fault.kind};
+  auto held = active_fault{strikes_.size(), fault.kind};
   auto targets = prepare(fault, random, held);
   const auto begun = clock_.now(); // To find a master takes time.
   held.end = begun + length;
@@ -118,8 +118,8 @@ error nemesis::begin(const planned_fault& fault) {
         return failure;
   } else {
     auto count = 0;
-    for (const auto& x : held.orders)
-      count += order(held, x) ? 1 : 0;
+    for (const auto& x : held.requests)
+      count += request(held, x) ? 1 : 0;
     if (count == 0)
       targets.clear();
   }
@@ -128,13 +128,13 @@ error nemesis::begin(const planned_fault& fault) {
     strikes_.back().nodes.push_back(world_.nodes()[node].name);
   tell_(to_string(strikes_.back()));
   if (!targets.empty())
-    grips_.push_back(std::move(held));
+    active_.push_back(std::move(held));
   return {};
 }
 
 /// Finds out which nodes the fault takes and which get orders. Returns its targets.
-std::vector<std::size_t>
-nemesis::prepare(const planned_fault& fault, random_source& random, grip& held) const {
+std::vector<std::size_t> nemesis::prepare(
+  const planned_fault& fault, random_source& random, active_fault& held) const {
   if (fault.kind == fault_kind::kill_all)
     return held.taken = free_nodes();
   const auto target = target_of(fault, random);
@@ -147,12 +147,12 @@ nemesis::prepare(const planned_fault& fault, random_source& random, grip& held) 
   auto names = std::vector<std::string>{};
   for (const auto& node : world_.nodes())
     names.push_back(node.name);
-  auto made = make_orders(fault.kind, *target, names, random);
-  held.orders = std::move(made.orders);
+  auto made = make_requests(fault.kind, *target, names, random);
+  held.requests = std::move(made.requests);
   return std::move(made.targets);
 }
 
-error nemesis::end(const grip& held) {
+error nemesis::end(const active_fault& held) {
   for (const auto node : held.taken)
     if (auto failure = release(held.kind, node))
       return failure;
@@ -194,19 +194,19 @@ error nemesis::release(fault_kind kind, std::size_t node) {
       return failure;
   auto failure = kind == fault_kind::pause ? world_.resume(node) : world_.start(node);
   if (!failure)
-    repeat_orders(node);
+    repeat_requests(node);
   return failure;
 }
 
-void nemesis::repeat_orders(std::size_t node) {
-  for (const auto& held : grips_)
-    for (const auto& x : held.orders)
+void nemesis::repeat_requests(std::size_t node) {
+  for (const auto& held : active_)
+    for (const auto& x : held.requests)
       if (x.node == node)
-        order(held, x);
+        request(held, x);
 }
 
 /// Returns whether the node has the fault now.
-bool nemesis::order(const grip& held, const fault_request& x) {
+bool nemesis::request(const active_fault& held, const fault_request& x) {
   if (!world_.runs(x.node) || is_paused(x.node))
     return false;
   auto fault = x.what;
@@ -248,11 +248,11 @@ nemesis::target_of(const planned_fault& fault, random_source& random) const {
 
 bool nemesis::is_taken(std::size_t node) const {
   return std::ranges::any_of(
-    grips_, [node](const grip& x) { return has_element(x.taken, node); });
+    active_, [node](const active_fault& x) { return has_element(x.taken, node); });
 }
 
 bool nemesis::is_paused(std::size_t node) const {
-  return std::ranges::any_of(grips_, [node](const grip& x) {
+  return std::ranges::any_of(active_, [node](const active_fault& x) {
     return x.kind == fault_kind::pause && has_element(x.taken, node);
   });
 }

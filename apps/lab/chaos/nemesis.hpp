@@ -48,23 +48,23 @@ public:
 
 private:
   /// A fault that has not ended.
-  struct grip {
+  struct active_fault {
     std::size_t strike = 0; ///< Its place in `strikes_`.
     fault_kind kind{};
     duration end{};
     std::vector<std::size_t> taken{}; ///< Nodes that it has for itself.
-    std::vector<fault_request> orders{};
+    std::vector<fault_request> requests{};
   };
 
   [[nodiscard]] error begin(const planned_fault& fault);
   [[nodiscard]] std::vector<std::size_t>
-  prepare(const planned_fault& fault, random_source& random, grip& held) const;
-  [[nodiscard]] error end(const grip& held);
+  prepare(const planned_fault& fault, random_source& random, active_fault& held) const;
+  [[nodiscard]] error end(const active_fault& held);
   [[nodiscard]] error take(fault_kind kind, std::size_t node, random_source& random);
   [[nodiscard]] error release(fault_kind kind, std::size_t node);
 
-  bool order(const grip& held, const fault_request& x);
-  void repeat_orders(std::size_t node);
+  bool request(const active_fault& held, const fault_request& x);
+  void repeat_requests(std::size_t node);
 
   [[nodiscard]] bool is_taken(std::size_t node) const;
   [[nodiscard]] bool is_paused(std::size_t node) const;
@@ -80,7 +80,7 @@ private:
   std::size_t next_fault_ = 0;
   listener tell_;
   std::vector<strike> strikes_;
-  std::vector<grip> grips_;
+  std::vector<active_fault> active_;
   std::optional<std::size_t> damaged_; // One at most: a majority must keep its disks.
 };
 

@@ -468,7 +468,7 @@ options_of(const scenario& what, const fault_plan& plan, const chaos_request& re
   result.base_port = request.base_port.value_or(result.base_port);
   // Without need, links do not go through the injector, as in production.
   result.allow_inject = std::ranges::any_of(plan, [](const planned_fault& x) {
-    const auto ordered = ordered_faults();
+    const auto ordered = injected_faults();
     return has_element(ordered, x.kind);
   });
   return result;
@@ -566,7 +566,7 @@ expected<chaos_verdict> run_chaos(const chaos_request& request, std::ostream& ou
   out << what->name << " seed " << seed << '\n';
   print_plan(plan, out);
   auto signals = apps::process_signals{}; // Before there are threads.
-  auto failure = first_error({check_writable(report), signals.trouble()});
+  auto failure = first_error({check_writable(report), signals.last_error()});
   auto nodes = node_processes::make(
     folder->cluster(), options_of(*what, plan, request), request.base_port.has_value());
   if (!failure && !nodes)

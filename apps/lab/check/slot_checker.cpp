@@ -15,10 +15,10 @@ using namespace storage;
 namespace {
 
 /// How many of these slots the shard serves.
-std::size_t served_count(const slot_ownership& book, const slot_range& x) {
-  const auto frozen = slot_ownership{{{book.last.slots}}};
-  return book.count_of(x)
-         - (book.last.step == move_step::freeze ? frozen.count_of(x) : 0);
+std::size_t served_count(const slot_ownership& ownership, const slot_range& x) {
+  const auto frozen = slot_ownership{{{ownership.last.slots}}};
+  return ownership.count_of(x)
+         - (ownership.last.step == move_step::freeze ? frozen.count_of(x) : 0);
 }
 
 void check_format(const record& x, std::uint32_t format) {

@@ -16,7 +16,7 @@ using effect = disturbance::effect;
 /// A supported fault.
 struct replication_nemesis::known_kind {
   fault_kind kind;
-  void (replication_nemesis::*strike)(const blow&);
+  void (replication_nemesis::*strike)(const new_fault&);
   bool may_last = false;
   bool is_damage = false;
 };
@@ -81,7 +81,7 @@ bool replication_nemesis::is_damage(fault_kind kind) {
 }
 
 std::optional<duration>
-replication_nemesis::blow::length(duration low, duration high) const {
+replication_nemesis::new_fault::length(duration low, duration high) const {
   if (what.length)
     return what.length;
   if (what.at == duration::zero() && may_last(what.kind))
@@ -115,7 +115,7 @@ void replication_nemesis::strike(const planned_fault& fault) {
 }
 
 // The target is a node ("n2"), the current master ("master:1"), or else a random host.
-replication_host& replication_nemesis::victim(const blow& x) const {
+replication_host& replication_nemesis::victim(const new_fault& x) const {
   const auto& hosts = *in_.hosts;
   const auto any = x.random.below(hosts.size());
   if (x.what.target && x.what.target->starts_with("master")) {
@@ -144,7 +144,7 @@ void replication_nemesis::restart_later(replication_host& host, duration delay) 
 
 // -- processes
 
-void replication_nemesis::crash_one(const blow& x, host_crash how) {
+void replication_nemesis::crash_one(const new_fault& x, host_crash how) {
   auto& host = victim(x);
   if (!host.up())
     return;
@@ -156,7 +156,7 @@ void replication_nemesis::crash_one(const blow& x, host_crash how) {
   restart_later(host, x.what.length.value_or(delay));
 }
 
-void replication_nemesis::die_inside_a_write(const blow& x, host_crash how) {
+void replication_nemesis::die_inside_a_write(const new_fault& x, host_crash how) {
   auto& host = victim(x);
   if (!host.up())
     return;
@@ -174,7 +174,7 @@ void replication_nemesis::died(replication_host& host, host_crash how) {
   restart_later(host, duration{10ms} + host.id().value() * 97ms);
 }
 
-void replication_nemesis::blackout(const blow& x) {
+void replication_nemesis::blackout(const new_fault& x) {
   if (x.random.chance(0.6)) // The group needs much time to recover from it.
     return;
   struck(x);
@@ -186,7 +186,7 @@ void replication_nemesis::blackout(const blow& x) {
   }
 }
 
-void replication_nemesis::restart_loop(const blow& x) {
+void replication_nemesis::restart_loop(const new_fault& x) {
   auto& host = victim(x);
   struck(x);
   auto when = duration::zero();
@@ -202,7 +202,7 @@ void replication_nemesis::restart_loop(const blow& x) {
   }
 }
 
-void replication_nemesis::pause(const blow& x) {
+void replication_nemesis::pause(const new_fault& x) {
   auto& host = victim(x);
   if (!host.up())
     return;
@@ -212,7 +212,7 @@ void replication_nemesis::pause(const blow& x) {
 
 // -- disks, clocks, load
 
-void replication_nemesis::slow_disk(const blow& x) {
+void replication_nemesis::slow_disk(const new_fault& x) {
   struck(x);
   const auto length = x.length(100ms, 4s);
   if (!length) { // For the whole run, all disks have some slow syncs.
@@ -224,14 +224,14 @@ void replication_nemesis::slow_disk(const blow& x) {
     x.random.between(duration{5ms}, duration{1s}), in_.events->now() + *length);
 }
 
-void replication_nemesis::stall_disk(const blow& x) {
+void replication_nemesis::stall_disk(const new_fault& x) {
   struck(x);
   auto& host = victim(x);
   const auto until = in_.events->now() + *x.length(10ms, 3s);
   host.slow_disk(x.random.between(duration{1s}, duration{6s}), until);
 }
 
-void replication_nemesis::bit_flip(const blow& x) {
+void replication_nemesis::bit_flip(const new_fault& x) {
   auto& host = victim(x);
   if (!host.up())
     return;
@@ -241,7 +241,7 @@ void replication_nemesis::bit_flip(const blow& x) {
   restart_later(host, 100ms);
 }
 
-void replication_nemesis::lost_files(const blow& x) {
+void replication_nemesis::lost_files(const new_fault& x) {
   auto& host = victim(x);
   if (!host.up())
     return;
@@ -251,7 +251,7 @@ void replication_nemesis::lost_files(const blow& x) {
   restart_later(host, 100ms);
 }
 
-void replication_nemesis::wipe(const blow& x) {
+void replication_nemesis::wipe(const new_fault& x) {
   auto& host = victim(x);
   if (!host.up())
     return;
@@ -262,7 +262,7 @@ void replication_nemesis::wipe(const blow& x) {
 
 // Leases are safe while two rates differ by less than a tenth. Nothing else depends on
 // rates.
-void replication_nemesis::clock_rate(const blow& x) {
+void replication_nemesis::clock_rate(const new_fault& x) {
   struck(x);
   const auto draw = [&] {
     return in_.leases ? 0.955 + 0.09 * x.random.uniform()
@@ -277,7 +277,7 @@ void replication_nemesis::clock_rate(const blow& x) {
 }
 
 // Leases do not allow a jump, because it is an unlimited drift.
-void replication_nemesis::clock_jump(const blow& x) {
+void replication_nemesis::clock_jump(const new_fault& x) {
   if (in_.leases) {
     crash_one(x, host_crash::power); // The clock begins at another time after a boot.
     return;
@@ -286,23 +286,23 @@ void replication_nemesis::clock_jump(const blow& x) {
   victim(x).jump_clock(x.random.between(duration{10ms}, duration{3s}));
 }
 
-void replication_nemesis::short_log(const blow& x) {
+void replication_nemesis::short_log(const new_fault& x) {
   struck(x);
   for (const auto& host : *in_.hosts)
     host->shorten_log();
 }
 
-void replication_nemesis::members(const blow& x) {
+void replication_nemesis::members(const new_fault& x) {
   struck(x);
   in_.change_members(x.random);
 }
 
-void replication_nemesis::move_slots(const blow& x) {
+void replication_nemesis::move_slots(const new_fault& x) {
   struck(x);
   in_.move_slots(x.random);
 }
 
-void replication_nemesis::slow_apply(const blow& x) {
+void replication_nemesis::slow_apply(const new_fault& x) {
   struck(x);
   auto& host = victim(x);
   const auto until = in_.events->now() + *x.length(200ms, 3s);
@@ -313,7 +313,7 @@ void replication_nemesis::slow_apply(const blow& x) {
 
 // -- messages
 
-void replication_nemesis::disturb(const blow& x, disturbance what) {
+void replication_nemesis::disturb(const new_fault& x, disturbance what) {
   const auto length = x.length(200ms, 5s);
   what.kind = x.what.kind;
   what.links
@@ -323,24 +323,24 @@ void replication_nemesis::disturb(const blow& x, disturbance what) {
     later(*length, [this, number] { in_.network->end(number); });
 }
 
-void replication_nemesis::lose(const blow& x) {
+void replication_nemesis::lose(const new_fault& x) {
   const auto ratio = x.random.chance(0.5) ? 0.02 : x.random.chance(0.7) ? 0.2 : 0.6;
   disturb(x, {.what = effect::lose, .ratio = ratio});
 }
 
-void replication_nemesis::duplicate(const blow& x) {
+void replication_nemesis::duplicate(const new_fault& x) {
   disturb(x, {.what = effect::duplicate, .ratio = 0.1});
 }
 
-void replication_nemesis::delay(const blow& x) {
+void replication_nemesis::delay(const new_fault& x) {
   disturb(x, {.what = effect::hold, .ratio = 1, .delay_max = 30ms});
 }
 
-void replication_nemesis::reorder(const blow& x) {
+void replication_nemesis::reorder(const new_fault& x) {
   disturb(x, {.what = effect::hold, .ratio = 0.05, .delay_max = 1'500ms});
 }
 
-void replication_nemesis::late_votes(const blow& x) {
+void replication_nemesis::late_votes(const new_fault& x) {
   disturb(
     x,
     {.what = effect::hold, .ratio = 0.5, .delay_max = 1'500ms, .elections_only = true});
@@ -349,7 +349,7 @@ void replication_nemesis::late_votes(const blow& x) {
 // Replicas must accept or refuse records correctly even if they come without a
 // handshake. Here masters send random parts of their logs, also masters that are
 // deposed and do not know it.
-void replication_nemesis::ship_unasked(const blow& x) {
+void replication_nemesis::ship_unasked(const new_fault& x) {
   const auto length = x.length(1s, 5s).value_or(24h);
   const auto end = in_.events->now() + length;
   auto again = std::make_shared<std::function<void()>>();
@@ -420,7 +420,7 @@ link_set replication_nemesis::some_links(random_source& random, bool one_way) co
   return result;
 }
 
-void replication_nemesis::cut_some(const blow& x, bool one_way) {
+void replication_nemesis::cut_some(const new_fault& x, bool one_way) {
   if ((x.what.target || x.random.chance(0.5)) && cut_off_a_master(x, one_way))
     return;
   const auto links = some_links(x.random, one_way);
@@ -432,7 +432,7 @@ void replication_nemesis::cut_some(const blow& x, bool one_way) {
 
 // A master that is cut off appends records that no other replica has. So its log
 // differs from that of the next master.
-bool replication_nemesis::cut_off_a_master(const blow& x, bool one_way) {
+bool replication_nemesis::cut_off_a_master(const new_fault& x, bool one_way) {
   auto* master = some_master();
   if (master == nullptr)
     return false;
@@ -451,7 +451,7 @@ bool replication_nemesis::cut_off_a_master(const blow& x, bool one_way) {
   return true;
 }
 
-void replication_nemesis::single_link(const blow& x) {
+void replication_nemesis::single_link(const new_fault& x) {
   const auto& hosts = *in_.hosts;
   const auto& one = victim(x);
   const auto& other = *hosts[x.random.below(hosts.size())];
@@ -464,7 +464,7 @@ void replication_nemesis::single_link(const blow& x) {
   cut(links, *x.length(100ms, 4s));
 }
 
-void replication_nemesis::flap(const blow& x) {
+void replication_nemesis::flap(const new_fault& x) {
   struck(x);
   auto links = link_set{};
   if (x.random.chance(0.5)) {
@@ -482,7 +482,7 @@ void replication_nemesis::flap(const blow& x) {
 }
 
 // Cuts the links of all hosts one by one, and heals them in another order.
-void replication_nemesis::swizzle(const blow& x) {
+void replication_nemesis::swizzle(const new_fault& x) {
   struck(x);
   const auto span = *x.length(500ms, 3s);
   for (const auto& host : *in_.hosts) {
@@ -511,7 +511,7 @@ void replication_nemesis::suspect_master(
 
 // Sometimes the old master does not hear of the result, or the successor hears too
 // late, and lacks records that were promised in between.
-void replication_nemesis::transfer(const blow& x) {
+void replication_nemesis::transfer(const new_fault& x) {
   auto* master = some_master();
   if (master == nullptr)
     return;
@@ -535,7 +535,7 @@ void replication_nemesis::transfer(const blow& x) {
   });
 }
 
-void replication_nemesis::hint(const blow& x) {
+void replication_nemesis::hint(const new_fault& x) {
   auto& host = victim(x);
   if (!host.up())
     return;
@@ -548,7 +548,7 @@ void replication_nemesis::hint(const blow& x) {
 // Makes a series of masters that each have records of their own. A new master must not
 // count the acknowledgements of records from older epochs. Each coup reconnects the
 // master before.
-void replication_nemesis::coup(const blow& x) {
+void replication_nemesis::coup(const new_fault& x) {
   coup_random_ = x.random;
   const auto length = x.length(3s, 10s);
   coups_until_ = length ? in_.events->now() + *length : time_point::max();
@@ -587,7 +587,7 @@ void replication_nemesis::depose(replication_host& master) {
 
 // A slave that lost the master asks for votes, while the other slaves hear the master
 // but have just started.
-void replication_nemesis::usurp(const blow& x) {
+void replication_nemesis::usurp(const new_fault& x) {
   auto* master = some_master();
   if (master == nullptr)
     return;
@@ -619,7 +619,7 @@ void replication_nemesis::usurp(const blow& x) {
 
 // A slave that lost its master asks for votes, and hears from the master again before
 // the votes arrive. Another slave still does not hear the master.
-void replication_nemesis::hear_again(const blow& x) {
+void replication_nemesis::hear_again(const new_fault& x) {
   auto* master = some_master();
   const auto& hosts = *in_.hosts;
   const auto first = x.random.below(hosts.size());

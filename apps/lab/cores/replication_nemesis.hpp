@@ -58,7 +58,7 @@ public:
 
 private:
   /// A fault that begins.
-  struct blow {
+  struct new_fault {
     const planned_fault& what;
     random_source& random;
 
@@ -69,71 +69,73 @@ private:
   static const std::vector<known_kind>& table();
 
   void strike(const planned_fault& fault);
-  [[nodiscard]] replication_host& victim(const blow& x) const;
+  [[nodiscard]] replication_host& victim(const new_fault& x) const;
   [[nodiscard]] replication_host* some_master() const;
   /// Runs `what` after `delay`, while faults are on.
   void later(duration delay, std::function<void()> what);
-  void struck(const blow& x) { in_.struck(x.what.kind); }
+  void struck(const new_fault& x) { in_.struck(x.what.kind); }
 
   // Messages.
-  void disturb(const blow& x, disturbance what);
-  void lose(const blow& x);
-  void duplicate(const blow& x);
-  void delay(const blow& x);
-  void reorder(const blow& x);
-  void late_votes(const blow& x);
-  void ship_unasked(const blow& x);
+  void disturb(const new_fault& x, disturbance what);
+  void lose(const new_fault& x);
+  void duplicate(const new_fault& x);
+  void delay(const new_fault& x);
+  void reorder(const new_fault& x);
+  void late_votes(const new_fault& x);
+  void ship_unasked(const new_fault& x);
   void ship_some(random_source& random);
 
   // Links.
   void cut(const link_set& links, duration length);
   [[nodiscard]] link_set around(const replication_host& host, bool one_way) const;
   [[nodiscard]] link_set some_links(random_source& random, bool one_way) const;
-  void cut_some(const blow& x, bool one_way);
-  [[nodiscard]] bool cut_off_a_master(const blow& x, bool one_way);
-  void partition(const blow& x) { cut_some(x, false); }
-  void one_way(const blow& x) { cut_some(x, true); }
-  void single_link(const blow& x);
-  void flap(const blow& x);
-  void swizzle(const blow& x);
+  void cut_some(const new_fault& x, bool one_way);
+  [[nodiscard]] bool cut_off_a_master(const new_fault& x, bool one_way);
+  void partition(const new_fault& x) { cut_some(x, false); }
+  void one_way(const new_fault& x) { cut_some(x, true); }
+  void single_link(const new_fault& x);
+  void flap(const new_fault& x);
+  void swizzle(const new_fault& x);
 
   // Processes.
-  void crash_one(const blow& x, replication_host::crash_kind how);
-  void kill(const blow& x) { crash_one(x, replication_host::crash_kind::process); }
-  void power_loss(const blow& x) { crash_one(x, replication_host::crash_kind::power); }
-  void die_inside_a_write(const blow& x, replication_host::crash_kind how);
-  void write_crash(const blow& x) {
+  void crash_one(const new_fault& x, replication_host::crash_kind how);
+  void kill(const new_fault& x) { crash_one(x, replication_host::crash_kind::process); }
+  void power_loss(const new_fault& x) {
+    crash_one(x, replication_host::crash_kind::power);
+  }
+  void die_inside_a_write(const new_fault& x, replication_host::crash_kind how);
+  void write_crash(const new_fault& x) {
     die_inside_a_write(x, replication_host::crash_kind::process);
   }
-  void torn_tail(const blow& x) {
+  void torn_tail(const new_fault& x) {
     die_inside_a_write(x, replication_host::crash_kind::power);
   }
-  void blackout(const blow& x);
-  void restart_loop(const blow& x);
-  void pause(const blow& x);
+  void blackout(const new_fault& x);
+  void restart_loop(const new_fault& x);
+  void pause(const new_fault& x);
 
   // Disks, clocks, load.
-  void slow_disk(const blow& x);
-  void stall_disk(const blow& x);
-  void bit_flip(const blow& x);
-  void lost_files(const blow& x);
-  void wipe(const blow& x);
-  void clock_rate(const blow& x);
-  void clock_jump(const blow& x);
-  void slow_apply(const blow& x);
-  void short_log(const blow& x);
-  void members(const blow& x);
-  void move_slots(const blow& x);
+  void slow_disk(const new_fault& x);
+  void stall_disk(const new_fault& x);
+  void bit_flip(const new_fault& x);
+  void lost_files(const new_fault& x);
+  void wipe(const new_fault& x);
+  void clock_rate(const new_fault& x);
+  void clock_jump(const new_fault& x);
+  void slow_apply(const new_fault& x);
+  void short_log(const new_fault& x);
+  void members(const new_fault& x);
+  void move_slots(const new_fault& x);
 
   // Masters.
   void
   suspect_master(random_source& random, const replication_host& except, duration within);
-  void transfer(const blow& x);
-  void hint(const blow& x);
-  void coup(const blow& x);
+  void transfer(const new_fault& x);
+  void hint(const new_fault& x);
+  void coup(const new_fault& x);
   void depose(replication_host& master);
-  void usurp(const blow& x);
-  void hear_again(const blow& x);
+  void usurp(const new_fault& x);
+  void hear_again(const new_fault& x);
 
   environment in_;
   bool on_ = true;

@@ -130,9 +130,9 @@ void slot_movers::perform(mover& x, slot_mover::output out) {
     soon([this, &x, what = std::move(*out.write)] { write(x, what); });
   if (out.ask) {
     x.asking = std::move(out.ask);
-    attempt(x, ++x.question);
-    in_.events->after(mover_timeout, [this, &x, question = x.question] {
-      if (x.question == question && std::exchange(x.asking, std::nullopt))
+    attempt(x, ++x.request_number);
+    in_.events->after(mover_timeout, [this, &x, request_number = x.request_number] {
+      if (x.request_number == request_number && std::exchange(x.asking, std::nullopt))
         perform(x, x.core.failed("no answer", now()));
     });
   }
@@ -154,12 +154,12 @@ void slot_movers::write(mover& x, const slot_mover::plan_write& what) {
   });
 }
 
-void slot_movers::attempt(mover& x, std::uint64_t question) {
-  if (x.question != question || !x.asking)
+void slot_movers::attempt(mover& x, std::uint64_t request_number) {
+  if (x.request_number != request_number || !x.asking)
     return;
   const auto send = [&](std::size_t replica, duration delay) {
     const auto from = ticket{++last_ticket_};
-    tickets_[from] = {&x, question};
+    tickets_[from] = {&x, request_number};
     in_.events->after(delay, [this, replica, from, asked = *x.asking] {
       in_.ask(asked.to, replica, {from, asked.what});
     });
@@ -173,19 +173,19 @@ void slot_movers::attempt(mover& x, std::uint64_t question) {
       delay);
   }
   in_.events->after(
-    in_.random->between(duration{30ms}, duration{200ms}), [this, &x, question] {
-      if (x.question == question && x.asking && x.asking->to == in_.own)
+    in_.random->between(duration{30ms}, duration{200ms}), [this, &x, request_number] {
+      if (x.request_number == request_number && x.asking && x.asking->to == in_.own)
         x.replica = in_.random->below(in_.replica_count());
-      attempt(x, question);
+      attempt(x, request_number);
     });
 }
 
 bool slot_movers::answered(const answer& reply) {
   if (reply.to.value() < first_ticket)
     return false;
-  const auto [of, question] = tickets_.extract(reply.to).mapped();
+  const auto [of, request_number] = tickets_.extract(reply.to).mapped();
   auto& x = *of;
-  if (x.question != question || !x.asking)
+  if (x.request_number != request_number || !x.asking)
     return true;
   if (reply.status == answer_status::ok) {
     auto decoded = decode_slot_reply(reply.reply);
@@ -196,7 +196,7 @@ bool slot_movers::answered(const answer& reply) {
     reply.status == answer_status::not_master && reply.hint && x.asking->to == in_.own) {
     x.replica = static_cast<std::size_t>(reply.hint->value() - 1);
     in_.ask(in_.own, x.replica, {ticket{++last_ticket_}, x.asking->what});
-    tickets_[ticket{last_ticket_}] = {&x, question};
+    tickets_[ticket{last_ticket_}] = {&x, request_number};
   }
   return true;
 }

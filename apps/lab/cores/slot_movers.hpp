@@ -90,13 +90,13 @@ private:
   struct mover {
     storage::slot_mover core;
     std::optional<storage::slot_mover::question> asking{};
-    std::uint64_t question = 0; // Counts them.
-    std::size_t replica = 0;    // Believed to be the master of `own`.
+    std::uint64_t request_number = 0; // Counts them.
+    std::size_t replica = 0;          // Believed to be the master of `own`.
   };
 
   void perform(mover& x, storage::slot_mover::output out);
   void write(mover& x, const storage::slot_mover::plan_write& what);
-  void attempt(mover& x, std::uint64_t question);
+  void attempt(mover& x, std::uint64_t request_number);
   void tell_all();
   void soon(std::function<void()> what);
   [[nodiscard]] bool fails() { return !is_healed_ && in_.random->chance(0.03); }

@@ -170,14 +170,14 @@ void backup_probe::take_cut(cut& to, const outcome& done) {
   ask_node(
     in_.any_machine(random_), query, done,
     [this, &to](router::v1::MakeCut::Reply& reply) {
-      auto books = std::map<shard_id, storage::slot_ownership>{};
+      auto ownerships = std::map<shard_id, storage::slot_ownership>{};
       for (auto& x : *reply.mutable_copies()) {
         auto made = storage::copy_answer{};
         if (!from_wire(*x.mutable_list(), made))
           continue;
         to.shards[made.shard] = in_.copies->find(std::get<storage::copy_list>(made.what));
         if (made.shard != storage::catalog_shard)
-          books[made.shard] = to.shards[made.shard]->clone()->load()->slots;
+          ownerships[made.shard] = to.shards[made.shard]->clone()->load()->slots;
         auto give_back = storage::v1::CopyQuery{};
         to_wire(
           storage::copy_query{made.shard, made.copy, storage::copy_done{}},
@@ -185,7 +185,7 @@ void backup_probe::take_cut(cut& to, const outcome& done) {
         for (const auto& each : *in_.machines)
           ask_node(*each, give_back, [](bool) {});
       }
-      to.sources = apps::backup::sources_of(books);
+      to.sources = apps::backup::sources_of(ownerships);
       if (!apps::backup::slots_without(to.sources).empty()) {
         in_.violated("backups: a cut lacks slots");
         stop();

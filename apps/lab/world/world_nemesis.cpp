@@ -31,7 +31,7 @@ duration draw_length(random_source& random) {
 
 struct world_nemesis::known_kind {
   fault_kind kind;
-  bool (world_nemesis::*strike)(blow&);
+  bool (world_nemesis::*strike)(new_fault&);
 };
 
 /// Add new kinds at the end: seeds draw by place, and would give other runs.
@@ -97,7 +97,7 @@ void world_nemesis::strike(const planned_fault& what) {
     return;
   auto random = random_source{what.seed};
   auto length = what.length.value_or(draw_length(random));
-  auto x = blow{&what, random, length};
+  auto x = new_fault{&what, random, length};
   in_.trace->add(in_.engine->now(), "nemesis", to_string(what.kind), to_string(what));
   const auto found = std::ranges::find(table(), what.kind, &known_kind::kind);
   TROUPE_ASSERT(found != table().end());
@@ -137,7 +137,7 @@ bool world_nemesis::explain_end(machine& of, const error& why) {
 }
 
 // Each machine rests between two strikes, so that no part stays off.
-bool world_nemesis::end_actor(blow& x) {
+bool world_nemesis::end_actor(new_fault& x) {
   constexpr auto names = std::to_array<std::string_view>(
     {"placer", "slot-mover", "courier", "jobs", "pubsub", "call-policy", "documents",
      "external-calls", "redis-databases", "redis-scripts", "journal", "alerts", "series",
@@ -158,7 +158,7 @@ bool world_nemesis::end_actor(blow& x) {
 
 /// Returns the target of the plan. Without one, returns the master of most shards or a
 /// random machine, with equal probability.
-machine& world_nemesis::pick(blow& x) {
+machine& world_nemesis::pick(new_fault& x) {
   const auto& machines = *in_.machines;
   const auto named = [&](const std::string& name) {
     const auto found
@@ -211,38 +211,38 @@ void world_nemesis::end(machine& x, crash_kind how, duration back_after) {
   boot_later(x, back_after);
 }
 
-bool world_nemesis::kill(blow& x) {
+bool world_nemesis::kill(new_fault& x) {
   auto& one = pick(x);
   const auto up = one.up();
   end(one, crash_kind::process, x.length);
   return up;
 }
 
-bool world_nemesis::kill_all(blow& x) {
+bool world_nemesis::kill_all(new_fault& x) {
   for (const auto& m : *in_.machines)
     end(*m, crash_kind::process, x.length);
   return true;
 }
 
-bool world_nemesis::restart(blow& x) {
+bool world_nemesis::restart(new_fault& x) {
   x.length = duration::zero();
   return kill(x);
 }
 
-bool world_nemesis::power_loss(blow& x) {
+bool world_nemesis::power_loss(new_fault& x) {
   auto& one = pick(x);
   const auto up = one.up();
   end(one, crash_kind::power, x.length);
   return up;
 }
 
-bool world_nemesis::blackout(blow& x) {
+bool world_nemesis::blackout(new_fault& x) {
   for (const auto& m : *in_.machines)
     end(*m, crash_kind::power, x.random.between(duration{20ms}, x.length));
   return true;
 }
 
-std::vector<machine*> world_nemesis::victims_of_outage(blow& x) const {
+std::vector<machine*> world_nemesis::victims_of_outage(new_fault& x) const {
   const auto shard
     = shard_id{1 + static_cast<std::uint32_t>(x.random.below(in_.shard_count))};
   auto result = std::vector<machine*>{};
@@ -260,7 +260,7 @@ std::vector<machine*> world_nemesis::victims_of_outage(blow& x) const {
 
 // Days of heartbeats would take hours. So the other nodes run for some seconds, and the rest
 // passes at once. Eight days are longer than each default retention.
-bool world_nemesis::outage(blow& x) {
+bool world_nemesis::outage(new_fault& x) {
   const auto victims = victims_of_outage(x);
   for (auto* m : victims)
     end(*m, crash_kind::power, x.random.between(duration{3s}, duration{6s}));
@@ -278,7 +278,7 @@ void world_nemesis::skip_time(duration length) {
   }
 }
 
-bool world_nemesis::restart_loop(blow& x) {
+bool world_nemesis::restart_loop(new_fault& x) {
   auto& one = pick(x);
   for (auto at = duration{}; at < x.length; at += x.random.between(100ms, 900ms))
     in_.engine->after(at, [this, &one] {
@@ -289,7 +289,7 @@ bool world_nemesis::restart_loop(blow& x) {
 }
 
 /// The node stays away long enough for the others to forget it.
-bool world_nemesis::leave(blow& x) {
+bool world_nemesis::leave(new_fault& x) {
   auto& one = pick(x);
   if (!one.up() || one.paused())
     return false;
@@ -298,7 +298,7 @@ bool world_nemesis::leave(blow& x) {
   return true;
 }
 
-bool world_nemesis::pause(blow& x) {
+bool world_nemesis::pause(new_fault& x) {
   auto& one = pick(x);
   if (!one.up() || one.paused())
     return false;
@@ -312,7 +312,7 @@ bool world_nemesis::pause(blow& x) {
 
 // -- the disk
 
-bool world_nemesis::slow_disk(blow& x) {
+bool world_nemesis::slow_disk(new_fault& x) {
   auto& one = pick(x);
   one.pace().sync_min = 5ms;
   one.pace().sync_max = x.random.between(duration{10ms}, duration{300ms});
@@ -323,7 +323,7 @@ bool world_nemesis::slow_disk(blow& x) {
   return true;
 }
 
-bool world_nemesis::stall_disk(blow& x) {
+bool world_nemesis::stall_disk(new_fault& x) {
   auto& one = pick(x);
   one.pace().stalled_until = in_.engine->now() + x.length;
   if (x.random.chance(0.5))
@@ -333,7 +333,7 @@ bool world_nemesis::stall_disk(blow& x) {
 }
 
 /// Ends the process in the middle of a change to its disk.
-bool world_nemesis::write_crash(blow& x) {
+bool world_nemesis::write_crash(new_fault& x) {
   auto& one = pick(x);
   if (!one.up())
     return false;
@@ -344,7 +344,7 @@ bool world_nemesis::write_crash(blow& x) {
 // -- the clock
 
 /// The rate stays in the range that leases allow.
-bool world_nemesis::clock_rate(blow& x) {
+bool world_nemesis::clock_rate(new_fault& x) {
   auto& one = pick(x);
   one.clock().set_rate(0.955 + 0.09 * x.random.uniform());
   in_.engine->after(x.length, [&one] { one.clock().set_rate(1.0); });
@@ -352,7 +352,7 @@ bool world_nemesis::clock_rate(blow& x) {
 }
 
 /// Changes the time of day by up to a day, mostly ahead, and not the monotonic clock.
-bool world_nemesis::wall_jump(blow& x) {
+bool world_nemesis::wall_jump(new_fault& x) {
   auto& one = pick(x);
   if (wrong_clock_ != nullptr)
     return false;
@@ -394,7 +394,7 @@ bool world_nemesis::may_damage(const machine& x) const {
          && in_.groups->shards().size() > in_.shard_count;
 }
 
-bool world_nemesis::bit_flip(blow& x) {
+bool world_nemesis::bit_flip(new_fault& x) {
   auto& one = pick(x);
   if (!may_damage(one))
     return false;
@@ -405,7 +405,7 @@ bool world_nemesis::bit_flip(blow& x) {
   return true;
 }
 
-bool world_nemesis::wipe(blow& x) {
+bool world_nemesis::wipe(new_fault& x) {
   auto& one = pick(x);
   if (!may_damage(one))
     return false;
@@ -415,7 +415,7 @@ bool world_nemesis::wipe(blow& x) {
   return true;
 }
 
-bool world_nemesis::lost_end(blow& x) {
+bool world_nemesis::lost_end(new_fault& x) {
   auto& one = pick(x);
   if (!may_damage(one))
     return false;
@@ -429,7 +429,7 @@ bool world_nemesis::lost_end(blow& x) {
 }
 
 /// The copy is taken now, of the running node or of the ended one.
-bool world_nemesis::rollback(blow& x) {
+bool world_nemesis::rollback(new_fault& x) {
   auto& one = pick(x);
   if (!may_damage(one))
     return false;
@@ -440,7 +440,7 @@ bool world_nemesis::rollback(blow& x) {
   return true;
 }
 
-void world_nemesis::hide_damage(blow& x, std::function<void()> damage) {
+void world_nemesis::hide_damage(new_fault& x, std::function<void()> damage) {
   hidden_damage_ = std::move(damage);
   hidden_pause_ = x.random.between(duration{}, duration{std::chrono::seconds{3}});
   if (x.random.chance(0.3)) // Meanwhile, the others end their links with the node.
@@ -461,7 +461,7 @@ duration world_nemesis::cause_hidden_damage() {
 }
 
 /// Strikes one machine at a time, so that a majority has room.
-bool world_nemesis::disk_fills(blow& x) {
+bool world_nemesis::disk_fills(new_fault& x) {
   constexpr auto mebibyte = std::uint64_t{1} << 20U;
   auto& one = pick(x);
   if (is_a_disk_full_ || in_.replica_count < 3)
@@ -507,7 +507,7 @@ void world_nemesis::cut(const machine& from, const machine& to, duration length)
 }
 
 /// Cuts the cluster into two parts. The links between them heal one by one.
-bool world_nemesis::partition(blow& x) {
+bool world_nemesis::partition(new_fault& x) {
   auto left = std::vector<machine*>{};
   auto right = std::vector<machine*>{};
   for (const auto& m : *in_.machines)
@@ -522,7 +522,7 @@ bool world_nemesis::partition(blow& x) {
 }
 
 /// Cuts off a minority that includes the target.
-bool world_nemesis::halves(blow& x) {
+bool world_nemesis::halves(new_fault& x) {
   const auto& machines = *in_.machines;
   const auto first = index_of(pick(x));
   const auto inside = [&](std::size_t i) {
@@ -534,7 +534,7 @@ bool world_nemesis::halves(blow& x) {
 }
 
 /// Leaves each node the links to its two neighbours.
-bool world_nemesis::ring(blow& x) {
+bool world_nemesis::ring(new_fault& x) {
   const auto count = in_.machines->size();
   cut_pairs(x.length, [count](auto from, auto to) {
     const auto apart = from < to ? to - from : from - to;
@@ -545,7 +545,7 @@ bool world_nemesis::ring(blow& x) {
 
 /// The others do not receive what the target sends. Without a target, half of the time,
 /// that holds for some random pairs instead.
-bool world_nemesis::one_way(blow& x) {
+bool world_nemesis::one_way(new_fault& x) {
   if (x.what->target || x.random.chance(0.5)) {
     const auto one = index_of(pick(x));
     cut_pairs(x.length, [one](auto from, auto) { return from == one; });
@@ -561,7 +561,7 @@ bool world_nemesis::one_way(blow& x) {
   return struck;
 }
 
-bool world_nemesis::single_link(blow& x) {
+bool world_nemesis::single_link(new_fault& x) {
   auto& one = pick(x);
   auto& other = other_than(one, x.random);
   cut(one, other, x.length);
@@ -570,13 +570,13 @@ bool world_nemesis::single_link(blow& x) {
 }
 
 /// Cuts off the target.
-bool world_nemesis::isolate(blow& x) {
+bool world_nemesis::isolate(new_fault& x) {
   const auto one = index_of(pick(x));
   cut_pairs(x.length, [one](auto from, auto to) { return from == one || to == one; });
   return true;
 }
 
-bool world_nemesis::flap(blow& x) {
+bool world_nemesis::flap(new_fault& x) {
   auto& one = pick(x);
   auto& other = other_than(one, x.random);
   for (auto at = duration{}; at < x.length; at += x.random.between(20ms, 400ms)) {
@@ -591,7 +591,7 @@ bool world_nemesis::flap(blow& x) {
   return true;
 }
 
-bool world_nemesis::stall(blow& x) {
+bool world_nemesis::stall(new_fault& x) {
   auto& one = pick(x);
   const auto& other = other_than(one, x.random);
   disturb(one, other, x.length);
@@ -599,7 +599,7 @@ bool world_nemesis::stall(blow& x) {
   return true;
 }
 
-bool world_nemesis::delay(blow& x) {
+bool world_nemesis::delay(new_fault& x) {
   auto& one = pick(x);
   const auto extra = x.random.between(duration{2ms}, duration{700ms});
   const auto& other = other_than(one, x.random);
@@ -608,7 +608,7 @@ bool world_nemesis::delay(blow& x) {
   return true;
 }
 
-bool world_nemesis::reset(blow& x) {
+bool world_nemesis::reset(new_fault& x) {
   auto& one = pick(x);
   const auto& other = other_than(one, x.random);
   disturb(one, other, duration::zero());
@@ -618,7 +618,7 @@ bool world_nemesis::reset(blow& x) {
 
 /// For a while, connections between the caller and the provider of some calls break just
 /// before the reply is sent, while it is in transit, or just after it has arrived.
-bool world_nemesis::lost_reply(blow& x) {
+bool world_nemesis::lost_reply(new_fault& x) {
   replies_lost_until_ = in_.engine->now() + x.length;
   reply_random_ = x.random.fork();
   return true;
@@ -640,7 +640,7 @@ void world_nemesis::replying(std::size_t from, std::size_t to) {
 
 // The part of `world_nemesis` that acts as an operator: it moves replicas and slots, and restores.
 
-bool world_nemesis::order(
+bool world_nemesis::write_entry(
   const std::string& key, std::string value, random_source& random) {
   constexpr auto deadline = duration{2s};
   const auto& through = *(*in_.machines)[random.below(in_.machines->size())];
@@ -656,17 +656,17 @@ bool world_nemesis::order(
 }
 
 /// Drains a node, and lets the one that was drained before get replicas again.
-bool world_nemesis::members(blow& x) {
+bool world_nemesis::members(new_fault& x) {
   const auto& one = pick(x);
   if (!one.up() || !one.ready() || in_.node_count <= in_.replica_count)
     return false;
   auto orders = storage::node_orders{};
   orders.of(one.find<cluster::stored_identity>().id).drained = true;
-  return order(storage::node_orders_key, encode(orders), x.random);
+  return write_entry(storage::node_orders_key, encode(orders), x.random);
 }
 
 /// Wants some slots at another shard, and all others where they were at first.
-bool world_nemesis::move_slots(blow& x) {
+bool world_nemesis::move_slots(new_fault& x) {
   if (in_.shard_count < 2)
     return false;
   const auto any_slot = [&] {
@@ -679,11 +679,11 @@ bool world_nemesis::move_slots(blow& x) {
   const auto wanted = with_owner(
     storage::initial_slots(static_cast<std::uint32_t>(in_.shard_count)),
     {std::min(a, b), std::max(a, b)}, to);
-  return order(storage::wanted_slots_key, encode(wanted), x.random);
+  return write_entry(storage::wanted_slots_key, encode(wanted), x.random);
 }
 
 // NOLINTNEXTLINE(readability-make-member-function-const): all faults have one signature.
-bool world_nemesis::set_back(blow& x) {
+bool world_nemesis::set_back(new_fault& x) {
   if (!in_.backups->idle())
     return false;
   in_.backups->set_back(std::min(x.length, duration{4s}));

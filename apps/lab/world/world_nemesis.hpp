@@ -85,7 +85,7 @@ public:
 
 private:
   /// A fault that begins.
-  struct blow {
+  struct new_fault {
     const planned_fault* what;
     random_source random;
     duration length;
@@ -96,42 +96,42 @@ private:
   void strike(const planned_fault& what);
 
   // Each returns whether the fault had an effect.
-  bool partition(blow& x);
-  bool halves(blow& x);
-  bool ring(blow& x);
-  bool one_way(blow& x);
-  bool single_link(blow& x);
-  bool isolate(blow& x);
-  bool flap(blow& x);
-  bool stall(blow& x);
-  bool delay(blow& x);
-  bool reset(blow& x);
-  bool lost_reply(blow& x);
-  bool kill(blow& x);
-  bool kill_all(blow& x);
-  bool restart(blow& x);
-  bool power_loss(blow& x);
-  bool blackout(blow& x);
-  bool restart_loop(blow& x);
-  bool leave(blow& x);
-  bool pause(blow& x);
-  bool slow_disk(blow& x);
-  bool stall_disk(blow& x);
-  bool write_crash(blow& x);
-  bool bit_flip(blow& x);
-  bool wipe(blow& x);
-  bool clock_rate(blow& x);
-  bool wall_jump(blow& x);
-  bool members(blow& x);
-  bool move_slots(blow& x);
-  bool lost_end(blow& x);
-  bool rollback(blow& x);
-  bool disk_fills(blow& x);
-  bool end_actor(blow& x);
-  bool outage(blow& x);
-  bool set_back(blow& x);
+  bool partition(new_fault& x);
+  bool halves(new_fault& x);
+  bool ring(new_fault& x);
+  bool one_way(new_fault& x);
+  bool single_link(new_fault& x);
+  bool isolate(new_fault& x);
+  bool flap(new_fault& x);
+  bool stall(new_fault& x);
+  bool delay(new_fault& x);
+  bool reset(new_fault& x);
+  bool lost_reply(new_fault& x);
+  bool kill(new_fault& x);
+  bool kill_all(new_fault& x);
+  bool restart(new_fault& x);
+  bool power_loss(new_fault& x);
+  bool blackout(new_fault& x);
+  bool restart_loop(new_fault& x);
+  bool leave(new_fault& x);
+  bool pause(new_fault& x);
+  bool slow_disk(new_fault& x);
+  bool stall_disk(new_fault& x);
+  bool write_crash(new_fault& x);
+  bool bit_flip(new_fault& x);
+  bool wipe(new_fault& x);
+  bool clock_rate(new_fault& x);
+  bool wall_jump(new_fault& x);
+  bool members(new_fault& x);
+  bool move_slots(new_fault& x);
+  bool lost_end(new_fault& x);
+  bool rollback(new_fault& x);
+  bool disk_fills(new_fault& x);
+  bool end_actor(new_fault& x);
+  bool outage(new_fault& x);
+  bool set_back(new_fault& x);
 
-  [[nodiscard]] machine& pick(blow& x);
+  [[nodiscard]] machine& pick(new_fault& x);
   [[nodiscard]] machine& other_than(const machine& x, random_source& random);
   [[nodiscard]] std::size_t index_of(const machine& x) const;
   void
@@ -141,12 +141,12 @@ private:
   void end(machine& x, crash_kind how, duration back_after);
   void boot_later(machine& x, duration delay);
   [[nodiscard]] bool may_damage(const machine& x) const;
-  void hide_damage(blow& x, std::function<void()> damage);
+  void hide_damage(new_fault& x, std::function<void()> damage);
   void mend_wall_clock();
-  [[nodiscard]] std::vector<machine*> victims_of_outage(blow& x) const;
+  [[nodiscard]] std::vector<machine*> victims_of_outage(new_fault& x) const;
   void skip_time(duration length);
   /// Writes an entry of the catalog, as an operator's command would. It may fail.
-  bool order(const std::string& key, std::string value, random_source& random);
+  bool write_entry(const std::string& key, std::string value, random_source& random);
 
   environment in_;
   fault_plan plan_;

@@ -38,71 +38,71 @@ byte_buffer bytes(const char* text) {
   return {view.begin(), view.end()};
 }
 
-TEST_CASE("fault_book: a partition cuts both directions with its peers alone") {
-  auto book = fault_table{10min};
-  REQUIRE(book.add(partition({name("n2")}), start));
-  const auto cut = link_weather{.cut_out = true, .cut_in = true};
-  CHECK(book.over(name("n2")) == cut);
-  CHECK(book.over(name("n3")).calm());
+TEST_CASE("fault_table: a partition cuts both directions with its peers alone") {
+  auto table = fault_table{10min};
+  REQUIRE(table.add(partition({name("n2")}), start));
+  const auto cut = link_conditions{.cut_out = true, .cut_in = true};
+  CHECK(table.over(name("n2")) == cut);
+  CHECK(table.over(name("n3")).calm());
 }
 
-TEST_CASE("fault_book: a fault without peers is of all links") {
-  auto book = fault_table{10min};
+TEST_CASE("fault_table: a fault without peers is of all links") {
+  auto table = fault_table{10min};
   auto fault = injected_fault{};
   fault.kind = fault_kind::one_way;
-  REQUIRE(book.add(fault, start));
-  CHECK(book.over(name("n9")) == link_weather{.cut_out = true});
+  REQUIRE(table.add(fault, start));
+  CHECK(table.over(name("n9")) == link_conditions{.cut_out = true});
 }
 
-TEST_CASE("fault_book: of several the largest counts") {
-  auto book = fault_table{10min};
-  REQUIRE(book.add(delay(50ms, 1ms), start));
-  REQUIRE(book.add(delay(20ms, 9ms), start));
-  CHECK(book.over(name("n2")) == link_weather{.delay = 50ms, .jitter = 9ms});
+TEST_CASE("fault_table: of several the largest counts") {
+  auto table = fault_table{10min};
+  REQUIRE(table.add(delay(50ms, 1ms), start));
+  REQUIRE(table.add(delay(20ms, 9ms), start));
+  CHECK(table.over(name("n2")) == link_conditions{.delay = 50ms, .jitter = 9ms});
 }
 
-TEST_CASE("fault_book: a fault ends when its time is over, and no later") {
-  auto book = fault_table{10min};
-  REQUIRE(book.add(partition({}, 5s), start));
-  CHECK(book.next_end() == start + 5s);
-  CHECK(book.tick(start + 5s - 1ns).empty());
-  CHECK_FALSE(book.over(name("n2")).calm());
-  CHECK(book.tick(start + 5s).size() == 1);
-  CHECK(book.over(name("n2")).calm());
-  CHECK(book.empty());
+TEST_CASE("fault_table: a fault ends when its time is over, and no later") {
+  auto table = fault_table{10min};
+  REQUIRE(table.add(partition({}, 5s), start));
+  CHECK(table.next_end() == start + 5s);
+  CHECK(table.tick(start + 5s - 1ns).empty());
+  CHECK_FALSE(table.over(name("n2")).calm());
+  CHECK(table.tick(start + 5s).size() == 1);
+  CHECK(table.over(name("n2")).calm());
+  CHECK(table.empty());
 }
 
-TEST_CASE("fault_book: a fault that nobody ends lasts as long as is allowed") {
-  auto book = fault_table{10min};
-  REQUIRE(book.add(partition({}), start));
-  CHECK(book.standing(start + 1min).front().remaining == 9min);
-  CHECK(book.tick(start + 10min).size() == 1);
+TEST_CASE("fault_table: a fault that nobody ends lasts as long as is allowed") {
+  auto table = fault_table{10min};
+  REQUIRE(table.add(partition({}), start));
+  CHECK(table.standing(start + 1min).front().remaining == 9min);
+  CHECK(table.tick(start + 10min).size() == 1);
 }
 
-TEST_CASE("fault_book: healing ends all, and numbers are not used again") {
-  auto book = fault_table{10min};
-  CHECK(book.add(partition({}), start) == injection_id{1});
-  CHECK(book.heal(start).size() == 1);
-  CHECK(book.empty());
-  CHECK(book.add(partition({}), start) == injection_id{2});
+TEST_CASE("fault_table: healing ends all, and numbers are not used again") {
+  auto table = fault_table{10min};
+  CHECK(table.add(partition({}), start) == injection_id{1});
+  CHECK(table.heal(start).size() == 1);
+  CHECK(table.empty());
+  CHECK(table.add(partition({}), start) == injection_id{2});
 }
 
-TEST_CASE("fault_book: a disk is slow, stalled or full, or all of that") {
-  auto book = fault_table{10min};
-  CHECK(book.disk() == disk_weather{});
+TEST_CASE("fault_table: a disk is slow, stalled or full, or all of that") {
+  auto table = fault_table{10min};
+  CHECK(table.disk() == disk_conditions{});
   auto fault = injected_fault{};
   fault.kind = fault_kind::slow_disk;
   fault.stall = 2s;
-  REQUIRE(book.add(fault, start));
-  CHECK(book.disk() == disk_weather{.each_sync = 2s});
+  REQUIRE(table.add(fault, start));
+  CHECK(table.disk() == disk_conditions{.each_sync = 2s});
   fault.stall = 0s;
   fault.kind = fault_kind::stall_disk;
-  REQUIRE(book.add(fault, start));
-  CHECK(book.disk() == disk_weather{.stalled = true, .each_sync = 2s});
+  REQUIRE(table.add(fault, start));
+  CHECK(table.disk() == disk_conditions{.stalled = true, .each_sync = 2s});
   fault.kind = fault_kind::full_disk;
-  REQUIRE(book.add(fault, start));
-  CHECK(book.disk() == disk_weather{true, true, 2s});
-  CHECK(book.over(name("n2")).calm());
+  REQUIRE(table.add(fault, start));
+  CHECK(table.disk() == disk_conditions{true, true, 2s});
+  CHECK(table.over(name("n2")).calm());
 }
 
 TEST_CASE("injected_fault: what is out of range is refused with the range") {
@@ -127,25 +127,25 @@ TEST_CASE("injected_fault: what is out of range is refused with the range") {
      "--for is 11 min; allowed is 1 ms to 10 min (node.inject_max of the node bounds "
      "every fault)"}};
   for (const auto& x : rows) {
-    auto book = fault_table{10min};
-    const auto refusal = book.add(x.fault, start);
+    auto table = fault_table{10min};
+    const auto refusal = table.add(x.fault, start);
     REQUIRE_FALSE(refusal);
     CHECK(refusal.error() == ec::invalid_argument);
     CHECK(sentence_of(refusal.error()) == x.sentence);
-    CHECK(book.empty());
+    CHECK(table.empty());
   }
 }
 
-TEST_CASE("fault_book: loss and reset have probabilities of their own") {
-  auto book = fault_table{10min};
+TEST_CASE("fault_table: loss and reset have probabilities of their own") {
+  auto table = fault_table{10min};
   auto fault = injected_fault{};
   fault.kind = fault_kind::loss;
   fault.ratio = 0.2;
-  REQUIRE(book.add(fault, start));
+  REQUIRE(table.add(fault, start));
   fault.kind = fault_kind::reset;
   fault.ratio = 0.1;
-  REQUIRE(book.add(fault, start));
-  CHECK(book.over(name("n2")) == link_weather{.reset_ratio = 0.1, .loss_ratio = 0.2});
+  REQUIRE(table.add(fault, start));
+  CHECK(table.over(name("n2")) == link_conditions{.reset_ratio = 0.1, .loss_ratio = 0.2});
 }
 
 TEST_CASE("stall_gate: a full disk refuses changes, and no sync waits") {

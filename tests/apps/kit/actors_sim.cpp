@@ -190,7 +190,7 @@ TEST_CASE_FIXTURE(
   CHECK(added == std::vector{1, 4});
 }
 
-TEST_CASE_FIXTURE(actor_shop, "actors: a question that has expired is not executed") {
+TEST_CASE_FIXTURE(actor_shop, "actors: a request that has expired is not executed") {
   play([](troupe::service& in) -> result<void> {
     const auto sum = troupe::actor_ref<tally>{in};
     sum.tell(&tally::break_down); // The restart takes longer.

@@ -117,7 +117,7 @@ struct mill_cluster {
     }
   }
 
-  [[nodiscard]] bool is_troubled() {
+  [[nodiscard]] bool has_alert() {
     for (std::size_t i = 0; i < nodes.size(); ++i)
       for (const auto& x :
            nodes.at(i).find<std::shared_ptr<troupe::parts::alerts>>()->list())
@@ -142,10 +142,10 @@ TEST_CASE("overload: a second after a threefold peak, all calls succeed") {
     auto x = mill_cluster{3, seed};
     if (seed % 2 == 1) // Otherwise the providers do not know how long the method takes.
       x.load(5, 3);
-    CHECK(!x.is_troubled());
+    CHECK(!x.has_alert());
     const auto before = x.count(&mill_call::succeeded);
     x.load(45, 3);
-    CHECK(x.is_troubled());
+    CHECK(x.has_alert());
     const auto peak_end = x.nodes.engine().now();
     x.load(5, 5);
     x.nodes.run_for(2s);
@@ -157,7 +157,7 @@ TEST_CASE("overload: a second after a threefold peak, all calls succeed") {
     CHECK(x.count(&mill_call::was_wasted) * 20 <= executed);
     CHECK(x.count(&mill_call::succeeded) - before >= 45 + 25); // All that they can do.
     x.nodes.run_for(30s);
-    CHECK(!x.is_troubled());
+    CHECK(!x.has_alert());
   }
 }
 

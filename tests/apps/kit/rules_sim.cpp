@@ -191,7 +191,7 @@ public:
     return *result;
   }
 
-  bool has_trouble(std::size_t index, const std::string& condition) {
+  bool has_alert(std::size_t index, const std::string& condition) {
     const auto all = nodes.at(index).find<std::shared_ptr<parts::alerts>>()->list();
     return std::ranges::count(all, condition, &parts::alert::condition) > 0;
   }
@@ -276,7 +276,7 @@ TEST_CASE("rules: they and the settings apply after a restart without the catalo
     CHECK(says(x.call(3 + i % 2, "shop.Desk", "Order").why, "no filter 'unknown'"));
     x.nodes.run_for(500ms);
   }
-  CHECK_FALSE(x.has_trouble(3, "rules_unknown"));
+  CHECK_FALSE(x.has_alert(3, "rules_unknown"));
 }
 
 TEST_CASE("rules: a node that has never read the catalog refuses calls until it has") {
@@ -287,7 +287,7 @@ TEST_CASE("rules: a node that has never read the catalog refuses calls until it 
   x.nodes.run_for(12s);
   const auto refused = x.call(4, "shop.Stock", "Read").why;
   CHECK(says(refused, "node n5 has never read the rules"));
-  CHECK(x.has_trouble(4, "rules_unknown"));
+  CHECK(x.has_alert(4, "rules_unknown"));
   for (auto i = 0; i < 20; ++i) {
     const auto answer = x.call(3, "shop.Stock", "Read");
     CHECK(path_in(answer) != "n5");
@@ -295,7 +295,7 @@ TEST_CASE("rules: a node that has never read the catalog refuses calls until it 
   }
   x.boot({1, 2});
   x.nodes.run_for(15s);
-  CHECK_FALSE(x.has_trouble(4, "rules_unknown"));
+  CHECK_FALSE(x.has_alert(4, "rules_unknown"));
   x.set("rules", "[[rule]]\nname = 'last'\ncondition = '=> node=n5'\n");
   CHECK(path_in(x.call(4, "shop.Stock", "Read")) == "n5");
 }
@@ -311,7 +311,7 @@ TEST_CASE("rules: a founder that has missed the end of the founding reads the ca
   x.nodes.run_for(1s);
   x.nodes.at(2).boot();
   x.nodes.run_for(30s);
-  CHECK(x.has_trouble(2, "rules_unknown"));
+  CHECK(x.has_alert(2, "rules_unknown"));
 }
 
 TEST_CASE("rules: a new version is closed to those who may not call its interface") {
@@ -339,11 +339,11 @@ TEST_CASE("rules: those of a release keep their meaning, and are reported") {
   x.set("rules", text, true);
   CHECK_FALSE(x.call(1, "shop.Stock", "Read", "50").why);
   CHECK(says(x.call(1, "shop.Stock", "Read", "1~100").why, "the rule 'low'"));
-  CHECK(x.has_trouble(1, "rules_outdated"));
+  CHECK(x.has_alert(1, "rules_outdated"));
   x.set("rules", text);
   CHECK(says(x.call(1, "shop.Stock", "Read", "50").why, "the rule 'low'"));
   CHECK_FALSE(x.call(1, "shop.Stock", "Read", "101").why);
-  CHECK_FALSE(x.has_trouble(1, "rules_outdated"));
+  CHECK_FALSE(x.has_alert(1, "rules_outdated"));
   x.cut_power();
   x.boot({0, 1, 2});
   x.nodes.run_for(3s);

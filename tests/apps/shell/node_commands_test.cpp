@@ -261,8 +261,7 @@ TEST_CASE_FIXTURE(node_commands_fixture, "node commands: the tree is drawn") {
        "└─ admin  running         0\n");
 }
 
-TEST_CASE(
-  "node parts: every question is an rpc, asked once, and every command is usable") {
+TEST_CASE("node parts: every rpc is declared once, and every command is usable") {
   auto methods = std::set<std::string>{};
   auto names = std::set<std::string_view>{};
   auto kinds = std::set<std::string_view>{"data",  "",       "command",

@@ -30,12 +30,12 @@ const auto every_command = command_list{commands_of_program()};
 texts told_by(const std::string& line, const names& members) {
   const auto call = parse_line(every_command, line);
   REQUIRE(call);
-  const auto order = read_order(call->given);
-  REQUIRE(order);
-  const auto orders = spread(*order, members);
-  REQUIRE(orders);
+  const auto request = read_inject_request(call->given);
+  REQUIRE(request);
+  const auto requests = spread(*request, members);
+  REQUIRE(requests);
   auto result = texts{};
-  for (const auto& x : *orders)
+  for (const auto& x : *requests)
     result.push_back(
       std::string{to_string(x.what.kind)} + " " + target_of(x.node, x.what));
   return result;
@@ -117,11 +117,11 @@ TEST_CASE("inject: values and lengths are read") {
   const auto call
     = parse_line(every_command, "inject delay n1 '50 ms' --jitter 10ms --for 10s");
   REQUIRE(call);
-  const auto order = read_order(call->given);
-  REQUIRE(order);
-  CHECK(order->what.delay == 50ms);
-  CHECK(order->what.jitter == 10ms);
-  CHECK(order->what.length == 10s);
+  const auto request = read_inject_request(call->given);
+  REQUIRE(request);
+  CHECK(request->what.delay == 50ms);
+  CHECK(request->what.jitter == 10ms);
+  CHECK(request->what.length == 10s);
 }
 
 TEST_CASE("inject: what is wrong is named before any node is asked") {

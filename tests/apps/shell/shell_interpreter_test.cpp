@@ -66,8 +66,7 @@ struct shell_interpreter_fixture {
 
 } // namespace
 
-TEST_CASE_FIXTURE(
-  shell_interpreter_fixture, "interpreter: prints the answer to a question") {
+TEST_CASE_FIXTURE(shell_interpreter_fixture, "interpreter: prints the reply of a node") {
   CHECK(make().run("tree") == exit_status::ok);
   CHECK(out.str() == "ACTOR  STATE    RESTARTS\nn1     running         0\n");
   CHECK(errors.str().empty());
@@ -261,7 +260,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  shell_interpreter_fixture, "interpreter: a question moves on when its node dies") {
+  shell_interpreter_fixture, "interpreter: a query moves on when its node dies") {
   auto shell = make();
   CHECK(shell.run("tree") == exit_status::ok);
   nodes->kill("a:1");

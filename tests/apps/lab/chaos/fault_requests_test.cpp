@@ -18,16 +18,16 @@ fault_requests make(fault_kind kind, std::size_t target, std::size_t node_count)
   for (std::size_t i = 0; i < node_count; ++i)
     names.push_back("n" + std::to_string(i));
   auto random = random_source{1};
-  return make_orders(kind, target, names, random);
+  return make_requests(kind, target, names, random);
 }
 
 /// The links that are cut, as "n0 n1", each from the end that got the order.
 std::set<std::string> cuts(const fault_requests& x) {
   auto result = std::set<std::string>{};
-  for (const auto& order : x.orders) {
-    CHECK(order.what.kind == fault_kind::partition);
-    for (const auto& peer : order.what.peers)
-      result.insert("n" + std::to_string(order.node) + " " + peer.value());
+  for (const auto& request : x.requests) {
+    CHECK(request.what.kind == fault_kind::partition);
+    for (const auto& peer : request.what.peers)
+      result.insert("n" + std::to_string(request.node) + " " + peer.value());
   }
   return result;
 }
@@ -66,29 +66,29 @@ TEST_CASE("fault_orders: a ring leaves each node its neighbours") {
   CHECK(cut.size() == 10);
   CHECK(cut.contains("n0 n2"));
   CHECK_FALSE(cut.contains("n0 n4"));
-  CHECK(make(fault_kind::ring, 0, 3).orders.empty());
+  CHECK(make(fault_kind::ring, 0, 3).requests.empty());
 }
 
 TEST_CASE("fault_orders: one node cannot be cut off from itself") {
   for (const auto kind :
        {fault_kind::halves, fault_kind::isolate, fault_kind::partition, fault_kind::ring,
         fault_kind::single_link, fault_kind::loss})
-    CHECK(make(kind, 0, 1).orders.empty());
+    CHECK(make(kind, 0, 1).requests.empty());
 }
 
 TEST_CASE("fault_orders: one_way is ordered of the target, for all its links") {
   const auto x = make(fault_kind::one_way, 1, 3);
-  REQUIRE(x.orders.size() == 1);
-  CHECK(x.orders.front().node == 1);
-  CHECK(x.orders.front().what.peers.empty());
+  REQUIRE(x.requests.size() == 1);
+  CHECK(x.requests.front().node == 1);
+  CHECK(x.requests.front().what.peers.empty());
 }
 
 TEST_CASE("fault_orders: a disturbance is ordered once for each link") {
   for (const auto kind : {fault_kind::loss, fault_kind::delay, fault_kind::reset}) {
     auto links = std::map<std::string, int>{};
-    for (const auto& order : make(kind, 0, 4).orders)
-      for (const auto& peer : order.what.peers)
-        ++links["n" + std::to_string(order.node) + " " + peer.value()];
+    for (const auto& request : make(kind, 0, 4).requests)
+      for (const auto& peer : request.what.peers)
+        ++links["n" + std::to_string(request.node) + " " + peer.value()];
     CHECK(links.size() == 6);
     CHECK(links.contains("n0 n3"));
     CHECK_FALSE(links.contains("n3 n0"));
@@ -96,9 +96,9 @@ TEST_CASE("fault_orders: a disturbance is ordered once for each link") {
 }
 
 TEST_CASE("fault_orders: every order is one that a node accepts") {
-  for (const auto kind : ordered_faults())
-    for (const auto& order : make(kind, 1, 5).orders)
-      CHECK_FALSE(apps::check(order.what, 1h));
+  for (const auto kind : injected_faults())
+    for (const auto& request : make(kind, 1, 5).requests)
+      CHECK_FALSE(apps::check(request.what, 1h));
 }
 
 } // namespace troupe::lab

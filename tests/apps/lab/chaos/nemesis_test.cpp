@@ -190,9 +190,9 @@ TEST_CASE_FIXTURE(fixture, "nemesis: faults of links add up, and end on their ow
   CHECK_FALSE(x.act());
   CHECK(world.having(fault_kind::one_way) == set{0});
   CHECK(world.having(fault_kind::partition) == set{0, 1, 2});
-  for (const auto& order : world.injected[1]) {
-    CHECK(order.length > 59min);
-    CHECK(order.length <= 1h);
+  for (const auto& request : world.injected[1]) {
+    CHECK(request.length > 59min);
+    CHECK(request.length <= 1h);
   }
   CHECK_FALSE(x.heal());
   CHECK(world.injected.empty());
