@@ -29,7 +29,6 @@
 #include <list>
 #include <map>
 #include <span>
-#include <utility>
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -7,7 +7,6 @@
 #include "router/backups/backup_config.hpp"
 #include "storage/repository/series.hpp"
 
-#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <set>

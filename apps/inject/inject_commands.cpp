@@ -3,14 +3,12 @@
 #include "actors/base/config.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "actors/parts/readable.hpp"
 #include "apps/inject/fault_wire.hpp"
 #include "apps/inject/inject_request.hpp"
 #include "apps/inject/members.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 namespace troupe::apps {

@@ -7,7 +7,6 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 namespace troupe::apps {

@@ -3,7 +3,6 @@
 #include "actors/base/config.hpp"
 #include "actors/base/containers.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace troupe::apps {

@@ -6,7 +6,6 @@
 #include "cluster/membership/admin.pb.h"
 
 #include <algorithm>
-#include <string>
 #include <vector>
 
 namespace troupe::apps {

@@ -6,12 +6,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <map>
 #include <mutex>
 #include <stdexcept>
-#include <utility>
 #include <vector>
 
 namespace troupe {

@@ -8,7 +8,6 @@
 #include "apps/local/up.hpp"
 #include "apps/node/data_directory.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdlib>

@@ -3,7 +3,6 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/error.hpp"
-#include "actors/base/time.hpp"
 #include "storage/model/shard_config.hpp"
 
 #include <chrono>

@@ -1,4 +1,3 @@
-#include "actors/base/config.hpp"
 #include "actors/os/process.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/base/connection.hpp"

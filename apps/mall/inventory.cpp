@@ -3,8 +3,6 @@
 #include "apps/kit/app_services.hpp"
 #include "apps/mall/wallets.hpp"
 
-#include <utility>
-
 #include <mall.troupe.h>
 #include <shop_services.hpp>
 #include <troupe/app.hpp>

@@ -7,7 +7,6 @@
 #include "storage/catalog/rows.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <iterator>
 #include <memory>

@@ -1,7 +1,6 @@
 #include "apps/node/config_file.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/config.hpp"
 #include "actors/base/encoding.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/saved_text.hpp"

@@ -3,7 +3,6 @@
 #include "actors/os/read_text.hpp"
 #include "storage/replica/status.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <sstream>
 #include <variant>

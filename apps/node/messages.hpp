@@ -5,7 +5,6 @@
 #include "cluster/membership/messages.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
 #include <caf/allowed_unsafe_message_type.hpp>

@@ -20,7 +20,6 @@
 #include "cluster/membership/parts.hpp"
 #include "cluster/membership/seed_store_actor.hpp"
 #include "cluster/model/member_meta.hpp"
-#include "monitor/alerts/parts.hpp"
 #include "monitor/http/port_config.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "router/redis/port/port_config.hpp"

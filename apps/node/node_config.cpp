@@ -11,9 +11,7 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <set>
-#include <utility>
 
 namespace troupe::apps {
 

@@ -15,7 +15,6 @@
 
 #include <chrono>
 #include <compare>
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>

@@ -4,7 +4,6 @@
 #include "actors/parts/command.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/part.hpp"
-#include "actors/parts/view.hpp"
 #include "apps/node/admin.pb.h"
 #include "apps/node/leave_event.hpp"
 #include "apps/node/messages.hpp"

@@ -8,7 +8,6 @@
 #include "apps/base/key_command.hpp"
 #include "apps/report/info.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <iostream>

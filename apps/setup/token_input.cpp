@@ -3,7 +3,6 @@
 #include "actors/base/text.hpp"
 #include "actors/os/posix_program.hpp"
 
-#include <cctype>
 #include <chrono>
 #include <cstddef>
 #include <cstdlib>

@@ -1,7 +1,6 @@
 #include "apps/shell/help.hpp"
 
 #include "actors/base/containers.hpp"
-#include "actors/parts/shell_wire.hpp"
 
 #include <algorithm>
 #include <utility>

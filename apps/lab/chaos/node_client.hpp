@@ -5,7 +5,6 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/base/time.hpp"
 #include "apps/inject/injected_fault.hpp"
 #include "apps/lab/plan/workload.hpp"
 #include "apps/local/layout.hpp"

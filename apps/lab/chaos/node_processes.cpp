@@ -7,7 +7,6 @@
 #include "apps/local/cluster_directory.hpp"
 #include "apps/local/processes.hpp"
 #include "storage/shards/messages.hpp"
-#include "storage/store/directory.hpp"
 
 #include <chrono>
 #include <csignal>

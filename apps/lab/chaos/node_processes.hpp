@@ -9,7 +9,6 @@
 #include "apps/local/options.hpp"
 #include "apps/local/wait_ready.hpp"
 
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <thread>

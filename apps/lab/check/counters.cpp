@@ -3,7 +3,6 @@
 #include "actors/base/text.hpp"
 #include "apps/lab/check/high_water.hpp"
 
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <set>

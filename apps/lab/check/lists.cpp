@@ -4,7 +4,6 @@
 #include "apps/lab/check/high_water.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <set>

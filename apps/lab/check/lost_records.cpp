@@ -5,7 +5,6 @@
 #include "storage/log/node_log.hpp"
 #include "storage/log/replica_files.hpp"
 
-#include <variant>
 #include <vector>
 
 namespace troupe::lab {

@@ -5,9 +5,6 @@
 #include "storage/catalog/placement.hpp"
 #include "storage/model/record_view.hpp"
 
-#include <algorithm>
-#include <utility>
-
 namespace troupe::lab {
 
 using namespace storage;

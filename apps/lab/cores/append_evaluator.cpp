@@ -6,7 +6,6 @@
 #include "router/redis/lua/script_text.hpp"
 
 #include <forward_list>
-#include <utility>
 #include <vector>
 
 namespace troupe::lab {

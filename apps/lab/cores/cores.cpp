@@ -1,6 +1,5 @@
 #include "apps/lab/cores/cores.hpp"
 
-#include "actors/base/assert.hpp"
 #include "apps/lab/cores/replication_clients.hpp"
 #include "apps/lab/cores/replication_host.hpp"
 #include "apps/lab/cores/replication_members.hpp"

@@ -3,7 +3,6 @@
 
 #include "apps/lab/check/linearizability.hpp"
 
-#include <cstddef>
 #include <functional>
 #include <map>
 #include <string>

@@ -38,7 +38,6 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/base/random.hpp"
 #include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/plan/node_usage.hpp"
 #include "apps/lab/plan/simulation.hpp"

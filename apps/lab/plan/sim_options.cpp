@@ -2,11 +2,9 @@
 
 #include "actors/base/config_value.hpp"
 #include "actors/base/containers.hpp"
-#include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
 
-#include <algorithm>
 #include <limits>
 
 namespace troupe::lab {

@@ -9,7 +9,6 @@
 #include "apps/lab/world/node_world.hpp"
 #include "apps/local/up.hpp"
 
-#include <algorithm>
 #include <cstdlib>
 #include <iosfwd>
 #include <iostream>

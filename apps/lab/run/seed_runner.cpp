@@ -4,7 +4,6 @@
 #include "actors/base/text.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/lab/plan/run_trace.hpp"
-#include "apps/lab/plan/words.hpp"
 #include "apps/lab/run/sim_result_json.hpp"
 
 #include <algorithm>

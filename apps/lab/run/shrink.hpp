@@ -3,7 +3,6 @@
 
 #include "apps/lab/plan/simulation.hpp"
 
-#include <cstddef>
 #include <functional>
 #include <optional>
 #include <string>

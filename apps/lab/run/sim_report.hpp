@@ -7,7 +7,6 @@
 #include <iosfwd>
 #include <map>
 #include <string>
-#include <vector>
 
 namespace troupe::lab {
 

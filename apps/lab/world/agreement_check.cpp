@@ -2,7 +2,6 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/text.hpp"
-#include "apps/lab/plan/words.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "cluster/membership/messages.hpp"
 #include "registry/registry_actor.hpp"

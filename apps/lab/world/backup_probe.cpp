@@ -1,6 +1,5 @@
 #include "apps/lab/world/backup_probe.hpp"
 
-#include "actors/engine/directory.hpp"
 #include "actors/parts/messages.hpp"
 #include "actors/parts/rpc.hpp"
 #include "apps/lab/world/ask.hpp"

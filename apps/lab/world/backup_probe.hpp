@@ -17,9 +17,7 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <string>
 #include <utility>
-#include <vector>
 
 namespace troupe::lab {
 

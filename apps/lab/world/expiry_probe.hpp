@@ -6,10 +6,8 @@
 #include "apps/lab/world/machine.hpp"
 #include "router/data/data_client_actor.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>

@@ -1,7 +1,5 @@
 #include "apps/lab/world/rebuilt_view.hpp"
 
-#include <utility>
-
 namespace troupe::lab {
 
 namespace {

@@ -8,13 +8,10 @@
 #include "router/data/data_client_actor.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace troupe::lab {
 

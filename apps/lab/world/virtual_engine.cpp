@@ -4,7 +4,6 @@
 #include "actors/sim/clock.hpp"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include <caf/scheduler/test_coordinator.hpp>

@@ -14,7 +14,6 @@
 #include "actors/engine/system_config.hpp"
 #include "actors/os/fiber.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <list>

@@ -9,15 +9,12 @@
 #include "apps/lab/world/quiet_periods.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace troupe::lab {
