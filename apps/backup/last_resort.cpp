@@ -171,7 +171,7 @@ public:
 private:
   struct best_replica {
     storage::position at;
-    std::string directory; ///< Of its node.
+    std::string directory; ///< The data directory of its node.
     bool has_log = true;
   };
 

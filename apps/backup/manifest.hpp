@@ -35,12 +35,12 @@ struct manifest {
   std::string time{}; ///< ISO 8601.
   std::string cluster_name{};
   std::string cluster_id{};
-  std::string version{}; ///< Of the program that has written it.
+  std::string version{}; ///< The version of the program that wrote the backup.
   bool one_cut = false;
   bool partial = false; ///< It may lack the catalog, and lacks `missing_slots`.
   std::vector<storage::slot_range> missing_slots{};
   std::vector<listed_shard> shards{}; ///< Ascending.
-  std::string cluster_key{};          ///< Its id. Empty: none, or not known.
+  std::string cluster_key{};          ///< The key's id. Empty: none, or not known.
 
   [[nodiscard]] std::uint64_t bytes() const;
   [[nodiscard]] bool has(shard_id shard) const;

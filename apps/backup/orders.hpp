@@ -1,4 +1,4 @@
-/// What the commands of this folder are asked to do, and the functions that do it.
+/// The options of `troupe backup` and `troupe restore`, and the functions that run these commands.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -42,7 +42,7 @@ inline constexpr auto pause_flag_max = std::chrono::seconds{5};
 
 struct order {
   std::optional<actors::address> node;
-  std::string directory; ///< Of the backup; or the place of a repository.
+  std::string directory; ///< The backup's folder, or the location of a repository.
   std::chrono::milliseconds deadline{60'000};
 
   /// Half of the 100 ms that a write may take longer. The rest is for those that have waited.

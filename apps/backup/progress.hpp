@@ -1,4 +1,4 @@
-/// Tells the user how far a command is.
+/// Progress messages and warnings of `troupe backup` and `troupe restore`.
 #pragma once
 
 #include "actors/base/time.hpp"

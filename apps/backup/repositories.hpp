@@ -1,4 +1,5 @@
-/// What the commands do with a repository: encrypted backups in S3 or in a folder.
+/// Uploads, lists, verifies and downloads the backups of a repository, which keeps them encrypted
+/// in S3 or in a folder.
 #pragma once
 
 #include "apps/backup/orders.hpp"

@@ -535,14 +535,14 @@ private:
   router::backup_entries settings_;
   std::vector<std::string> actions_; // What the restored cluster does outside.
   std::size_t job_count_ = 0;
-  std::size_t slot_count_ = 0; // Of the shards that were restored.
+  std::size_t slot_count_ = 0; // Counts the slots of the restored shards.
   std::size_t row_count_ = 0;
-  std::uint32_t format_ = 1; // Of the shard that is being restored.
+  std::uint32_t format_ = 1; // The format of the shard that is being restored.
   std::uint64_t hash_seed_ = entropy_seed();
   bool has_begun_ = false;
   bool is_ending_ = false;
   bool had_data_ = false;   // When the shards closed.
-  duration longest_call_{}; // Of the messages and jobs that were under way then.
+  duration longest_call_{}; // Among the messages and jobs under way in the backup.
 };
 
 expected<verified_backup> verify_and_tell(const order& x) {

@@ -109,7 +109,7 @@ shard_copies::ask(const remote_copy& about, decltype(storage::copy_query::what) 
     return fail(ec::malformed, "the node's answer is malformed");
   if (auto* found = reply ? std::get_if<Answer>(&answer.what) : nullptr)
     return std::move(*found);
-  nodes_.erase(about.node); // The next question connects anew.
+  nodes_.erase(about.node); // The next request connects anew.
   if (!reply)
     return reply.error();
   const auto* refused = std::get_if<storage::copy_refused>(&answer.what);

@@ -1,4 +1,5 @@
-/// Gets copies of shards from the masters of a cluster.
+/// Lets the masters of a running cluster take snapshots of their shards, and downloads them for
+/// `troupe backup`. A cut is a set of snapshots of the same moment.
 #pragma once
 
 #include "apps/backup/progress.hpp"
@@ -18,8 +19,7 @@
 
 namespace troupe::apps {
 
-// The nodes of a cluster, and where its shards are.
-
+/// The nodes of a cluster, and where its shards are.
 struct shard_places {
   members nodes;
   storage::v1::ShardsQuery::Reply shards;
@@ -40,14 +40,14 @@ find_shards(admin_client& client, duration deadline) {
 
 namespace troupe::apps::backup {
 
-/// Whether the error may end by itself, for example with an election.
+/// Whether the error is transient: it may end by itself, for example with an election.
 [[nodiscard]] bool is_passing(const error& why);
 
-/// Calls `attempt` until it succeeds, its error is not passing, or `timeout` is over. The pauses
-/// are random, so that two programs do not keep getting in each other's way.
+/// Calls `attempt` until it succeeds, its error is not transient, or `timeout` is over. The pauses
+/// have jitter, so that two programs do not keep colliding.
 [[nodiscard]] error keep_trying(duration timeout, const std::function<error()>& attempt);
 
-/// Asks again after passing errors. @pre the question may be executed twice.
+/// Calls an rpc, and retries after transient errors. @pre the rpc is idempotent.
 template <class Query>
 [[nodiscard]] expected<typename Query::Reply>
 ask_patiently(admin_client& client, const Query& query, duration timeout) {
@@ -59,7 +59,7 @@ ask_patiently(admin_client& client, const Query& query, duration timeout) {
   return why ? why : result;
 }
 
-/// A copy that a node keeps for a minute after the last question about it.
+/// A snapshot that a node keeps for a minute after the last request for it.
 struct remote_copy {
   shard_id shard;
   std::string node; ///< Its link address.
@@ -83,8 +83,8 @@ public:
   [[nodiscard]] expected<std::uint64_t> cut(
     const shard_places& cluster, const std::vector<shard_id>& shards, duration pause_max);
 
-  /// The same for all shards without a cut, as nodes of earlier versions can do it. Each copy has
-  /// at least what was committed in `cluster`.
+  /// Copies all shards without a cut, which nodes of earlier versions support. Each copy has at
+  /// least what was committed in `cluster`.
   [[nodiscard]] error copy_each(const shard_places& cluster);
 
   /// The copies that were made last, ascending.

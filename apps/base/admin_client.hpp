@@ -1,8 +1,7 @@
-/// Interface for asking a node questions.
-///
-/// `connection` implements it for real clusters; tests have their own implementations. A
-/// question is an rpc that a part of the node defines, such as
+/// The interface through which the shell and other tools call the admin rpcs of a node, such as
 /// `cluster::v1::MembersQuery`.
+///
+/// `connection` implements it for real clusters; tests have their own implementations.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -35,7 +34,7 @@ public:
   at(const std::string& address, duration deadline) const = 0;
 
   /// Fails with ec::deadline_exceeded, with ec::link_lost when the connection breaks
-  /// before the reply, or with the error of the question. Blocks. Only one thread may
+  /// before the reply, or with the error of the request. Blocks. Only one thread may
   /// call it at a time.
   template <class Query>
   [[nodiscard]] expected<typename Query::Reply> ask(const Query& x, duration deadline) {

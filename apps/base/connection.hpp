@@ -38,7 +38,7 @@ public:
   at(const std::string& address, duration deadline) const override;
 
   /// Like `ask`, but returns at once. `done` runs exactly once, on a thread of the
-  /// connection, and must not block. Any number of questions may be in progress. Safe
+  /// connection, and must not block. Any number of requests may be in progress. Safe
   /// from any thread.
   template <class Query>
   void ask_later(

@@ -41,7 +41,7 @@ using connection_actor = caf::typed_actor<
   // Fails with ec::unreachable, ec::invalid_argument, or the node's reason for refusing.
   caf::replies_to<connect_to>::with<connected_node>,
   // Fails with ec::link_lost when the node is lost before it answers, with
-  // ec::unreachable when no node can be reached, or with the error of the question.
+  // ec::unreachable when no node can be reached, or with the error of the request.
   caf::replies_to<parts::admin_request>::with<parts::admin_reply>,
   // Sent by the links actor.
   caf::reacts_to<cluster::link_news>>;

@@ -1,7 +1,7 @@
-/// The faults that a node has now, and what they do to each link and to the disk.
+/// The injected faults that are active on a node, and their effect on each link and the disk.
 ///
-/// Pure. A node may have several faults. Cuts add up; of delays and probabilities the
-/// largest counts. Every fault ends by itself after the longest allowed length.
+/// Pure. A node may have several faults. Cuts add up; of delays and probabilities the largest
+/// counts. Every fault ends by itself after the longest allowed length.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -17,8 +17,8 @@ namespace troupe::apps {
 struct link_conditions {
   bool cut_out = false;   ///< Sent data waits.
   bool cut_in = false;    ///< Arriving data waits.
-  double reset_ratio = 0; ///< Of the portions: break the connection.
-  double loss_ratio = 0;  ///< Of the portions: must be sent again.
+  double reset_ratio = 0; ///< The probability that a chunk breaks the connection.
+  double loss_ratio = 0;  ///< The probability that a chunk must be sent again.
   duration delay{};
   duration jitter{};
 

@@ -1,4 +1,4 @@
-/// The delayed bytes of one direction of a connection. Pure.
+/// A queue in which the fault injector delays the bytes of one direction of a connection. Pure.
 ///
 /// Bytes keep their order, because they belong to a stream.
 #pragma once

@@ -53,7 +53,7 @@ constexpr auto answer_deadline = duration{2s};
 
 /// Spawn function.
 /// @param node The link address of this node.
-/// @param keys Of this node; null if it uses none.
+/// @param keys The keys of this node; null if it uses none.
 fault_client_actor::behavior_type make_fault_client(
   fault_client_actor::pointer self, const actors::actor_context* context,
   const std::string& node, const std::shared_ptr<const cluster::tls_keys>& keys) {

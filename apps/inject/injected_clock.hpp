@@ -1,4 +1,4 @@
-/// A clock whose time of day can be made wrong. Thread-safe.
+/// A clock whose wall time the injected fault `wall_jump` can shift. Thread-safe.
 #pragma once
 
 #include "actors/engine/node_clock.hpp"

@@ -1,7 +1,7 @@
-/// A disk that asks a `stall_gate` before each change.
+/// A wrapper of the node's disk that injected faults make slow, stalled or full.
 ///
-/// RocksDB has its own files, which are not disturbed. A node writes to its log first, so
-/// that the fault is met before RocksDB's files matter.
+/// RocksDB has its own files, which are not disturbed. A node writes to its log first, so that the
+/// fault is met before RocksDB's files matter.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -15,10 +15,10 @@
 
 namespace troupe::apps {
 
-/// What `injected_disk` asks before each change: whether the disk is full, and how long a
-/// sync must wait.
+/// What `injected_disk` asks before each change: whether the disk is full, and how long a sync
+/// must wait.
 ///
-/// Thread-safe. The injector sets the weather, other threads use the disk.
+/// Thread-safe. The injector sets the conditions, other threads use the disk.
 class stall_gate {
 public:
   /// Applies from now on, also to the syncs that wait.

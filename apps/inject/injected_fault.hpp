@@ -1,7 +1,7 @@
-/// A fault that somebody orders of a live node: its values and their ranges.
+/// A fault that the shell's `inject` causes in a running node: its values and their ranges.
 ///
-/// A fault belongs to one node. It disturbs the links of that node to other nodes, its
-/// disk, its clock, or the whole process. Shells and Redis clients are never cut off.
+/// A fault belongs to one node. It disturbs the links of that node to other nodes, its disk, its
+/// clock, or the whole process. Shells and Redis clients are never cut off.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -18,7 +18,7 @@
 
 namespace troupe::apps {
 
-/// The faults that a live node can be ordered to have, in the order in which help lists
+/// The faults that a live node can get by injection, in the order in which help lists
 /// them. Beneath links is TCP, which decides what they look like there:
 ///
 /// - `reset`: each time bytes leave or arrive, the connection breaks with the given
@@ -39,13 +39,13 @@ using injection_id = strong<struct injection_id_tag, std::uint64_t>;
 struct injected_fault {
   fault_kind kind = fault_kind::partition;
   std::vector<node_name> peers; ///< The links that it disturbs; empty: all to nodes.
-  double ratio = 0;             ///< Of `reset` and `loss`: above 0, at most 1.
-  duration delay{};             ///< Of `delay`: added in each direction.
-  duration jitter{};            ///< Of `delay`: a random addition, up to this.
-  duration stall{};             ///< Of `slow_disk`: added to each sync.
+  double ratio = 0;             ///< The probability of `reset` or `loss`, in (0, 1].
+  duration delay{};             ///< `delay` adds it in each direction.
+  duration jitter{};            ///< `delay` adds a random time up to this.
+  duration stall{};             ///< `slow_disk` adds it to each sync.
   duration length{};            ///< Until it ends; 0: as long as the node allows.
-  duration jump{};              ///< Of `wall_jump`: added to the time of day.
-  std::string actor{};          ///< Of `end_actor`: its name in the tree.
+  duration jump{};              ///< `wall_jump` adds it to the time of day.
+  std::string actor{};          ///< `end_actor` ends the actor with this name.
 
   friend bool operator==(const injected_fault&, const injected_fault&) = default;
 };

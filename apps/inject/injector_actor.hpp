@@ -33,7 +33,7 @@
 
 namespace troupe::apps {
 
-/// Disturb this node.
+/// Asks the injector to start a fault on this node.
 struct inject_command {
   injected_fault what;
 };
@@ -42,14 +42,14 @@ struct inject_reply {
   injection_id id;
 };
 
-/// Which faults does this node have?
+/// Asks for the active faults of this node.
 struct faults_query {};
 
 struct faults_reply {
   std::vector<standing_fault> faults;
 };
 
-/// End them.
+/// Ends all faults of this node.
 struct heal_command {};
 
 struct heal_reply {
@@ -108,7 +108,7 @@ using injector_actor = caf::typed_actor<
 
 /// The parts of the node that faults disturb.
 struct injector_config {
-  actors::transport* transport = nullptr; ///< The one below.
+  actors::transport* transport = nullptr; ///< The real transport.
   stall_gate* disk = nullptr;
   /// Stops the process for this time.
   std::function<error(duration)> pause;

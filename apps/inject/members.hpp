@@ -1,4 +1,4 @@
-/// Asks each member of a cluster directly.
+/// The members of a cluster, for tools that call an rpc on each node over a direct connection.
 #pragma once
 
 #include "actors/parts/readable.hpp"

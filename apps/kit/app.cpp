@@ -268,7 +268,7 @@ apps::service_maker apps::services_of(const troupe::app& x) {
     auto place = apps::service_place{
       node.self.name.value(), node.context,
       node.config->of<apps::app_settings>().of(name)};
-    // Of a copy, so that the numbers of the hosts do not depend on it, and differ from these.
+    // Draws from a copy, so that the hosts' numbers do not depend on it, and differ from these.
     place.random
       = std::make_shared<apps::shared_random>(~random_source{node.part->random}());
     place.simulated = node.part->loops == nullptr;

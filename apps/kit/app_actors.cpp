@@ -27,7 +27,7 @@ namespace {
 /// After so many, the answers to the actor's own calls and its timers get their turn.
 constexpr auto messages_per_turn = 64;
 
-/// What a letter takes in its mailbox until its method ends, with or without a result.
+/// What a message takes in its mailbox until its method ends, with or without a result.
 class mailbox_slot {
 public:
   explicit mailbox_slot(std::shared_ptr<mailbox> in) : in_{std::move(in)} {}
@@ -85,7 +85,7 @@ private:
       return;
     }
     const auto ended = [this, room, told = !x.what.refuse](const failure* why) {
-      room->leave(); // Before the answer, so that the next question finds it free.
+      room->leave(); // Before the answer, so that the next request finds it free.
       if (why != nullptr && why->thrown)
         crash(why->why);
       else if (why != nullptr && told)

@@ -1,4 +1,4 @@
-/// The services of an app, for nodes and tests.
+/// Turns a `troupe::app` into the services that a real or simulated node starts.
 #pragma once
 
 #include "apps/node/service_environment.hpp"

@@ -27,7 +27,7 @@ namespace troupe::apps {
 
 /// The streams that a program reads through a `troupe::connection`.
 ///
-/// The threads of the connection keep a question open at the node for each stream
+/// The threads of the connection keep a request open at the node for each stream
 /// (router/calls/stream_relay_actor.hpp). So a stream stays alive while the program does other
 /// things. The program's own thread calls all functions.
 class connection_streams {
@@ -54,7 +54,7 @@ private:
 
 namespace {
 
-// A node answers each question about a stream within a second.
+// A node answers each request about a stream within a second.
 constexpr auto stream_poll_deadline = duration{std::chrono::seconds{10}};
 
 } // namespace
@@ -80,7 +80,7 @@ public:
       });
   }
 
-  // Each later question repeats the number, so this one may fail.
+  // Each later request repeats the number, so this one may fail.
   void credit(std::uint64_t number, std::uint64_t consumed) {
     const auto guard = std::scoped_lock{mutex_};
     const auto found = open_.find(number);
@@ -141,7 +141,7 @@ private:
   connection& node_;
   poster post_;
   stream_inboxes& inboxes_;
-  std::map<std::uint64_t, read_command> open_; // The next question of each stream.
+  std::map<std::uint64_t, read_command> open_; // The next request of each stream.
 };
 
 connection_streams::connection_streams(connection& node, poster post)
@@ -200,7 +200,7 @@ struct connection::engine {
   struct pending {
     std::uint64_t number = 0;
     command what;
-    std::chrono::steady_clock::time_point end; // Of the call, with all its attempts.
+    std::chrono::steady_clock::time_point end; // The deadline for all attempts.
     int attempt = 1;
   };
 

@@ -76,7 +76,7 @@ public:
     std::function<void(outcome<std::optional<std::string>>)> done)>;
 
   struct tools {
-    detail::host& host;  ///< Of the actor in which all entities live.
+    detail::host& host;  ///< The actor in which all entities live.
     std::string service; ///< Its full name.
     std::string mark;    ///< Attached to the entity's calls, to detect calls back to it.
     /// Returns a row as earlier calls have left it if it is not stored yet; else null.

@@ -48,7 +48,7 @@ string_view first_token(string_view text) {
 /// Whether a call with the arguments of a declaration reaches the member (troupe/hidden.hpp).
 /// @param name Is followed by `(` and, somewhere, by `)`.
 bool is_hidden(tokens::const_iterator name, bool has_namespace) {
-  auto end = name + 2; // Of the first parameter.
+  auto end = name + 2; // The end of the first parameter.
   while (*end != ")" && *end != "," && *end != "=")
     ++end;
   return *end == "=" || end == name + 2 || end[-1] == "void" || *name == "cancel_timer"
@@ -74,8 +74,8 @@ string_view member_named(string_view name) {
 std::map<std::string, string_view> hidden_functions(const tokens& all) {
   auto result = std::map<std::string, string_view>{};
   auto spaces = std::vector<std::string>{""};
-  auto depth = 0;           // Of braces and parentheses within the namespace.
-  auto begin = all.begin(); // Of the declaration.
+  auto depth = 0;           // Counts open braces and parentheses within the namespace.
+  auto begin = all.begin(); // The start of the declaration.
   for (auto x = all.begin(); x != all.end(); ++x) {
     const auto space = depth == 0 && *x == "{" ? std::find(begin, x, "namespace") : x;
     if (space != x || (depth == 0 && *x == "{" && x - begin == 2 && *begin == "extern")) {

@@ -1,4 +1,5 @@
-/// The messages for one actor of an app. They outlast its restarts.
+/// The bounded queue of messages for one `troupe::actor` of an app. It outlasts the actor's
+/// restarts.
 #pragma once
 
 #include "apps/kit/service_object.hpp"
@@ -30,19 +31,19 @@ public:
   // For senders.
   [[nodiscard]] outcome<void> put(message x);
 
-  /// Takes no more letters, and calls `done` once all are finished.
+  /// Takes no more messages, and calls `done` once all are finished.
   void seal(std::function<void()> done);
 
-  /// Refuses all letters from now on, also those that wait.
+  /// Refuses all messages from now on, also those that wait.
   void close(const failure& why);
 
   // For the actor.
 
-  /// `wake` is called, under a lock, when there is a letter after `take` has found none.
+  /// `wake` is called, under a lock, when there is a message after `take` has found none.
   void attach(std::function<void()> wake);
   void detach();
 
-  /// The letter takes room until `finished`.
+  /// The message takes room until `finished`.
   [[nodiscard]] std::optional<message> take();
   void finished();
 

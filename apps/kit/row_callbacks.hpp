@@ -1,7 +1,7 @@
-/// Keeps what is to be done with the answers of shards until they come.
+/// Owns the callbacks of a service's pending reads and writes of rows.
 ///
-/// An actor destroys its response handlers after its state. So they must not own coroutines of
-/// a service, whose frames use the service until they end.
+/// An actor destroys its response handlers after its state. So they must not own coroutines of a
+/// service, whose frames use the service until they end.
 #pragma once
 
 #include "router/calls/service.hpp"

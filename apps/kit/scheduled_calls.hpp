@@ -15,7 +15,7 @@
 
 namespace troupe::apps {
 
-/// Returns the order without its time.
+/// Returns the job's specification without its time.
 [[nodiscard]] jobs::job_spec
 order_of(const detail::job_time& when, detail::outgoing_call what);
 

@@ -49,12 +49,12 @@ class app_actors;
 struct service_place {
   std::string node;
   const actors::actor_context* context = nullptr; ///< Outlives the service.
-  std::map<std::string, std::string> settings{};  ///< Of the app.
+  std::map<std::string, std::string> settings{};  ///< The app's settings.
   std::string served_as{}; ///< With group and version. Empty: the service has neither.
   std::shared_ptr<shared_random> random = std::make_shared<shared_random>(0);
   bool simulated = false;
   app_actors* actors = nullptr; ///< Outlives the service.
-  std::string actor_name{};     ///< Of an actor, not a service.
+  std::string actor_name{};     ///< Empty for a service.
   detail::session_access sessions{};
 };
 

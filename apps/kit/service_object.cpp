@@ -282,7 +282,7 @@ private:
   struct asked {
     reply done;
     answered_call on_behalf_of;
-    router::call_id id; // Of the call itself.
+    router::call_id id; // Identifies the call itself.
   };
 
   void

@@ -19,8 +19,8 @@ namespace troupe::apps {
 /// Rows of an entity by their names, which the shard may lack. None: the row is deleted.
 using unsaved_rows = std::map<std::string, std::optional<std::string>>;
 
-/// Calls `done` on behalf of the call that `host` answers now, and not after the end of
-/// `callbacks`.
+/// Reads the pages of `troupe::rows` and `troupe::table`. Calls `done` on behalf of the call that
+/// `host` answers now, and not after the end of `callbacks`.
 struct page_source {
   detail::host& host;
   router::service_runtime& runtime;

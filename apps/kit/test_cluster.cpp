@@ -108,7 +108,7 @@ using namespace std::chrono_literals;
 
 constexpr auto wait_max = duration{10min};
 
-// Of a call whose node is killed, and does not answer. A caller outside would notice that its
+// Ends a call whose node is killed and never answers. A caller outside would notice that its
 // connection breaks.
 constexpr auto lost_after = duration{30s};
 

@@ -369,10 +369,10 @@ private:
   bool passed_ = false;
   std::map<std::string, duration> busy_; // The coroutines in progress, and since when.
   std::uint64_t acked_count_ = 0;        // Calls of steps.
-  std::string last_failure_;             // Of a call or of the setup.
+  std::string last_failure_;             // Why a call or the setup has failed.
   duration checked_since_{};
   std::uint64_t check_count_ = 0;
-  std::uint64_t expectation_count_ = 0; // Of the present check, as are the next two.
+  std::uint64_t expectation_count_ = 0; // Each check resets it and the next two.
   std::uint64_t unmet_count_ = 0;
   std::vector<std::string> unmet_;
   std::vector<std::string> violations_;

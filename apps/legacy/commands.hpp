@@ -1,4 +1,4 @@
-/// Reads and writes of keys as the release 7d9aa6a makes them. former_commands.hpp puts these
+/// Reads and writes of keys as release 0.1 (7d9aa6a) makes them. former_commands.hpp puts these
 /// names into the namespace `router`, where today's types have the same ones.
 #pragma once
 

@@ -1,4 +1,4 @@
-/// `app` and `service_environment` as the release 7d9aa6a has them. former_names.hpp puts them
+/// `app` and `service_environment` as release 0.1 (7d9aa6a) has them. former_names.hpp puts them
 /// into the namespace `apps`, where today's types have the same names.
 #pragma once
 

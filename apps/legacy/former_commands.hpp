@@ -1,4 +1,4 @@
-/// What apps use of router/resp/data_command.hpp and string_evaluator.hpp of the release 7d9aa6a.
+/// What apps use of router/resp/data_command.hpp and string_evaluator.hpp of release 0.1 (7d9aa6a).
 /// A source that includes them cannot also include the headers of router/redis/commands.
 #pragma once
 

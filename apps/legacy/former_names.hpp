@@ -1,4 +1,4 @@
-/// What apps/entry.hpp and apps/service_environment.hpp of the release 7d9aa6a declare. A
+/// What apps/entry.hpp and apps/service_environment.hpp of release 0.1 (7d9aa6a) declare. A
 /// source that includes them cannot also include apps/entry/entry.hpp.
 #pragma once
 

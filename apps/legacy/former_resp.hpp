@@ -1,4 +1,4 @@
-/// What router/resp/key_slot.hpp and read_reply.hpp of the release 7d9aa6a declare.
+/// What router/resp/key_slot.hpp and read_reply.hpp of release 0.1 (7d9aa6a) declare.
 #pragma once
 
 #include "router/redis/protocol/read_reply.hpp"

@@ -1,4 +1,4 @@
-/// The actors through which apps of the release 7d9aa6a call services.
+/// The actors through which apps of release 0.1 (commit 7d9aa6a) call services.
 #pragma once
 
 #include "actors/engine/behavior.hpp"

@@ -1,4 +1,4 @@
-/// Which share of the calls at a node fails.
+/// The share of failed calls at a node. `troupe up --rolling` rolls back if it grows.
 #pragma once
 
 #include "monitor/stats/admin.pb.h"

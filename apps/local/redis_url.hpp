@@ -17,7 +17,7 @@ namespace troupe::apps {
 [[nodiscard]] expected<std::string> ask_redis_url(connection& client);
 
 struct local_redis_url {
-  std::string url;                ///< Of the first node that has one; else empty.
+  std::string url;                ///< The first URL that a node has; else empty.
   std::vector<std::string> notes; ///< One for each node without its port.
 };
 

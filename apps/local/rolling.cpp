@@ -400,7 +400,7 @@ private:
   std::vector<local_node> nodes_;
   std::vector<pid_t> processes_;
   program_copies copies_{directory_.path()};
-  std::vector<former_program> former_; // Of each node.
+  std::vector<former_program> former_; // Each node has its own.
   std::vector<std::size_t> replaced_;
 };
 

@@ -1,4 +1,5 @@
-/// `troupe up`: starts the nodes of a cluster on this machine.
+/// `troupe up`: starts the nodes of a cluster on this machine. With `--rolling`, it replaces their
+/// program node by node.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -74,7 +74,7 @@ error unchecked_types(connection& client, const std::vector<local_node>& nodes) 
           ec::wrong_state,
           node.name + " has not checked the stored types of " + x->services(0),
           node.name);
-      if (x || x.error() == ec::not_found) // Earlier releases do not know the question.
+      if (x || x.error() == ec::not_found) // Earlier releases do not know the request.
         continue;
       why = x.error();
     }

@@ -1,4 +1,5 @@
-/// What can be asked of the mall's inventory, over whatever carries a call to it.
+/// Typed calls of the demo shop's service `mall.Inventory`. Subclasses send them to a real or a
+/// simulated cluster.
 #pragma once
 
 #include "actors/base/error.hpp"

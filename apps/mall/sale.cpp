@@ -333,7 +333,7 @@ void print(const verdict& x, std::ostream& out) {
   out << "oversold " << x.oversold << "\nlost " << x.lost << '\n';
 }
 
-/// Reads back what the journal names, with many questions under way.
+/// Reads back what the journal names, with many requests under way.
 class reader {
 public:
   explicit reader(const journal& book) : journal_{book} {
@@ -368,7 +368,7 @@ public:
   }
 
 private:
-  /// Begins `question` when there is room for it. Each ends by the client's deadline.
+  /// Begins `request` when there is room for it. Each ends by the client's deadline.
   template <class Question>
   void ask(Question question) {
     constexpr auto under_way_max = std::size_t{256};

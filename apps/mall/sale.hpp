@@ -1,5 +1,5 @@
-/// `mall sale`: buyers who want the same things at the same time, for a while; and
-/// `mall check`, which looks afterwards whether the books agree with what they were told.
+/// The load test of the demo shop. In `mall sale`, concurrent buyers order scarce items. `mall
+/// check` then compares the stored stock and orders with the replies that the buyers got.
 #pragma once
 
 #include "actors/base/address.hpp"

@@ -1,7 +1,7 @@
-/// What buyers were told during a sale, and whether the mall's books agree with it.
+/// The journal of `mall sale`, and the check that no order was lost and no item oversold.
 ///
-/// The sale writes every order that it asked for into a journal, whatever became of it;
-/// the check, in another process and through another node, looks each of them up. Pure.
+/// The sale records every order that it sent, whatever its outcome. The check looks each of them
+/// up, in another process and through another node. Pure.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -25,7 +25,7 @@ enum class attempt_result : std::uint8_t {
 
 struct attempt {
   std::string item;
-  std::string name; ///< Of the order.
+  std::string name; ///< The name of the order.
   mall::order what;
   attempt_result result = attempt_result::unknown;
 
@@ -74,8 +74,8 @@ struct verdict {
   std::uint64_t sold = 0; ///< By the stocks' own count.
   std::uint64_t left = 0;
   std::uint64_t acknowledged = 0; ///< Orders.
-  std::uint64_t unknown = 0;      ///< Orders; of them:
-  std::uint64_t happened = 0;     ///< exist after all.
+  std::uint64_t unknown = 0;      ///< Orders without a known outcome.
+  std::uint64_t happened = 0;     ///< Unknown orders that exist.
 
   std::uint64_t oversold = 0; ///< Pieces that orders have beyond what was stocked.
   std::uint64_t lost = 0;     ///< Acknowledged orders that do not exist as ordered.

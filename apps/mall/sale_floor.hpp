@@ -1,8 +1,7 @@
-/// The buyers of a sale: what each wants next, what it was told, how long it waited.
+/// The buyers of `mall sale`: their next orders, the replies and their latencies.
 ///
-/// Pure: the caller asks for the orders and reports the answers. A buyer has one order
-/// under way; whose fate is unknown is asked for again, under the same name, until there
-/// is an answer.
+/// Pure: the caller sends the orders and reports the answers. A buyer has one order under way. An
+/// order with an unknown outcome is retried under the same name until there is an answer.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -24,7 +23,7 @@ struct sale_totals {
   std::uint64_t orders = 0;  ///< Acknowledged.
   std::uint64_t refused = 0; ///< Sold out.
   std::uint64_t retries = 0; ///< Answers that were errors.
-  duration longest_wait{};   ///< Of a buyer, from asking for an order to its answer.
+  duration longest_wait{};   ///< The highest latency of an order.
   duration longest_gap{};    ///< Without any order acknowledged.
 };
 
@@ -48,7 +47,7 @@ public:
   /// The order of buyer `who` was answered. An error leaves it to be asked for again.
   void answered(std::size_t who, const expected<reservation>& result, time_point now);
 
-  /// The ports are closed: orders without an answer go into the journal as unknown.
+  /// Ends the sale. Orders without an answer go into the journal as unknown.
   [[nodiscard]] journal close();
 
   [[nodiscard]] const sale_totals& totals() const { return totals_; }
@@ -62,7 +61,7 @@ private:
     std::string name;
     std::uint64_t order_count = 0;
     std::optional<attempt> wanted; // Until it is answered.
-    bool asked = false;            // The question is under way.
+    bool asked = false;            // The request is under way.
     time_point since;
   };
 

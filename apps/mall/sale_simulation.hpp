@@ -1,5 +1,5 @@
-/// The sale as a load on a mall that is broken (`mall sim`, `mall chaos`): never
-/// oversold, and no acknowledged order lost or doubled, whatever breaks.
+/// The sale as the workload of `mall sim` and `mall chaos`. It checks that, under any fault, no
+/// item is oversold and no acknowledged order is lost or doubled.
 #pragma once
 
 #include "apps/lab/plan/workload.hpp"
@@ -21,7 +21,7 @@ struct sale_simulation_config {
   std::uint32_t item_count = 4;
   std::uint32_t buyer_count = 6;
   std::uint64_t scarce_count = 40;      ///< Pieces of every other item.
-  std::uint64_t plenty_count = 100'000; ///< Of the rest.
+  std::uint64_t plenty_count = 100'000; ///< Pieces of the remaining items.
   duration retry_max = std::chrono::milliseconds{200};
   /// Up to so long after a call has failed, what it asked for may still be done: the
   /// inventory goes on trying when its caller has given up.

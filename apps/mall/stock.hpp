@@ -1,4 +1,4 @@
-/// The goods of the mall, as its buyers see them.
+/// The values of the demo shop: the stock of an item, an order, and the result of a reservation.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-/// Runs the migration on the real disk, before a node starts.
+/// Migrates a data directory of release 0.1 (commit 7d9aa6a) on the real disk, before a node
+/// starts.
 #pragma once
 
 #include "actors/base/config_set.hpp"

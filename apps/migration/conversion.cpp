@@ -63,7 +63,7 @@ std::optional<std::string> order_of(std::string_view text) {
   return result.SerializeAsString();
 }
 
-/// What the rows of the mall of 7d9aa6a become. It stored strings:
+/// What the rows of the mall of release 0.1 (commit 7d9aa6a) become. It stored strings:
 ///
 ///     {<item>}:stock           "<left> <sold>"
 ///     {<item>}:order:<order>   "<quantity> <buyer>"

@@ -1,4 +1,4 @@
-/// What the records and rows of 7d9aa6a become.
+/// What the records and rows of release 0.1 (commit 7d9aa6a) become.
 ///
 /// The replicas of a shard are migrated independently. One has a write in its store, another
 /// only in its log, and a third not at all. So every rule here must commute with applying:

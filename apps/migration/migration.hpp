@@ -1,4 +1,4 @@
-/// Migrates a data directory of the release 7d9aa6a.
+/// Migrates a data directory of release 0.1 (7d9aa6a).
 ///
 /// 1. Check that the disk has room for a second copy of the data.
 /// 2. Mark the directory as being migrated. No earlier release starts on it then: it would

@@ -1,4 +1,5 @@
-/// Reads the Protobuf messages that 7d9aa6a stored. Invalid bytes are `ec::corrupt`.
+/// Reads the Protobuf messages that release 0.1 (commit 7d9aa6a) stored. Invalid bytes are
+/// `ec::corrupt`.
 #pragma once
 
 #include "actors/base/bytes.hpp"

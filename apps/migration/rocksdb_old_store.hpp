@@ -1,4 +1,4 @@
-/// Writes the content of a RocksDB store of 7d9aa6a into a store of today.
+/// Copies a RocksDB store of release 0.1 (commit 7d9aa6a) into a store of today's format.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -35,7 +35,7 @@ namespace troupe::apps {
 /// @pre `complete` has set the derived settings.
 [[nodiscard]] error validate(const config_set& config);
 
-// Settings of the release 7d9aa6a that have no effect any more. A node accepts them, and says
+// Settings of release 0.1 (7d9aa6a) that have no effect any more. A node accepts them, and says
 // so in its log.
 
 /// The retired keys that were set.

@@ -21,7 +21,7 @@ namespace troupe::apps {
 /// Says why the node may run out of memory with these settings, if it may.
 [[nodiscard]] std::optional<std::string> doubt_about_memory(const config_set& config);
 
-/// Writes them to the log, and sets their metrics.
+/// Logs the numbers of loops and the sizes of caches, and sets their metrics.
 /// @pre `in.loops` is not null.
 void show_effective_sizes(const parts::environment& in, const storage::memory_plan& plan);
 

@@ -8,7 +8,7 @@
 
 namespace troupe::apps {
 
-/// The same event, whether a person or a signal has ended the node: the first one counts.
+/// A command and a signal make the same event, so the journal keeps only the first one.
 [[nodiscard]] inline monitor::journal_event
 leave_event(const cluster::stored_identity& node, const std::string& author) {
   const auto name = node.name.value();

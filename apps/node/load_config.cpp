@@ -50,7 +50,7 @@ bool has_value_of_link(std::string_view name, std::string_view value) {
          && (value.starts_with("tcp://") || value.starts_with("udp://") || value.starts_with("sctp://"));
 }
 
-/// The same for the variables whose names no setting has.
+/// Whether the name alone shows that Kubernetes or Docker has set the variable.
 bool has_name_of_link(std::string_view name) {
   const auto words = split(name, '_');
   const auto word = [&words](std::size_t i) {

@@ -15,7 +15,8 @@ namespace troupe::apps {
 /// this variable, but refuse a setting that they do not know. The setting's own variable wins.
 inline constexpr auto standalone_port_variable = "TROUPE_UP_STANDALONE_PORT";
 
-/// Returns the settings in `environment`, a list of `NAME=value`.
+/// Returns the settings in `environment`, a list of `NAME=value`: TROUPE_LINK_LISTEN sets
+/// link.listen.
 ///
 /// Fails with ec::invalid_config for a variable that was probably meant to be a setting:
 /// its name begins with TROUPE_ and a section, or is similar to a setting's. Other

@@ -1,4 +1,4 @@
-/// The messages of a node's own actors.
+/// The phases of a node, and the interface of the actor that controls them.
 #pragma once
 
 #include "cluster/founding/founding.hpp"

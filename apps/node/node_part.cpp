@@ -72,7 +72,7 @@ std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
   return result;
 }
 
-/// Adds the troubles of this node, which may be too new for an alert, and the other alerts.
+/// Adds the alerts of this node, which the cluster may not know yet, and the other alerts.
 void add_alerts(
   const std::vector<parts::alert>& own_alerts, const AlertsQuery::Reply& x,
   bool lacks_master, std::vector<std::string>& out) {
@@ -215,7 +215,7 @@ config_schema log_schema() {
     {}};
 }
 
-// -- questions
+// -- rpcs
 
 void status(
   const parts::rpc_context& in, const v1::StatusQuery&,

@@ -1,4 +1,4 @@
-/// What the creator of an app's services is told of the node that they run on.
+/// The context with which an app creates its services on a node.
 #pragma once
 
 #include "actors/base/config_set.hpp"

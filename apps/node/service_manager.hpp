@@ -27,13 +27,13 @@ public:
   /// Sends the text that `systemctl status` shows, unless it was the last one.
   [[nodiscard]] error show(std::string_view status);
 
-  /// The same, and asks for `more` time from now, for a start that takes long.
+  /// Like `show`, and asks for `more` time from now, for a start that takes long.
   [[nodiscard]] error show_progress(std::string_view status, duration more);
 
-  /// The same as `show`. The first call also says that the start is over.
+  /// Like `show`. The first call also says that the start is over.
   [[nodiscard]] error ready(std::string_view status);
 
-  /// The same as `show`. The first call also says that the process ends `within` this time.
+  /// Like `show`. The first call also says that the process ends `within` this time.
   [[nodiscard]] error stopping(std::string_view status, duration within);
 
   /// Feeds the watchdog, if the manager has one.

@@ -1,4 +1,5 @@
-/// Gathers the parts of a report. What cannot be had becomes an object with the member `error`.
+/// Collects the state of the cluster, the machine and the logs for `troupe report`. Whatever is
+/// unavailable becomes an object with the member `error`.
 #pragma once
 
 #include "actors/base/error.hpp"

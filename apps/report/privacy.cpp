@@ -145,7 +145,7 @@ bool tells_of_end(std::string_view line) {
   constexpr auto error_start = std::string_view{"error: "};
   return has_substring(line, ": assertion failed: ")
          || line.starts_with("terminate called ")
-         || line.substr(0, line.find(' ')).ends_with(".service:") // Of systemd.
+         || line.substr(0, line.find(' ')).ends_with(".service:") // A line of systemd.
          || (line.starts_with(error_start) && !error_code_in(line.substr(error_start.size())).empty());
 }
 

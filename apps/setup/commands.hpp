@@ -9,7 +9,7 @@
 namespace troupe::apps {
 
 struct program_names {
-  std::string name;  ///< Of its folders, unit and user.
+  std::string name;  ///< Names its folders, systemd unit and user.
   std::string typed; ///< As on the command line, for commands that it prints.
 };
 

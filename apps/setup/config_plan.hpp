@@ -1,4 +1,4 @@
-/// Derives the settings of a new node. Touches no file.
+/// Derives the settings of a new node for `init` and `join`. Touches no file.
 #pragma once
 
 #include "actors/base/address.hpp"

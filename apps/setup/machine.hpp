@@ -19,8 +19,7 @@
 
 namespace troupe::apps {
 
-// The flags that `init` and `join` share.
-
+/// The flags that `init` and `join` share.
 struct setup_options {
   std::string address; ///< A host. Empty: it is found out.
   std::string dir;
@@ -37,8 +36,8 @@ struct machine {
   node_places places;
   bool is_set_up = false;
   bool has_chosen_name = false; ///< A person has named the node.
-  config_settings settings{};   ///< Of the config file, as it is or will be.
-  config_set config{};          ///< The same, with defaults.
+  config_settings settings{};   ///< What the config file has, or will have.
+  config_set config{};          ///< `settings` and the defaults.
 };
 
 /// Locks the folder of the configuration, and reads or plans the settings. Fails if a new node

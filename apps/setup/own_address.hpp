@@ -23,7 +23,7 @@ struct interface_address {
 [[nodiscard]] expected<std::string> choose_address(
   const std::vector<interface_address>& all, const std::string& default_device);
 
-/// The same for the interfaces of this machine, without loopback and link-local addresses.
+/// Chooses among the interfaces of this machine, without loopback and link-local addresses.
 [[nodiscard]] expected<std::string> own_address();
 
 /// Fails with ec::invalid_argument, and lists the addresses of this machine, unless `host` is one

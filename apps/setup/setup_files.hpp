@@ -22,7 +22,7 @@ struct node_places {
   std::string program;
   std::string config_dir;
   std::string data_dir;   ///< Unless the configuration names another.
-  std::string log_file{}; ///< Of a node in the background.
+  std::string log_file{}; ///< Only a node in the background has one.
   /// The user of the package's unit. None: the node runs in the background, as this user.
   std::optional<file_owner> unit_user{};
 

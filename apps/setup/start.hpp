@@ -1,4 +1,5 @@
-/// Starts the node of this machine, and waits for it.
+/// The last step of `init` and `join`: starts the node of this machine, and waits until it is
+/// ready.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -29,8 +29,7 @@ namespace troupe::apps {
 
 namespace {
 
-// Finds all nodes that have the cluster key, before one of them gets another.
-
+/// Finds all nodes that have the cluster key, before one of them gets another.
 struct key_holders {
   struct running_node {
     cluster::v1::MemberRow row;

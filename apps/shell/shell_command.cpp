@@ -61,7 +61,7 @@ bool wants_colour() {
   return ::isatty(STDOUT_FILENO) != 0 && (no_colour == nullptr || *no_colour == '\0');
 }
 
-/// Prints the question to stderr, because stdout may be a file.
+/// Prints the request to stderr, because stdout may be a file.
 bool confirmed_on_terminal(const std::string& question) {
   std::cerr << parts::printable(question) << " [y/N] " << std::flush;
   auto line = std::string{};

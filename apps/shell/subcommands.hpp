@@ -15,7 +15,7 @@ namespace troupe::apps {
 /// `troupe key ca` prints the root of the certificates that nodes make.
 [[nodiscard]] app_command key_ca_command();
 
-/// Lists who uses which key.
+/// `troupe key list` asks all nodes who uses which key.
 [[nodiscard]] app_command key_list_command();
 
 /// Replaces the cluster key on all nodes while they run. If it is interrupted, the next run

@@ -1,4 +1,4 @@
-/// Who uses the shell.
+/// The name of the operator, which the shell and other tools send as the author of a change.
 #pragma once
 
 #include <string>

@@ -102,7 +102,7 @@ link_world::send(std::size_t i, std::size_t peer, payload_kind kind, lane lane) 
   return number;
 }
 
-// Sends letter `number` in `what`, with random padding.
+// Sends message `number` in `what`, with random padding.
 void link_world::post(
   std::size_t i, std::size_t peer, std::size_t number, cluster::payload what) {
   const auto& model = processes_[i].peers[peer];

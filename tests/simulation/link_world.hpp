@@ -46,9 +46,9 @@ public:
   void heal();
   void run_for(duration length) { queue_.run_until(queue_.now() + length); }
 
-  /// Sends a note and a request on both lanes between all processes. Returns the letters.
+  /// Sends a note and a request on both lanes between all processes. Returns their numbers.
   std::vector<std::size_t> greet_all();
-  /// Returns true if all letters arrived and the requests were answered.
+  /// Returns true if all messages arrived and the requests were answered.
   [[nodiscard]] bool delivered(const std::vector<std::size_t>& numbers) const;
 
   /// Checks that each pair of processes has one association, that both ends agree on it,
@@ -98,7 +98,7 @@ private:
   /// An actor that is watched by other processes.
   struct mortal {
     std::size_t home = 0;
-    troupe::incarnation incarnation; // Of its process.
+    troupe::incarnation incarnation; // The incarnation of its process.
     time_point dies;
     std::set<std::size_t> watchers;
   };

@@ -26,8 +26,7 @@ public:
   /// Ends the process.
   ~outside_client();
 
-  /// Asks the node a question of its admin interface. `done` receives no error when it was
-  /// answered.
+  /// Calls an admin rpc of the node. `done` receives no error when it was answered.
   void ask(const google::protobuf::Message& what, const callback& done);
 
   /// How often it has moved to another node.

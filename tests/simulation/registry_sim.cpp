@@ -151,7 +151,7 @@ TEST_CASE("registry simulation: replicas converge to what the owners wrote") {
     CHECK(x.world().counted().reports == 0);
     add(sum, x.world().counted());
   }
-  // Each kind of trouble struck, or the runs prove nothing.
+  // Each kind of fault struck, or the runs prove nothing.
   if (only == 0) {
     CHECK(sum.lost > 0);
     CHECK(sum.full_deltas > 0);

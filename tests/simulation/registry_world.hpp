@@ -40,8 +40,9 @@ public:
   struct counters {
     std::uint64_t messages = 0;
     std::uint64_t lost = 0;
-    std::uint64_t full_deltas = 0; ///< Of another's entries, where some were had before.
-    std::uint64_t gaps = 0;        ///< Questions about single owners.
+    std::uint64_t full_deltas
+      = 0;                  ///< Deltas that replace all known entries of another node.
+    std::uint64_t gaps = 0; ///< Requests about single owners.
     std::uint64_t coalesced = 0;   ///< Snapshots after the first.
     std::uint64_t unconfirmed = 0; ///< Pushed entries so flagged.
     std::uint64_t reports = 0;
@@ -95,7 +96,7 @@ private:
   struct subscriber {
     registry::pattern wanted;
     duration ack_delay_max{};
-    std::uint64_t number = 0; ///< Of the last push.
+    std::uint64_t number = 0; ///< The number of the last push.
     rebuilt known;
   };
   struct node {

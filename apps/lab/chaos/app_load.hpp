@@ -1,4 +1,4 @@
-/// The workload of an app on the cluster of a chaos run, and its stage.
+/// Runs the workload of an app against the real processes of `troupe chaos run`.
 #pragma once
 
 #include "actors/base/random.hpp"

@@ -1,4 +1,5 @@
-/// What a nemesis can do to the nodes of a chaos run.
+/// The operations with which `troupe chaos` causes faults in nodes: kill, pause, damage, inject.
+/// Real processes implement this interface, and so do the fakes of tests.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -54,8 +55,7 @@ public:
   /// nodes have had time to elect masters.
   [[nodiscard]] virtual error roll_back(std::size_t node) = 0;
 
-  /// Orders the node to have the fault. As `heal`, waits for a node that has just
-  /// started.
+  /// Injects the fault into the node. As `heal`, waits for a node that has just started.
   [[nodiscard]] virtual error inject(std::size_t node, const apps::injected_fault& x) = 0;
 
   /// Ends all injected faults of the node.

@@ -23,7 +23,7 @@ struct client_setting {
   std::vector<apps::local_node> nodes;
   scenario_clients clients;
   std::uint64_t seed = 0;
-  std::string directory; ///< Of the histories.
+  std::string directory; ///< The folder for the histories.
   run_clock clock;
 };
 

@@ -1,4 +1,4 @@
-/// Converts operations to commands of Redis, and replies to outcomes.
+/// Converts the operations of a chaos run's clients to Redis commands, and replies to outcomes.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,5 +1,5 @@
-/// Which nodes of a chaos run must be ordered to have which injected faults, so that the
-/// cluster as a whole has a fault such as `halves`. Pure.
+/// Translates a cluster-wide fault of a chaos run, such as `halves`, into the faults to inject
+/// into single nodes. Pure.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -16,7 +16,7 @@ namespace troupe::lab {
 /// The kinds that `make_requests` supports.
 [[nodiscard]] std::span<const fault_kind> injected_faults();
 
-/// What one node is ordered to have. The length is left open.
+/// The fault to inject into one node. The length is left open.
 struct fault_request {
   std::size_t node = 0;
   apps::injected_fault what;
@@ -27,7 +27,7 @@ struct fault_requests {
   std::vector<fault_request> requests; ///< Empty: so few nodes cannot have the fault.
 };
 
-/// The orders for the fault `kind` of the node `target`. Nodes are named by their place
+/// The requests for the fault `kind` of the node `target`. Nodes are named by their place
 /// in `names`. `random` draws all values.
 /// @pre `kind` is one of `injected_faults()`.
 [[nodiscard]] fault_requests make_requests(

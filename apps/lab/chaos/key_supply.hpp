@@ -20,7 +20,7 @@ namespace troupe::lab {
 
 class key_supply {
 public:
-  /// Of one key.
+  /// The limits for one key.
   static constexpr std::uint32_t operations_max = 400;
   static constexpr std::uint32_t unknown_max = 6;
 

@@ -1,4 +1,5 @@
-/// Causes the faults of a plan in a cluster when they are due, and ends them.
+/// The fault scheduler of a chaos run, which Jepsen calls a nemesis. It causes the faults of a
+/// plan when they are due, and ends them.
 #pragma once
 
 #include "actors/base/error.hpp"

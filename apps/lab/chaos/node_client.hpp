@@ -1,7 +1,7 @@
-/// What the lab asks a live node, from outside of the cluster.
+/// The admin rpcs that a chaos run calls on a node, from outside of the cluster.
 ///
-/// Injected faults never disturb these connections: a node answers while it is cut off
-/// from the other nodes. Calls block, each at most for a deadline. Used by one thread.
+/// Injected faults never disturb these connections: a node answers while it is cut off from the
+/// other nodes. Calls block, each at most for a deadline. Used by one thread.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -132,7 +132,7 @@ using namespace std::chrono_literals;
 
 constexpr auto ready_deadline = 60s;
 constexpr auto heal_deadline = 30s;
-constexpr auto read_deadline = 15s; // Of each key.
+constexpr auto read_deadline = 15s; // Applies to each key.
 constexpr auto settle = 2s;         // With load, after the last fault.
 constexpr auto rest_deadline = 60s; // For the app to end all its calls.
 constexpr auto check_deadline = 60s;

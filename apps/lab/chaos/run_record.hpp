@@ -1,4 +1,4 @@
-/// All that is known of a chaos run at its end.
+/// The result of a chaos run, from which its reports are made: faults, operations and violations.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -17,8 +17,7 @@
 
 namespace troupe::lab {
 
-// A fault of a chaos run as it happened, for checkers and reports.
-
+/// A fault of a chaos run as it happened, for checkers and reports.
 struct strike {
   planned_fault fault;
   duration begun{};                 ///< Since the run's start, as is `ended`.
@@ -40,7 +39,7 @@ struct run_record {
   std::uint64_t seed = 0;
   std::string cluster; ///< For people: "3 nodes, 2 shards, 3 replicas, ack quorum".
   std::vector<std::string> nodes;
-  std::map<std::uint64_t, std::vector<storage::slot_range>> slots; ///< Of each shard.
+  std::map<std::uint64_t, std::vector<storage::slot_range>> slots; ///< By shard number.
   duration healed{}; ///< When all faults had ended.
   duration ended{};  ///< After the final reads.
   std::vector<strike> strikes;

@@ -1,5 +1,5 @@
-/// The largest value that any client knew at a given time. A later read must return at
-/// least that value.
+/// A high-water mark for the checkers of stale reads: the largest value that any client knew at a
+/// given time. A later read must return at least that value.
 #pragma once
 
 #include "actors/base/time.hpp"

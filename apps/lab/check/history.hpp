@@ -79,8 +79,7 @@ inline constexpr char element_end = ';';
 /// One line for people: "3.250 s to 3.252 s, client 4 at n2: write r1 'c4-7', done".
 [[nodiscard]] std::string to_string(const recorded_operation& x);
 
-// A violated property, and the operations that prove the violation.
-
+/// A violated property, and the operations that prove the violation.
 struct violation {
   std::string property;
   std::string what;          ///< A sentence.

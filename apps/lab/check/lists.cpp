@@ -94,7 +94,7 @@ private:
 
   /// What was acknowledged before another was sent stands before it.
   void find_disorder() {
-    const recorded_operation* latest = nullptr; // Of those before, by invocation.
+    const recorded_operation* latest = nullptr; // The predecessor that was invoked last.
     for (const auto* x : in_order_) {
       if (latest != nullptr && x->done() && *x->returned < latest->invoked)
         add(
@@ -186,8 +186,8 @@ private:
 
   const history& operations_;
   duration lag_max_;
-  const recorded_operation* longest_ = nullptr; // Of the reads.
-  const recorded_operation* last_ = nullptr;    // Of the reads, by invocation.
+  const recorded_operation* longest_ = nullptr; // The longest read.
+  const recorded_operation* last_ = nullptr;    // The read that was invoked last.
   std::map<std::string_view, const recorded_operation*> appends_;
   std::map<std::string_view, place> places_;
   std::vector<const recorded_operation*> in_order_;

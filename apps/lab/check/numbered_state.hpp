@@ -1,8 +1,8 @@
-/// A state of a shard that is known by one number.
+/// A pattern of writes with which simulations detect stale reads.
 ///
-/// A single client writes 1, 2, 3 and so on, each to the next of a few keys, and each only
-/// when the one before is acknowledged. So if a reader has seen a number, it knows the least
-/// that every key must show from then on.
+/// A single client writes 1, 2, 3 and so on, each to the next of a few keys, and each only when
+/// the one before is acknowledged. So if a reader has seen a number, it knows the least that every
+/// key must show from then on.
 #pragma once
 
 #include <cstdint>

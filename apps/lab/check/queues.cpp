@@ -166,7 +166,7 @@ private:
   std::span<const queue_operation> all_;
   violations* found_;
   std::map<std::string, const queue_operation*> pushes_;
-  std::vector<std::string> sequence_; // Of the longest audit.
+  std::vector<std::string> sequence_; // The jobs of the longest audit.
   std::map<std::string, std::size_t> places_;
   std::set<std::string> popped_;
 };

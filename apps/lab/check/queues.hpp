@@ -31,10 +31,10 @@ struct queue_operation {
   std::int64_t invoked = 0;
   std::optional<std::int64_t> returned{}; ///< None: it may or may not have happened.
 
-  std::string job{};      ///< That it has pushed or popped; empty if a pop found none.
+  std::string job{};      ///< The pushed or popped job; empty if a pop found none.
   std::int64_t count = 0; ///< After a push, or at an audit.
-  std::size_t taken = 0;  ///< Of an audit: how many of `jobs` were popped.
-  std::vector<std::string> jobs{}; ///< Of an audit.
+  std::size_t taken = 0;  ///< How many of an audit's `jobs` were popped.
+  std::vector<std::string> jobs{}; ///< The jobs that an audit has read.
 };
 
 using command_words = std::vector<std::string>;

@@ -44,7 +44,7 @@ public:
   /// old log or the new one.
   void installing(replica_id who, storage::position at);
 
-  /// It has replaced it.
+  /// The replica has replaced its log by the copy.
   void installed(replica_id who);
 
   /// A replica has handled an event, with the output `out`.
@@ -97,7 +97,7 @@ private:
   struct follower {
     std::vector<link> log; ///< From LSN 1 on.
     storage::hard_state hard;
-    lsn commit;  ///< Of this incarnation.
+    lsn commit;  ///< The commit index of this incarnation.
     lsn durable; ///< At the end of the last incarnation.
     lsn lost;    ///< Was durable before damage that the files show.
     epoch ruled;

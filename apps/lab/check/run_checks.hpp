@@ -12,7 +12,8 @@
 
 namespace troupe::lab {
 
-/// As the node recorded it (apps/node/masterships.hpp). Times are since the run's start.
+/// A term of a node as master, from its file (apps/node/masterships.hpp). Times are since the
+/// run's start.
 struct mastership {
   std::uint64_t shard = 0;
   std::uint64_t epoch = 0;
@@ -46,7 +47,7 @@ struct checks_result {
   std::uint64_t unknown_count = 0;
   std::size_t key_count = 0;
   std::size_t register_count = 0;
-  std::size_t undecided_count = 0; ///< Of the registers.
+  std::size_t undecided_count = 0; ///< Registers whose search gave up.
 };
 
 /// Checks key by key. It is a violation of `linearizable`, too, when the search gives

@@ -1,4 +1,4 @@
-/// The commands of the simulated shard.
+/// The state machine of the shard in `troupe sim --cores-only`: it executes the clients' commands.
 #pragma once
 
 #include "apps/lab/check/queues.hpp"

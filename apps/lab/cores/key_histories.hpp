@@ -1,4 +1,4 @@
-/// What the clients of a run saw, sorted by key, and the check of it (I10).
+/// Records the operations of simulated clients by key, and checks that they are linearizable.
 #pragma once
 
 #include "apps/lab/check/linearizability.hpp"

@@ -68,7 +68,7 @@ private:
     bool weak = false;
     storage::read_level level{};
     storage::write_request write;   ///< Unless it is a read.
-    std::uint64_t expire_at_ms = 0; ///< Of the row that it writes; 0 is never.
+    std::uint64_t expire_at_ms = 0; ///< When the written row expires; 0 is never.
     bool unknown = false;           ///< An attempt was answered with `unknown`.
     std::set<storage::ticket> open; ///< Attempts without an answer.
     storage::ticket newest;         ///< Only its answer leads to another attempt.
@@ -85,7 +85,7 @@ private:
   struct client {
     std::size_t index = 0;
     storage::client_id session;
-    std::uint64_t request_number = 0; ///< Of the newest write of the session.
+    std::uint64_t request_number = 0; ///< Numbers the newest write of the session.
     std::size_t target = 0;
     std::uint64_t value_number = 0;
     std::uint64_t operation_number = 0;
@@ -136,7 +136,7 @@ private:
   std::map<storage::ticket, std::pair<std::size_t, std::uint64_t>> tickets_;
   std::map<storage::ticket, repeated_write> repeated_;
   std::uint64_t next_ticket_ = 1;
-  std::map<std::size_t, std::size_t> generations_; ///< Of each key's name.
+  std::map<std::size_t, std::size_t> generations_; ///< How often each key was replaced.
   histories histories_;
   std::vector<std::pair<time_point, time_point>> acknowledged_; ///< Begun, done.
   std::uint64_t done_count_ = 0;

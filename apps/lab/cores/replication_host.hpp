@@ -67,7 +67,8 @@ public:
   /// Ends the process, or the power of the machine, in the middle of a change to the
   /// disk, after `changes` other ones.
   void fail_disk_after(std::uint64_t changes, crash_kind how);
-  /// The same, but counts from the next time that the log loses records at either end.
+  /// Like `fail_disk_after`, but counts from the next time that the log loses records at either
+  /// end.
   void fail_disk_after_removal(std::uint64_t changes, crash_kind how);
   /// Ends all faults of disk, store and pause.
   void heal();
@@ -88,7 +89,7 @@ public:
   /// Describes an event in the trace. `what` must be a literal.
   struct cause {
     const char* what;
-    replica_id from{};        ///< Of messages.
+    replica_id from{};        ///< The sender, if the event is a message.
     std::uint64_t detail = 0; ///< A number for the content.
   };
   using event = std::function<storage::replica_output(storage::replica&, time_point)>;
@@ -172,7 +173,7 @@ private:
   replication_options options_;
   storage::node_log_config log_config_;
   std::string name_;
-  std::string payload_; ///< Of the next line of the trace. A member, to reuse its memory.
+  std::string payload_; ///< The next line of the trace. A member, to reuse its memory.
 
   // The clock showed `clock_base_` at the true time `clock_set_`.
   time_point clock_set_;
@@ -181,7 +182,7 @@ private:
 
   sim::memory_disk disk_;
   std::map<storage::store_number, std::shared_ptr<storage::memory_store>> stores_;
-  storage::store_number store_number_; ///< Of the one in use.
+  storage::store_number store_number_; ///< Names the store in use.
   partly_cold_rows rows_{*this};
   storage::replica_reader reader_{nullptr};
   std::optional<storage::founding> founding_;

@@ -53,7 +53,7 @@ struct disturbance {
   effect what{};
   link_set links{};
   double ratio = 1;            ///< The part of the messages that it concerns.
-  duration delay_max{};        ///< Of `hold`.
+  duration delay_max{};        ///< The longest delay of `hold`.
   bool elections_only = false; ///< Only messages of elections.
 };
 

@@ -21,13 +21,13 @@ struct replication_options {
 
   // Clients.
   duration think_max = std::chrono::milliseconds{80};
-  double lease_read_ratio = 0.5; ///< Of the reads. The others use the read index.
-  double weak_write_ratio = 0;   ///< Of the writes: async or semi, to other keys.
+  double lease_read_ratio = 0.5; ///< The other reads use the read index.
+  double weak_write_ratio = 0;   ///< Weak writes are async or semi, to other keys.
 
-  std::size_t operations_at_once = 1; ///< Of each client.
-  double session_end_ratio = 0;       ///< Of the idle moments of a client.
+  std::size_t operations_at_once = 1; ///< The limit for each client.
+  double session_end_ratio = 0; ///< The probability that an idle client ends its session.
 
-  double expiring_ratio = 0; ///< Of the plain writes: their rows expire soon.
+  double expiring_ratio = 0; ///< The share of plain writes whose rows expire soon.
 
   /// The number of keys that all clients share. With few keys, uncommitted writes delay
   /// most reads. With many, clients rarely read what another one wrote.

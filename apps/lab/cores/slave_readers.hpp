@@ -55,7 +55,7 @@ private:
     std::size_t index = 0;
     storage::position seen;
     std::uint64_t newest = 0; ///< The newest number that it has seen.
-    std::uint64_t ticket = 0; ///< Of the read under way.
+    std::uint64_t ticket = 0; ///< Identifies the read under way.
     std::optional<reading> what;
   };
 
@@ -70,11 +70,11 @@ private:
   environment in_;
   bool clocks_are_good_; ///< Their rates differ by less than the shard allows.
   std::vector<session> sessions_;
-  std::uint64_t number_ = 1;             ///< The next one, or the one under way.
-  std::size_t target_ = 0;               ///< The replica that was the master last.
-  std::uint64_t write_ticket_ = 0;       ///< Of the newest attempt.
-  std::uint64_t first_ticket_ = 0;       ///< Of the first attempt for this number.
-  std::vector<time_point> acknowledged_; ///< When each number was.
+  std::uint64_t number_ = 1;       ///< The next one, or the one under way.
+  std::size_t target_ = 0;         ///< The replica that was the master last.
+  std::uint64_t write_ticket_ = 0; ///< Identifies the newest attempt.
+  std::uint64_t first_ticket_ = 0; ///< Identifies the first attempt for this number.
+  std::vector<time_point> acknowledged_; ///< When each number was acknowledged.
   std::uint64_t last_read_ticket_;
   bool stopped_ = false;
 };

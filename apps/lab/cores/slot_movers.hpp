@@ -60,10 +60,10 @@ public:
     shard_id own;     ///< It has all slots at first.
     shard_id partner; ///< It has one replica.
     std::function<void(shard_id to, std::size_t replica, storage::move_request)> ask;
-    std::function<std::size_t()> replica_count; ///< Of `own`.
+    std::function<std::size_t()> replica_count; ///< Counts the replicas of `own`.
   };
 
-  /// That of the clients, and two unused ones. The readers at slaves use the next one.
+  /// The slot of the clients, and two unused ones. The readers at slaves use the next one.
   static constexpr auto moved_slots = storage::slot_range{slot{40}, slot{42}};
 
   /// Clients have smaller tickets.
@@ -107,7 +107,7 @@ private:
   std::array<mover, 2> movers_;
   std::size_t active_ = 0;
   std::map<storage::ticket, std::pair<mover*, std::uint64_t>>
-    tickets_; // With the question.
+    tickets_; // With the request.
   std::uint64_t last_ticket_ = first_ticket;
   bool is_healed_ = false;
 };

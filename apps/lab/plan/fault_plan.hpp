@@ -40,7 +40,7 @@ using fault_counts = std::map<fault_kind, std::uint64_t>;
 /// Which faults a run draws, and how often.
 struct fault_mix {
   fault_kinds kinds; ///< Those switched on.
-  duration length{}; ///< Of the phase with faults.
+  duration length{}; ///< How long the phase with faults lasts.
   duration between_min = std::chrono::milliseconds{50};
   duration between_max = std::chrono::milliseconds{900};
 };

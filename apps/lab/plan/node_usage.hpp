@@ -22,7 +22,7 @@ struct node_usage {
 /// None when there is no such process.
 [[nodiscard]] std::optional<node_usage> usage_of(pid_t number);
 
-/// Of one node. A node that is started again stays in the same row.
+/// The usage of one node. A node that is started again stays in the same row.
 struct usage_row {
   std::string node;
   node_usage first;

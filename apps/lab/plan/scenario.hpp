@@ -74,9 +74,9 @@ struct operation_mix {
 
 struct scenario_clients {
   std::uint32_t count = 8;
-  /// Of them: those that read from slaves, too (`READONLY`).
+  /// How many of the clients read from slaves, too (`READONLY`).
   std::uint32_t readonly_count = 0;
-  /// Of each kind, in use at a time. Fewer make more operations meet, and a longer check.
+  /// The keys of each kind in use at a time. Fewer make more operations meet, and a longer check.
   std::uint32_t key_count = 4;
   operation_mix mix;
   /// After that a client calls an operation's fate unknown.
@@ -94,7 +94,7 @@ struct scenario {
   std::string name; ///< The file's, without folder and extension.
   scenario_cluster cluster;
   scenario_clients clients;
-  duration length = std::chrono::seconds{15}; ///< Of the phase with faults.
+  duration length = std::chrono::seconds{15}; ///< How long the phase with faults lasts.
   std::uint64_t seed = 1;
   fault_plan faults;                                 ///< Those written down, by time.
   std::map<std::string, std::size_t> target_lines{}; ///< Where each target stands.
@@ -122,7 +122,7 @@ read_scenario(const std::string& path, const scenario_words& words);
 /// Whether the target of a fault, "n2" or "master:1", exists in such a cluster.
 [[nodiscard]] bool is_target(const std::string& text, const scenario_cluster& cluster);
 
-/// The same run for a simulator: sizes, length and all faults of the scenario.
+/// Converts the scenario to a request for a simulator: sizes, length and all faults.
 [[nodiscard]] sim_request request_of(const scenario& x, std::uint64_t seed);
 
 /// The kinds of faults that the scenario names: those written down, and those that its

@@ -26,12 +26,12 @@ struct sim_request {
   std::optional<std::size_t> replica_count{};
   std::optional<std::size_t> client_count{};
 
-  /// Of the phase with faults. A shorter phase has the same faults, up to its end.
+  /// The length of the phase with faults. A shorter phase has the same faults, up to its end.
   duration length = std::chrono::seconds{20};
 
   /// The run draws its faults from these. The simulator must support them.
   lab::fault_kinds fault_kinds{};
-  std::optional<fault_plan> plan{};            ///< Of a scenario; none: it is drawn.
+  std::optional<fault_plan> plan{};            ///< A scenario's plan; none: it is drawn.
   std::optional<std::set<std::size_t>> kept{}; ///< Faults of the plan; none: all.
 
   /// Stops at this time, and does not check the end. With zero, the result only has
@@ -53,9 +53,9 @@ struct sim_result {
 
   // For people, and for the shrinker.
   std::vector<std::string> options; ///< What was drawn from the seed, "name = value".
-  fault_plan plan;                  ///< Of this run, whether its faults struck or not.
+  fault_plan plan;                  ///< All planned faults, whether they struck or not.
   std::size_t client_count = 0;
-  std::vector<std::string> last_events;          ///< Of the trace.
+  std::vector<std::string> last_events;          ///< The end of the trace.
   std::map<std::string, std::uint64_t> counters; ///< Other events, by name.
   duration simulated{};
 };

@@ -1,4 +1,4 @@
-/// Lists, numbers and faults as text.
+/// Formats words, times and faults for the messages of `troupe sim` and `troupe chaos`.
 #pragma once
 
 #include "actors/base/time.hpp"

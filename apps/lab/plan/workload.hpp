@@ -93,7 +93,8 @@ public:
 /// Makes the workload of one run; `on` outlives it.
 using workload_maker = std::function<std::unique_ptr<workload>(stage& on)>;
 
-/// The result has acknowledged operations only when each of `all` has some.
+/// Runs several workloads side by side. The result has acknowledged operations only when each of
+/// `all` has some.
 [[nodiscard]] std::unique_ptr<workload>
 group_workloads(std::vector<std::unique_ptr<workload>> all);
 

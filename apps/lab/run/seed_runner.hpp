@@ -1,4 +1,5 @@
-/// Runs seeds, several at the same time, each in its own process.
+/// Runs the seeds of `troupe sim` in parallel, each in its own process, and checks that a failed
+/// seed is deterministic.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -67,8 +68,8 @@ private:
 [[nodiscard]] expected<sim_result>
 run_seed(const simulator& what, const sim_request& request);
 
-/// The same, with a line for each event in `trace_file`. Fails with ec::invalid_argument
-/// when that cannot be written.
+/// Runs one seed, and writes a line for each event to `trace_file`. Fails with
+/// ec::invalid_argument when that cannot be written.
 [[nodiscard]] expected<sim_result> run_seed(
   const simulator& what, const sim_request& request, const std::string& trace_file);
 

@@ -1,4 +1,4 @@
-/// Reduces a failing run, so that a person can read it.
+/// Shrinks a failing simulation to few faults and clients (`troupe sim --shrink`).
 #pragma once
 
 #include "apps/lab/plan/simulation.hpp"

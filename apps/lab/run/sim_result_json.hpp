@@ -1,4 +1,4 @@
-/// Converts the result of a run to JSON and back.
+/// Converts the result of a simulation to JSON and back.
 #pragma once
 
 #include "actors/base/error.hpp"

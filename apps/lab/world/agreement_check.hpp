@@ -76,7 +76,7 @@ private:
   void compare_catalog(machine& of, const std::vector<registry::view_entry>& seen);
 
   environment in_;
-  std::size_t service_count_ = 0; // Of each node.
+  std::size_t service_count_ = 0; // Each node has its own.
   std::vector<std::string> disagreements_;
   std::size_t answers_missing_ = 0;
 };

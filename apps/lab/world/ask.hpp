@@ -47,7 +47,8 @@ void ask(
 /// Whether the node can make calls.
 [[nodiscard]] bool takes_calls(const machine& x);
 
-/// Fails as `service_client` does, and with ec::link_lost when the node ends.
+/// Calls a service through a node, as a client outside of the cluster does. Fails as
+/// `service_client` does, and with ec::link_lost when the node ends.
 /// @param key See `external_call::key`.
 /// @pre `takes_calls(through)`.
 void call_service(

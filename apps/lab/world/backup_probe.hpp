@@ -1,6 +1,6 @@
 /// Takes a backup during faults, sets the catalog back to it, and restores it when the run is over.
 ///
-/// Nodes answer the questions of `troupe backup` and `troupe restore`. During the backup, the probe
+/// Nodes answer the requests of `troupe backup` and `troupe restore`. During the backup, the probe
 /// writes a chain of rows to all shards, each after the acknowledgement of the one before. So one
 /// cut has a beginning of the chain, without a gap.
 #pragma once

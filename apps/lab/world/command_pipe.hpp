@@ -25,7 +25,7 @@ public:
   struct environment {
     virtual_engine* engine = nullptr;
     router::data_client_actor client; ///< Gets the requests.
-    duration deadline{};              ///< Of each request.
+    duration deadline{};              ///< Applies to each request.
     double lease_read_ratio = 0.5;    ///< The part of the reads that use leases.
     std::uint64_t connection = 1;
     router::redis::port_feature* scripts
@@ -62,7 +62,7 @@ private:
   random_source random_;
   std::string input_;              // That the port has not read yet.
   std::deque<pending> waiting_;    // In the order of the commands.
-  std::uint64_t first_ticket_ = 1; // Of the first in `waiting_`.
+  std::uint64_t first_ticket_ = 1; // The ticket of the first in `waiting_`.
 };
 
 } // namespace troupe::lab

@@ -28,9 +28,9 @@ public:
   struct environment {
     virtual_engine* engine = nullptr;
     std::function<void(const std::string& what)> violated;
-    duration deadline{};                     ///< Of the commands of Redis clients.
-    double lease_read_ratio = 0.5;           ///< The part of their reads that use leases.
-    std::uint64_t repeat_count = 0;          ///< Of writes that were sent again.
+    duration deadline{};            ///< Applies to the commands of Redis clients.
+    double lease_read_ratio = 0.5;  ///< The part of their reads that use leases.
+    std::uint64_t repeat_count = 0; ///< Counts writes that were sent again.
     std::vector<std::shared_ptr<void>> kept; ///< For the actors of connections.
   };
 

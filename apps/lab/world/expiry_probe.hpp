@@ -1,5 +1,5 @@
-/// Writes rows that expire long after the run, and reads them. One wrong wall clock must not
-/// make any of them disappear.
+/// A check in simulations: it writes rows that expire long after the run, and reads them. One
+/// wrong wall clock must not make any of them disappear.
 #pragma once
 
 #include "actors/base/random.hpp"

@@ -18,12 +18,11 @@
 
 namespace troupe::lab {
 
-// Whether a simulated process still runs. Its disk, timers and network ask before they
-// do anything.
-//
-// The actors of a killed process still handle the messages in their mailboxes while they
-// end. That must not change anything outside of the process.
-
+/// Whether a simulated process still runs. Its disk, timers and network ask before they
+/// do anything.
+///
+/// The actors of a killed process still handle the messages in their mailboxes while they
+/// end. That must not change anything outside of the process.
 struct life_gate {
   bool alive = true;
   bool paused = false;
@@ -61,7 +60,7 @@ struct disk_pace {
   double hiccup_ratio = 0; ///< The part of the syncs that take up to `hiccup_max`.
   duration hiccup_max = std::chrono::milliseconds{500};
   duration stalled_until{};        ///< No sync ends before this virtual time.
-  duration writes_stalled_until{}; ///< The same for writes.
+  duration writes_stalled_until{}; ///< No write ends before this virtual time.
 };
 
 /// Shared by all files of a process.

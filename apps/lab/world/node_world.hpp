@@ -35,7 +35,7 @@ namespace troupe::lab {
 
 /// What an app adds to a simulated cluster. Both may be empty.
 struct simulated_app {
-  apps::service_maker services{}; ///< Of each node.
+  apps::service_maker services{}; ///< Each node provides them.
   workload_maker make_workload{};
 };
 
@@ -109,8 +109,8 @@ private:
   expiry_probe expiries_;
   queue_probe queues_;
   std::unique_ptr<workload> workload_; // Null when the app has none.
-  std::size_t service_count_ = 0;      // Of each node.
-  std::set<cluster_id> founded_;       // Of all charters so far.
+  std::size_t service_count_ = 0;      // Each node has its own.
+  std::set<cluster_id> founded_;       // The clusters of all charters so far.
   std::map<std::string, std::uint64_t> counters_;
   bool stopping_ = false;
 };

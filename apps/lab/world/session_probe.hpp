@@ -1,6 +1,6 @@
-/// Writes through one node and reads through others, as a user whose requests reach another
-/// node each time. The user takes along what it has seen, so whatever replica answers, it
-/// sees its own writes and never an older state.
+/// Checks session consistency in simulations. A client writes through one node and reads through
+/// others, and passes on the last position that it has seen. Whatever replica answers, the client
+/// must see its own writes and never an older state.
 #pragma once
 
 #include "actors/base/random.hpp"

@@ -28,7 +28,7 @@ public:
 
   struct environment : probe_environment {
     const quiet_periods* calm = nullptr;
-    const std::size_t* service_count = nullptr; ///< Of each node that is ready.
+    const std::size_t* service_count = nullptr; ///< How many services a ready node has.
   };
 
   explicit sight_probe(environment in) : in_{std::move(in)} {}

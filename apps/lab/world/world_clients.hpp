@@ -62,7 +62,7 @@ public:
   /// @pre the cluster is idle, and no fault is left.
   void check();
 
-  /// After `check`: the same with large values.
+  /// After `check`: writes large values to each shard through each node.
   void write_large_values();
 
   /// After `write_large_values`: reads such a value four times at once through each node. The
@@ -94,7 +94,7 @@ private:
 
   struct operation {
     std::size_t client = 0;
-    std::size_t key = 0; ///< Of `keys_`.
+    std::size_t key = 0; ///< An index into `keys_`.
     std::size_t generation = 0;
     register_operation seen;
     std::shared_ptr<data_connection> through;

@@ -1,4 +1,4 @@
-/// The sizes, speeds and faults of one run of whole nodes.
+/// The sizes, speeds, settings and faults of one simulation of whole nodes.
 #pragma once
 
 #include "actors/base/config_set.hpp"

@@ -1,4 +1,4 @@
-/// The stage of an app's workload on a simulated cluster.
+/// Gives the workload of an app its time, random numbers and service calls in `troupe sim`.
 #pragma once
 
 #include "apps/lab/plan/run_trace.hpp"

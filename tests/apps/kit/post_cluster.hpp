@@ -224,7 +224,7 @@ public:
                                   : nlohmann::json(reply.misuse());
   }
 
-  /// Whether a node has a trouble of this kind with the boxes.
+  /// Whether a node has an alert of this kind with the boxes.
   bool alerts(const std::string& condition) {
     for (std::size_t i = 0; i < nodes.size(); ++i)
       if (nodes.at(i).up())

@@ -162,7 +162,7 @@ parts::document greeting_document() {
   return {"greeting", "rules", parts::parsed_by(check), use, true};
 }
 
-/// A node that the test asks questions. It has a part of the test, with a document.
+/// A node whose rpcs the test calls. It has a part of the test, with a document.
 struct asked_node_fixture : node_fixture {
   void start_without(const std::set<std::string_view>& names) {
     const auto removed = std::erase_if(

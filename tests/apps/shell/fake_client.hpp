@@ -21,7 +21,7 @@ inline node_id id_of(std::uint64_t number) { return node_id{uuid{0, number}}; }
 
 /// What a node is asked, and what it answers.
 struct fake_node {
-  /// Answers each question of this type with `x`.
+  /// Answers each request of this type with `x`.
   template <class Query>
   void answer(const typename Query::Reply& x) {
     answer_by<Query>([x](const Query&) { return x; });
@@ -39,7 +39,7 @@ struct fake_node {
 
   cluster::peer_identity self;
   std::map<std::string, std::function<expected<std::string>(const std::string&)>> answers;
-  error failure; ///< When set, every question fails with it.
+  error failure; ///< When set, every request fails with it.
 };
 
 /// Nodes by their address. Clients that `at` returns share them.

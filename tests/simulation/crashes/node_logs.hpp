@@ -53,7 +53,7 @@ struct started_logs {
 struct shard_rows {
   std::shared_ptr<storage::memory_store> first
     = std::make_shared<storage::memory_store>();
-  std::shared_ptr<storage::memory_store> copy{}; ///< Of another replica.
+  std::shared_ptr<storage::memory_store> copy{}; ///< A snapshot from another replica.
 };
 
 using shard_stores = std::map<shard_id, shard_rows>;

@@ -215,7 +215,7 @@ public:
       return {};
   }
 
-  /// The same, and gives what the method returns. Has the deadline of the call that is being
+  /// Like `tell`, but gives what the method returns. Has the deadline of the call that is being
   /// answered, or 10 s without one. A message that has expired in the mailbox is dropped.
   template <class Method, class... Arguments>
   [[nodiscard]] result<typename detail::facts_of<Method>::reply>

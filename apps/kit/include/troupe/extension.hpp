@@ -21,7 +21,7 @@ namespace troupe {
 
 /// A provider that can get a call.
 struct provider_facts {
-  std::string name; ///< Of its node.
+  std::string name; ///< The name of its node.
   std::uint32_t weight = 0;
   std::uint32_t calls = 0; ///< In progress, of all callers on this node.
   std::chrono::nanoseconds response_time{};

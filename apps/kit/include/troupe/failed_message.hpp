@@ -33,7 +33,7 @@ template <class Reply>
 
 struct failed_message {
   failure why;
-  std::string service; ///< Of the receiver.
+  std::string service; ///< The service that received the message.
   std::string method;
   std::string content; ///< The request, as Protobuf.
 

@@ -33,7 +33,7 @@ struct row_recency {
   enum class kind : std::uint8_t { latest, own, limited, any };
 
   kind what = kind::latest;
-  std::chrono::milliseconds age_max{}; ///< Of `limited`.
+  std::chrono::milliseconds age_max{}; ///< Applies only to `limited`.
 };
 
 class row_access {

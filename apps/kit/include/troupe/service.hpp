@@ -55,7 +55,7 @@ struct method {
   /// Replaces `run` in a method that returns a stream.
   std::function<stream<std::string>(service&, const Message&)> open{};
   bool is_view
-    = false; ///< Of an entity: each new reply of `run` is a message of a stream.
+    = false; ///< In an entity, each new reply of `run` is a message of a stream.
 };
 
 struct method_table {
@@ -186,7 +186,7 @@ public:
   /// Returns a function that executes code on behalf of the call that is being answered now.
   [[nodiscard]] virtual std::function<void(const std::function<void()>&)> answering() = 0;
 
-  /// Those of the call that is being answered.
+  /// Returns the attachments of the call that is being answered.
   [[nodiscard]] virtual const attachments& attached() const = 0;
 
   /// Identifies the request that led to this call, in 16 bytes.

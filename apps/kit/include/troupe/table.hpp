@@ -75,8 +75,8 @@ inline constexpr auto latest = recency{};
 /// Everything that services on this node have written or read before.
 inline constexpr auto own_writes = recency{recency::kind::own, {}};
 
-/// The same, and every write that was complete for longer than `age`. Clocks need not agree.
-/// Below half a second, the master answers most reads.
+/// Like `own_writes`, plus every write that was complete for longer than `age`. Clocks need not
+/// agree. Below half a second, the master answers most reads.
 [[nodiscard]] constexpr recency max_age(std::chrono::milliseconds age) {
   return {recency::kind::limited, age};
 }

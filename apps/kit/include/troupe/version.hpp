@@ -55,7 +55,7 @@ struct served_name {
   std::string full;
 };
 
-/// Of the service that the thread creates at the moment. Null if it has neither.
+/// The name of the service that the thread is creating. Null if it has no group and no version.
 inline thread_local const served_name* name_in_creation = nullptr;
 
 } // namespace detail
