@@ -6,25 +6,29 @@
 /// so it stays open below until the partition ends.
 #pragma once
 
+#include "actors/base/bytes.hpp"
 #include "actors/base/random.hpp"
+#include "actors/base/time.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/remote/transport.hpp"
 #include "apps/inject/fault_table.hpp"
-#include "apps/inject/held_bytes.hpp"
 #include "apps/inject/injected_clock.hpp"
 #include "apps/inject/injected_disk.hpp"
 #include "apps/inject/injected_fault.hpp"
 #include "cluster/link/frame.hpp"
 #include "cluster/link/framing.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -32,6 +36,48 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::apps {
+
+/// A queue in which the fault injector delays the bytes of one direction of a connection. Pure.
+///
+/// Bytes keep their order, because they belong to a stream.
+class held_bytes {
+public:
+  void push(byte_buffer bytes, time_point due) {
+    if (!parts_.empty())
+      due = std::max(due, parts_.back().due);
+    size_ += bytes.size();
+    parts_.push_back({due, std::move(bytes)});
+  }
+
+  /// Returns the next portion if it is due.
+  [[nodiscard]] std::optional<byte_buffer> pop(time_point now) {
+    if (parts_.empty() || parts_.front().due > now)
+      return std::nullopt;
+    auto result = std::move(parts_.front().bytes);
+    parts_.pop_front();
+    size_ -= result.size();
+    return result;
+  }
+
+  /// The time at which the next portion is due.
+  [[nodiscard]] std::optional<time_point> due() const {
+    if (parts_.empty())
+      return std::nullopt;
+    return parts_.front().due;
+  }
+
+  [[nodiscard]] bool empty() const { return parts_.empty(); }
+  [[nodiscard]] std::size_t size() const { return size_; }
+
+private:
+  struct part {
+    time_point due;
+    byte_buffer bytes;
+  };
+
+  std::deque<part> parts_;
+  std::size_t size_ = 0;
+};
 
 /// Asks the injector to start a fault on this node.
 struct inject_command {

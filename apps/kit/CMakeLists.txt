@@ -45,7 +45,6 @@ troupe_library(NAME ${kit}
     entity_object.cpp
     entity_service.cpp
     entity_timers.cpp
-    mailbox.cpp
     scheduled_calls.cpp
     service_node.cpp
     service_object.cpp

@@ -22,6 +22,77 @@
 
 namespace troupe::apps {
 
+outcome<void> mailbox::put(message x) {
+  const auto lock = std::lock_guard{mutex_};
+  if (refusal_)
+    return *refusal_;
+  if (waiting_.size() + running_ >= count_max_)
+    return fail(
+      code::busy,
+      fmt::format(
+        "the actor {} has {} messages already; send fewer, or raise its mailbox_max",
+        label_, count_max_));
+  waiting_.push_back(std::move(x));
+  if (wake_ && !std::exchange(awake_, true))
+    wake_();
+  return {};
+}
+
+void mailbox::seal(std::function<void()> done) {
+  auto lock = std::unique_lock{mutex_};
+  refusal_ = fail(code::not_found, fmt::format("the actor {} was stopped", label_));
+  emptied_ = std::move(done);
+  end_if_empty(std::move(lock));
+}
+
+void mailbox::close(const failure& why) {
+  auto lock = std::unique_lock{mutex_};
+  refusal_ = why;
+  const auto left = std::exchange(waiting_, {});
+  lock.unlock();
+  for (const auto& x : left)
+    if (x.what.refuse)
+      x.what.refuse(why);
+}
+
+void mailbox::attach(std::function<void()> wake) {
+  const auto lock = std::lock_guard{mutex_};
+  wake_ = std::move(wake);
+  awake_ = !waiting_.empty();
+  if (awake_)
+    wake_();
+}
+
+void mailbox::detach() {
+  const auto lock = std::lock_guard{mutex_};
+  wake_ = nullptr;
+}
+
+std::optional<mailbox::message> mailbox::take() {
+  const auto lock = std::lock_guard{mutex_};
+  awake_ = !waiting_.empty();
+  if (!awake_)
+    return std::nullopt;
+  auto next = std::move(waiting_.front());
+  waiting_.pop_front();
+  ++running_;
+  return next;
+}
+
+void mailbox::finished() {
+  auto lock = std::unique_lock{mutex_};
+  --running_;
+  end_if_empty(std::move(lock));
+}
+
+void mailbox::end_if_empty(std::unique_lock<std::mutex> lock) {
+  if (!emptied_ || running_ > 0 || !waiting_.empty())
+    return;
+  const auto done = std::exchange(emptied_, nullptr);
+  lock.unlock();
+  done();
+}
+
 namespace {
 
 /// After so many, the answers to the actor's own calls and its timers get their turn.
@@ -138,27 +209,6 @@ router::service_definition define_actor(
       };
   return result;
 }
-
-} // namespace
-
-} // namespace troupe::apps
-
-namespace troupe {
-
-// Throws for an entity, because few callers look at the outcome of `tell`.
-outcome<detail::actor_access*> detail::actors_for(host& from, bool reads_only) {
-  if (from.entity() != nullptr && !reads_only)
-    throw std::logic_error{
-      "an entity can only ask const methods of actors, because its own methods may run "
-      "twice; call a service with 'later'"};
-  if (auto* const found = from.actors())
-    return found;
-  return fail(code::unreachable, "there are no actors here");
-}
-
-namespace apps {
-
-namespace {
 
 std::string class_name_of(const std::type_info& type) {
   constexpr auto unnamed = std::string_view{"(anonymous namespace)::"};
@@ -384,6 +434,19 @@ void app_actors::count_refusal(const detail::actor_address& to, const failure& w
       *suppressed);
 }
 
-} // namespace apps
+} // namespace troupe::apps
+
+namespace troupe {
+
+// Throws for an entity, because few callers look at the outcome of `tell`.
+outcome<detail::actor_access*> detail::actors_for(host& from, bool reads_only) {
+  if (from.entity() != nullptr && !reads_only)
+    throw std::logic_error{
+      "an entity can only ask const methods of actors, because its own methods may run "
+      "twice; call a service with 'later'"};
+  if (auto* const found = from.actors())
+    return found;
+  return fail(code::unreachable, "there are no actors here");
+}
 
 } // namespace troupe

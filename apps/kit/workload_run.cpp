@@ -23,74 +23,6 @@
 #include <fmt/format.h>
 #include <troupe/workload.hpp>
 
-namespace troupe::apps {
-
-/// Connects the object of an app's workload with the stage that it runs on: its calls, pauses and
-/// expectations. All code of the app runs in `after` or at the end of a call, and never within
-/// other code of the app.
-class workload_link final : public detail::workload_host {
-public:
-  struct listeners {
-    std::function<void(const std::string& method, const failure* why)> call_ended;
-    std::function<void(std::optional<std::string> unmet)> expected; ///< None: it holds.
-    std::function<void(const std::string& what)> thrown;
-  };
-
-  workload_link(lab::stage& on, listeners tell);
-  ~workload_link();
-
-  /// Creates the object. Passes on what its constructor throws.
-  void create(const detail::workload_entry& what);
-
-  /// @pre `create` has returned.
-  [[nodiscard]] workload& object() { return *object_; }
-
-  /// Runs `what` after `delay`, unless `halt` is called or this object ends before.
-  void after(duration delay, std::function<void()> what);
-
-  /// From now on, no code of the app runs.
-  void halt() { running_.reset(); }
-
-  /// Whether no call is in progress, and none with an unknown outcome is still within its
-  /// deadline.
-  [[nodiscard]] bool is_quiet() const;
-
-  [[nodiscard]] random_source& random() { return random_; }
-
-  std::uint64_t call(detail::outgoing_call what, reply done) override;
-  void cancel(std::uint64_t number) override;
-  [[nodiscard]] std::chrono::system_clock::time_point wall_time() const override;
-  std::uint64_t random_bits() override { return random_(); }
-  void pause(
-    std::chrono::milliseconds length, std::function<void(outcome<void>)> done) override;
-  void expect(bool holds, const std::function<std::string()>& message) override;
-  void note(const std::string& text) override;
-
-private:
-  struct open_call {
-    std::string method; // With its service.
-    const detail::Message* reply_type = nullptr;
-    duration deadline{};
-    reply done;
-  };
-
-  void end_call(std::uint64_t number, const outcome<std::string>& x);
-
-  lab::stage& on_;
-  listeners tell_;
-  random_source random_;
-  std::shared_ptr<char> running_ = std::make_shared<char>();
-  std::uint64_t last_call_ = 0;
-  std::uint64_t last_pause_ = 0;
-  duration quiet_at_{};
-  std::unique_ptr<workload> object_;
-  // They own the coroutines that wait, which use the object. So they end before it.
-  std::map<std::uint64_t, open_call> calls_;
-  std::map<std::uint64_t, std::function<void(outcome<void>)>> pauses_;
-};
-
-} // namespace troupe::apps
-
 namespace troupe {
 
 namespace {
@@ -115,7 +47,9 @@ bool detail::is_refusal(const failure& why) {
   return has_element(certain, code_of(apps::to_error(why)));
 }
 
-namespace apps {
+} // namespace troupe
+
+namespace troupe::apps {
 
 namespace {
 
@@ -150,148 +84,186 @@ void check_wait_count(std::size_t count, std::string_view what) {
       fmt::format("{} {} are in progress; a loop lacks a co_await", count, what)};
 }
 
-} // namespace
+/// Connects the object of an app's workload with the stage that it runs on: its calls, pauses and
+/// expectations. All code of the app runs in `after` or at the end of a call, and never within
+/// other code of the app.
+class workload_link final : public detail::workload_host {
+public:
+  struct listeners {
+    std::function<void(const std::string& method, const failure* why)> call_ended;
+    std::function<void(std::optional<std::string> unmet)> expected; ///< None: it holds.
+    std::function<void(const std::string& what)> thrown;
+  };
 
-workload_link::workload_link(lab::stage& on, listeners tell)
-    : on_{on}, tell_{std::move(tell)}, random_{on.random().fork()} {}
+  workload_link(lab::stage& on, listeners tell)
+      : on_{on}, tell_{std::move(tell)}, random_{on.random().fork()} {}
 
-// The variables of a coroutine may cancel calls when they end, so the maps must be valid then.
-workload_link::~workload_link() {
-  halt();
-  const auto calls = std::exchange(calls_, {});
-  const auto pauses = std::exchange(pauses_, {});
-}
-
-void workload_link::create(const detail::workload_entry& what) {
-  workload_host_of_thread = this;
-  try {
-    object_ = what.make();
-  } catch (...) {
-    workload_host_of_thread = nullptr;
-    throw;
+  // The variables of a coroutine may cancel calls when they end, so the maps must be valid then.
+  ~workload_link() {
+    halt();
+    const auto calls = std::exchange(calls_, {});
+    const auto pauses = std::exchange(pauses_, {});
   }
-  workload_host_of_thread = nullptr;
-}
 
-void workload_link::after(duration delay, std::function<void()> what) {
-  on_.after(delay, [this, running = std::weak_ptr{running_}, what = std::move(what)] {
-    if (running.expired())
-      return;
+  /// Creates the object. Passes on what its constructor throws.
+  void create(const detail::workload_entry& what) {
+    workload_host_of_thread = this;
     try {
-      what();
-    } catch (const std::exception& x) {
-      tell_.thrown(x.what());
+      object_ = what.make();
     } catch (...) {
-      tell_.thrown("something that is no std::exception");
+      workload_host_of_thread = nullptr;
+      throw;
     }
-  });
-}
-
-bool workload_link::is_quiet() const { return calls_.empty() && on_.now() >= quiet_at_; }
-
-std::uint64_t workload_link::call(detail::outgoing_call what, reply done) {
-  check_wait_count(calls_.size(), "calls");
-  const auto number = ++last_call_;
-  if (!running_)
-    return number;
-  const auto method = what.service + '.' + what.what->name;
-  on_.note(
-    "call",
-    fmt::format(
-      "#{} {} {}", number, method, noted_message(what.what->request, what.request)));
-  const auto begun = on_.now();
-  calls_.emplace(
-    number,
-    open_call{
-      method, what.what->reply,
-      begun + what.deadline.value_or(std::chrono::milliseconds{}), std::move(done)});
-  // A real node would refuse these, but a simulated one is reached behind its entrance.
-  if (
-    const auto why = first_error(
-      {router::check_outside_attachments(what.attachments),
-       what.deadline ? router::check_outside_deadline(*what.deadline) : error{}})) {
-    after(workload_wait_min, [this, number, why] { end_call(number, to_failure(why)); });
-    return number;
+    workload_host_of_thread = nullptr;
   }
-  on_.call(
-    what.service,
-    {.method = what.what->name,
-     .content = std::move(what.request),
-     .form = router::content_form::protobuf,
-     .idempotent = what.what->idempotent,
-     .deadline = what.deadline,
-     .attachments = std::move(what.attachments)},
-    [this, running = std::weak_ptr{running_}, number,
-     begun](expected<router::call_answer> x) {
+
+  /// @pre `create` has returned.
+  [[nodiscard]] workload& object() { return *object_; }
+
+  /// Runs `what` after `delay`, unless `halt` is called or this object ends before.
+  void after(duration delay, std::function<void()> what) {
+    on_.after(delay, [this, running = std::weak_ptr{running_}, what = std::move(what)] {
       if (running.expired())
         return;
-      auto got = x ? outcome<std::string>{std::move(x->content)}
-                   : outcome<std::string>{to_failure(x.error())};
-      after(
-        std::max(begun + workload_wait_min - on_.now(), duration::zero()),
-        [this, number, got = std::move(got)] { end_call(number, got); });
+      try {
+        what();
+      } catch (const std::exception& x) {
+        tell_.thrown(x.what());
+      } catch (...) {
+        tell_.thrown("something that is no std::exception");
+      }
     });
-  return number;
-}
-
-// The provider is not told, so the method runs to its end.
-void workload_link::cancel(std::uint64_t number) {
-  end_call(number, fail(code::cancelled, "the caller has withdrawn the call"));
-}
-
-void workload_link::end_call(std::uint64_t number, const outcome<std::string>& x) {
-  const auto found = calls_.extract(number);
-  if (found.empty())
-    return;
-  const auto& ended = found.mapped();
-  if (x) {
-    on_.note("reply", fmt::format("#{} {}", number, noted_message(ended.reply_type, *x)));
-  } else {
-    const auto is_certain = detail::is_refusal(x.why());
-    on_.note(
-      is_certain ? "refused" : "unknown",
-      in_one_line(fmt::format("#{} {}: {}", number, x.why().code, x.why().why)));
-    if (!is_certain)
-      quiet_at_
-        = std::max(quiet_at_, std::max(ended.deadline, on_.now()) + late_effect_max);
   }
-  tell_.call_ended(ended.method, x ? nullptr : &x.why());
-  if (running_)
-    ended.done(x);
-}
 
-std::chrono::system_clock::time_point workload_link::wall_time() const {
-  using std::chrono::system_clock;
-  return system_clock::time_point{std::chrono::duration_cast<system_clock::duration>(
-    on_.wall_time().time_since_epoch())};
-}
+  /// From now on, no code of the app runs.
+  void halt() { running_.reset(); }
 
-void workload_link::pause(
-  std::chrono::milliseconds length, std::function<void(outcome<void>)> done) {
-  check_wait_count(pauses_.size(), "sleeps");
-  const auto number = ++last_pause_;
-  pauses_.emplace(number, std::move(done));
-  // No run is this long, and a longer time could overflow the clock.
-  const auto bounded = std::clamp<std::chrono::milliseconds>(
-    length, std::chrono::milliseconds::zero(), std::chrono::years{1});
-  after(std::max<duration>(bounded, workload_wait_min), [this, number] {
-    pauses_.extract(number).mapped()({});
-  });
-}
+  /// Whether no call is in progress, and none with an unknown outcome is still within its
+  /// deadline.
+  [[nodiscard]] bool is_quiet() const { return calls_.empty() && on_.now() >= quiet_at_; }
 
-void workload_link::expect(bool holds, const std::function<std::string()>& message) {
-  tell_.expected(holds ? std::nullopt : std::optional{message()});
-}
+  [[nodiscard]] random_source& random() { return random_; }
 
-void workload_link::note(const std::string& text) { on_.note("note", in_one_line(text)); }
+  std::uint64_t call(detail::outgoing_call what, reply done) override {
+    check_wait_count(calls_.size(), "calls");
+    const auto number = ++last_call_;
+    if (!running_)
+      return number;
+    const auto method = what.service + '.' + what.what->name;
+    on_.note(
+      "call",
+      fmt::format(
+        "#{} {} {}", number, method, noted_message(what.what->request, what.request)));
+    const auto begun = on_.now();
+    calls_.emplace(
+      number,
+      open_call{
+        method, what.what->reply,
+        begun + what.deadline.value_or(std::chrono::milliseconds{}), std::move(done)});
+    // A real node would refuse these, but a simulated one is reached behind its entrance.
+    if (
+      const auto why = first_error(
+        {router::check_outside_attachments(what.attachments),
+         what.deadline ? router::check_outside_deadline(*what.deadline) : error{}})) {
+      after(
+        workload_wait_min, [this, number, why] { end_call(number, to_failure(why)); });
+      return number;
+    }
+    on_.call(
+      what.service,
+      {.method = what.what->name,
+       .content = std::move(what.request),
+       .form = router::content_form::protobuf,
+       .idempotent = what.what->idempotent,
+       .deadline = what.deadline,
+       .attachments = std::move(what.attachments)},
+      [this, running = std::weak_ptr{running_}, number,
+       begun](expected<router::call_answer> x) {
+        if (running.expired())
+          return;
+        auto got = x ? outcome<std::string>{std::move(x->content)}
+                     : outcome<std::string>{to_failure(x.error())};
+        after(
+          std::max(begun + workload_wait_min - on_.now(), duration::zero()),
+          [this, number, got = std::move(got)] { end_call(number, got); });
+      });
+    return number;
+  }
 
-} // namespace apps
+  // The provider is not told, so the method runs to its end.
+  void cancel(std::uint64_t number) override {
+    end_call(number, fail(code::cancelled, "the caller has withdrawn the call"));
+  }
 
-} // namespace troupe
+  [[nodiscard]] std::chrono::system_clock::time_point wall_time() const override {
+    using std::chrono::system_clock;
+    return system_clock::time_point{std::chrono::duration_cast<system_clock::duration>(
+      on_.wall_time().time_since_epoch())};
+  }
 
-namespace troupe::apps {
+  std::uint64_t random_bits() override { return random_(); }
 
-namespace {
+  void pause(
+    std::chrono::milliseconds length, std::function<void(outcome<void>)> done) override {
+    check_wait_count(pauses_.size(), "sleeps");
+    const auto number = ++last_pause_;
+    pauses_.emplace(number, std::move(done));
+    // No run is this long, and a longer time could overflow the clock.
+    const auto bounded = std::clamp<std::chrono::milliseconds>(
+      length, std::chrono::milliseconds::zero(), std::chrono::years{1});
+    after(std::max<duration>(bounded, workload_wait_min), [this, number] {
+      pauses_.extract(number).mapped()({});
+    });
+  }
+
+  void expect(bool holds, const std::function<std::string()>& message) override {
+    tell_.expected(holds ? std::nullopt : std::optional{message()});
+  }
+
+  void note(const std::string& text) override { on_.note("note", in_one_line(text)); }
+
+private:
+  struct open_call {
+    std::string method; // With its service.
+    const detail::Message* reply_type = nullptr;
+    duration deadline{};
+    reply done;
+  };
+
+  void end_call(std::uint64_t number, const outcome<std::string>& x) {
+    const auto found = calls_.extract(number);
+    if (found.empty())
+      return;
+    const auto& ended = found.mapped();
+    if (x) {
+      on_.note(
+        "reply", fmt::format("#{} {}", number, noted_message(ended.reply_type, *x)));
+    } else {
+      const auto is_certain = detail::is_refusal(x.why());
+      on_.note(
+        is_certain ? "refused" : "unknown",
+        in_one_line(fmt::format("#{} {}: {}", number, x.why().code, x.why().why)));
+      if (!is_certain)
+        quiet_at_
+          = std::max(quiet_at_, std::max(ended.deadline, on_.now()) + late_effect_max);
+    }
+    tell_.call_ended(ended.method, x ? nullptr : &x.why());
+    if (running_)
+      ended.done(x);
+  }
+
+  lab::stage& on_;
+  listeners tell_;
+  random_source random_;
+  std::shared_ptr<char> running_ = std::make_shared<char>();
+  std::uint64_t last_call_ = 0;
+  std::uint64_t last_pause_ = 0;
+  duration quiet_at_{};
+  std::unique_ptr<workload> object_;
+  // They own the coroutines that wait, which use the object. So they end before it.
+  std::map<std::uint64_t, open_call> calls_;
+  std::map<std::uint64_t, std::function<void(outcome<void>)>> pauses_;
+};
 
 using namespace std::chrono_literals;
 using lab::seconds_text;

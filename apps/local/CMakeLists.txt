@@ -6,7 +6,6 @@ troupe_library(NAME apps_local
     local_commands.cpp
     log_excerpt.cpp
     options.cpp
-    readiness.cpp
     redis_url.cpp
     rolling.cpp
     processes.cpp

@@ -1,7 +1,5 @@
-#include "apps/mall/inventory.hpp"
-
 #include "apps/kit/app_services.hpp"
-#include "apps/mall/wallets.hpp"
+#include "apps/mall/services.hpp"
 
 #include <mall.troupe.h>
 #include <shop_services.hpp>

@@ -1,6 +1,6 @@
 #include "apps/mall/inventory_calls.hpp"
 
-#include "apps/mall/inventory.hpp"
+#include "apps/mall/services.hpp"
 #include "cluster/membership/admin.pb.h"
 #include "router/calls/admin.pb.h"
 

@@ -1,10 +1,9 @@
 // The mall: troupe with a shop's services, and a sale to try them.
 #include "apps/entry/entry.hpp"
 #include "apps/lab/plan/workload.hpp"
-#include "apps/mall/inventory.hpp"
 #include "apps/mall/sale.hpp"
 #include "apps/mall/sale_simulation.hpp"
-#include "apps/mall/wallets.hpp"
+#include "apps/mall/services.hpp"
 
 #include <memory>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "apps/mall/sale_simulation.hpp"
 
-#include "apps/mall/inventory.hpp"
+#include "apps/mall/services.hpp"
 
 #include <utility>
 

@@ -1,6 +1,5 @@
-#include "apps/mall/wallets.hpp"
-
 #include "apps/kit/workload_run.hpp"
+#include "apps/mall/services.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -5,8 +5,7 @@ troupe_library(NAME apps_shell
     help.cpp
     history_file.cpp
     interpreter.cpp
-    key_ca.cpp
-    key_rotation.cpp
+    key_commands.cpp
     line_editor.cpp
     rules_command.cpp
     shell_command.cpp

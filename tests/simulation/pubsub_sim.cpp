@@ -1,5 +1,5 @@
 /// Channels between whole nodes: a subscriber gets each message once and in order, or is closed.
-#include "apps/lab/world/command_pipe.hpp"
+#include "apps/lab/world/data_connection.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 #include "tests/router/redis/pubsub/hub_fixture.hpp"
 #include "tests/simulation/node_cluster.hpp"

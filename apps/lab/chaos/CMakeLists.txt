@@ -2,9 +2,7 @@ troupe_library(NAME apps_lab_chaos
   COLD
     app_load.cpp
     client_pool.cpp
-    client_words.cpp
     fault_requests.cpp
-    key_supply.cpp
     nemesis.cpp
     node_client.cpp
     node_processes.cpp

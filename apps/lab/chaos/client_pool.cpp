@@ -2,19 +2,19 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/assert.hpp"
-#include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/os/system_error.hpp"
-#include "apps/lab/chaos/client_words.hpp"
 #include "apps/lab/check/history_file.hpp"
-#include "router/redis/protocol/read_reply.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <arpa/inet.h>
@@ -27,6 +27,30 @@
 namespace troupe::lab {
 
 namespace {
+
+constexpr auto prefixes = std::array<std::string_view, 3>{"reg", "list", "count"};
+
+bool is_refusal(const router::redis::resp_error& x) {
+  for (const auto* kind : {"CLUSTERDOWN ", "TRYAGAIN ", "MOVED "})
+    if (x.text.starts_with(kind))
+      return true;
+  return false;
+}
+
+void take_scalar(const router::redis::resp_scalar& reply, recorded_operation& x) {
+  if (const auto* refusal = std::get_if<router::redis::resp_error>(&reply)) {
+    x.outcome
+      = is_refusal(*refusal) ? operation_outcome::refused : operation_outcome::unknown;
+    return;
+  }
+  x.outcome = operation_outcome::done;
+  if (x.call == operation_call::write)
+    return;
+  if (const auto* text = std::get_if<std::string>(&reply))
+    x.value = *text;
+  else if (const auto* number = std::get_if<std::int64_t>(&reply))
+    x.value = std::to_string(*number);
+}
 
 using namespace std::chrono_literals;
 
@@ -55,6 +79,104 @@ error lost(int number) {
 }
 
 } // namespace
+
+std::string key_supply::take(key_kind kind, std::size_t place) {
+  const auto lock = std::lock_guard{mutex_};
+  auto& state = places_[{kind, place}];
+  if (state.operation_count >= operations_max || state.unknown_count >= unknown_max) {
+    const auto prefix = std::string{prefixes[static_cast<std::size_t>(kind)]};
+    state = {state.generation + 1, 0, 0, {}};
+    state.key = prefix + std::to_string(place) + "." + std::to_string(state.generation);
+    all_.insert(state.key);
+  }
+  ++state.operation_count;
+  return state.key;
+}
+
+void key_supply::unknown(const std::string& key) {
+  const auto lock = std::lock_guard{mutex_};
+  for (auto& [place, state] : places_)
+    if (state.key == key)
+      ++state.unknown_count;
+}
+
+std::vector<std::string> key_supply::all() const {
+  const auto lock = std::lock_guard{mutex_};
+  return {all_.begin(), all_.end()};
+}
+
+operation_call draw_call(const operation_mix& mix, random_source& random) {
+  const auto shares = std::array{
+    std::pair{operation_call::read, mix.read},
+    std::pair{operation_call::write, mix.write},
+    std::pair{operation_call::swap, mix.swap},
+    std::pair{operation_call::append, mix.append},
+    std::pair{operation_call::add, mix.add}};
+  auto drawn = random.below(mix.sum());
+  for (const auto& [call, share] : shares) {
+    if (drawn < share)
+      return call;
+    drawn -= share;
+  }
+  TROUPE_ASSERT(false);
+  return operation_call::read;
+}
+
+key_kind kind_used_by(operation_call call, random_source& random) {
+  switch (call) {
+    case operation_call::append:
+      return key_kind::list;
+    case operation_call::add:
+      return key_kind::counter;
+    case operation_call::read:
+      return static_cast<key_kind>(random.below(3));
+    case operation_call::write:
+    case operation_call::swap:
+      break;
+  }
+  return key_kind::reg;
+}
+
+std::string argument_of(const recorded_operation& x) {
+  if (x.call == operation_call::read)
+    return {};
+  if (x.call == operation_call::add)
+    return "1";
+  auto result = "c" + std::to_string(x.client) + "-" + std::to_string(x.request);
+  if (x.call == operation_call::append)
+    result += element_end;
+  return result;
+}
+
+std::vector<std::string> words_of(const recorded_operation& x) {
+  switch (x.call) {
+    case operation_call::read:
+      break;
+    case operation_call::write:
+      return {"SET", x.key, x.argument};
+    case operation_call::swap:
+      return {"SET", x.key, x.argument, "GET"};
+    case operation_call::append:
+      return {"APPEND", x.key, x.argument};
+    case operation_call::add:
+      return {"INCRBY", x.key, x.argument};
+  }
+  return {"GET", x.key};
+}
+
+bool is_ok(const router::redis::resp_value& reply) {
+  const auto* scalar = std::get_if<router::redis::resp_scalar>(&reply);
+  const auto* text = scalar ? std::get_if<std::string>(scalar) : nullptr;
+  return text && *text == "OK";
+}
+
+void take_reply(const expected<router::redis::resp_value>& reply, recorded_operation& x) {
+  x.outcome = operation_outcome::unknown;
+  if (!reply)
+    return;
+  if (const auto* scalar = std::get_if<router::redis::resp_scalar>(&*reply))
+    take_scalar(*scalar, x);
+}
 
 /// A client's connection to the RESP port of a node, for one command at a time.
 ///

@@ -1,7 +1,6 @@
 troupe_library(NAME apps_lab_check LEVEL 1
   SOURCES
     counters.cpp
-    delay_checker.cpp
     high_water.cpp
     history.cpp
     history_file.cpp

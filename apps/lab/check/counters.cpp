@@ -1,7 +1,6 @@
-#include "apps/lab/check/counters.hpp"
-
 #include "actors/base/text.hpp"
 #include "apps/lab/check/high_water.hpp"
+#include "apps/lab/check/key_checks.hpp"
 
 #include <cstdint>
 #include <map>

@@ -1,6 +1,5 @@
-#include "apps/lab/check/registers.hpp"
-
 #include "actors/base/containers.hpp"
+#include "apps/lab/check/key_checks.hpp"
 #include "apps/lab/check/linearizability.hpp"
 
 #include <algorithm>

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "storage/replica/replica.hpp"
+#include "storage/replica/state.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -121,6 +122,30 @@ private:
   std::map<storage::request_id, storage::position> executed_; ///< Promised writes.
   std::map<lsn, std::uint64_t> digests_;
   std::size_t truncation_count_ = 0;
+};
+
+/// Checks that a master holds no record back for longer than its settings allow, neither in a group
+/// of writes nor from a spare slave.
+/// For one replica. It keeps its own times, and does not trust those of the replica.
+class delay_checker {
+public:
+  /// Call it after each event, with the replica's clock and the tick that it has asked for.
+  /// Throws `property_violated`.
+  void handled(const storage::replica_state& s, time_point now, time_point wake_at);
+
+private:
+  /// The oldest records that are held back.
+  struct held_records {
+    lsn last{};
+    time_point since{};
+
+    /// The records behind `passed`, up to `end`, are held back now. Returns how long the oldest
+    /// will have waited at the next tick.
+    [[nodiscard]] duration wait(lsn passed, lsn end, time_point now, time_point wake_at);
+  };
+
+  held_records in_group_;
+  held_records from_slaves_;
 };
 
 } // namespace troupe::lab

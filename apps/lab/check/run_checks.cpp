@@ -1,10 +1,8 @@
 #include "apps/lab/check/run_checks.hpp"
 
 #include "actors/base/containers.hpp"
-#include "apps/lab/check/counters.hpp"
+#include "apps/lab/check/key_checks.hpp"
 #include "apps/lab/check/linearizability.hpp"
-#include "apps/lab/check/lists.hpp"
-#include "apps/lab/check/registers.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -2,7 +2,6 @@ troupe_library(NAME apps_lab_cores LEVEL 1
   SOURCES
     append_evaluator.cpp
     cores.cpp
-    key_histories.cpp
     replication_clients.cpp
     replication_host.cpp
     replication_members.cpp

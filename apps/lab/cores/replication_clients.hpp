@@ -7,9 +7,9 @@
 #pragma once
 
 #include "actors/base/random.hpp"
+#include "apps/lab/check/linearizability.hpp"
 #include "apps/lab/check/queues.hpp"
 #include "apps/lab/check/replication_checker.hpp"
-#include "apps/lab/cores/key_histories.hpp"
 #include "apps/lab/cores/replication_options.hpp"
 #include "apps/lab/plan/event_queue.hpp"
 #include "storage/model/requests.hpp"
@@ -23,6 +23,36 @@
 #include <vector>
 
 namespace troupe::lab {
+
+/// Records the operations of simulated clients by key, and checks that they are linearizable.
+class key_histories {
+public:
+  /// Adds an operation that was acknowledged, or whose result is unknown.
+  void add(const std::string& key, register_operation x) {
+    seen_[key].push_back(std::move(x));
+  }
+
+  /// Adds a write that all replicas refused. It must have no effect. If a read shows its
+  /// value, the report lists it.
+  void add_refused(const std::string& key, register_operation x) {
+    refused_[key].push_back(std::move(x));
+  }
+
+  /// Whether the check would take too long with more operations on `key`.
+  [[nodiscard]] bool is_full(const std::string& key) const;
+
+  /// Checks that the history of each key is linearizable. Calls `count` with the name of
+  /// each verdict. Throws `property_violated`.
+  void check(const std::function<void(const std::string&)>& count) const;
+
+private:
+  using history = std::vector<register_operation>;
+
+  [[nodiscard]] std::string refused_writes(const std::string& key) const;
+
+  std::map<std::string, history> seen_;
+  std::map<std::string, history> refused_;
+};
 
 class replication_clients {
 public:

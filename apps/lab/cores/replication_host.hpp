@@ -4,7 +4,6 @@
 
 #include "actors/base/random.hpp"
 #include "actors/sim/disk.hpp"
-#include "apps/lab/check/delay_checker.hpp"
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/cores/replication_options.hpp"

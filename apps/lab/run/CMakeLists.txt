@@ -6,7 +6,6 @@ troupe_library(NAME apps_lab_run
     shrink.cpp
     sim_command.cpp
     sim_report.cpp
-    sim_result_json.cpp
   DEPS troupe::apps_lab_cores troupe::apps_lab_world troupe::apps_lab_chaos)
 
 # The name by which programs with a workload link the simulator.

@@ -5,7 +5,6 @@
 #include "apps/lab/run/seed_runner.hpp"
 #include "apps/lab/run/shrink.hpp"
 #include "apps/lab/run/sim_report.hpp"
-#include "apps/lab/run/sim_result_json.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -4,7 +4,7 @@
 #include "actors/base/text.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/lab/plan/run_trace.hpp"
-#include "apps/lab/run/sim_result_json.hpp"
+#include "apps/lab/run/sim_report.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,12 +1,15 @@
 /// The text of `troupe sim` for people, and the sums of many runs.
 #pragma once
 
+#include "actors/base/error.hpp"
 #include "apps/lab/plan/sim_options.hpp"
+#include "apps/lab/plan/simulation.hpp"
 
 #include <cstdint>
 #include <iosfwd>
 #include <map>
 #include <string>
+#include <string_view>
 
 namespace troupe::lab {
 
@@ -58,5 +61,15 @@ void print_plan(std::ostream& out, const fault_plan& plan);
 
 /// Prints the sums, and the speed. `real` is the time that all runs took.
 void print_totals(std::ostream& out, const sim_totals& totals, duration real);
+
+/// The line that `--json` prints: seed, hash, events, acked, elections, crashes, faults,
+/// violations. Replaces bytes that are not UTF-8.
+[[nodiscard]] std::string print_line(const sim_result& x);
+
+/// The whole result, for another process of the same program.
+[[nodiscard]] std::string print_result(const sim_result& x);
+
+/// Reads what `print_result` printed. Fails with ec::malformed.
+[[nodiscard]] expected<sim_result> parse_result(std::string_view text);
 
 } // namespace troupe::lab

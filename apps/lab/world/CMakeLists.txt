@@ -4,7 +4,6 @@ troupe_library(NAME apps_lab_world LEVEL 1
     backup_probe.cpp
     call_probe.cpp
     quiet_periods.cpp
-    command_pipe.cpp
     data_connection.cpp
     expiry_probe.cpp
     life.cpp
@@ -13,7 +12,6 @@ troupe_library(NAME apps_lab_world LEVEL 1
     node_world.cpp
     ordered_maps.cpp
     queue_probe.cpp
-    rebuilt_view.cpp
     reference_probe.cpp
     replica_watch.cpp
     ask.cpp

@@ -1,5 +1,12 @@
 #include "apps/lab/world/data_connection.hpp"
 
+#include "actors/base/assert.hpp"
+#include "apps/lab/world/ask.hpp"
+#include "router/redis/protocol/reply.hpp"
+#include "router/redis/protocol/reply_parts.hpp"
+
+#include <algorithm>
+#include <chrono>
 #include <map>
 #include <utility>
 #include <variant>
@@ -14,6 +21,28 @@ namespace troupe::lab {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr auto read_after_max = duration{5ms};
+
+/// The inverse of `error_of`.
+router::data_outcome outcome_of(const error& why) {
+  using enum router::data_status;
+  const auto status = why == ec::unreachable ? no_quorum
+                      : why == ec::busy      ? busy
+                      : why == ec::too_large ? too_large
+                                             : unknown;
+  return {status, {}, {}, {}, sentence_of(why)};
+}
+
+/// The error that a reply reports; none for others.
+error error_in(std::string_view reply) {
+  for (const auto& [word, code] :
+       {std::pair{"-CLUSTERDOWN ", ec::unreachable}, std::pair{"-TRYAGAIN ", ec::busy},
+        std::pair{"-UNKNOWN ", ec::deadline_exceeded}})
+    if (reply.starts_with(word))
+      return fail(code, std::string{reply});
+  return {};
+}
 
 constexpr auto repeat_chance = 0.1;
 constexpr auto repeat_after_max = duration{8s};
@@ -99,6 +128,130 @@ forwarder::behavior_type make_forwarder(forwarder::pointer /*self*/, repeater* o
 }
 
 } // namespace
+
+command_pipe::command_pipe(
+  environment in, const router::redis::resp_pipeline_config& config, random_source random)
+    : in_{std::move(in)}, pipeline_{config, in_.connection, "client", terms()},
+      random_{random} {
+  features_.add(in_.scripts);
+}
+
+router::redis::connection_terms command_pipe::terms() {
+  return {.hub = in_.hub, .wake = [this] {
+            in_.engine->after(duration{}, [weak = weak_from_this()] {
+              if (const auto self = weak.lock()) {
+                self->pipeline_.woken();
+                self->send_input();
+              }
+            });
+          }};
+}
+
+void command_pipe::send(const std::vector<std::string>& words, callback done) {
+  router::redis::put_array(input_, words.size());
+  for (const auto& word : words)
+    router::redis::put_bulk(input_, word);
+  waiting_.push_back({std::move(done)});
+  send_input();
+}
+
+void command_pipe::send_input() {
+  // Only redirections need them, and the client does not ask for any.
+  const auto cluster
+    = router::redis::cluster_view{std::make_shared<router::data_map>(), {}};
+  const auto info = router::redis::port_info{};
+  const auto port = router::redis::port_environment{
+    .cluster = cluster, .info = info, .features = &features_};
+  auto out = router::redis::resp_pipeline::output{};
+  pipeline_.resume(port, out);
+  while (!input_.empty() && pipeline_.wants_input()) {
+    const auto part = random_.between(1, input_.size());
+    std::ranges::copy_n(
+      input_.begin(), static_cast<std::ptrdiff_t>(part), pipeline_.space(part).begin());
+    input_.erase(0, part);
+    auto batch = router::redis::command_batch{};
+    pipeline_.look_ahead(part, batch);
+    pipeline_.take_ahead(port, out);
+  }
+  perform(std::move(out));
+  if (pipeline_.has_replies())
+    read_later();
+}
+
+void command_pipe::perform(router::redis::resp_pipeline::output out) {
+  for (auto& x : out.requests)
+    if (x.writes) {
+      auto request = router::data_write_request{};
+      request.in = x.in;
+      request.what = std::move(x.what);
+      ask_shard(x.ticket, std::move(request));
+    } else {
+      auto request = router::data_read_request{};
+      request.in = x.in;
+      request.keys = std::move(x.keys);
+      request.what = std::move(x.what);
+      request.level = random_.chance(in_.lease_read_ratio) ? storage::read_level::lease
+                                                           : storage::read_level::master;
+      ask_shard(x.ticket, std::move(request));
+    }
+  for (const auto& x : out.errands)
+    x.start([weak = weak_from_this(), engine = in_.engine,
+             ticket = x.ticket](std::string reply) {
+      engine->after(duration{}, [weak, ticket, reply = std::move(reply)] {
+        if (const auto self = weak.lock())
+          self->ended(ticket, {router::data_status::done, {}, reply, {}, {}});
+      });
+    });
+}
+
+template <class Request>
+void command_pipe::ask_shard(std::uint64_t ticket, Request request) {
+  request.time_left = in_.deadline;
+  // The client in the node keeps the deadline. This one is for a node that ends.
+  ask<router::data_reply>(
+    in_.engine->system(), in_.client, 2 * in_.deadline, std::move(request),
+    [self = shared_from_this(), ticket](router::data_reply& x) {
+      if (self->in_.scripts == nullptr) // Each command has one ticket then.
+        self->waiting_.at(ticket - self->first_ticket_).answer = {x.shard, {}, x.at};
+      self->ended(
+        ticket, {router::data_status::done, x.shard, std::move(x.reply), x.at, {}});
+    },
+    [self = shared_from_this(), ticket](const error& why) {
+      self->ended(ticket, outcome_of(why));
+    });
+}
+
+void command_pipe::ended(std::uint64_t ticket, router::data_outcome outcome) {
+  auto out = router::redis::resp_pipeline::output{};
+  pipeline_.ended(ticket, std::move(outcome), out);
+  perform(std::move(out));
+  send_input();
+}
+
+void command_pipe::read_later() {
+  in_.engine->after(
+    random_.between(duration{}, read_after_max),
+    [self = shared_from_this()] { self->read_replies(); });
+}
+
+void command_pipe::read_replies() {
+  const auto replies = pipeline_.take_replies();
+  for (auto rest = std::string_view{replies}; !rest.empty();) {
+    const auto reply = rest.substr(0, router::redis::size_of_first_reply(rest));
+    rest.remove_prefix(reply.size());
+    TROUPE_ASSERT(!waiting_.empty());
+    auto x = std::move(waiting_.front());
+    waiting_.pop_front();
+    ++first_ticket_;
+    if (auto why = error_in(reply)) {
+      x.done(std::move(why));
+    } else {
+      x.answer.reply = reply;
+      x.done(std::move(x.answer));
+    }
+  }
+  send_input();
+}
 
 bool data_connection::accepts(const machine& x) {
   return x.up() && x.find<const router::data_client_environment*>() != nullptr;

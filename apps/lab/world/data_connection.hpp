@@ -10,17 +10,70 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "apps/lab/world/command_pipe.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/virtual_engine.hpp"
 #include "router/data/data_client_actor.hpp"
+#include "router/redis/port/pipeline.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 namespace troupe::lab {
+
+/// Sends the Redis commands of a simulated client through the pipeline of the RESP port,
+/// as a socket would: as bytes, in parts of any size. The client reads its replies up to
+/// some milliseconds late, so the limits of the pipeline are reached.
+class command_pipe : public std::enable_shared_from_this<command_pipe> {
+public:
+  /// Receives the reply, or the error that it reports: see `data_client_actor`.
+  using callback = std::function<void(expected<router::data_reply>)>;
+
+  struct environment {
+    virtual_engine* engine = nullptr;
+    router::data_client_actor client; ///< Gets the requests.
+    duration deadline{};              ///< Applies to each request.
+    double lease_read_ratio = 0.5;    ///< The part of the reads that use leases.
+    std::uint64_t connection = 1;
+    router::redis::port_feature* scripts
+      = nullptr;                              ///< Null: it sends only plain commands.
+    router::redis::pubsub_hub* hub = nullptr; ///< Null: no command blocks.
+  };
+
+  /// Use it through a `shared_ptr`.
+  command_pipe(
+    environment in, const router::redis::resp_pipeline_config& config,
+    random_source random);
+
+  /// Every command is answered, in order. The reply has a position only without `scripts`.
+  void send(const std::vector<std::string>& words, callback done);
+
+private:
+  struct pending {
+    callback done;
+    router::data_reply answer{}; // Without the reply.
+  };
+
+  [[nodiscard]] router::redis::connection_terms terms();
+  void send_input();
+  void perform(router::redis::resp_pipeline::output out);
+  template <class Request>
+  void ask_shard(std::uint64_t ticket, Request request);
+  void ended(std::uint64_t ticket, router::data_outcome outcome);
+  void read_later();
+  void read_replies();
+
+  environment in_;
+  router::redis::feature_table features_;
+  router::redis::resp_pipeline pipeline_;
+  random_source random_;
+  std::string input_;              // That the port has not read yet.
+  std::deque<pending> waiting_;    // In the order of the commands.
+  std::uint64_t first_ticket_ = 1; // The ticket of the first in `waiting_`.
+};
 
 class data_connection {
 public:

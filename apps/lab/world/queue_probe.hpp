@@ -5,7 +5,7 @@
 
 #include "actors/base/random.hpp"
 #include "apps/lab/check/queues.hpp"
-#include "apps/lab/world/command_pipe.hpp"
+#include "apps/lab/world/data_connection.hpp"
 #include "apps/lab/world/machine.hpp"
 
 #include <array>

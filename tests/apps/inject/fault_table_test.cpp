@@ -1,6 +1,6 @@
 #include "apps/inject/fault_table.hpp"
-#include "apps/inject/held_bytes.hpp"
 #include "apps/inject/injected_disk.hpp"
+#include "apps/inject/injector_actor.hpp"
 
 #include <chrono>
 #include <string>

@@ -1,4 +1,4 @@
-#include "apps/local/readiness.hpp"
+#include "apps/local/wait_ready.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,5 +1,4 @@
-#include "apps/lab/chaos/client_words.hpp"
-#include "apps/lab/chaos/key_supply.hpp"
+#include "apps/lab/chaos/client_pool.hpp"
 #include "tests/apps/lab/check/recorded.hpp"
 
 #include <map>

@@ -1,8 +1,8 @@
 /// Compares the checkers with brute force, on correct histories of concurrent clients
 /// and on copies in which one answer is changed or two are swapped.
 #include "actors/base/random.hpp"
+#include "apps/lab/check/key_checks.hpp"
 #include "apps/lab/check/linearizability.hpp"
-#include "apps/lab/check/lists.hpp"
 #include "tests/apps/lab/check/recorded.hpp"
 
 #include <vector>

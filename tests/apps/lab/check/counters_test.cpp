@@ -1,4 +1,4 @@
-#include "apps/lab/check/counters.hpp"
+#include "apps/lab/check/key_checks.hpp"
 #include "tests/apps/lab/check/recorded.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 #include "actors/base/random.hpp"
-#include "apps/lab/check/registers.hpp"
+#include "apps/lab/check/key_checks.hpp"
 #include "tests/apps/lab/check/recorded.hpp"
 
 #include <algorithm>

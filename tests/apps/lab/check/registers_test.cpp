@@ -1,4 +1,4 @@
-#include "apps/lab/check/registers.hpp"
+#include "apps/lab/check/key_checks.hpp"
 #include "apps/lab/check/run_checks.hpp"
 #include "tests/apps/lab/check/recorded.hpp"
 

@@ -1,5 +1,5 @@
 #include "apps/lab/check/replication_checker.hpp"
-#include "apps/lab/cores/key_histories.hpp"
+#include "apps/lab/cores/replication_clients.hpp"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "apps/lab/run/sim_result_json.hpp"
+#include "apps/lab/run/sim_report.hpp"
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>

@@ -1,4 +1,4 @@
-#include "apps/lab/world/rebuilt_view.hpp"
+#include "apps/lab/world/view_probe.hpp"
 #include "tests/registry/samples.hpp"
 
 #include <doctest/doctest.h>

@@ -1,14 +1,18 @@
-/// Checks the history of one register: read, write and swap of values that are unique.
-///
-/// The search is that of `linearizability.hpp`. Simple checks in O(n) come first, because
-/// their messages are easier to understand.
+/// Checks the recorded history of one key of a chaos run, which is a register, a list or a
+/// counter.
 #pragma once
 
+#include "actors/base/time.hpp"
 #include "apps/lab/check/history.hpp"
 
 #include <cstddef>
 
 namespace troupe::lab {
+
+// Checks the history of one register: read, write and swap of values that are unique.
+//
+// The search is that of `linearizability.hpp`. Simple checks in O(n) come first, because
+// their messages are easier to understand.
 
 // Checks what a client may expect of a register even when reads may be old: it sees
 // its own writes, it never sees an older state than before, and no read is older than
@@ -42,5 +46,23 @@ struct register_checks {
 /// @pre all of `operations` are of one key.
 [[nodiscard]] register_checks
 check_register(const history& operations, std::size_t steps_max, duration lag_max = {});
+
+/// Checks the history of one list: appends of elements that are unique, and reads of all
+/// of it.
+///
+/// Lists show more than registers: each element proves whether and when its append was
+/// executed. Cost: O(n log n) in the operations, and linear in the bytes that were read.
+/// Finds violations of `nothing_lost`, `nothing_twice`, `nothing_invented`, `ordered`,
+/// `sessions` and `fresh`. A read from a slave may miss what was acknowledged less than
+/// `lag_max` before it.
+/// @pre all of `operations` are of one key.
+[[nodiscard]] violations check_list(const history& operations, duration lag_max);
+
+/// Finds violations of `nothing_lost` (the last read shows less than the acknowledged
+/// additions, or two additions got the same sum), `nothing_twice` (it shows more than
+/// all additions), `nothing_invented` (an answer is not a number), and of `sessions`
+/// and `fresh` as for lists.
+/// @pre all of `operations` are of one key, and every argument is 1.
+[[nodiscard]] violations check_counter(const history& operations, duration lag_max);
 
 } // namespace troupe::lab

@@ -1,0 +1,28 @@
+/// The services of the demo shop.
+#pragma once
+
+#include "apps/lab/plan/workload.hpp"
+#include "apps/node/service_environment.hpp"
+
+#include <troupe/app.hpp>
+
+namespace troupe::mall {
+
+// The service `mall.Inventory` of the demo shop, which keeps the stock and the orders of each
+// item.
+
+inline constexpr auto inventory_service = "mall.Inventory";
+
+[[nodiscard]] apps::service_maker inventory();
+
+/// Provides the inventory, the wallets, and the services of examples/shop.
+[[nodiscard]] apps::service_maker inventory_and_shop();
+
+// The service `mall.Wallet`: a saga with messages, timers and a failure method.
+
+void serve_wallets(app& to);
+
+/// Makes gifts, and checks that no money was made or lost.
+[[nodiscard]] lab::workload_maker gifts();
+
+} // namespace troupe::mall
