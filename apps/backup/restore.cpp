@@ -542,7 +542,7 @@ private:
   bool has_begun_ = false;
   bool is_ending_ = false;
   bool had_data_ = false;   // When the shards closed.
-  duration longest_call_{}; // Among the messages and jobs under way in the backup.
+  duration longest_call_{}; // Among the messages and jobs that were under way then.
 };
 
 expected<verified_backup> verify_and_tell(const order& x) {

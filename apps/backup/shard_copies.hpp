@@ -116,8 +116,9 @@ private:
   duration deadline_;
   std::map<std::string, std::unique_ptr<admin_client>> nodes_; // By address.
   std::vector<remote_copy> made_;
-  std::map<shard_id, std::uint64_t> fetched_;    // The number of the last copy.
-  std::map<std::string, std::string> databases_; // Of the files in each path.
+  std::map<shard_id, std::uint64_t> fetched_; // The number of the last copy.
+  std::map<std::string, std::string>
+    databases_; // The database that each path has files of.
   std::chrono::steady_clock::time_point kept_at_;
 };
 

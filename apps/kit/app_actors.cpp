@@ -1,5 +1,6 @@
 #include "apps/kit/app_actors.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/kit/stored_types.hpp"
 #include "router/calls/service.hpp"
 #include "router/calls/service_host_actor.hpp"
@@ -211,13 +212,9 @@ router::service_definition define_actor(
 }
 
 std::string class_name_of(const std::type_info& type) {
-  constexpr auto unnamed = std::string_view{"(anonymous namespace)::"};
   const auto text = std::unique_ptr<char, void (*)(void*)>{
     abi::__cxa_demangle(type.name(), nullptr, nullptr, nullptr), std::free};
-  auto result = std::string{text ? text.get() : type.name()};
-  for (auto at = result.find(unnamed); at != std::string::npos; at = result.find(unnamed))
-    result.erase(at, unnamed.size());
-  return result;
+  return replace_all(text ? text.get() : type.name(), "(anonymous namespace)::", "");
 }
 
 std::string actor_label(const detail::actor_address& x) {

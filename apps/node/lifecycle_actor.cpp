@@ -460,8 +460,8 @@ lifecycle_actor::behavior_type make_lifecycle(
   };
 }
 
-// Other processes with the identity of this node, because a data directory was copied. Part of
-// `lifecycle_state`. The process that came later ends.
+// Other processes with the identity of this node, because a data directory was copied. The
+// process that came later ends.
 
 // Before any other node hears of this incarnation, which would supersede the original's.
 void lifecycle_state::seek_original() {

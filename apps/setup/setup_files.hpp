@@ -10,14 +10,12 @@
 
 namespace troupe::apps {
 
-// Where `init` and `join` put the files of a node.
-
 struct file_owner {
   uid_t user = 0;
   gid_t group = 0;
 };
 
-/// All paths are absolute.
+/// Where `init` and `join` put the files of a node. All paths are absolute.
 struct node_places {
   std::string program;
   std::string config_dir;

@@ -220,8 +220,8 @@ error check_holders(const key_request& x, const key_holders& all) {
 error give_to_all(
   const key_request& x, const std::string& file, std::set<std::string>& left_out) {
   auto client = connection{};
-  auto question = v1::ReplaceClusterKey{};
-  question.set_key_file(file);
+  auto command = v1::ReplaceClusterKey{};
+  command.set_key_file(file);
   auto given = std::set<std::string>{};
   for (auto is_complete = false; !is_complete;) {
     is_complete = true;
@@ -237,7 +237,7 @@ error give_to_all(
     for (const auto& node : holders->running) {
       if (given.contains(node.row.id()))
         continue;
-      if (const auto reply = all->ask(node.row, question); !reply)
+      if (const auto reply = all->ask(node.row, command); !reply)
         return reply.error();
       given.insert(node.row.id());
       is_complete = false;

@@ -61,7 +61,7 @@ bool wants_colour() {
   return ::isatty(STDOUT_FILENO) != 0 && (no_colour == nullptr || *no_colour == '\0');
 }
 
-/// Prints the request to stderr, because stdout may be a file.
+/// Prints the question to stderr, because stdout may be a file.
 bool confirmed_on_terminal(const std::string& question) {
   std::cerr << parts::printable(question) << " [y/N] " << std::flush;
   auto line = std::string{};
@@ -211,18 +211,9 @@ private:
   shell::history_file history_{shell::history_path()};
 };
 
-/// Returns the exit code: 0 for success, 1 when a command failed, 2 when a command was
-/// wrong, 3 when no node could be reached. Errors go to stderr as "error: code:
-/// sentence".
-/// @pre called from the main thread.
-int run_shell(const shell_options& options) {
-  return static_cast<int>(shell_run{options}.run());
-}
-
 } // namespace
 
 app_command shell_command() {
-  using namespace std::chrono_literals;
   auto x = std::make_shared<shell_options>();
   auto flags = std::vector<app_flag>{
     {"--connect", "HOST:PORT", "link address of a node", &x->address},
@@ -238,7 +229,7 @@ app_command shell_command() {
     .run = [x]() -> expected<int> {
       if (const auto failure = check_range("--timeout", x->deadline, 1ms, 1h))
         return fail(ec::invalid_argument, sentence_of(failure));
-      return run_shell(*x);
+      return static_cast<int>(shell_run{*x}.run());
     },
     .details
     = "Without -c it reads commands from stdin: on a terminal with a prompt, history and\n"

@@ -74,7 +74,7 @@ private:
   struct end {
     std::size_t owner = 0;
     end_id other;
-    duration delay{}; // Of bytes for this end.
+    duration delay{}; // Delays the bytes for this end.
     time_point held_until;
     bool open = true;
     bool reset = false; // It will break soon and receives no more bytes.

@@ -35,7 +35,7 @@ bool has_knob(const sim_result& x, const std::string& name) {
   });
 }
 
-/// Of an app that asks for nothing.
+/// The workload of an app that asks for nothing.
 class idle_workload : public workload {
 public:
   void start() override {}

@@ -68,8 +68,8 @@ private:
   run_clock clock_;
   random_source random_;
   std::ofstream notes_;
-  std::timed_mutex turn_; // Of the workload.
-  std::mutex mutex_;      // Of `due_`.
+  std::timed_mutex turn_; // Guards the workload.
+  std::mutex mutex_;      // Guards `due_`.
   std::condition_variable_any changed_;
   std::multimap<duration, std::function<void()>> due_;
   std::vector<std::unique_ptr<caller>> callers_; // By node.

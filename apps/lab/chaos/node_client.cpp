@@ -39,14 +39,8 @@ expected<std::string> node_client::phase() {
   return reply ? expected<std::string>{reply->phase()} : reply.error();
 }
 
-expected<std::vector<seen_member>> node_client::members() {
-  const auto reply = client_->ask(cluster::v1::MembersQuery{}, node_deadline);
-  if (!reply)
-    return reply.error();
-  auto result = std::vector<seen_member>{};
-  for (const auto& x : reply->members())
-    result.push_back({x.name(), x.state()});
-  return result;
+expected<cluster::v1::MembersQuery::Reply> node_client::members() {
+  return client_->ask(cluster::v1::MembersQuery{}, node_deadline);
 }
 
 expected<std::vector<seen_shard>> node_client::shards() {

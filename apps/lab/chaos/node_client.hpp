@@ -8,6 +8,7 @@
 #include "apps/inject/injected_fault.hpp"
 #include "apps/lab/plan/workload.hpp"
 #include "apps/local/layout.hpp"
+#include "cluster/membership/admin.pb.h"
 #include "storage/model/record.hpp"
 
 #include <cstdint>
@@ -28,12 +29,6 @@ struct seen_shard {
   std::vector<storage::slot_range> slots;
 };
 
-/// A member, as the node that was asked sees it.
-struct seen_member {
-  std::string name;
-  std::string state; ///< alive, suspect, dead, left.
-};
-
 class node_client {
 public:
   node_client();
@@ -46,7 +41,7 @@ public:
   /// founding, joining, ready or leaving.
   [[nodiscard]] expected<std::string> phase();
 
-  [[nodiscard]] expected<std::vector<seen_member>> members();
+  [[nodiscard]] expected<cluster::v1::MembersQuery::Reply> members();
   [[nodiscard]] expected<std::vector<seen_shard>> shards();
 
   [[nodiscard]] error inject(const apps::injected_fault& x);

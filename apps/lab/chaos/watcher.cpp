@@ -43,9 +43,9 @@ private:
     if (!phase || !members)
       return note(node_.name, silent);
     note(node_.name, *phase);
-    for (const auto& x : *members)
-      if (x.name != node_.name)
-        note(x.name, x.state);
+    for (const auto& x : members->members())
+      if (x.name() != node_.name)
+        note(x.name(), x.state());
   }
 
   void note(const std::string& subject, const std::string& state) {

@@ -168,9 +168,7 @@ private:
     in.random = &random_;
     in.own = the_shard;
     in.partner = partner_shard::id;
-    in.ask = [this](shard_id shard, std::size_t to, move_request request) {
-      mover_asks(shard, to, std::move(request));
-    };
+    in.ask = std::bind_front(&replication_world::mover_asks, this);
     in.replica_count = [this] { return hosts_.size(); };
     movers_ = std::make_unique<slot_movers>(std::move(in));
   }
@@ -210,12 +208,8 @@ private:
     in.count = [this](const std::string& what) { count(what); };
     in.replica_count = [this] { return hosts_.size(); };
     in.keeps_three = [this] { return options_.replica_count == 3 && !members_; };
-    in.write = [this](std::size_t to, write_request request) {
-      client_write(to, std::move(request));
-    };
-    in.read = [this](std::size_t to, read_request request) {
-      client_read(to, std::move(request));
-    };
+    in.write = std::bind_front(&replication_world::client_write, this);
+    in.read = std::bind_front(&replication_world::client_read, this);
     in.close_sessions = [this](std::size_t to, dedup_trim_record closed) {
       events_.after(network_->client_delay(), [this, to, closed = std::move(closed)] {
         const auto close = [closed](replica& core, time_point now) {
@@ -238,12 +232,8 @@ private:
     in.random = &random_;
     in.count = [this](const std::string& what) { count(what); };
     in.replica_count = [this] { return hosts_.size(); };
-    in.write = [this](std::size_t to, write_request request) {
-      client_write(to, std::move(request));
-    };
-    in.read = [this](std::size_t to, read_request request) {
-      client_read(to, std::move(request));
-    };
+    in.write = std::bind_front(&replication_world::client_write, this);
+    in.read = std::bind_front(&replication_world::client_read, this);
     readers_ = std::make_unique<slave_readers>(std::move(in), options_);
   }
 

@@ -309,8 +309,6 @@ void replication_nemesis::slow_apply(const new_fault& x) {
   host.slow_apply(x.random.between(duration{20ms}, duration{800ms}), until);
 }
 
-// The faults of messages and links.
-
 // -- messages
 
 void replication_nemesis::disturb(const new_fault& x, disturbance what) {
@@ -494,7 +492,7 @@ void replication_nemesis::swizzle(const new_fault& x) {
   }
 }
 
-// The faults of masters.
+// -- masters
 
 void replication_nemesis::suspect_master(
   random_source& random, const replication_host& except, duration within) {

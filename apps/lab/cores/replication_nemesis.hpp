@@ -138,7 +138,7 @@ private:
   environment in_;
   bool on_ = true;
 
-  // Of a coup. New masters are deposed until `coups_until_`.
+  // In a coup, new masters are deposed until `coups_until_`.
   std::optional<random_source> coup_random_;
   time_point coups_until_;
   epoch newest_mastership_; ///< The last one that the coup has seen.

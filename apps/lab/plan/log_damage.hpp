@@ -10,8 +10,7 @@
 
 namespace troupe::lab {
 
-// Takes the end of a node's log away.
-
+/// How a log loses its end.
 enum class log_cut {
   shorter, ///< The file ends there.
   zeros, ///< The file keeps its length, so it looks as if the frames had never been written.

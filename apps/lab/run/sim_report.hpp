@@ -1,4 +1,4 @@
-/// The text of `troupe sim` for people, and the sums of many runs.
+/// The output of `troupe sim`, as text and as JSON, and the sums of many runs.
 #pragma once
 
 #include "actors/base/error.hpp"

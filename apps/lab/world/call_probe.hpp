@@ -69,7 +69,7 @@ private:
     std::function<void()> done;
     bool executed = false;
     bool keyed = false;
-    std::set<std::string> answers{}; // Of its executions so far.
+    std::set<std::string> answers{}; // What its executions have answered.
     std::optional<duration> answered_at{};
     bool lacked_rules = false; // The nodes that it needs had never read the catalog.
   };
@@ -95,12 +95,12 @@ private:
   environment in_;
   std::size_t caller_count_;
   random_source random_;
-  std::map<execution, time_point> executions_;      // Of calls that must not run twice.
-  std::map<router::call_id, execution> only_;       // Of those without a key.
+  std::map<execution, time_point> executions_;      // Calls that must not run twice.
+  std::map<router::call_id, execution> only_;       // Such calls without a key.
   std::map<std::string, call_under_way> under_way_; // By content, which is unique.
   std::map<duration, std::vector<std::function<void()>>> work_ends_;
   std::uint64_t token_count_ = 0;
-  std::uint64_t answer_count_ = 0; // Of handlers.
+  std::uint64_t answer_count_ = 0; // Counts the answers of handlers.
   std::uint64_t answered_count_ = 0;
   std::uint64_t executed_count_ = 0;
   std::uint64_t late_count_ = 0;

@@ -386,7 +386,7 @@ bool world_nemesis::were_clocks_unchecked() const {
          && (in_.replica_count == 1 || !were_all_ready_ || std::ranges::any_of(*in_.machines, has_restarted));
 }
 
-// The faults that take data or room from a machine's disk.
+// -- lost data and full disks
 
 /// A shard without replicas would wait for a lost founder. So all shards must be placed.
 bool world_nemesis::may_damage(const machine& x) const {
@@ -476,7 +476,7 @@ bool world_nemesis::disk_fills(new_fault& x) {
   return true;
 }
 
-// The faults of links.
+// -- links
 
 std::size_t world_nemesis::index_of(const machine& x) const {
   const auto found
@@ -638,7 +638,7 @@ void world_nemesis::replying(std::size_t from, std::size_t to) {
   });
 }
 
-// The part of `world_nemesis` that acts as an operator: it moves replicas and slots, and restores.
+// -- what an operator does: moves of replicas and slots, and restores
 
 bool world_nemesis::write_entry(
   const std::string& key, std::string value, random_source& random) {

@@ -154,13 +154,13 @@ private:
   duration replies_lost_until_{};
   random_source reply_random_{0};
   machine* damaged_ = nullptr;          // One at most: a majority must keep its disks.
-  std::function<void()> hidden_damage_; // Of `damaged_`.
+  std::function<void()> hidden_damage_; // Will strike `damaged_`.
   duration hidden_pause_{};
   duration skipped_{};
   std::map<std::size_t, duration> next_actor_end_; // By machine.
   bool is_a_disk_full_ = false;
   machine* wrong_clock_ = nullptr;          // One at most: a majority must know the time.
-  std::uint64_t life_with_right_clock_ = 0; // Of that machine; 0: its node was not ready.
+  std::uint64_t life_with_right_clock_ = 0; // 0: that machine's node was not ready.
   bool were_all_ready_ = true;              // At each jump.
   bool were_clocks_unchecked_ = false;      // During an earlier jump.
   fault_counts counts_;
