@@ -2,7 +2,7 @@
 ///
 /// The row of a job is in another shard, so it cannot be part of the entity's write. A change of a
 /// job is stored as a timer that is due at once and has the job's name. So a later change replaces
-/// an earlier one that is still on its way. `entity_jobs.hpp` performs the change.
+/// an earlier one that is still on its way. `change_job` performs the change.
 #pragma once
 
 #include "router/entities/timer_plan_wire.hpp"
@@ -70,7 +70,7 @@ private:
   table_reader stored_;
 };
 
-/// Performs a change of a job that an entity has stored; see entity_timers.hpp.
+/// Performs a change of a job that an entity has stored.
 ///
 /// Two nodes may run the entity, and one of them may have an outdated change. So each reads the
 /// job, then checks that the entity still has this change, and then writes the job if it is

@@ -8,9 +8,7 @@
 
 namespace troupe::mall {
 
-// The service `mall.Inventory` of the demo shop, which keeps the stock and the orders of each
-// item.
-
+/// This service keeps the stock and the orders of each item.
 inline constexpr auto inventory_service = "mall.Inventory";
 
 [[nodiscard]] apps::service_maker inventory();
@@ -18,8 +16,7 @@ inline constexpr auto inventory_service = "mall.Inventory";
 /// Provides the inventory, the wallets, and the services of examples/shop.
 [[nodiscard]] apps::service_maker inventory_and_shop();
 
-// The service `mall.Wallet`: a saga with messages, timers and a failure method.
-
+/// Adds the service `mall.Wallet`: a saga with messages, timers and a failure method.
 void serve_wallets(app& to);
 
 /// Makes gifts, and checks that no money was made or lost.

@@ -104,7 +104,7 @@ private:
   void met(const cluster::peer_identity& peer);
   [[nodiscard]] bool has_just_joined() const;
 
-  // lifecycle_copies_actor.cpp: other processes with the identity of this node.
+  // Other processes with the identity of this node.
   void seek_original();
   void settle_here();
   void meet_copy(const cluster::member_news& x);

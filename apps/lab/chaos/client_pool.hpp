@@ -63,6 +63,8 @@ private:
   std::set<std::string> all_;
 };
 
+// These functions convert operations to Redis commands, and replies to outcomes.
+
 /// @pre mix.sum() > 0
 [[nodiscard]] operation_call draw_call(const operation_mix& mix, random_source& random);
 
