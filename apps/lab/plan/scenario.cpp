@@ -33,7 +33,7 @@ std::string plain_word(std::string_view text) { return lower_case(without_spaces
 // In these functions, an absent key leaves `result` as it is.
 
 template <class T>
-void take_number(
+void take_count(
   const toml_entry& table, std::string_view key, std::int64_t low, std::int64_t high,
   T& result) {
   if (const auto x = table.find(key))
@@ -93,9 +93,9 @@ public:
 private:
   static void take_cluster(const toml_entry& x, scenario_cluster& result) {
     allow_keys(x, {"nodes", "shards", "replicas", "ack"});
-    take_number(x, "nodes", 1, count_max, result.node_count);
-    take_number(x, "shards", 1, count_max, result.shard_count);
-    take_number(x, "replicas", 1, count_max, result.replica_count);
+    take_count(x, "nodes", 1, count_max, result.node_count);
+    take_count(x, "shards", 1, count_max, result.shard_count);
+    take_count(x, "replicas", 1, count_max, result.replica_count);
     take_parsed(x, "ack", parse_ack, result.ack);
     x.check(
       "replicas", result.replica_count <= result.node_count,
@@ -111,9 +111,9 @@ private:
 
   static void take_clients(const toml_entry& x, scenario_clients& result) {
     allow_keys(x, {"count", "readonly", "keys", "timeout", "mix"});
-    take_number(x, "count", 1, count_max, result.count);
-    take_number(x, "readonly", 0, count_max, result.readonly_count);
-    take_number(x, "keys", 1, count_max, result.key_count);
+    take_count(x, "count", 1, count_max, result.count);
+    take_count(x, "readonly", 0, count_max, result.readonly_count);
+    take_count(x, "keys", 1, count_max, result.key_count);
     take_time(x, "timeout", 10ms, 1min, result.timeout);
     for (const auto& mix : x.tables("mix"))
       take_mix(mix, result.mix);
@@ -126,19 +126,19 @@ private:
   static void take_mix(const toml_entry& x, operation_mix& result) {
     allow_keys(x, {"read", "write", "swap", "append", "add"});
     result = {0, 0, 0, 0, 0}; // Operations that are not named do not occur.
-    take_number(x, "read", 0, count_max, result.read);
-    take_number(x, "write", 0, count_max, result.write);
-    take_number(x, "swap", 0, count_max, result.swap);
-    take_number(x, "append", 0, count_max, result.append);
-    take_number(x, "add", 0, count_max, result.add);
+    take_count(x, "read", 0, count_max, result.read);
+    take_count(x, "write", 0, count_max, result.write);
+    take_count(x, "swap", 0, count_max, result.swap);
+    take_count(x, "append", 0, count_max, result.append);
+    take_count(x, "add", 0, count_max, result.add);
   }
 
   static void take_run(const toml_entry& x, scenario& result) {
     allow_keys(x, {"seconds", "seed"});
     constexpr auto seed_max = std::int64_t{1} << 53U; // As JSON and TOML carry it.
     auto seconds = static_cast<std::uint64_t>(result.length / 1s);
-    take_number(x, "seconds", 1, length_max / 1s, seconds);
-    take_number(x, "seed", 0, seed_max, result.seed);
+    take_count(x, "seconds", 1, length_max / 1s, seconds);
+    take_count(x, "seed", 0, seed_max, result.seed);
     result.length = std::chrono::seconds{seconds};
   }
 
@@ -206,8 +206,7 @@ private:
     if (x.has("properties"))
       result.properties = std::move(properties);
     take_time(x, "lag", 0s, length_max, result.lag_max);
-    take_number(
-      x, "more_descriptors", 0, descriptors_max, result.growth.descriptor_count);
+    take_count(x, "more_descriptors", 0, descriptors_max, result.growth.descriptor_count);
     take_parsed(x, "more_memory", parse_size, result.growth.memory);
   }
 

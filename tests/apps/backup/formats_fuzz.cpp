@@ -1,5 +1,6 @@
 // Damages the smaller formats: tokens, keys, frames of links, the files of backups, answers of S3,
 // sessions, JSON of requests, and fields of HTTP.
+#include "actors/base/encoding.hpp"
 #include "apps/backup/manifest.hpp"
 #include "cluster/keys/published_keys.hpp"
 #include "cluster/keys/token.hpp"
@@ -37,7 +38,7 @@ struct fuzzed_format {
 };
 
 void read_token(const std::string& x) {
-  const auto part = router::front::to_base64url(x);
+  const auto part = troupe::to_base64url(x);
   const auto token = part + '.' + part + ".AAAA";
   const auto known = std::vector<cluster::token_issuer>{{"login", "i", "a"}};
   static_cast<void>(cluster::claims_issuer(token, known));
