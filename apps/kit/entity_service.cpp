@@ -31,32 +31,6 @@ entity_object& object_of(const router::active_entity& x) {
   return static_cast<entity_object&>(*x.object);
 }
 
-/// Reports the end of a method once: with its outcome, or when it disappears without one.
-struct entity_runner::method_run {
-  method_run(entity_runner& by, router::entity_turn&& which)
-      : runner{by}, alive{by.alive_}, turn{std::move(which)} {}
-  method_run(const method_run&) = delete;
-  method_run& operator=(const method_run&) = delete;
-  ~method_run() {
-    if (!has_ended)
-      threw("the method has ended without an answer");
-  }
-
-  void end(const detail::Message* reply, const failure* why) {
-    if (!std::exchange(has_ended, true) && !alive.expired())
-      runner.method_ended(turn, reply, why);
-  }
-  void threw(const char* text) {
-    const auto why = failure{std::string{code::internal}, text, true};
-    end(nullptr, &why);
-  }
-
-  entity_runner& runner;
-  std::weak_ptr<char> alive;
-  router::entity_turn turn;
-  bool has_ended = false;
-};
-
 /// Runs the turns of a service's entities in objects of the app's class. Not thread-safe.
 class entity_runner final : public router::entity_code {
 public:
@@ -112,7 +86,31 @@ public:
   }
 
 private:
-  struct method_run;
+  /// Reports the end of a method once: with its outcome, or when it disappears without one.
+  struct method_run {
+    method_run(entity_runner& by, router::entity_turn&& which)
+        : runner{by}, alive{by.alive_}, turn{std::move(which)} {}
+    method_run(const method_run&) = delete;
+    method_run& operator=(const method_run&) = delete;
+    ~method_run() {
+      if (!has_ended)
+        threw("the method has ended without an answer");
+    }
+
+    void end(const detail::Message* reply, const failure* why) {
+      if (!std::exchange(has_ended, true) && !alive.expired())
+        runner.method_ended(turn, reply, why);
+    }
+    void threw(const char* text) {
+      const auto why = failure{std::string{code::internal}, text, true};
+      end(nullptr, &why);
+    }
+
+    entity_runner& runner;
+    std::weak_ptr<char> alive;
+    router::entity_turn turn;
+    bool has_ended = false;
+  };
 
   void create_object(router::active_entity& in) {
     in.object = std::make_unique<entity_object>(

@@ -22,8 +22,7 @@ TEST_CASE("legacy: a program has its own commands and their flags") {
 
 TEST_CASE("legacy: a command has the bytes that 7d9aa6a gave it") {
   using namespace troupe::router;
-  auto set = troupe::router::redis::data_command{
-    .what = troupe::router::redis::command_id::set, .number = 3, .arguments = {"k", "v"}};
-  set.add(troupe::router::redis::data_flag::if_absent);
+  auto set = data_command{.what = command_id::set, .number = 3, .arguments = {"k", "v"}};
+  set.add(data_flag::if_absent);
   CHECK(encode(set).bytes == "\x20\x01\x06\x02\x01k\x01v");
 }
