@@ -26,7 +26,7 @@ private:
   std::int64_t total_ = 0;
 };
 
-class locator final : public switchboard::Board {
+class board final : public switchboard::Board {
   /// Adds 1 so many times, and replies with the total.
   troupe::result<Number> call(const Number& x) override {
     for (auto i = 0; i < x.value(); ++i)
@@ -64,6 +64,6 @@ class locator final : public switchboard::Board {
 int main(int argc, char** argv) {
   return troupe::app{"switchboard"}
     .spawn<adder>({.own_thread = true})
-    .serve<locator>(troupe::instances(2))
+    .serve<board>(troupe::instances(2))
     .run(argc, argv);
 }
