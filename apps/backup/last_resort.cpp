@@ -2,7 +2,9 @@
 //
 // It opens the replicas as a node does at its start. That repairs and removes files, so it works on
 // a copy of each directory.
+#include "actors/base/containers.hpp"
 #include "actors/base/iso_time.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/backup/files.hpp"
@@ -27,7 +29,6 @@
 #include <list>
 #include <map>
 #include <span>
-#include <utility>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -170,7 +171,7 @@ public:
 private:
   struct best_replica {
     storage::position at;
-    std::string directory; ///< Of its node.
+    std::string directory; ///< The data directory of its node.
     bool has_log = true;
   };
 
@@ -354,8 +355,8 @@ private:
     const auto at = storage::check_copy(path);
     if (!at)
       return at.error();
-    const auto known = best_.find(shard);
-    if (*at <= (known != best_.end() ? known->second.at : storage::position{}))
+    const auto* known = find_or_null(best_, shard);
+    if (*at <= (known != nullptr ? known->at : storage::position{}))
       return {};
     const auto target = shard_path(order_->directory, shard);
     if (auto why = remove_tree(target))
@@ -390,7 +391,7 @@ private:
     const auto contents = check_shards(order_->directory, made_.shards);
     if (!contents)
       return contents.error();
-    made_.missing_slots = slots_without(sources_of(contents->books));
+    made_.missing_slots = slots_without(sources_of(contents->ownerships));
     auto lacks = std::vector<std::string>{};
     if (!made_.has(storage::catalog_shard))
       lacks.emplace_back("the catalog");

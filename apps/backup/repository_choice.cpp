@@ -1,13 +1,12 @@
 // Finds the repository and the backup that the user means.
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/progress.hpp"
 #include "apps/backup/repositories.hpp"
-#include "apps/node/config_environment.hpp"
 #include "apps/node/load_config.hpp"
 #include "router/backups/backup_config.hpp"
 #include "storage/repository/series.hpp"
 
-#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <set>

@@ -1,5 +1,6 @@
 // Lists, verifies and downloads the backups of a repository.
 #include "actors/base/iso_time.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/files.hpp"
 #include "apps/backup/repositories.hpp"
@@ -185,7 +186,8 @@ expected<verified_backup> download_backup(const order& x, const std::string& dir
   say_intact(*list);
   const auto location = from->store->location();
   return verified_backup{
-    std::move(listed), sha256_of(to_text(*list)), sources_of(contents->books), directory,
+    std::move(listed), sha256_of(to_text(*list)), sources_of(contents->ownerships),
+    directory,
     fmt::format(
       "{} ({}{})", storage::is_url(location) ? location : full_path(location), list->name,
       list->partial ? ", partial" : "")};

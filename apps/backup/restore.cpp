@@ -5,6 +5,7 @@
 // (router/backups/slot_restore.hpp). Then it waits until the calls from before it have ended, and
 // lets a node restore the catalog (router/backups/entry_restore.hpp) and open the shards.
 #include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/files.hpp"
 #include "apps/backup/orders.hpp"
@@ -534,14 +535,14 @@ private:
   router::backup_entries settings_;
   std::vector<std::string> actions_; // What the restored cluster does outside.
   std::size_t job_count_ = 0;
-  std::size_t slot_count_ = 0; // Of the shards that were restored.
+  std::size_t slot_count_ = 0; // Counts the slots of the restored shards.
   std::size_t row_count_ = 0;
-  std::uint32_t format_ = 1; // Of the shard that is being restored.
+  std::uint32_t format_ = 1; // The format of the shard that is being restored.
   std::uint64_t hash_seed_ = entropy_seed();
   bool has_begun_ = false;
   bool is_ending_ = false;
   bool had_data_ = false;   // When the shards closed.
-  duration longest_call_{}; // Of the messages and jobs that were under way then.
+  duration longest_call_{}; // Among the messages and jobs that were under way then.
 };
 
 expected<verified_backup> verify_and_tell(const order& x) {
@@ -602,9 +603,9 @@ error release_drill(const order& x) {
   auto client = connection{};
   if (auto why = client.connect(x.address(), x.deadline))
     return why;
-  auto question = router::v1::ReleaseDrill{};
-  question.set_author(shell::user_name());
-  const auto reply = ask_patiently(client, question, x.deadline);
+  auto query = router::v1::ReleaseDrill{};
+  query.set_author(shell::user_name());
+  const auto reply = ask_patiently(client, query, x.deadline);
   if (!reply)
     return reply.error();
   for (const auto& note : reply->notes())

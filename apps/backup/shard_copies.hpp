@@ -1,10 +1,12 @@
-/// Gets copies of shards from the masters of a cluster.
+/// Lets the masters of a running cluster take snapshots of their shards, and downloads them for
+/// `troupe backup`. A cut is a set of snapshots of the same moment.
 #pragma once
 
 #include "apps/backup/progress.hpp"
 #include "apps/base/admin_client.hpp"
-#include "apps/shell/shard_places.hpp"
+#include "apps/inject/members.hpp"
 #include "storage/model/copy_protocol.hpp"
+#include "storage/shards/admin.pb.h"
 
 #include <chrono>
 #include <cstdint>
@@ -12,18 +14,40 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
+
+namespace troupe::apps {
+
+/// The nodes of a cluster, and where its shards are.
+struct shard_places {
+  members nodes;
+  storage::v1::ShardsQuery::Reply shards;
+};
+
+[[nodiscard]] inline expected<shard_places>
+find_shards(admin_client& client, duration deadline) {
+  auto nodes = members::of(client, deadline);
+  if (!nodes)
+    return nodes.error();
+  auto shards = client.ask(storage::v1::ShardsQuery{}, deadline);
+  if (!shards)
+    return shards.error();
+  return shard_places{std::move(*nodes), std::move(*shards)};
+}
+
+} // namespace troupe::apps
 
 namespace troupe::apps::backup {
 
-/// Whether the error may end by itself, for example with an election.
+/// Whether the error is transient: it may end by itself, for example with an election.
 [[nodiscard]] bool is_passing(const error& why);
 
-/// Calls `attempt` until it succeeds, its error is not passing, or `timeout` is over. The pauses
-/// are random, so that two programs do not keep getting in each other's way.
+/// Calls `attempt` until it succeeds, its error is not transient, or `timeout` is over. The pauses
+/// have jitter, so that two programs do not keep colliding.
 [[nodiscard]] error keep_trying(duration timeout, const std::function<error()>& attempt);
 
-/// Asks again after passing errors. @pre the question may be executed twice.
+/// Calls an rpc, and retries after transient errors. @pre the rpc is idempotent.
 template <class Query>
 [[nodiscard]] expected<typename Query::Reply>
 ask_patiently(admin_client& client, const Query& query, duration timeout) {
@@ -35,7 +59,7 @@ ask_patiently(admin_client& client, const Query& query, duration timeout) {
   return why ? why : result;
 }
 
-/// A copy that a node keeps for a minute after the last question about it.
+/// A snapshot that a node keeps for a minute after the last request for it.
 struct remote_copy {
   shard_id shard;
   std::string node; ///< Its link address.
@@ -59,8 +83,8 @@ public:
   [[nodiscard]] expected<std::uint64_t> cut(
     const shard_places& cluster, const std::vector<shard_id>& shards, duration pause_max);
 
-  /// The same for all shards without a cut, as nodes of earlier versions can do it. Each copy has
-  /// at least what was committed in `cluster`.
+  /// Copies all shards without a cut, which nodes of earlier versions support. Each copy has at
+  /// least what was committed in `cluster`.
   [[nodiscard]] error copy_each(const shard_places& cluster);
 
   /// The copies that were made last, ascending.
@@ -92,8 +116,9 @@ private:
   duration deadline_;
   std::map<std::string, std::unique_ptr<admin_client>> nodes_; // By address.
   std::vector<remote_copy> made_;
-  std::map<shard_id, std::uint64_t> fetched_;    // The number of the last copy.
-  std::map<std::string, std::string> databases_; // Of the files in each path.
+  std::map<shard_id, std::uint64_t> fetched_; // The number of the last copy.
+  std::map<std::string, std::string>
+    databases_; // The database that each path has files of.
   std::chrono::steady_clock::time_point kept_at_;
 };
 

@@ -1,21 +1,46 @@
+#include "actors/engine/behavior.hpp"
+#include "actors/parts/command.hpp"
 #include "actors/parts/journal_note.hpp"
-#include "apps/inject/fault_client_actor.hpp"
+#include "apps/base/connection.hpp"
 #include "apps/inject/fault_wire.hpp"
 #include "apps/inject/inject_commands.hpp"
 #include "apps/inject/injector_actor.hpp"
 #include "apps/inject/parts.hpp"
 #include "cluster/founding/identity_store.hpp"
+#include "cluster/keys/tls_channel.hpp"
 #include "cluster/link/link_config.hpp"
 #include "monitor/journal/journal_actor.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/send.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::apps {
+
+// Runs `inject` and `heal` on a node, for HTTP clients. Shells run them themselves.
+//
+// The actor connects to the nodes as a shell does, and blocks meanwhile.
+
+struct fault_request {
+  std::string name; ///< inject or heal
+  parts::invocation given;
+};
+
+using fault_client_actor = caf::typed_actor<
+  // Returns JSON. Fails as the command does.
+  caf::replies_to<fault_request>::with<std::string>>;
+
+} // namespace troupe::apps
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::fault_request)
 
 namespace troupe::apps {
 
@@ -23,41 +48,60 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// Short, because a node that ends waits for it.
+constexpr auto answer_deadline = duration{2s};
+
+/// Spawn function.
+/// @param node The link address of this node.
+/// @param keys The keys of this node; null if it uses none.
+fault_client_actor::behavior_type make_fault_client(
+  fault_client_actor::pointer self, const actors::actor_context* context,
+  const std::string& node, const std::shared_ptr<const cluster::tls_keys>& keys) {
+  actors::install_defaults(self, context);
+  return {[=](const fault_request& x) -> caf::result<std::string> {
+    auto client = connection{reach::one_node, keys};
+    if (auto why = client.connect(node, answer_deadline))
+      return why;
+    auto done = run_inject(client, answer_deadline, x.name, x.given);
+    if (!done)
+      return std::move(done.error());
+    return std::move(done->json);
+  }};
+}
+
 std::vector<actors::child_spec> inject_children(parts::environment& in) {
-  const auto seams = in.locator->get<std::optional<fault_seams>>();
+  const auto seams = in.get<std::optional<fault_seams>>();
   if (!seams)
     return {};
-  const auto start = [&in, seams](caf::actor_system& engine) {
-    const auto injector = engine.spawn(
+  auto result = std::vector<actors::child_spec>{};
+  result.push_back(in.child("injector", [&in, seams] {
+    auto injector = in.engine->spawn(
       make_injector, &in.context,
       injector_config{
         &seams->transport->below(), seams->disk, seams->pause,
         in.config_of<inject_config>().longest, seams->clock},
       in.random.fork());
     seams->transport->attach(injector);
-    in.locator->put(injector);
-    return expected<actors::child_handle>{injector};
-  };
+    return injector;
+  }));
   if (in.loops == nullptr) // Simulations have no sockets.
-    return {{"injector", start}};
-  const auto start_client = [&in](caf::actor_system&) -> expected<actors::child_handle> {
+    return result;
+  result.push_back(in.child("fault-client", [&in] {
     // The keys outlive all actors.
     const auto keys = std::shared_ptr<const cluster::tls_keys>{
-      std::shared_ptr<void>{}, in.locator->get<cluster::tls_keys*>()};
-    const auto client = in.spawn_blocking(
+      std::shared_ptr<void>{}, in.get<cluster::tls_keys*>()};
+    return in.spawn_blocking(
       make_fault_client, &in.context,
       to_string(in.config_of<cluster::link_config>().advertise), keys);
-    in.locator->put(client);
-    return actors::child_handle{client};
-  };
-  return {{"injector", start}, {"fault-client", start_client}};
+  }));
+  return result;
 }
 
 error not_allowed(const parts::rpc_context& in) {
   in.node->context.log.info("a request about faults was refused: they are not allowed");
   return fail(
     ec::wrong_state,
-    in.node->locator->get<cluster::stored_identity>().name.value()
+    in.get<cluster::stored_identity>().name.value()
       + " does not accept injected faults; restart it with --allow-inject "
         "(node.allow_inject = true)");
 }
@@ -67,7 +111,7 @@ template <class Reply, class Query, class Request, class Convert>
 void ask_injector(
   const parts::rpc_context& in, const parts::answer<Query>& to, Request request,
   Convert reply_of) {
-  const auto injector = in.node->locator->get<injector_actor>();
+  const auto injector = in.get<injector_actor>();
   if (!injector)
     return to.fail(not_allowed(in));
   in.self->request(injector, in.deadline, std::move(request))
@@ -77,7 +121,7 @@ void ask_injector(
 /// Tells the journal what somebody has done to this node.
 void record_fault(
   const parts::rpc_context& in, const std::string& what, const std::string& author) {
-  const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
+  const auto name = in.get<cluster::stored_identity>().name.value();
   monitor::record(
     *in.node->locator, {.kind = monitor::event_kind::fault,
                         .node = name,
@@ -104,9 +148,9 @@ bool has_running(const actors::tree_node& tree, const std::string& name) {
 void end_named_actor(
   const parts::rpc_context& in, const injected_fault& x, const std::string& author,
   const parts::answer<inject_v1::InjectCommand>& to) {
-  if (!in.node->locator->get<injector_actor>())
+  if (!in.get<injector_actor>())
     return to.fail(not_allowed(in));
-  const auto root = in.node->locator->get<actors::supervisor_actor>();
+  const auto root = in.get<actors::supervisor_actor>();
   in.self->request(root, in.deadline, actors::atom::tree_v, in.deadline / 2)
     .then(
       [in, x, author, to, root](const actors::tree_node& tree) {
@@ -176,7 +220,7 @@ void heal(
 template <class Query>
 void ask_client(
   const parts::rpc_context& in, fault_request x, const parts::answer<Query>& to) {
-  const auto client = in.node->locator->get<fault_client_actor>();
+  const auto client = in.get<fault_client_actor>();
   if (!client)
     return to.fail(not_allowed(in));
   in.self->request(client, in.deadline, std::move(x))
@@ -198,13 +242,13 @@ void list_all(
 void run_for_all(
   const parts::rpc_context& in, const inject_v1::RunFaultCommand& x,
   const parts::answer<inject_v1::RunFaultCommand>& to) {
-  auto order
+  auto request
     = fault_request{x.name(), {{x.arguments().begin(), x.arguments().end()}, {}}};
-  order.given.flags.insert(x.flags().begin(), x.flags().end());
-  order.given.user = parts::author_of(in, x.author());
-  if (auto why = check_inject(order.name, order.given))
+  request.given.flags.insert(x.flags().begin(), x.flags().end());
+  request.given.user = parts::author_of(in, x.author());
+  if (auto why = check_inject(request.name, request.given))
     return to.fail(why);
-  ask_client(in, std::move(order), to);
+  ask_client(in, std::move(request), to);
 }
 
 /// Shows what the node's client returns. The shell has a table of its own.
@@ -214,7 +258,7 @@ void ask_and_show(
   const parts::receiver<parts::shown>& done) {
   in.ask(x, [done](const expected<typename Query::Reply>& reply) {
     if (reply)
-      done(parts::shown{reply->json(), {{{}}, {{{reply->json()}}}, {}}});
+      done(parts::shown{reply->json(), parts::one_line(reply->json())});
     else
       done(reply.error());
   });
@@ -232,13 +276,13 @@ std::vector<parts::command> commands_for_all() {
         ask_and_show(in, inject_v1::AllFaultsQuery{}, done);
         return error{};
       }
-      auto order = inject_v1::RunFaultCommand{};
-      order.set_name(name);
-      order.mutable_arguments()->Add(x.arguments.begin(), x.arguments.end());
+      auto request = inject_v1::RunFaultCommand{};
+      request.set_name(name);
+      request.mutable_arguments()->Add(x.arguments.begin(), x.arguments.end());
       for (const auto& [flag, value] : x.flags)
-        (*order.mutable_flags())[flag] = value;
-      order.set_author(x.user);
-      ask_and_show(in, order, done);
+        (*request.mutable_flags())[flag] = value;
+      request.set_author(x.user);
+      ask_and_show(in, request, done);
       return error{};
     };
   return result;
@@ -268,8 +312,6 @@ const std::vector<config_key>& inject_config::keys() {
       "Every injected fault ends after this time at the latest, even if nobody ends it.")};
   return result;
 }
-
-error inject_config::validate() const { return check_ranges(keys(), *this); }
 
 parts::part inject_part() {
   return {

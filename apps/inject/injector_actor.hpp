@@ -6,25 +6,29 @@
 /// so it stays open below until the partition ends.
 #pragma once
 
+#include "actors/base/bytes.hpp"
 #include "actors/base/random.hpp"
+#include "actors/base/time.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/remote/transport.hpp"
 #include "apps/inject/fault_table.hpp"
-#include "apps/inject/held_bytes.hpp"
 #include "apps/inject/injected_clock.hpp"
-#include "apps/inject/messages.hpp"
-#include "apps/inject/stall_gate.hpp"
+#include "apps/inject/injected_disk.hpp"
+#include "apps/inject/injected_fault.hpp"
 #include "cluster/link/frame.hpp"
 #include "cluster/link/framing.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -32,6 +36,71 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::apps {
+
+/// A queue in which the fault injector delays the bytes of one direction of a connection. Pure.
+///
+/// Bytes keep their order, because they belong to a stream.
+class held_bytes {
+public:
+  void push(byte_buffer bytes, time_point due) {
+    if (!parts_.empty())
+      due = std::max(due, parts_.back().due);
+    size_ += bytes.size();
+    parts_.push_back({due, std::move(bytes)});
+  }
+
+  /// Returns the next portion if it is due.
+  [[nodiscard]] std::optional<byte_buffer> pop(time_point now) {
+    if (parts_.empty() || parts_.front().due > now)
+      return std::nullopt;
+    auto result = std::move(parts_.front().bytes);
+    parts_.pop_front();
+    size_ -= result.size();
+    return result;
+  }
+
+  /// The time at which the next portion is due.
+  [[nodiscard]] std::optional<time_point> due() const {
+    if (parts_.empty())
+      return std::nullopt;
+    return parts_.front().due;
+  }
+
+  [[nodiscard]] bool empty() const { return parts_.empty(); }
+  [[nodiscard]] std::size_t size() const { return size_; }
+
+private:
+  struct part {
+    time_point due;
+    byte_buffer bytes;
+  };
+
+  std::deque<part> parts_;
+  std::size_t size_ = 0;
+};
+
+/// Asks the injector to start a fault on this node.
+struct inject_command {
+  injected_fault what;
+};
+
+struct inject_reply {
+  injection_id id;
+};
+
+/// Asks for the active faults of this node.
+struct faults_query {};
+
+struct faults_reply {
+  std::vector<standing_fault> faults;
+};
+
+/// Ends all faults of this node.
+struct heal_command {};
+
+struct heal_reply {
+  std::uint32_t ended = 0; ///< How many there were.
+};
 
 /// Requests of `injected_transport` and its connections.
 struct injected_listen {
@@ -85,7 +154,7 @@ using injector_actor = caf::typed_actor<
 
 /// The parts of the node that faults disturb.
 struct injector_config {
-  actors::transport* transport = nullptr; ///< The one below.
+  actors::transport* transport = nullptr; ///< The real transport.
   stall_gate* disk = nullptr;
   /// Stops the process for this time.
   std::function<error(duration)> pause;
@@ -154,21 +223,21 @@ private:
 
   actors::connection_ptr
   adopt(const actors::connection_ptr& below, std::optional<node_name> peer);
-  void get_to_know(stream& s, byte_view bytes);
+  void identify_peer(stream& s, byte_view bytes);
   void meet(stream& s, const cluster::link_frame& frame);
   void move_bytes(actors::connection_id id);
-  void write_below(stream& s, const link_weather& weather);
-  void read_below(stream& s, const link_weather& weather);
+  void write_below(stream& s, const link_conditions& conditions);
+  void read_below(stream& s, const link_conditions& conditions);
   [[nodiscard]] bool happens(double ratio);
   static void break_off(stream& s);
   static void drop_held(stream& s);
-  void deliver(actors::connection_id id, stream& s, const link_weather& weather);
+  void deliver(actors::connection_id id, stream& s, const link_conditions& conditions);
   void move_dials();
   void move_all();
-  void weather_changed();
-  [[nodiscard]] link_weather over(const stream& s) const;
-  [[nodiscard]] link_weather over(const actors::address& where) const;
-  [[nodiscard]] time_point due(const link_weather& weather);
+  void conditions_changed();
+  [[nodiscard]] link_conditions over(const stream& s) const;
+  [[nodiscard]] link_conditions over(const actors::address& where) const;
+  [[nodiscard]] time_point due(const link_conditions& conditions);
   void tell_ended(const std::vector<standing_fault>& faults) const;
   void wake_at(time_point when);
   [[nodiscard]] time_point now() const { return context_->clock->now(); }
@@ -178,7 +247,7 @@ private:
   injector_config config_;
   std::optional<random_source> random_;
   std::optional<injector_metrics> metrics_;
-  std::optional<fault_table> book_;
+  std::optional<fault_table> faults_;
   actors::listener_owner listener_;
   std::map<actors::connection_id, stream> streams_;
   std::map<actors::dial_id, dial> dials_;
@@ -194,6 +263,13 @@ injector_actor::behavior_type make_injector(
   const actors::actor_context* context, injector_config config, random_source random);
 
 } // namespace troupe::apps
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::inject_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::inject_reply)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::faults_query)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::faults_reply)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::heal_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::heal_reply)
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::injected_listen)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::injected_dial)

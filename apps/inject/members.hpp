@@ -1,4 +1,4 @@
-/// Asks each member of a cluster directly.
+/// The members of a cluster, for tools that call an rpc on each node over a direct connection.
 #pragma once
 
 #include "actors/parts/readable.hpp"
@@ -6,7 +6,6 @@
 #include "cluster/membership/admin.pb.h"
 
 #include <algorithm>
-#include <string>
 #include <vector>
 
 namespace troupe::apps {

@@ -1,44 +1,220 @@
 #include "apps/kit/app_actors.hpp"
 
-#include "apps/kit/actor_object.hpp"
+#include "actors/base/text.hpp"
 #include "apps/kit/stored_types.hpp"
+#include "router/calls/service.hpp"
 #include "router/calls/service_host_actor.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
+#include <memory>
 #include <set>
 #include <stdexcept>
+#include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include <caf/send.hpp>
 #include <cxxabi.h>
 #include <fmt/format.h>
+#include <troupe/actor.hpp>
 
-namespace troupe {
+namespace troupe::apps {
 
-// Throws for an entity, because few callers look at the outcome of `tell`.
-outcome<detail::actor_access*> detail::actors_for(host& from, bool reads_only) {
-  if (from.entity() != nullptr && !reads_only)
-    throw std::logic_error{
-      "an entity can only ask const methods of actors, because its own methods may run "
-      "twice; call a service with 'later'"};
-  if (auto* const found = from.actors())
-    return found;
-  return fail(code::unreachable, "there are no actors here");
+outcome<void> mailbox::put(message x) {
+  const auto lock = std::lock_guard{mutex_};
+  if (refusal_)
+    return *refusal_;
+  if (waiting_.size() + running_ >= count_max_)
+    return fail(
+      code::busy,
+      fmt::format(
+        "the actor {} has {} messages already; send fewer, or raise its mailbox_max",
+        label_, count_max_));
+  waiting_.push_back(std::move(x));
+  if (wake_ && !std::exchange(awake_, true))
+    wake_();
+  return {};
 }
 
-namespace apps {
+void mailbox::seal(std::function<void()> done) {
+  auto lock = std::unique_lock{mutex_};
+  refusal_ = fail(code::not_found, fmt::format("the actor {} was stopped", label_));
+  emptied_ = std::move(done);
+  end_if_empty(std::move(lock));
+}
+
+void mailbox::close(const failure& why) {
+  auto lock = std::unique_lock{mutex_};
+  refusal_ = why;
+  const auto left = std::exchange(waiting_, {});
+  lock.unlock();
+  for (const auto& x : left)
+    if (x.what.refuse)
+      x.what.refuse(why);
+}
+
+void mailbox::attach(std::function<void()> wake) {
+  const auto lock = std::lock_guard{mutex_};
+  wake_ = std::move(wake);
+  awake_ = !waiting_.empty();
+  if (awake_)
+    wake_();
+}
+
+void mailbox::detach() {
+  const auto lock = std::lock_guard{mutex_};
+  wake_ = nullptr;
+}
+
+std::optional<mailbox::message> mailbox::take() {
+  const auto lock = std::lock_guard{mutex_};
+  awake_ = !waiting_.empty();
+  if (!awake_)
+    return std::nullopt;
+  auto next = std::move(waiting_.front());
+  waiting_.pop_front();
+  ++running_;
+  return next;
+}
+
+void mailbox::finished() {
+  auto lock = std::unique_lock{mutex_};
+  --running_;
+  end_if_empty(std::move(lock));
+}
+
+void mailbox::end_if_empty(std::unique_lock<std::mutex> lock) {
+  if (!emptied_ || running_ > 0 || !waiting_.empty())
+    return;
+  const auto done = std::exchange(emptied_, nullptr);
+  lock.unlock();
+  done();
+}
 
 namespace {
 
+/// After so many, the answers to the actor's own calls and its timers get their turn.
+constexpr auto messages_per_turn = 64;
+
+/// What a message takes in its mailbox until its method ends, with or without a result.
+class mailbox_slot {
+public:
+  explicit mailbox_slot(std::shared_ptr<mailbox> in) : in_{std::move(in)} {}
+  mailbox_slot(const mailbox_slot&) = delete;
+  mailbox_slot& operator=(const mailbox_slot&) = delete;
+  ~mailbox_slot() { leave(); }
+
+  void leave() {
+    if (const auto in = std::exchange(in_, nullptr))
+      in->finished();
+  }
+
+private:
+  std::shared_ptr<mailbox> in_;
+};
+
+class actor_object : public std::enable_shared_from_this<actor_object> {
+public:
+  actor_object(
+    router::service_runtime& runtime, std::string type, const service_place& place,
+    std::shared_ptr<mailbox> inbox)
+      : runtime_{runtime}, type_{std::move(type)}, name_{place.actor_name},
+        context_{*place.context}, inbox_{std::move(inbox)} {}
+  actor_object(const actor_object&) = delete;
+  actor_object& operator=(const actor_object&) = delete;
+  ~actor_object() { inbox_->detach(); }
+
+  void start(object_entrance object) {
+    object_ = std::move(object);
+    inbox_->attach([&to = runtime_, turn = next_turn()] { to.post(turn); });
+  }
+
+private:
+  [[nodiscard]] std::function<void()> next_turn() {
+    return [itself = weak_from_this()] {
+      if (const auto self = itself.lock())
+        self->take_turn();
+    };
+  }
+
+  void take_turn() {
+    for (auto i = 0; i < messages_per_turn; ++i) {
+      const auto next = broken_ ? std::nullopt : inbox_->take();
+      if (!next)
+        return;
+      run(*next);
+    }
+    runtime_.post(next_turn());
+  }
+
+  void run(const mailbox::message& x) {
+    const auto room = std::make_shared<mailbox_slot>(inbox_);
+    if (x.from.deadline <= runtime_.now()) {
+      x.what.refuse(fail(code::deadline_exceeded, "an actor has not answered in time"));
+      return;
+    }
+    const auto ended = [this, room, told = !x.what.refuse](const failure* why) {
+      room->leave(); // Before the answer, so that the next request finds it free.
+      if (why != nullptr && why->thrown)
+        crash(why->why);
+      else if (why != nullptr && told)
+        log_failure(*why);
+    };
+    object_(x.from, [&](service& object) { x.what.run(object, ended); });
+  }
+
+  // The object may be half changed. An exception ends its host, and the supervisor starts another.
+  void crash(const std::string& why) {
+    if (!std::exchange(broken_, true))
+      runtime_.post([what = "the actor " + type_ + " threw: " + why] {
+        throw std::runtime_error{what};
+      });
+  }
+
+  void log_failure(const failure& why) {
+    if (const auto suppressed = lines_.take(runtime_.now()))
+      context_.log.warn(
+        "an actor failed a message that nobody waits for", "actor", type_, "name", name_,
+        "code", why.code, "why", why.why, "suppressed", *suppressed);
+  }
+
+  router::service_runtime& runtime_;
+  std::string type_;
+  std::string name_;
+  const actors::actor_context& context_;
+  std::shared_ptr<mailbox> inbox_;
+  line_limit lines_{10, std::chrono::seconds{1}};
+  bool broken_ = false;
+  object_entrance object_;
+};
+
+/// Returns the definition of a service without methods, whose host runs the actor. The host
+/// ends with an error if a method throws.
+/// @param type Names the actor in the log, in metrics and as a caller.
+router::service_definition define_actor(
+  std::string type, detail::object_maker make, service_place place,
+  std::shared_ptr<mailbox> inbox) {
+  auto result = router::service_definition{{"", type, ""}, {}};
+  result.is_provider = false;
+  // Each host has a copy of this function, and so the object ends with its host.
+  result.make_methods
+    = [type = std::move(type), make = std::move(make), place = std::move(place),
+       inbox = std::move(inbox),
+       kept = std::shared_ptr<actor_object>{}](router::service_runtime& runtime) mutable {
+        kept = std::make_shared<actor_object>(runtime, type, place, inbox);
+        kept->start(create_object(runtime, type, place, make));
+        return std::vector<router::method_definition>{};
+      };
+  return result;
+}
+
 std::string class_name_of(const std::type_info& type) {
-  constexpr auto unnamed = std::string_view{"(anonymous namespace)::"};
   const auto text = std::unique_ptr<char, void (*)(void*)>{
     abi::__cxa_demangle(type.name(), nullptr, nullptr, nullptr), std::free};
-  auto result = std::string{text ? text.get() : type.name()};
-  for (auto at = result.find(unnamed); at != std::string::npos; at = result.find(unnamed))
-    result.erase(at, unnamed.size());
-  return result;
+  return replace_all(text ? text.get() : type.name(), "(anonymous namespace)::", "");
 }
 
 std::string actor_label(const detail::actor_address& x) {
@@ -113,7 +289,7 @@ app_actors* app_actors::install(
 
 app_actors::app_actors(const service_environment& node, service_place place)
     : part_{*node.part}, hosts_{node.hosts}, place_{std::move(place)},
-      troubles_{parts::alerts_of(*part_.locator)} {
+      alerts_{parts::alerts_of(*part_.locator)} {
   place_.actors = this;
 }
 
@@ -141,12 +317,12 @@ outcome<void> app_actors::spawn(const detail::actor_plan& what) {
   return {};
 }
 
-outcome<void> app_actors::send(const detail::actor_address& to, mailbox::letter what) {
+outcome<void> app_actors::send(const detail::actor_address& to, mailbox::message what) {
   auto lock = std::unique_lock{mutex_};
   const auto found = known_.find({*to.type, to.name});
-  const auto letters = found == known_.end() ? nullptr : found->second.letters;
+  const auto inbox = found == known_.end() ? nullptr : found->second.inbox;
   lock.unlock();
-  auto result = letters ? letters->put(std::move(what)) : no_actor(to);
+  auto result = inbox ? inbox->put(std::move(what)) : no_actor(to);
   if (!result)
     count_refusal(to, result.why());
   return result;
@@ -156,10 +332,10 @@ outcome<void> app_actors::stop(const detail::actor_address& which) {
   auto lock = std::unique_lock{mutex_};
   const auto found = known_.extract({*which.type, which.name});
   lock.unlock();
-  troubles_->end("actor_withdrawn", actor_label(which));
+  alerts_->end("actor_withdrawn", actor_label(which));
   if (found.empty())
     return no_actor(which);
-  found.mapped().letters->seal([this, child = found.mapped().child] {
+  found.mapped().inbox->seal([this, child = found.mapped().child] {
     const auto again = std::lock_guard{mutex_};
     if (supervisor_)
       caf::anon_send(supervisor_, caf::delete_atom_v, child);
@@ -177,10 +353,10 @@ actors::child_spec app_actors::add(const detail::actor_plan& what) {
     fmt::format("{}#{}", label, ++spawned_)};
   known_.emplace(address{*what.at.type, what.at.name}, entry);
   ++alive_;
-  troubles_->end("actor_withdrawn", label);
+  alerts_->end("actor_withdrawn", label);
   auto place = place_;
   place.actor_name = what.at.name;
-  auto definition = define_actor(type, what.make, std::move(place), entry.letters);
+  auto definition = define_actor(type, what.make, std::move(place), entry.inbox);
   definition.own_thread = what.options.own_thread;
   if (what.at.name.empty()) // Those with names are many, and start while the node serves.
     check_stored_types(definition, *part_.locator);
@@ -225,13 +401,13 @@ void app_actors::ended(
   if (is_current)
     known_.erase(found);
   lock.unlock();
-  x.letters->close(fail(code::unreachable, fmt::format("the actor {} has ended", label)));
+  x.inbox->close(fail(code::unreachable, fmt::format("the actor {} has ended", label)));
   if (!is_current || actors::ended_normally(why))
     return;
   part_.context.log.error(
     "an actor has failed too often, and is withdrawn", "actor", label, "why",
     render(why));
-  troubles_->raise(
+  alerts_->raise(
     {"actor_withdrawn", label,
      fmt::format(
        "the actor {} has failed too often on {}, and does not start again; the log of that "
@@ -255,6 +431,19 @@ void app_actors::count_refusal(const detail::actor_address& to, const failure& w
       *suppressed);
 }
 
-} // namespace apps
+} // namespace troupe::apps
+
+namespace troupe {
+
+// Throws for an entity, because few callers look at the outcome of `tell`.
+outcome<detail::actor_access*> detail::actors_for(host& from, bool reads_only) {
+  if (from.entity() != nullptr && !reads_only)
+    throw std::logic_error{
+      "an entity can only ask const methods of actors, because its own methods may run "
+      "twice; call a service with 'later'"};
+  if (auto* const found = from.actors())
+    return found;
+  return fail(code::unreachable, "there are no actors here");
+}
 
 } // namespace troupe

@@ -2,18 +2,46 @@
 #pragma once
 
 #include "actors/base/metrics.hpp"
+#include "actors/base/random.hpp"
 #include "actors/engine/behavior.hpp"
-#include "apps/kit/session_access.hpp"
-#include "apps/kit/shared_random.hpp"
+#include "actors/parts/locator.hpp"
 
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 
 #include <troupe/environment.hpp>
 
+namespace troupe::detail {
+
+/// What `troupe::sessions` uses of its node.
+struct session_access {
+  const parts::locator* locator = nullptr; ///< Has the actor of the sessions.
+  bool simulated = false;
+};
+
+} // namespace troupe::detail
+
 namespace troupe::apps {
+
+/// The random numbers of an app on one node.
+/// Thread-safe. It outlives the objects of the app, so one that starts again draws other numbers.
+class shared_random {
+public:
+  explicit shared_random(std::uint64_t seed) : source_{seed} {}
+
+  [[nodiscard]] std::uint64_t draw() {
+    const auto lock = std::lock_guard{mutex_};
+    return source_();
+  }
+
+private:
+  std::mutex mutex_;
+  random_source source_;
+};
 
 class app_actors;
 
@@ -21,12 +49,12 @@ class app_actors;
 struct service_place {
   std::string node;
   const actors::actor_context* context = nullptr; ///< Outlives the service.
-  std::map<std::string, std::string> settings{};  ///< Of the app.
+  std::map<std::string, std::string> settings{};  ///< The app's settings.
   std::string served_as{}; ///< With group and version. Empty: the service has neither.
   std::shared_ptr<shared_random> random = std::make_shared<shared_random>(0);
   bool simulated = false;
   app_actors* actors = nullptr; ///< Outlives the service.
-  std::string actor_name{};     ///< Of an actor, not a service.
+  std::string actor_name{};     ///< Empty for a service.
   detail::session_access sessions{};
 };
 

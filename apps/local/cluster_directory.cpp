@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/disk.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/node/config_file.hpp"
@@ -9,7 +10,6 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <string_view>
 #include <system_error>
 
 #include <nlohmann/json.hpp>
@@ -38,15 +38,15 @@ error check_not_foreign(const std::string& path) {
     return fail(
       ec::system, "cannot use " + path + ": " + sentence_of(names.error())
                     + "; name a directory that this user may write to with --dir");
-  if (std::ranges::find(*names, options_file) != names->end())
+  if (has_element(*names, options_file))
     return {};
-  const auto stranger = std::ranges::find_if(*names, [](const std::string& name) {
+  const auto foreign = std::ranges::find_if(*names, [](const std::string& name) {
     return name != cluster_lock_file && !name.starts_with(options_file);
   });
-  if (stranger == names->end())
+  if (foreign == names->end())
     return {};
   return fail(
-    ec::already_exists, path + " is not a cluster's directory: it holds '" + *stranger
+    ec::already_exists, path + " is not a cluster's directory: it holds '" + *foreign
                           + "' and no " + options_file
                           + "; name an empty directory, or one that is not there yet, "
                             "with --dir");

@@ -15,6 +15,7 @@
 /// Each step has a deadline. All steps together may take `node.leave_max`.
 #pragma once
 
+#include "actors/base/text.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/engine/supervisor_actor.hpp"
@@ -24,7 +25,6 @@
 
 #include <atomic>
 #include <cstddef>
-#include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
@@ -32,7 +32,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <caf/stateful_actor.hpp>
@@ -105,7 +104,7 @@ private:
   void met(const cluster::peer_identity& peer);
   [[nodiscard]] bool has_just_joined() const;
 
-  // lifecycle_copies_actor.cpp: other processes with the identity of this node.
+  // Other processes with the identity of this node.
   void seek_original();
   void settle_here();
   void meet_copy(const cluster::member_news& x);

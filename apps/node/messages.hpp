@@ -1,11 +1,10 @@
-/// The messages of a node's own actors.
+/// The phases of a node, and the interface of the actor that controls them.
 #pragma once
 
 #include "cluster/founding/founding.hpp"
 #include "cluster/membership/messages.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
 #include <caf/allowed_unsafe_message_type.hpp>

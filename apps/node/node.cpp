@@ -12,7 +12,6 @@
 #include "apps/node/lifecycle_actor.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/node/parts.hpp"
-#include "apps/node/retired_keys.hpp"
 #include "apps/node/supervision.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/keys/own_keys.hpp"
@@ -21,7 +20,6 @@
 #include "cluster/membership/parts.hpp"
 #include "cluster/membership/seed_store_actor.hpp"
 #include "cluster/model/member_meta.hpp"
-#include "monitor/alerts/parts.hpp"
 #include "monitor/http/port_config.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "router/redis/port/port_config.hpp"
@@ -365,18 +363,17 @@ void node::drain_ports(duration within, const std::function<void()>& done) {
 }
 
 expected<actors::child_handle> node::start_admin() {
-  auto questions = std::vector<parts::rpc>{};
+  auto rpcs = std::vector<parts::rpc>{};
   auto commands = std::vector<parts::command>{};
   auto names = std::vector<parts::name_source>{};
   for (const auto& part : *in_.part_list) {
-    questions.insert(questions.end(), part.rpcs.begin(), part.rpcs.end());
+    rpcs.insert(rpcs.end(), part.rpcs.begin(), part.rpcs.end());
     commands.insert(commands.end(), part.commands.begin(), part.commands.end());
     names.insert(names.end(), part.names.begin(), part.names.end());
   }
   for (auto& x : parts::shell_rpcs(std::move(commands), std::move(names)))
-    questions.push_back(std::move(x));
-  const auto admin
-    = in_.engine->spawn(parts::make_admin, &environment_of("node"), questions);
+    rpcs.push_back(std::move(x));
+  const auto admin = in_.engine->spawn(parts::make_admin, &environment_of("node"), rpcs);
   directory_.put(parts::admin_name, caf::actor_cast<caf::strong_actor_ptr>(admin));
   locator_.put(admin);
   return actors::child_handle{admin};

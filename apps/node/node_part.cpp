@@ -1,8 +1,10 @@
+#include "actors/base/text.hpp"
 #include "actors/engine/engine_config.hpp"
+#include "actors/parts/alerts.hpp"
+#include "actors/parts/command.hpp"
 #include "actors/parts/journal_note.hpp"
-#include "actors/parts/view.hpp"
+#include "actors/parts/part.hpp"
 #include "apps/node/admin.pb.h"
-#include "apps/node/cluster_notes.hpp"
 #include "apps/node/leave_event.hpp"
 #include "apps/node/messages.hpp"
 #include "apps/node/node_config.hpp"
@@ -15,8 +17,11 @@
 #include "cluster/membership/admin.pb.h"
 #include "cluster/membership/ask_member_actor.hpp"
 #include "cluster/model/uuid_wire.hpp"
+#include "monitor/alerts/alerts.pb.h"
+#include "monitor/alerts/alerts_wire.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "router/data/order_nodes.hpp"
+#include "storage/catalog/placement.hpp"
 #include "storage/shards/admin.pb.h"
 #include "storage/shards/messages.hpp"
 
@@ -29,8 +34,157 @@ namespace troupe::apps {
 
 namespace {
 
-using namespace std::chrono_literals;
+using alerts::v1::AlertsQuery;
 using parts::tone;
+
+// For reading the alerts in the catalog.
+constexpr auto alerts_timeout_ms = 2'000U;
+
+std::string keys_problem(const std::vector<std::string>& shards) {
+  return (shards.size() == 1 ? "shard " + shards.front() + " has no master: its"
+                             : "shards " + join(shards, ", ") + " have no master: their")
+         + " keys cannot be read or written";
+}
+
+/// Says what does not work because shards have no master, what to do about it, and which
+/// replicas the other shards miss.
+std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
+  auto result = std::vector<std::string>{};
+  auto shards = std::vector<std::string>{};
+  auto info = std::vector<monitor::shard_info>{};
+  for (const auto& shard : x.shards()) {
+    info.push_back(monitor::info_of(shard));
+    if (shard.has_master())
+      continue;
+    if (shard_id{shard.shard()} == storage::catalog_shard)
+      result.emplace_back(
+        "the catalog has no master: settings and rules cannot be changed, and dead nodes "
+        "are not replaced");
+    else
+      shards.push_back(std::to_string(shard.shard()));
+  }
+  if (!shards.empty())
+    result.push_back(keys_problem(shards));
+  if (!result.empty())
+    result.push_back(monitor::remedy_for(info));
+  for (auto& text : monitor::missing_replicas(info))
+    result.push_back(std::move(text));
+  return result;
+}
+
+/// Adds the alerts of this node, which the cluster may not know yet, and the other alerts.
+void add_alerts(
+  const std::vector<parts::alert>& own_alerts, const AlertsQuery::Reply& x,
+  bool lacks_master, std::vector<std::string>& out) {
+  for (const auto& each : own_alerts)
+    out.push_back(each.text);
+  for (const auto& row : x.alerts()) {
+    const auto is_told
+      = (lacks_master && row.condition() == "shard_without_master")
+        || std::ranges::any_of(own_alerts, [&](const parts::alert& each) {
+             return each.condition == row.condition() && each.subject == row.subject();
+           });
+    if (!is_told)
+      out.push_back("alert " + row.id() + ": " + row.text());
+  }
+}
+
+void add_notes(const storage::v1::ShardsQuery::Reply& x, parts::text_table& out) {
+  for (const auto& move : x.moving())
+    out.rows.push_back(
+      {{"moving"},
+       {"shard " + std::to_string(move.shard()) + " to " + move.to() + ", because "
+        + move.why()}});
+  if (!x.waiting().empty())
+    out.rows.push_back({{"waiting"}, {x.waiting(), tone::warning}});
+  for (const auto& obstacle : x.obstacles())
+    out.rows.push_back({{"waiting"}, {obstacle, tone::warning}});
+}
+
+void add_notes(const storage::v1::SlotMoves& x, parts::text_table& out) {
+  if (x.moves().empty())
+    return;
+  // A rebalance can have hundreds of moves, so only the first one is shown.
+  const auto& next = x.moves(0);
+  const auto more = x.moves_size() - 1;
+  out.rows.push_back(
+    {{"moving"},
+     {"slots " + std::to_string(next.first()) + "-" + std::to_string(next.last())
+      + " from shard " + std::to_string(next.from()) + " to shard "
+      + std::to_string(next.to())
+      + (more == 0 ? "" : ", and " + std::to_string(more) + " more; see 'slots moves'")}});
+  if (!x.trouble().empty())
+    out.rows.push_back(
+      {{"waiting"},
+       {"the last attempt to move slots has failed: " + x.trouble(), tone::warning}});
+}
+
+/// Adds rows, and the field `problems` to a JSON object that has other fields.
+void add_problems(const std::vector<std::string>& problems, parts::shown& out) {
+  for (const auto& x : problems)
+    out.text.rows.push_back({{"problem"}, {x, tone::bad}});
+  out.json.insert(out.json.rfind('}'), R"(,"problems":)" + parts::json_array(problems));
+}
+
+bool catalog_has_master(const storage::v1::ShardsQuery::Reply& x) {
+  return std::ranges::any_of(x.shards(), [](const auto& shard) {
+    return shard_id{shard.shard()} == storage::catalog_shard && shard.has_master();
+  });
+}
+
+void show_with_slot_moves(
+  const parts::rpc_context& in, parts::shown result,
+  const parts::receiver<parts::shown>& done) {
+  using storage::v1::SlotMovesQuery;
+  in.ask(SlotMovesQuery{}, [=](const expected<SlotMovesQuery::Reply>& x) mutable {
+    if (x)
+      add_notes(x->left(), result.text);
+    done(std::move(result));
+  });
+}
+
+void show_with_alerts(
+  const parts::rpc_context& in, const storage::v1::ShardsQuery::Reply& shards,
+  parts::shown result, const parts::receiver<parts::shown>& done) {
+  // Without a master, reading the catalog would only delay the answer.
+  const auto can_read = catalog_has_master(shards);
+  auto query = AlertsQuery{};
+  query.set_patience_ms(can_read ? alerts_timeout_ms : 0);
+  in.ask(query, [=](const expected<AlertsQuery::Reply>& x) mutable {
+    auto problems = problems_of(shards);
+    add_alerts(
+      parts::alerts_of(*in.node->locator)->list(), x ? *x : AlertsQuery::Reply{},
+      !std::ranges::all_of(shards.shards(), &storage::v1::ShardRow::has_master),
+      problems);
+    add_problems(problems, result);
+    add_notes(shards, result.text);
+    if (can_read)
+      show_with_slot_moves(in, std::move(result), done);
+    else
+      done(std::move(result));
+  });
+}
+
+/// Adds to `result` what does not work, moves or waits in the cluster, and passes it to
+/// `done`. Waits for other nodes as the command `shards` does.
+void show_with_cluster(
+  const parts::rpc_context& in, parts::shown result,
+  const parts::receiver<parts::shown>& done) {
+  using storage::v1::ShardsQuery;
+  in.ask(ShardsQuery{}, [=](const expected<ShardsQuery::Reply>& x) mutable {
+    if (x)
+      return show_with_alerts(in, *x, std::move(result), done);
+    // This node has not joined yet, or else the asker is an app and may not see the cluster.
+    auto problems = std::vector<std::string>{};
+    if (x.error() == ec::wrong_state)
+      add_alerts(parts::alerts_of(*in.node->locator)->list(), {}, false, problems);
+    if (!problems.empty())
+      add_problems(problems, result);
+    done(std::move(result));
+  });
+}
+
+using namespace std::chrono_literals;
 
 // -- settings of the log
 
@@ -61,7 +215,7 @@ config_schema log_schema() {
     {}};
 }
 
-// -- questions
+// -- rpcs
 
 void status(
   const parts::rpc_context& in, const v1::StatusQuery&,
@@ -118,19 +272,9 @@ void tree(
   in.self
     ->request(
       locator.get<actors::supervisor_actor>(), in.deadline, actors::atom::tree_v, each)
-    .then(
-      [all](const actors::tree_node& x) {
-        all->state.root = x;
-        all->one_less();
-      },
-      to.failed());
+    .then(into(all, &tree_info::root), to.failed());
   in.self->request(locator.get<cluster::links_actor>(), each, cluster::atom::list_links_v)
-    .then(
-      [all](const std::vector<cluster::link_summary>& x) {
-        all->state.links = x;
-        all->one_less();
-      },
-      omitted);
+    .then(into(all, &tree_info::links), omitted);
   if (shards)
     in.self->request(shards, each, storage::atom::list_shards_v)
       .then(
@@ -145,7 +289,7 @@ void tree(
 /// would remain, because then nobody misses them.
 std::string
 shards_that_need(const std::string& leaving, const storage::v1::ShardsQuery::Reply& all) {
-  auto result = std::string{};
+  auto result = std::vector<std::string>{};
   for (const auto& shard : all.shards()) {
     auto voters = 0;
     auto remaining = 0;
@@ -154,19 +298,18 @@ shards_that_need(const std::string& leaving, const storage::v1::ShardsQuery::Rep
       remaining += x.voter() && x.state() == "alive" && x.node() != leaving ? 1 : 0;
     }
     if (shard.has_master() && remaining > 0 && remaining <= voters / 2)
-      result += (result.empty() ? "" : ", ") + std::to_string(shard.shard());
+      result.push_back(std::to_string(shard.shard()));
   }
-  return result;
+  return join(result, ", ");
 }
 
 void leave_now(
   const parts::rpc_context& in, const std::string& name, const std::string& author,
   const parts::answer<v1::LeaveCommand>& to) {
   monitor::record(
-    *in.node->locator,
-    leave_event(in.node->locator->get<cluster::stored_identity>(), author));
+    *in.node->locator, leave_event(in.get<cluster::stored_identity>(), author));
   const auto limit = in.node->config_of<node_config>().leave_max;
-  in.self->request(in.node->locator->get<lifecycle_actor>(), limit, atom::leave_v)
+  in.self->request(in.get<lifecycle_actor>(), limit, atom::leave_v)
     .then(
       [to, name](caf::ok_atom) {
         auto reply = v1::LeaveCommand::Reply{};
@@ -181,7 +324,7 @@ void leave_now(
 void leave_for_good(
   const parts::rpc_context& in, const std::string& name, const std::string& author,
   const parts::answer<v1::LeaveCommand>& to) {
-  const auto id = in.node->locator->get<cluster::stored_identity>().id;
+  const auto id = in.get<cluster::stored_identity>().id;
   const auto timeout
     = in.deadline - duration{in.node->config_of<node_config>().leave_max} - 1s;
   auto change = router::order_change{};
@@ -195,16 +338,13 @@ void leave_for_good(
       return leave_now(in, name, author, to);
     auto query = storage::v1::AwaitEmptied{};
     query.set_node(cluster::uuid_to_wire(id.value()));
-    query.set_within_ms(static_cast<std::uint64_t>(
-      std::chrono::floor<std::chrono::milliseconds>(timeout).count()));
-    in.ask(query, [=](const expected<storage::v1::AwaitEmptied::Reply>& left) {
-      if (!left)
-        return to.fail(left.error());
-      if (left->replicas() == 0)
+    query.set_within_ms(static_cast<std::uint64_t>(to_milliseconds(timeout)));
+    in.ask(to, query, [=](const storage::v1::AwaitEmptied::Reply& left) {
+      if (left.replicas() == 0)
         return leave_now(in, name, author, to);
       to.fail(fail(
         ec::deadline_exceeded,
-        name + " still has " + std::to_string(left->replicas())
+        name + " still has " + std::to_string(left.replicas())
           + " replicas, which are moving to other nodes, and keeps running; repeat 'leave "
           + name + "' to go on, add --force to end it now, or use 'drain " + name
           + " --undo' to keep it"));
@@ -221,9 +361,9 @@ error dead_node_cannot_leave(const std::string& name) {
 /// Asks another node to leave. Its answer is usually lost, because links to nodes that have
 /// left are closed. Then the members say whether it has left.
 void let_leave(
-  const parts::rpc_context& in, const std::string& name, v1::LeaveCommand order,
+  const parts::rpc_context& in, const std::string& name, v1::LeaveCommand command,
   const parts::answer<v1::LeaveCommand>& to) {
-  order.clear_node();
+  command.clear_node();
   const auto look = [=](const expected<v1::LeaveCommand::Reply>& reply) {
     if (reply) {
       to(*reply);
@@ -245,19 +385,19 @@ void let_leave(
         to(std::move(result));
       });
   };
-  cluster::ask_member(in, name, order, parts::answer<v1::LeaveCommand>{look});
+  cluster::ask_member(in, name, command, parts::answer<v1::LeaveCommand>{look});
 }
 
 /// A node that has not joined yet does not know the shards, and no shard needs it.
 void leave(
   const parts::rpc_context& in, const v1::LeaveCommand& x,
   const parts::answer<v1::LeaveCommand>& to) {
-  const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
+  const auto name = in.get<cluster::stored_identity>().name.value();
   const auto author = parts::author_of(in, x.author());
   if (!x.node().empty() && x.node() != name) {
-    auto order = x;
-    order.set_author(author);
-    let_leave(in, x.node(), std::move(order), to);
+    auto command = x;
+    command.set_author(author);
+    let_leave(in, x.node(), std::move(command), to);
     return;
   }
   if (x.force()) {
@@ -304,7 +444,7 @@ parts::shown view_status(const v1::StatusQuery::Reply& x, const parts::invocatio
 error run_status(
   const parts::rpc_context& in, const parts::invocation& typed,
   const parts::receiver<parts::shown>& done) {
-  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   const auto accepts_two_keys
     = keys != nullptr && keys->keys()->cluster_keys().size() > 1;
   in.ask(v1::StatusQuery{}, [=](const expected<v1::StatusQuery::Reply>& x) {
@@ -340,10 +480,10 @@ tone tone_of(std::string_view state) {
 void add_rows(
   const v1::TreeNode& x, const std::string& branch, const std::string& indent,
   parts::text_table& result) {
-  result.rows.push_back(
-    {{branch + x.name()},
-     {x.state(), tone_of(x.state())},
-     {std::to_string(x.restarts()), x.restarts() > 0 ? tone::warning : tone::plain}});
+  result.add(
+    {{"ACTOR", branch + x.name()},
+     {"STATE", x.state(), tone_of(x.state())},
+     {"RESTARTS", x.restarts(), x.restarts() > 0 ? tone::warning : tone::plain}});
   for (int i = 0; i < x.children_size(); ++i) {
     const auto last = i + 1 == x.children_size();
     add_rows(
@@ -372,7 +512,7 @@ v1::TreeNode without_part_supervisors(const v1::TreeNode& root) {
 }
 
 parts::shown view_tree(const v1::TreeQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{{{"ACTOR"}, {"STATE"}, {"RESTARTS", true}}, {}, {}};
+  auto text = parts::empty_table();
   add_rows(x.root(), "", "", text);
   return {parts::to_json(without_part_supervisors(x.root())), std::move(text)};
 }
@@ -380,7 +520,7 @@ parts::shown view_tree(const v1::TreeQuery::Reply& x, const parts::invocation&) 
 parts::shown view_leave(const v1::LeaveCommand::Reply& x, const parts::invocation&) {
   auto named = x;
   named.set_left(x.node());
-  return {parts::to_json(named), {{{}}, {{{x.node() + " has left the cluster"}}}, {}}};
+  return {parts::to_json(named), parts::one_line(x.node() + " has left the cluster")};
 }
 
 expected<v1::LeaveCommand> ask_leave(const parts::invocation& call) {

@@ -1,10 +1,10 @@
-/// Derives the settings of a new node. Touches no file.
+/// Derives the settings of a new node for `init` and `join`. Touches no file.
 #pragma once
 
 #include "actors/base/address.hpp"
 #include "actors/base/config_set.hpp"
 #include "apps/node/config_settings.hpp"
-#include "apps/setup/places.hpp"
+#include "apps/setup/setup_files.hpp"
 
 #include <string>
 #include <string_view>

@@ -5,17 +5,30 @@
 #pragma once
 
 #include "actors/base/config_set.hpp"
+#include "apps/base/app_command.hpp"
 #include "apps/node/config_settings.hpp"
 #include "apps/setup/commands.hpp"
-#include "apps/setup/places.hpp"
-#include "apps/setup/setup_options.hpp"
+#include "apps/setup/setup_files.hpp"
 #include "cluster/keys/tls_channel.hpp"
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace troupe::apps {
+
+/// The flags that `init` and `join` share.
+struct setup_options {
+  std::string address; ///< A host. Empty: it is found out.
+  std::string dir;
+  config_settings settings; ///< For the config file.
+  std::chrono::milliseconds deadline{120'000};
+};
+
+/// @pre `x` outlives the flags.
+[[nodiscard]] std::vector<app_flag> setup_flags(setup_options& x);
 
 struct machine {
   program_names program;
@@ -23,8 +36,8 @@ struct machine {
   node_places places;
   bool is_set_up = false;
   bool has_chosen_name = false; ///< A person has named the node.
-  config_settings settings{};   ///< Of the config file, as it is or will be.
-  config_set config{};          ///< The same, with defaults.
+  config_settings settings{};   ///< What the config file has, or will have.
+  config_set config{};          ///< `settings` and the defaults.
 };
 
 /// Locks the folder of the configuration, and reads or plans the settings. Fails if a new node

@@ -5,14 +5,9 @@ troupe_library(NAME apps_shell
     help.cpp
     history_file.cpp
     interpreter.cpp
-    key_ca.cpp
-    key_holders.cpp
-    key_rotation.cpp
+    key_commands.cpp
     line_editor.cpp
-    place.cpp
     rules_command.cpp
-    rules_import.cpp
-    shell.cpp
     shell_command.cpp
     text_table.cpp
     user_name.cpp

@@ -1,5 +1,6 @@
 #include "apps/shell/interpreter.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/file_flag.hpp"
@@ -11,12 +12,10 @@
 #include "apps/shell/text_table.hpp"
 #include "apps/shell/user_name.hpp"
 #include "cluster/membership/admin.pb.h"
-#include "router/sql/advice/commands.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <google/protobuf/stubs/strutil.h>
+#include <vector>
 
 namespace troupe::apps::shell {
 
@@ -103,6 +102,35 @@ std::string named_node(const typed_command& x) {
 
 } // namespace
 
+error place::reach() {
+  if (auto failure = client_->connect(address_, deadline_))
+    return failure;
+  address_.clear();
+  const auto now = client_->node();
+  if (node_ && node_->id != now.id) {
+    *notes_ << "note: " << parts::printable(node_->name.value())
+            << " is gone; connected to " << parts::printable(now.name.value()) << "\n";
+    commands_are_of_node_ = false; // The other node may run another version.
+  }
+  node_ = now;
+  return {};
+}
+
+const command_list& place::commands() {
+  if (commands_are_of_node_)
+    return *commands_;
+  if (!reach())
+    if (auto reply = client_->ask(parts::v1::CommandsQuery{}, deadline_)) {
+      commands_.emplace(
+        std::vector<description>{reply->commands().begin(), reply->commands().end()});
+      commands_are_of_node_ = true;
+      return *commands_;
+    }
+  if (!commands_)
+    commands_.emplace(commands_of_program());
+  return *commands_;
+}
+
 interpreter::interpreter(
   place& where, output_form form, confirmation confirm, std::ostream& out,
   std::ostream& errors)
@@ -126,8 +154,9 @@ exit_status interpreter::run(const typed_command& x) {
   }
   if (x.what.name() == "help")
     return print(help(where_->commands(), x.given));
-  if (x.what.name() == "sql" && sql::is_sql_log_check(x.given))
-    return check_log(x.given);
+  for (const auto& action : local_actions())
+    if (x.what.name() == action.command && action.matches(x.given))
+      return run_locally(action, x.given);
   if (!is_inject_command(x.what.name()))
     return run_on_node(x);
   if (const auto failure = check_inject(x.what.name(), x.given))
@@ -141,20 +170,13 @@ exit_status interpreter::run(const typed_command& x) {
   return result ? print(*result) : report(result.error(), exit_status::failed);
 }
 
-exit_status interpreter::check_log(const parts::invocation& x) {
-  for (auto i = std::size_t{2}; i < x.arguments.size();
-       ++i) // The file's name is not sent.
-    if (
-      const auto other
-      = find_other_encoding(x.arguments[i] + x.value_of("--key"), "the command"))
-      return report(fail(ec::invalid_argument, other->sentence), exit_status::misuse);
-  const auto question = sql::log_query(x);
-  if (!question)
-    return report(question.error(), exit_status::misuse);
+exit_status
+interpreter::run_locally(const local_action& action, const parts::invocation& x) {
+  if (const auto failure = action.check(x))
+    return report(failure, exit_status::misuse);
   if (const auto failure = where_->reach())
     return report(failure, exit_status::unconnected);
-  const auto basis = where_->client().ask(*question, where_->deadline());
-  const auto result = basis ? sql::check_sql_log(x, *basis) : basis.error();
+  const auto result = action.run(x, where_->client(), where_->deadline());
   return result ? print(*result) : report(result.error(), exit_status::failed);
 }
 
@@ -225,7 +247,7 @@ expected<parts::v1::RunCommand::Reply> interpreter::ask(const typed_command& x) 
       const auto content = actors::read_text("the file", x.given.value_of(flag.name()));
       if (!content)
         return content.error();
-      google::protobuf::Base64Escape(*content, &(*request.mutable_flags())[flag.name()]);
+      (*request.mutable_flags())[flag.name()] = to_base64(*content);
     }
   if (auto why = check_encoding(request))
     return why;

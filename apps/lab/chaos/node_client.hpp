@@ -1,14 +1,14 @@
-/// What the lab asks a live node, from outside of the cluster.
+/// The admin rpcs that a chaos run calls on a node, from outside of the cluster.
 ///
-/// Injected faults never disturb these connections: a node answers while it is cut off
-/// from the other nodes. Calls block, each at most for a deadline. Used by one thread.
+/// Injected faults never disturb these connections: a node answers while it is cut off from the
+/// other nodes. Calls block, each at most for a deadline. Used by one thread.
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/base/time.hpp"
 #include "apps/inject/injected_fault.hpp"
 #include "apps/lab/plan/workload.hpp"
 #include "apps/local/layout.hpp"
+#include "cluster/membership/admin.pb.h"
 #include "storage/model/record.hpp"
 
 #include <cstdint>
@@ -29,12 +29,6 @@ struct seen_shard {
   std::vector<storage::slot_range> slots;
 };
 
-/// A member, as the node that was asked sees it.
-struct seen_member {
-  std::string name;
-  std::string state; ///< alive, suspect, dead, left.
-};
-
 class node_client {
 public:
   node_client();
@@ -47,7 +41,7 @@ public:
   /// founding, joining, ready or leaving.
   [[nodiscard]] expected<std::string> phase();
 
-  [[nodiscard]] expected<std::vector<seen_member>> members();
+  [[nodiscard]] expected<cluster::v1::MembersQuery::Reply> members();
   [[nodiscard]] expected<std::vector<seen_shard>> shards();
 
   [[nodiscard]] error inject(const apps::injected_fault& x);

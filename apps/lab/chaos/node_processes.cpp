@@ -1,14 +1,12 @@
 #include "apps/lab/chaos/node_processes.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/os/posix_disk.hpp"
-#include "actors/os/process.hpp"
-#include "apps/lab/plan/cut_log_end.hpp"
+#include "apps/lab/plan/log_damage.hpp"
 #include "apps/local/cluster_directory.hpp"
-#include "apps/local/ports.hpp"
-#include "apps/local/start_node.hpp"
+#include "apps/local/processes.hpp"
 #include "storage/shards/messages.hpp"
-#include "storage/store/directory.hpp"
 
 #include <chrono>
 #include <csignal>
@@ -24,6 +22,9 @@ namespace troupe::lab {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr auto stopped = 90ms;
+constexpr auto running = 10ms;
 
 constexpr auto look_again = 5ms;
 constexpr auto start_deadline = 5s; // Until then, a new process need not answer.
@@ -66,6 +67,21 @@ error find_ports(apps::cluster_options& options) {
 }
 
 } // namespace
+
+starvation::~starvation() {
+  thread_.request_stop();
+  thread_.join();
+}
+
+void starvation::run(const std::stop_token& stop) {
+  // Signals to a process that has ended have no effect.
+  while (!stop.stop_requested()) {
+    static_cast<void>(whom_.signal(SIGSTOP));
+    std::this_thread::sleep_for(stopped);
+    static_cast<void>(whom_.signal(SIGCONT));
+    std::this_thread::sleep_for(running);
+  }
+}
 
 expected<std::unique_ptr<node_processes>> node_processes::make(
   const std::string& directory, apps::cluster_options options, bool fixed_ports) {
@@ -120,9 +136,8 @@ error node_processes::wait_ready(duration timeout) const {
 }
 
 std::optional<actors::process> node_processes::process_of(std::size_t node) const {
-  const auto found = running_.find(node);
-  return found == running_.end() ? std::nullopt
-                                 : actors::process::open(found->second.process);
+  const auto* found = find_or_null(running_, node);
+  return found == nullptr ? std::nullopt : actors::process::open(found->process);
 }
 
 bool node_processes::runs(std::size_t node) const { return process_of(node).has_value(); }
@@ -218,8 +233,8 @@ error node_processes::heal(std::size_t node) {
 }
 
 std::optional<node_usage> node_processes::usage(std::size_t node) const {
-  const auto found = running_.find(node);
-  return found == running_.end() ? std::nullopt : usage_of(found->second.process);
+  const auto* found = find_or_null(running_, node);
+  return found == nullptr ? std::nullopt : usage_of(found->process);
 }
 
 } // namespace troupe::lab

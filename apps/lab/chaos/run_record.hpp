@@ -1,12 +1,11 @@
-/// All that is known of a chaos run at its end.
+/// The result of a chaos run, from which its reports are made: faults, operations and violations.
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "apps/lab/chaos/strike.hpp"
 #include "apps/lab/chaos/watcher.hpp"
 #include "apps/lab/check/history.hpp"
-#include "apps/lab/check/masterships.hpp"
 #include "apps/lab/check/run_checks.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/plan/node_usage.hpp"
 #include "storage/model/record.hpp"
 
@@ -18,13 +17,29 @@
 
 namespace troupe::lab {
 
+/// A fault of a chaos run as it happened, for checkers and reports.
+struct strike {
+  planned_fault fault;
+  duration begun{};                 ///< Since the run's start, as is `ended`.
+  std::optional<duration> ended{};  ///< None: not yet.
+  std::vector<std::string> nodes{}; ///< Its targets; none: no node was free for it.
+
+  [[nodiscard]] bool struck() const { return !nodes.empty(); }
+};
+
+/// Whether the fault ends processes.
+[[nodiscard]] bool kills(fault_kind x);
+
+/// One line for people: "#2 at 3.001 s: kill of n2 for 1.500 s".
+[[nodiscard]] std::string to_string(const strike& x);
+
 /// Times are since the run's start.
 struct run_record {
   std::string scenario;
   std::uint64_t seed = 0;
   std::string cluster; ///< For people: "3 nodes, 2 shards, 3 replicas, ack quorum".
   std::vector<std::string> nodes;
-  std::map<std::uint64_t, std::vector<storage::slot_range>> slots; ///< Of each shard.
+  std::map<std::uint64_t, std::vector<storage::slot_range>> slots; ///< By shard number.
   duration healed{}; ///< When all faults had ended.
   duration ended{};  ///< After the final reads.
   std::vector<strike> strikes;

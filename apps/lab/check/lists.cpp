@@ -1,9 +1,8 @@
-#include "apps/lab/check/lists.hpp"
-
+#include "actors/base/text.hpp"
 #include "apps/lab/check/high_water.hpp"
+#include "apps/lab/check/key_checks.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -94,7 +93,7 @@ private:
 
   /// What was acknowledged before another was sent stands before it.
   void find_disorder() {
-    const recorded_operation* latest = nullptr; // Of those before, by invocation.
+    const recorded_operation* latest = nullptr; // The predecessor that was invoked last.
     for (const auto* x : in_order_) {
       if (latest != nullptr && x->done() && *x->returned < latest->invoked)
         add(
@@ -117,10 +116,8 @@ private:
     for (const auto* x : in_order_) {
       if (!x->done() || !x->value)
         continue;
-      auto length = place{0};
-      const auto& text = *x->value;
-      const auto parsed = std::from_chars(text.data(), text.data() + text.size(), length);
-      if (parsed.ec != std::errc{} || length != places_.find(x->argument)->second)
+      auto text = std::string_view{*x->value};
+      if (take_number<place>(text) != places_.find(x->argument)->second)
         add(
           property::ordered, "an append was told another length than it has made",
           {*x, *longest_});
@@ -188,8 +185,8 @@ private:
 
   const history& operations_;
   duration lag_max_;
-  const recorded_operation* longest_ = nullptr; // Of the reads.
-  const recorded_operation* last_ = nullptr;    // Of the reads, by invocation.
+  const recorded_operation* longest_ = nullptr; // The longest read.
+  const recorded_operation* last_ = nullptr;    // The read that was invoked last.
   std::map<std::string_view, const recorded_operation*> appends_;
   std::map<std::string_view, place> places_;
   std::vector<const recorded_operation*> in_order_;

@@ -1,6 +1,8 @@
 #include "apps/lab/check/replication_checker.hpp"
 
+#include "actors/base/containers.hpp"
 #include "storage/model/record_bytes.hpp"
+#include "storage/replica/spare_slaves.hpp"
 
 #include <algorithm>
 
@@ -210,10 +212,10 @@ void replication_checker::promise_up_to(const follower& f, lsn commit, epoch in)
 }
 
 void replication_checker::check_executed_once(position at) {
-  const auto write = writes_.find(at);
-  if (write == writes_.end())
+  const auto* write = find_or_null(writes_, at);
+  if (write == nullptr)
     return;
-  const auto first = executed_.try_emplace(write->second, at).first->second;
+  const auto first = executed_.try_emplace(*write, at).first->second;
   must(
     first == at, "dedup: one request was executed as " + to_string(first) + " and as "
                    + to_string(at));
@@ -253,9 +255,9 @@ void replication_checker::applied(replica_id who, position at, std::uint64_t dig
 
 void replication_checker::acknowledged(const request_id& request, position at) const {
   acknowledged(at);
-  const auto write = writes_.find(at);
+  const auto* write = find_or_null(writes_, at);
   must(
-    write != writes_.end() && write->second == request,
+    write != nullptr && *write == request,
     "answers: a client got the answer to another request, " + to_string(at));
 }
 
@@ -293,6 +295,29 @@ void replication_checker::cut_off(
 
 void replication_checker::leases(std::size_t holders) {
   must(holders <= 1, "I11: two replicas hold a lease at one moment");
+}
+
+duration delay_checker::held_records::wait(
+  lsn passed, lsn end, time_point now, time_point wake_at) {
+  if (passed >= last)
+    *this = {end, now};
+  return passed < end ? std::max(now, wake_at) - since : duration{0};
+}
+
+void delay_checker::handled(
+  const storage::replica_state& s, time_point now, time_point wake_at) {
+  if (!s.master) {
+    *this = {};
+    return;
+  }
+  const auto released = s.master->group.released;
+  if (in_group_.wait(released, s.log.end().seq, now, wake_at) > s.self.group_delay_max)
+    throw property_violated{"delays: a write waits too long for its group"};
+  auto for_all = released;
+  for (const auto& [id, slave] : s.master->peers)
+    for_all = std::min(for_all, storage::last_for(*s.master, slave));
+  if (from_slaves_.wait(for_all, released, now, wake_at) > s.self.spare_delay_max)
+    throw property_violated{"delays: a spare slave gets a record too late"};
 }
 
 } // namespace troupe::lab

@@ -1,12 +1,13 @@
 #include "apps/lab/check/run_checks.hpp"
 
-#include "apps/lab/check/counters.hpp"
+#include "actors/base/containers.hpp"
+#include "apps/lab/check/key_checks.hpp"
 #include "apps/lab/check/linearizability.hpp"
-#include "apps/lab/check/lists.hpp"
-#include "apps/lab/check/registers.hpp"
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <utility>
 
 namespace troupe::lab {
 
@@ -53,6 +54,22 @@ void alarm_undecided(checks_result& result) {
 
 } // namespace
 
+violations check_masterships(const std::vector<mastership>& all) {
+  auto result = violations{};
+  auto first = std::map<std::pair<std::uint64_t, std::uint64_t>, std::string>{};
+  for (const auto& x : all) {
+    const auto& other = first.emplace(std::pair{x.shard, x.epoch}, x.node).first->second;
+    if (other != x.node)
+      result.push_back(
+        {property::one_master,
+         other + " and " + x.node + " were both master of shard "
+           + std::to_string(x.shard) + " in epoch " + std::to_string(x.epoch),
+         {},
+         {}});
+  }
+  return result;
+}
+
 const std::vector<std::string>& checked_properties() {
   static const auto result
     = std::vector<std::string>{property::linearizable,  property::nothing_lost,
@@ -75,7 +92,7 @@ checks_result run_checks(
   alarm_undecided(result);
   std::ranges::move(check_masterships(masterships), std::back_inserter(result.found));
   std::erase_if(result.found, [&config](const violation& x) {
-    return std::ranges::find(config.properties, x.property) == config.properties.end();
+    return !has_element(config.properties, x.property);
   });
   return result;
 }

@@ -3,15 +3,27 @@
 
 #include "actors/base/time.hpp"
 #include "apps/lab/check/history.hpp"
-#include "apps/lab/check/masterships.hpp"
-#include "apps/lab/check/violation.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace troupe::lab {
+
+/// A term of a node as master, from its file (apps/node/masterships.hpp). Times are since the
+/// run's start.
+struct mastership {
+  std::uint64_t shard = 0;
+  std::uint64_t epoch = 0;
+  std::string node;
+  duration from{};
+  std::optional<duration> until{}; ///< None: it lasted, or its node was killed.
+};
+
+/// Finds `one_master`: two nodes that were master of one shard in one epoch.
+[[nodiscard]] violations check_masterships(const std::vector<mastership>& all);
 
 /// The names in `namespace property`.
 [[nodiscard]] const std::vector<std::string>& checked_properties();
@@ -35,7 +47,7 @@ struct checks_result {
   std::uint64_t unknown_count = 0;
   std::size_t key_count = 0;
   std::size_t register_count = 0;
-  std::size_t undecided_count = 0; ///< Of the registers.
+  std::size_t undecided_count = 0; ///< Registers whose search gave up.
 };
 
 /// Checks key by key. It is a violation of `linearizable`, too, when the search gives

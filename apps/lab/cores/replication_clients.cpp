@@ -1,5 +1,6 @@
 #include "apps/lab/cores/replication_clients.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/lab/cores/append_evaluator.hpp"
 #include "apps/lab/cores/wall_time.hpp"
 #include "storage/model/key_slot.hpp"
@@ -14,6 +15,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
+constexpr auto operations_max = std::size_t{60};
+// An operation with an unknown result overlaps all later ones.
+constexpr auto unknown_max = 6;
+
+constexpr auto long_search_steps = std::size_t{100'000'000};
+
 constexpr auto operation_timeout = 4s;
 const auto the_slot = slot{42};
 constexpr auto queue_ratio = 0.25;
@@ -25,6 +32,45 @@ std::string tag_of_the_slot() {
 }
 
 } // namespace
+
+bool key_histories::is_full(const std::string& key) const {
+  const auto* found = find_or_null(seen_, key);
+  if (found == nullptr)
+    return false;
+  const auto unknown = std::ranges::count_if(
+    *found, [](const register_operation& x) { return !x.returned; });
+  return found->size() >= operations_max || unknown >= unknown_max;
+}
+
+void key_histories::check(const std::function<void(const std::string&)>& count) const {
+  auto undecided = std::size_t{0};
+  for (const auto& [key, operations] : seen_) {
+    auto found = check_linearizable(operations);
+    if (found.what == verdict::undecided) // One in 400,000 needs more time.
+      found = check_linearizable(operations, long_search_steps);
+    if (found.what == verdict::violated)
+      throw property_violated{
+        "I10: the history of " + key + " is not linearizable\n" + found.report
+        + refused_writes(key)};
+    undecided += found.what == verdict::undecided ? 1 : 0;
+    count(found.what == verdict::undecided ? "histories undecided" : "histories judged");
+  }
+  if (too_many_undecided(undecided, seen_.size()))
+    throw property_violated{"I10: too many histories are too long to be judged"};
+}
+
+std::string key_histories::refused_writes(const std::string& key) const {
+  auto result = std::string{};
+  const auto add = [&](const history& operations) {
+    for (const auto& x : operations)
+      if (!x.succeeded)
+        result += "  " + describe(x) + "\n";
+  };
+  if (const auto found = refused_.find(key); found != refused_.end())
+    add(found->second);
+  add(seen_.at(key)); // Compare-and-sets that found another value.
+  return result.empty() ? result : "refused, and so without effect:\n" + result;
+}
 
 std::uint64_t replication_clients::client::answered_below() const {
   const auto oldest = std::ranges::find_if(
@@ -164,23 +210,21 @@ void replication_clients::record(const operation& x, histories& in) {
 }
 
 void replication_clients::attempt(client& c, std::uint64_t number) {
-  const auto found = c.under_way.find(number);
-  if (found == c.under_way.end())
+  auto* found = find_or_null(c.under_way, number);
+  if (found == nullptr)
     return;
-  if (in_.events->now() >= found->second.deadline) {
+  if (in_.events->now() >= found->deadline) {
     give_up(c, number);
     return;
   }
-  if (!found->second.reads() && in_.random->chance(0.1)) // To two replicas at once.
+  if (!found->reads() && in_.random->chance(0.1)) // To two replicas at once.
     send(c, number, in_.random->below(in_.replica_count()));
   const auto to = c.target;
-  const auto ticket = found->second.newest = send(c, number, to);
+  const auto ticket = found->newest = send(c, number, to);
   const auto timeout = in_.random->between(duration{100ms}, duration{500ms});
   in_.events->after(timeout, [this, &c, number, to, ticket] {
-    const auto late = c.under_way.find(number);
-    if (
-      late == c.under_way.end() || late->second.newest != ticket
-      || !late->second.open.contains(ticket))
+    auto* late = find_or_null(c.under_way, number);
+    if (late == nullptr || late->newest != ticket || !late->open.contains(ticket))
       return;
     if (c.target == to)
       c.target = (to + 1) % in_.replica_count();
@@ -226,12 +270,12 @@ void replication_clients::answered(const answer& x) {
   }
   const auto [index, number] = tickets_.at(x.to);
   auto& c = clients_[index];
-  const auto found = c.under_way.find(number);
-  if (found == c.under_way.end() || !found->second.open.contains(x.to))
+  auto* found = find_or_null(c.under_way, number);
+  if (found == nullptr || !found->open.contains(x.to))
     return;
   if (in_.random->chance(0.02)) // The connection breaks before the answer arrives.
     return;
-  found->second.open.erase(x.to);
+  found->open.erase(x.to);
   in_.count(std::string{"answer "} + to_string(x.status));
   switch (x.status) {
     case answer_status::ok:
@@ -257,7 +301,7 @@ void replication_clients::answered(const answer& x) {
     case answer_status::too_large:
       throw property_violated{"dedup: a reply was lost while its client waited"};
     case answer_status::unknown:
-      found->second.unknown = true;
+      found->unknown = true;
       [[fallthrough]];
     case answer_status::no_quorum:
     case answer_status::restoring:

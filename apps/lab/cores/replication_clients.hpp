@@ -7,9 +7,9 @@
 #pragma once
 
 #include "actors/base/random.hpp"
+#include "apps/lab/check/linearizability.hpp"
 #include "apps/lab/check/queues.hpp"
 #include "apps/lab/check/replication_checker.hpp"
-#include "apps/lab/cores/key_histories.hpp"
 #include "apps/lab/cores/replication_options.hpp"
 #include "apps/lab/plan/event_queue.hpp"
 #include "storage/model/requests.hpp"
@@ -23,6 +23,36 @@
 #include <vector>
 
 namespace troupe::lab {
+
+/// Records the operations of simulated clients by key, and checks that they are linearizable.
+class key_histories {
+public:
+  /// Adds an operation that was acknowledged, or whose result is unknown.
+  void add(const std::string& key, register_operation x) {
+    seen_[key].push_back(std::move(x));
+  }
+
+  /// Adds a write that all replicas refused. It must have no effect. If a read shows its
+  /// value, the report lists it.
+  void add_refused(const std::string& key, register_operation x) {
+    refused_[key].push_back(std::move(x));
+  }
+
+  /// Whether the check would take too long with more operations on `key`.
+  [[nodiscard]] bool is_full(const std::string& key) const;
+
+  /// Checks that the history of each key is linearizable. Calls `count` with the name of
+  /// each verdict. Throws `property_violated`.
+  void check(const std::function<void(const std::string&)>& count) const;
+
+private:
+  using history = std::vector<register_operation>;
+
+  [[nodiscard]] std::string refused_writes(const std::string& key) const;
+
+  std::map<std::string, history> seen_;
+  std::map<std::string, history> refused_;
+};
 
 class replication_clients {
 public:
@@ -68,7 +98,7 @@ private:
     bool weak = false;
     storage::read_level level{};
     storage::write_request write;   ///< Unless it is a read.
-    std::uint64_t expire_at_ms = 0; ///< Of the row that it writes; 0 is never.
+    std::uint64_t expire_at_ms = 0; ///< When the written row expires; 0 is never.
     bool unknown = false;           ///< An attempt was answered with `unknown`.
     std::set<storage::ticket> open; ///< Attempts without an answer.
     storage::ticket newest;         ///< Only its answer leads to another attempt.
@@ -85,7 +115,7 @@ private:
   struct client {
     std::size_t index = 0;
     storage::client_id session;
-    std::uint64_t request_number = 0; ///< Of the newest write of the session.
+    std::uint64_t request_number = 0; ///< Numbers the newest write of the session.
     std::size_t target = 0;
     std::uint64_t value_number = 0;
     std::uint64_t operation_number = 0;
@@ -136,7 +166,7 @@ private:
   std::map<storage::ticket, std::pair<std::size_t, std::uint64_t>> tickets_;
   std::map<storage::ticket, repeated_write> repeated_;
   std::uint64_t next_ticket_ = 1;
-  std::map<std::size_t, std::size_t> generations_; ///< Of each key's name.
+  std::map<std::size_t, std::size_t> generations_; ///< How often each key was replaced.
   histories histories_;
   std::vector<std::pair<time_point, time_point>> acknowledged_; ///< Begun, done.
   std::uint64_t done_count_ = 0;

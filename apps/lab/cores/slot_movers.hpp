@@ -6,9 +6,13 @@
 #pragma once
 
 #include "actors/base/random.hpp"
+#include "apps/lab/check/slot_checker.hpp"
+#include "apps/lab/cores/append_evaluator.hpp"
 #include "apps/lab/plan/event_queue.hpp"
 #include "storage/model/requests.hpp"
+#include "storage/replica/replica.hpp"
 #include "storage/slots/slot_mover.hpp"
+#include "storage/store/memory_store.hpp"
 
 #include <array>
 #include <cstddef>
@@ -20,6 +24,34 @@
 
 namespace troupe::lab {
 
+/// A second shard, to which slots of the simulated one move. It has a single replica, whose
+/// disk is slow but never fails.
+class partner_shard {
+public:
+  static constexpr auto id = shard_id{6};
+
+  struct environment {
+    event_queue* events = nullptr;
+    random_source* random = nullptr;
+    slot_checker* slots = nullptr;
+    std::function<void(const storage::answer&)> answer;
+  };
+
+  explicit partner_shard(environment in);
+
+  using event = std::function<storage::replica_output(storage::replica&, time_point)>;
+  void handle(const event& what);
+
+private:
+  void soon(event what);
+
+  environment in_;
+  append_evaluator commands_;
+  storage::memory_store store_;
+  storage::replica core_;
+  time_point wake_at_ = time_point::max();
+};
+
 class slot_movers {
 public:
   struct environment {
@@ -28,10 +60,10 @@ public:
     shard_id own;     ///< It has all slots at first.
     shard_id partner; ///< It has one replica.
     std::function<void(shard_id to, std::size_t replica, storage::move_request)> ask;
-    std::function<std::size_t()> replica_count; ///< Of `own`.
+    std::function<std::size_t()> replica_count; ///< Counts the replicas of `own`.
   };
 
-  /// That of the clients, and two unused ones. The readers at slaves use the next one.
+  /// The slot of the clients, and two unused ones. The readers at slaves use the next one.
   static constexpr auto moved_slots = storage::slot_range{slot{40}, slot{42}};
 
   /// Clients have smaller tickets.
@@ -58,13 +90,13 @@ private:
   struct mover {
     storage::slot_mover core;
     std::optional<storage::slot_mover::question> asking{};
-    std::uint64_t question = 0; // Counts them.
-    std::size_t replica = 0;    // Believed to be the master of `own`.
+    std::uint64_t request_number = 0; // Counts them.
+    std::size_t replica = 0;          // Believed to be the master of `own`.
   };
 
   void perform(mover& x, storage::slot_mover::output out);
   void write(mover& x, const storage::slot_mover::plan_write& what);
-  void attempt(mover& x, std::uint64_t question);
+  void attempt(mover& x, std::uint64_t request_number);
   void tell_all();
   void soon(std::function<void()> what);
   [[nodiscard]] bool fails() { return !is_healed_ && in_.random->chance(0.03); }
@@ -75,7 +107,7 @@ private:
   std::array<mover, 2> movers_;
   std::size_t active_ = 0;
   std::map<storage::ticket, std::pair<mover*, std::uint64_t>>
-    tickets_; // With the question.
+    tickets_; // With the request.
   std::uint64_t last_ticket_ = first_ticket;
   bool is_healed_ = false;
 };

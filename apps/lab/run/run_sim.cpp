@@ -1,12 +1,10 @@
 #include "apps/lab/run/run_sim.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
-#include "apps/lab/run/determinism.hpp"
-#include "apps/lab/run/seed_process.hpp"
 #include "apps/lab/run/seed_runner.hpp"
 #include "apps/lab/run/shrink.hpp"
 #include "apps/lab/run/sim_report.hpp"
-#include "apps/lab/run/sim_result_json.hpp"
 
 #include <algorithm>
 #include <chrono>

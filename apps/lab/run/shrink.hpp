@@ -1,9 +1,8 @@
-/// Reduces a failing run, so that a person can read it.
+/// Shrinks a failing simulation to few faults and clients (`troupe sim --shrink`).
 #pragma once
 
 #include "apps/lab/plan/simulation.hpp"
 
-#include <cstddef>
 #include <functional>
 #include <optional>
 #include <string>

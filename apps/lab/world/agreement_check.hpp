@@ -2,29 +2,60 @@
 /// see, and compares that with the simulated machines.
 #pragma once
 
-#include "apps/lab/world/catalog_probe.hpp"
+#include "actors/base/random.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 #include "registry/view.hpp"
 
 #include <cstddef>
-#include <memory>
+#include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::lab {
 
+/// Writes and deletes entries of the catalog. The registry of each node must have the same
+/// entries as the catalog when the cluster is idle.
+class catalog_probe {
+public:
+  catalog_probe(probe_environment in, random_source random)
+      : in_{std::move(in)}, random_{random} {}
+
+  void start() { act_later(); }
+
+  /// Reads the entries from now on, and writes no more.
+  void stop() { stopped_ = true; }
+  [[nodiscard]] bool idle() const { return read_.has_value(); }
+
+  /// Returns the difference between these entries of a registry and the last read of the
+  /// catalog, in words; empty if there is none. A write without an answer may still be
+  /// executed, so compare again after a while.
+  /// @pre `idle()`.
+  [[nodiscard]] std::string
+  difference_to(const std::vector<registry::view_entry>& seen) const;
+
+private:
+  using entries = std::map<std::string, std::string>;
+
+  void act_later();
+  void act();
+
+  probe_environment in_;
+  random_source random_;
+  std::optional<entries> read_; // By key. None before `stop`.
+  bool stopped_ = false;
+};
+
 class agreement_check {
 public:
-  /// Everything in it outlives the check.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  struct environment : probe_environment {
     const group_checks* groups = nullptr;
     const catalog_probe* catalog = nullptr;
   };
 
-  explicit agreement_check(environment in) : in_{in} {}
+  explicit agreement_check(environment in) : in_{std::move(in)} {}
 
   /// A comparison ends within this time, even if a node does not answer.
   static constexpr auto length_max = duration{std::chrono::seconds{10}};
@@ -45,7 +76,7 @@ private:
   void compare_catalog(machine& of, const std::vector<registry::view_entry>& seen);
 
   environment in_;
-  std::size_t service_count_ = 0; // Of each node.
+  std::size_t service_count_ = 0; // Each node has its own.
   std::vector<std::string> disagreements_;
   std::size_t answers_missing_ = 0;
 };

@@ -1,6 +1,6 @@
 /// Takes a backup during faults, sets the catalog back to it, and restores it when the run is over.
 ///
-/// Nodes answer the questions of `troupe backup` and `troupe restore`. During the backup, the probe
+/// Nodes answer the requests of `troupe backup` and `troupe restore`. During the backup, the probe
 /// writes a chain of rows to all shards, each after the acknowledgement of the one before. So one
 /// cut has a beginning of the chain, without a gap.
 #pragma once
@@ -17,21 +17,15 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <string>
 #include <utility>
-#include <vector>
 
 namespace troupe::lab {
 
 class backup_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  struct environment : probe_environment {
     const storage::memory_copies* copies = nullptr;
     std::size_t shard_count = 1;
-    std::function<void(const std::string&)> violated;
   };
 
   backup_probe(environment in, random_source random);
@@ -63,7 +57,6 @@ private:
 
   void then(step x);
   void run_step();
-  [[nodiscard]] machine& any_machine();
 
   template <class Query>
   void ask_node(

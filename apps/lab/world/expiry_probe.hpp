@@ -1,15 +1,13 @@
-/// Writes rows that expire long after the run, and reads them. One wrong wall clock must not
-/// make any of them disappear.
+/// A check in simulations: it writes rows that expire long after the run, and reads them. One
+/// wrong wall clock must not make any of them disappear.
 #pragma once
 
 #include "actors/base/random.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "router/data/data_client_actor.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,11 +16,7 @@ namespace troupe::lab {
 
 class expiry_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    std::function<void(const std::string& what)> violated;
+  struct environment : probe_environment {
     /// Whether a node may have used a wrong clock, because it could not compare it.
     std::function<bool()> is_excused;
   };

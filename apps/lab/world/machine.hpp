@@ -9,11 +9,9 @@
 #include "actors/sim/clock.hpp"
 #include "actors/sim/disk.hpp"
 #include "actors/sim/transport.hpp"
-#include "apps/lab/plan/cut_log_end.hpp"
+#include "apps/lab/plan/log_damage.hpp"
 #include "apps/lab/plan/run_trace.hpp"
-#include "apps/lab/world/life_clock.hpp"
-#include "apps/lab/world/life_disk.hpp"
-#include "apps/lab/world/life_store.hpp"
+#include "apps/lab/world/life.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 #include "apps/lab/world/virtual_engine.hpp"
 #include "apps/node/node.hpp"
@@ -188,6 +186,26 @@ private:
   bool disk_had_failed_ = false;
   std::unique_ptr<life> life_;
   std::vector<std::unique_ptr<life>> past_; // Some of their actors may still run.
+};
+
+/// What the clients and checks of a simulated cluster share. All that it points to outlives them.
+struct probe_environment {
+  virtual_engine* engine = nullptr;
+  const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  std::function<void(const std::string& what)> violated; ///< Fails the run.
+
+  [[nodiscard]] machine& at(std::size_t index) const { return *(*machines)[index]; }
+
+  [[nodiscard]] machine& any_machine(random_source& random) const {
+    return at(random.below(machines->size()));
+  }
+
+  /// Returns the `Actor` of a random machine, or null if it does not run there.
+  template <class Actor>
+  [[nodiscard]] Actor any_actor(random_source& random) const {
+    const auto& chosen = any_machine(random);
+    return chosen.up() ? chosen.find<Actor>() : Actor{};
+  }
 };
 
 } // namespace troupe::lab

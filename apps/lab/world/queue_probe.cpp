@@ -1,5 +1,6 @@
 #include "apps/lab/world/queue_probe.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/lab/world/data_connection.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/pubsub/hub.hpp"
@@ -20,7 +21,7 @@ constexpr auto queue_timeout = duration{std::chrono::seconds{10}};
 
 } // namespace
 
-queue_probe::queue_probe(environment in, random_source random)
+queue_probe::queue_probe(probe_environment in, random_source random)
     : in_{std::move(in)}, random_{random},
       histories_{
         queue_histories{"{q" + std::to_string(random_.below(1'000)) + "}"},
@@ -43,7 +44,7 @@ bool queue_probe::connect(client& c) {
   if (c.pipe && c.to->up() && c.to->life_count() == c.life && !random_.chance(0.05))
     return true;
   c.pipe.reset();
-  c.to = (*in_.machines)[random_.below(in_.machines->size())].get();
+  c.to = &in_.any_machine(random_);
   if (!data_connection::accepts(*c.to) || !c.to->find<router::data_client_actor>())
     return false;
   c.life = c.to->life_count();
@@ -128,7 +129,7 @@ void queue_probe::answered(client& c, const expected<router::data_reply>& reply)
   if (!reply)
     return reply.error() == ec::deadline_exceeded ? give_up(c) : act_later(c);
   const auto is_too_early = reply->reply.starts_with("-EXECABORT")
-                            && reply->reply.find("format level") != std::string::npos;
+                            && has_substring(reply->reply, "format level");
   if (x.form == queue_form::transaction && (reply->reply == "*-1\r\n" || is_too_early))
     return act_later(c);
   if (!take_reply(reply->reply, x))

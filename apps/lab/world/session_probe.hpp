@@ -1,6 +1,6 @@
-/// Writes through one node and reads through others, as a user whose requests reach another
-/// node each time. The user takes along what it has seen, so whatever replica answers, it
-/// sees its own writes and never an older state.
+/// Checks session consistency in simulations. A client writes through one node and reads through
+/// others, and passes on the last position that it has seen. Whatever replica answers, the client
+/// must see its own writes and never an older state.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -8,25 +8,16 @@
 #include "router/data/data_client_actor.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
-#include <vector>
+#include <utility>
 
 namespace troupe::lab {
 
 class session_probe {
 public:
-  /// Everything in it outlives the probe.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    std::function<void(const std::string& what)> violated;
-  };
-
-  session_probe(environment in, random_source random)
+  session_probe(probe_environment in, random_source random)
       : in_{std::move(in)}, random_{random} {}
 
   void start() { act_later(); }
@@ -46,7 +37,7 @@ private:
   take(storage::read_level level, std::uint64_t key, const router::data_reply& reply);
   void saw(const router::data_reply& reply);
 
-  environment in_;
+  probe_environment in_;
   random_source random_;
   std::uint64_t number_ = 1; ///< The next one to write.
   std::uint64_t newest_ = 0; ///< The newest one that the user has seen.

@@ -19,7 +19,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -41,13 +40,9 @@ struct world_clients_config {
 
 class world_clients {
 public:
-  /// Everything in it outlives the clients.
-  struct environment {
-    virtual_engine* engine = nullptr;
-    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+  struct environment : probe_environment {
     group_checks* groups = nullptr;
     run_trace* trace = nullptr;
-    std::function<void(const std::string& what)> violated;
     const quiet_periods* calm = nullptr;
   };
 
@@ -67,7 +62,7 @@ public:
   /// @pre the cluster is idle, and no fault is left.
   void check();
 
-  /// After `check`: the same with large values.
+  /// After `check`: writes large values to each shard through each node.
   void write_large_values();
 
   /// After `write_large_values`: reads such a value four times at once through each node. The
@@ -99,7 +94,7 @@ private:
 
   struct operation {
     std::size_t client = 0;
-    std::size_t key = 0; ///< Of `keys_`.
+    std::size_t key = 0; ///< An index into `keys_`.
     std::size_t generation = 0;
     register_operation seen;
     std::shared_ptr<data_connection> through;
