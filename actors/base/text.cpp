@@ -101,6 +101,7 @@ template std::optional<std::uint8_t> take_number(std::string_view&, int);
 template std::optional<std::uint16_t> take_number(std::string_view&, int);
 template std::optional<std::uint32_t> take_number(std::string_view&, int);
 template std::optional<std::uint64_t> take_number(std::string_view&, int);
+template std::optional<float> take_number(std::string_view&, int);
 template std::optional<double> take_number(std::string_view&, int);
 
 std::size_t utf8_size(std::string_view text) {

@@ -76,7 +76,7 @@ template <class Texts>
 /// Parses the number at the start of `text`, and removes it from `text`. Returns nothing, and
 /// leaves `text` unchanged, if there is no number or it does not fit `T`.
 ///
-/// `T` is a fixed-width integer or `double`, which ignores `base`. The grammar is that of
+/// `T` is a fixed-width integer, or `float` or `double`, which ignore `base`. The grammar is that of
 /// `std::from_chars`: no blanks, no "+", no "0x", and "-" only for signed types.
 template <class T>
 [[nodiscard]] std::optional<T> take_number(std::string_view& text, int base = 10);

@@ -137,8 +137,8 @@ duration longest_job_call(const storage::row_view& rows, slot in) {
       if (!key.starts_with(router::job_mark))
         return false;
       if (const auto x = jobs::decode_job(value.bytes);
-          x && x->order.action == jobs::job_action::call && !x->running.empty())
-        result = std::max(result, x->order.timeout);
+          x && x->spec.action == jobs::job_action::call && !x->running.empty())
+        result = std::max(result, x->spec.timeout);
       return true;
     });
   return result;

@@ -4,7 +4,6 @@
 #include "apps/backup/shard_copies.hpp"
 #include "apps/base/connection.hpp"
 #include "router/backups/backups.pb.h"
-#include "router/front/certificates/records.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
 #include "storage/store/rocksdb_copy.hpp"
@@ -13,16 +12,21 @@
 
 #include <fmt/format.h>
 
+#ifndef TROUPE_WITHOUT_FRONT
+#  include "router/front/certificates/records.hpp"
+#endif
+
 namespace troupe::apps::backup {
 
 namespace {
 
+#ifndef TROUPE_WITHOUT_FRONT
 /// Adds the names of the added certificates that the key with this id does not open. The cluster
 /// replaces all other sealed things by itself.
 error find_foreign_certificates(
   const std::string& directory, const std::string& key_id,
   std::vector<std::string>& out) {
-  const auto of_everybody = router::front::sealer{}.key_id();
+  const auto of_everybody = storage::sealer{}.key_id();
   const auto look = [&](std::string_view row_key, const storage::row& value) {
     const auto key = storage::key_of_entry(row_key);
     if (auto x = router::front::certificate_record{};
@@ -38,6 +42,7 @@ error find_foreign_certificates(
       return error{};
     });
 }
+#endif
 
 } // namespace
 
@@ -46,7 +51,7 @@ error check_connection(const order& x) {
 }
 
 error check_cluster_key(
-  const order& x, const manifest& of, const std::string& directory) {
+  const order& x, const manifest& of, [[maybe_unused]] const std::string& directory) {
   auto client = connection{};
   if (auto why = client.connect(x.address(), x.deadline))
     return why;
@@ -60,11 +65,13 @@ error check_cluster_key(
       parts::printable(of.cluster_key),
       ids->cluster_key().empty() ? "none" : ids->cluster_key()));
   auto lost = std::vector<std::string>{};
+#ifndef TROUPE_WITHOUT_FRONT
   if (of.has(storage::catalog_shard))
     if (
       auto why
       = find_foreign_certificates(directory, ids ? ids->sealing_key() : "", lost))
       return why;
+#endif
   if (lost.empty())
     return {};
   const auto fact = fmt::format(

@@ -6,18 +6,14 @@
 #include "apps/entry/command_line.hpp"
 #include "apps/entry/completion.hpp"
 #include "apps/entry/manual.hpp"
-#include "apps/lab/run/chaos_command.hpp"
-#include "apps/lab/run/sim_command.hpp"
+#include "apps/lab/run/commands.hpp"
 #include "apps/local/local_commands.hpp"
 #include "apps/node/node_command.hpp"
 #include "apps/redis/commands.hpp"
 #include "apps/report/report_command.hpp"
 #include "apps/run/command.hpp"
 #include "apps/setup/commands.hpp"
-#include "apps/shell/key_ca.hpp"
-#include "apps/shell/key_rotation.hpp"
-#include "apps/shell/rules_command.hpp"
-#include "apps/shell/shell_command.hpp"
+#include "apps/shell/subcommands.hpp"
 
 #include <algorithm>
 #include <cstdlib>

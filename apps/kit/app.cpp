@@ -10,9 +10,7 @@
 #include "apps/node/config_settings.hpp"
 #include "apps/node/service_environment.hpp"
 #include "router/balance/app_balancer.hpp"
-#include "router/rules/app_mode.hpp"
-#include "router/rules/app_rule.hpp"
-#include "router/rules/call_filter.hpp"
+#include "router/rules/app_functions.hpp"
 
 #include <chrono>
 #include <cstdint>

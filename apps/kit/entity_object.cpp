@@ -2,7 +2,7 @@
 
 #include "apps/kit/service_object.hpp"
 #include "apps/kit/stored_calls.hpp"
-#include "router/entities/new_message.hpp"
+#include "router/entities/outgoing_message.hpp"
 
 #include <stdexcept>
 #include <utility>

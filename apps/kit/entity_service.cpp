@@ -5,7 +5,7 @@
 #include "apps/kit/row_callbacks.hpp"
 #include "router/entities/entity_host.hpp"
 #include "router/entities/entity_rows.hpp"
-#include "router/listing/keys_method.hpp"
+#include "router/listing/app_listings.hpp"
 
 #include <chrono>
 #include <cstddef>

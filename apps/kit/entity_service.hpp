@@ -3,7 +3,7 @@
 
 #include "apps/kit/service_object.hpp"
 #include "router/calls/service.hpp"
-#include "router/entities/entity_config.hpp"
+#include "router/entities/config.hpp"
 
 #include <functional>
 #include <memory>

@@ -77,7 +77,7 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
       present.reset();
     const auto next = change.job().empty()
                         ? jobs::remove(present.value_or(jobs::job{}), now)
-                        : jobs::order_job_late(wanted->order, present, now, with.zones);
+                        : jobs::order_job_late(wanted->spec, present, now, with.zones);
     if (!next)
       return done(next.error());
     if (next->what == present && is_finished(*present))

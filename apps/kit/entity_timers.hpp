@@ -6,7 +6,7 @@
 #pragma once
 
 #include "router/entities/timer_plan_wire.hpp"
-#include "router/jobs/job_rows.hpp"
+#include "router/jobs/job_changes.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -5,7 +5,7 @@
 #include "apps/kit/row_callbacks.hpp"
 #include "router/calls/service.hpp"
 #include "router/jobs/job.hpp"
-#include "router/jobs/job_rows.hpp"
+#include "router/jobs/job_changes.hpp"
 
 #include <functional>
 #include <string>

@@ -7,8 +7,8 @@
 #include "apps/kit/stream_inboxes.hpp"
 #include "apps/kit/table_rows.hpp"
 #include "cluster/model/uuid_wire.hpp"
+#include "router/calls/call_errors.hpp"
 #include "router/calls/service_wire.hpp"
-#include "router/entities/code_names.hpp"
 #include "router/entities/subscribe.hpp"
 
 #include <algorithm>

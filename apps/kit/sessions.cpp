@@ -19,7 +19,7 @@ namespace troupe {
 namespace {
 
 using router::session_action;
-using router::session_order;
+using router::session_operation;
 using router::session_response;
 
 constexpr auto session_name_bytes_max = std::size_t{1'000}; // As over HTTP.
@@ -32,7 +32,7 @@ bool is_session_id(std::string_view x) {
            x, [](char c) { return c > ' ' && c <= '~' && c != ':'; });
 }
 
-session_order order_for_session(session_action action, const std::string& id) {
+session_operation order_for_session(session_action action, const std::string& id) {
   return {.action = action, .key = "session:" + id};
 }
 
@@ -50,7 +50,7 @@ outcome<session_response> outcome_of_session(session_response x) {
   return fail(name, std::move(x.why));
 }
 
-result<session_response> ask_sessions(detail::host& from, session_order what) {
+result<session_response> ask_sessions(detail::host& from, session_operation what) {
   const auto* access = from.sessions();
   if (access == nullptr)
     return no_sessions_here();

@@ -1,7 +1,6 @@
 #include "apps/kit/stored_types.hpp"
 
 #include "router/types/type_check.hpp"
-#include "router/types/type_keys.hpp"
 #include "router/types/type_record.hpp"
 
 #include <map>

@@ -4,7 +4,6 @@
 #include "router/data/messages.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/listing/app_listings.hpp"
-#include "router/listing/keys_method.hpp"
 #include "router/listing/listing.pb.h"
 #include "storage/model/key_slot.hpp"
 

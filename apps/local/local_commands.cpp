@@ -1,6 +1,6 @@
 #include "apps/local/local_commands.hpp"
 
-#include "actors/base/any_case.hpp"
+#include "actors/base/config_key.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/base/error.hpp"
 #include "apps/local/cluster_directory.hpp"

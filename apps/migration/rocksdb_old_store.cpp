@@ -4,7 +4,7 @@
 #include "actors/os/posix_disk.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/directory.hpp"
-#include "storage/store/rocksdb_error.hpp"
+#include "storage/store/rocksdb_failure.hpp"
 #include "storage/store/store_wire.hpp"
 
 #include <memory>

@@ -8,7 +8,7 @@
 #include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
 #include "apps/node/config_keys.hpp"
-#include "router/grpc/providers/spec_file.hpp"
+#include "router/grpc/providers/spec_wire.hpp"
 
 #include <sstream>
 #include <vector>

@@ -2,7 +2,7 @@
 
 #include "actors/engine/asio_loop.hpp"
 #include "actors/engine/posix_cores.hpp"
-#include "actors/limits/posix_memory.hpp"
+#include "actors/limits/posix_resources.hpp"
 #include "storage/shards/storage_config.hpp"
 #include "storage/store/store_config.hpp"
 

@@ -5,7 +5,7 @@
 #include "actors/engine/engine_config.hpp"
 #include "actors/limits/limits_config.hpp"
 #include "actors/parts/part.hpp"
-#include "storage/store/memory_plan.hpp"
+#include "storage/store/store_config.hpp"
 
 #include <cstddef>
 #include <optional>

@@ -3,7 +3,7 @@
 #include "actors/base/containers.hpp"
 #include "actors/engine/ask_each.hpp"
 #include "actors/parts/alerts.hpp"
-#include "actors/parts/awaited_rules.hpp"
+#include "actors/parts/node_values.hpp"
 #include "apps/node/exit_codes.hpp"
 #include "cluster/founding/founding_actor.hpp"
 #include "cluster/founding/identity_store.hpp"

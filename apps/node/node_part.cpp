@@ -15,7 +15,7 @@
 #include "cluster/keys/tls_channel.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/admin.pb.h"
-#include "cluster/membership/ask_member_actor.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "monitor/alerts/alerts.pb.h"
 #include "monitor/alerts/alerts_wire.hpp"

@@ -3,61 +3,38 @@
 #include "actors/limits/parts.hpp"
 #include "apps/base/build_words.hpp"
 #include "apps/inject/parts.hpp"
-#include "apps/node/own_inventory.hpp"
-#include "cluster/founding/parts.hpp"
+#include "apps/node/config_keys.hpp"
 #include "cluster/link/parts.hpp"
-#include "cluster/membership/parts.hpp"
-#include "monitor/alerts/parts.hpp"
-#include "monitor/capacity/parts.hpp"
-#include "monitor/health/parts.hpp"
-#include "monitor/http/parts.hpp"
-#include "monitor/inventory/parts.hpp"
-#include "monitor/journal/parts.hpp"
-#include "monitor/live/parts.hpp"
-#include "monitor/series/parts.hpp"
 #include "monitor/stats/parts.hpp"
 #include "registry/parts.hpp"
-#include "router/access/parts.hpp"
 #include "router/backups/parts.hpp"
-#include "router/calls/call_policy_part.hpp"
 #include "router/calls/parts.hpp"
-#include "router/data/operations_part.hpp"
 #include "router/data/parts.hpp"
 #include "router/documents/parts.hpp"
 #include "router/dubbo/registry/parts.hpp"
 #include "router/entities/parts.hpp"
-#include "router/front/cache/parts.hpp"
-#include "router/front/certificates/parts.hpp"
-#include "router/front/limits/parts.hpp"
-#include "router/front/proxy/parts.hpp"
-#include "router/front/room/parts.hpp"
 #include "router/grpc/port/parts.hpp"
-#include "router/grpc/providers/parts.hpp"
 #include "router/http/parts.hpp"
 #include "router/issuers/parts.hpp"
 #include "router/jobs/parts.hpp"
-#include "router/join/parts.hpp"
 #include "router/listing/parts.hpp"
 #include "router/redis/databases/parts.hpp"
-#include "router/redis/import/parts.hpp"
-#include "router/redis/port/parts.hpp"
-#include "router/redis/pubsub/parts.hpp"
-#include "router/redis/scripts/parts.hpp"
-#include "router/redis/statistics/parts.hpp"
 #include "router/sessions/parts.hpp"
-#include "router/sql/advice/parts.hpp"
-#include "router/sql/keeper/parts.hpp"
-#include "router/sql/moves/parts.hpp"
-#include "router/sql/port/parts.hpp"
-#include "router/sql/supervisor/parts.hpp"
 #include "router/types/parts.hpp"
 #include "router/zookeeper/port/parts.hpp"
-#include "storage/clocks/parts.hpp"
 #include "storage/shards/parts.hpp"
-#include "storage/space/parts.hpp"
+
+#ifndef TROUPE_WITHOUT_FRONT
+#  include "router/front/proxy/parts.hpp"
+#endif
+#ifndef TROUPE_WITHOUT_SQL
+#  include "router/sql/advice/commands.hpp"
+#  include "router/sql/port/parts.hpp"
+#endif
 
 namespace troupe::apps {
 
+#ifndef TROUPE_WITHOUT_FRONT
 namespace {
 
 std::vector<router::front::action> front_actions() {
@@ -69,6 +46,7 @@ std::vector<router::front::action> front_actions() {
 }
 
 } // namespace
+#endif
 
 const std::vector<parts::part>& node_parts() {
   static const auto result = parts::in_start_order({
@@ -114,16 +92,20 @@ const std::vector<parts::part>& node_parts() {
     monitor::inventory_part(program_commit()),
     monitor::settings_part(listed_settings),
     jobs::jobs_part(),
+#ifndef TROUPE_WITHOUT_FRONT
     router::front::front_part(front_actions()),
     router::front::front_cache_part(),
     router::front::front_limits_part(),
     router::front::front_room_part(),
     router::front::certificates_part(),
+#endif
+#ifndef TROUPE_WITHOUT_SQL
     sql::sql_part(),
     sql::sql_keeper_part(),
     sql::sql_advice_part(),
     sql::sql_moves_part(),
     sql::sql_group_part(),
+#endif
     zookeeper::zookeeper_part(),
     router::call_policy_part(),
     router::grpc::providers_part(),
@@ -136,6 +118,14 @@ const std::vector<parts::part>& node_parts() {
     services_part(),
   });
   return result;
+}
+
+std::vector<local_action> local_actions() {
+  return {
+#ifndef TROUPE_WITHOUT_SQL
+    {"sql", sql::is_sql_log_check, sql::log_query, sql::check_sql_log},
+#endif
+  };
 }
 
 } // namespace troupe::apps

@@ -5,7 +5,7 @@
 #include "registry/registry_actor.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/host_environment_part.hpp"
-#include "router/entities/entity_config.hpp"
+#include "router/entities/config.hpp"
 
 #include <memory>
 #include <utility>

@@ -16,7 +16,6 @@
 #include "cluster/link/link_config.hpp"
 #include "router/backups/backup_config.hpp"
 #include "router/http/client_tls_config.hpp"
-#include "router/join/join_config.hpp"
 #include "router/join/seed_folder.hpp"
 
 #include <cstdlib>

@@ -1,8 +1,8 @@
 #include "apps/node/supervision.hpp"
 
 #include "actors/parts/alerts.hpp"
+#include "actors/parts/node_values.hpp"
 #include "actors/parts/on_demand.hpp"
-#include "actors/parts/own_name.hpp"
 
 #include <algorithm>
 #include <array>

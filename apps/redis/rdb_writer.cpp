@@ -4,7 +4,7 @@
 #include "router/redis/commands/stored_items.hpp"
 #include "router/redis/rdb/format.hpp"
 #include "router/redis/values/stored_stream.hpp"
-#include "storage/model/row_iterator.hpp"
+#include "storage/model/row_scan.hpp"
 
 #include <limits>
 #include <utility>

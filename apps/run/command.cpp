@@ -8,7 +8,6 @@
 #include "apps/node/process_signals.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "router/grpc/providers/admin.pb.h"
-#include "router/grpc/providers/spec_file.hpp"
 #include "router/grpc/providers/spec_wire.hpp"
 
 #include <array>

@@ -11,7 +11,7 @@
 #include "router/join/admin.pb.h"
 #include "router/join/seed_folder.hpp"
 #include "router/join/token_line.hpp"
-#include "router/join/token_rpcs.hpp"
+#include "router/join/token_registry.hpp"
 #include "storage/shards/storage_config.hpp"
 
 #include <algorithm>

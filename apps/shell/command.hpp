@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/parts/command_form_wire.hpp"
+#include "actors/parts/shell_wire.hpp"
 
 #include <string>
 #include <string_view>

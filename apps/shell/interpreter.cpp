@@ -3,7 +3,7 @@
 #include "actors/base/encoding.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/os/read_text.hpp"
-#include "actors/parts/file_flag.hpp"
+#include "actors/parts/command.hpp"
 #include "actors/parts/readable.hpp"
 #include "actors/parts/shell_wire.hpp"
 #include "actors/toml/reader.hpp"

@@ -22,4 +22,4 @@ troupe_library(NAME router_backups LEVEL 1
     worker_actor.cpp
   DEPS
     troupe::router_entities troupe::router_jobs troupe::router_redis_commands
-    troupe::router_zookeeper_tree troupe::storage_repository troupe::router_front_certificates)
+    troupe::router_zookeeper_tree troupe::storage_repository)

@@ -13,9 +13,9 @@
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/snapshot_cell.hpp"
-#include "router/front/certificates/sealer.hpp"
 #include "storage/checkpoint/copy_source_actor.hpp"
 #include "storage/checkpoint/copy_wire.hpp"
+#include "storage/repository/sealer.hpp"
 #include "storage/shards/scrubber_actor.hpp"
 
 #include <algorithm>
@@ -214,7 +214,7 @@ void note_backup(
 void tell_key_ids(
   const parts::rpc_context& in, const v1::KeyIdsQuery&,
   const parts::answer<v1::KeyIdsQuery>& to) {
-  auto seals = front::sealer{};
+  auto seals = storage::sealer{};
   if (const auto* keys = in.node->locator->get<cluster::tls_keys*>())
     seals.use(keys->keys()->authority());
   auto reply = v1::KeyIdsQuery::Reply{};

@@ -6,7 +6,7 @@
 #include "actors/parts/rights_of.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/link_config.hpp"
-#include "cluster/membership/ask_member_actor.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/admin.pb.h"

@@ -5,7 +5,7 @@
 #include "router/calls/batcher_actor.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/stream_window.hpp"
-#include "router/data/entity_master.hpp"
+#include "router/data/map.hpp"
 #include "router/rules/rule.hpp"
 #include "storage/model/record.hpp"
 

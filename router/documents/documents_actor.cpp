@@ -2,8 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/parts/alerts.hpp"
-#include "actors/parts/awaited_rules.hpp"
-#include "actors/parts/own_name.hpp"
+#include "actors/parts/node_values.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"

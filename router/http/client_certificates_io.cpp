@@ -2,7 +2,6 @@
 
 #include "actors/base/address.hpp"
 #include "cluster/authority/own_certificate_io.hpp"
-#include "cluster/authority/posix_own_hosts.hpp"
 #include "cluster/model/member.hpp"
 #include "router/http/client_tls_config.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
-#include "actors/parts/own_name.hpp"
+#include "actors/parts/node_values.hpp"
 #include "cluster/keys/issuer_file.hpp"
 #include "router/issuers/admin.pb.h"
 #include "router/issuers/fetcher_io.hpp"

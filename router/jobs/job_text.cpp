@@ -1,6 +1,6 @@
 #include "router/jobs/job_text.hpp"
 
-#include "actors/base/any_case.hpp"
+#include "actors/base/config_key.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/base/iso_time.hpp"
 #include "actors/base/saved_text.hpp"

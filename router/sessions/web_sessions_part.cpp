@@ -12,7 +12,6 @@
 #include "router/sessions/web_sessions.pb.h"
 #include "storage/model/key_slot.hpp"
 #include "storage/model/store.hpp"
-#include "storage/model/store_opener.hpp"
 #include "storage/shards/parts.hpp"
 
 #include <algorithm>

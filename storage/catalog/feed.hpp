@@ -21,7 +21,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "registry/catalog_news.hpp"
+#include "registry/sync.hpp"
 #include "storage/model/store.hpp"
 
 #include <chrono>

@@ -1,7 +1,7 @@
 #include "actors/base/config_key.hpp"
 #include "actors/remote/codec_wire.hpp"
 #include "cluster/founding/founding.hpp"
-#include "cluster/membership/parts.hpp"
+#include "cluster/link/parts.hpp"
 #include "cluster/membership/seed_store_actor.hpp"
 #include "storage/clocks/clocks.pb.h"
 #include "storage/clocks/comparison_actor.hpp"

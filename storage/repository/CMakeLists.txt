@@ -9,6 +9,7 @@ troupe_library(NAME storage_repository LEVEL 1
     posix_key_file.cpp
     repository.cpp
     series.cpp
+    sealer.cpp
   DEPS
     troupe::storage_catalog troupe::storage_objects troupe::storage_store
     nlohmann_json::nlohmann_json OpenSSL::Crypto Zstd::zstd)

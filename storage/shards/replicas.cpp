@@ -1,5 +1,5 @@
 // The replicas of the node, from their creation to their end. Part of `shards_state`.
-#include "actors/engine/supervisor_config.hpp"
+#include "actors/engine/supervisor.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "storage/catalog/evaluator.hpp"
 #include "storage/catalog/genesis.hpp"

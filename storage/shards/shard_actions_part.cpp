@@ -2,7 +2,6 @@
 #include "actors/base/config_value.hpp"
 #include "actors/base/iso_time.hpp"
 #include "actors/base/text.hpp"
-#include "cluster/membership/ask_member_actor.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "storage/model/disk_room.hpp"
 #include "storage/shards/admin.pb.h"

@@ -1,7 +1,7 @@
 #include "actors/limits/limits_config.hpp"
 #include "actors/limits/ticker_actor.hpp"
 #include "actors/parts/alerts.hpp"
-#include "actors/parts/own_name.hpp"
+#include "actors/parts/node_values.hpp"
 #include "storage/model/disk_room.hpp"
 #include "storage/shards/parts.hpp"
 #include "storage/shards/reluctance.hpp"

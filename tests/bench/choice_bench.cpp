@@ -3,7 +3,7 @@
 // Prints one line for each case: name, and nanoseconds of CPU time per call. To profile one case,
 // give its name after the number of calls.
 
-#include "router/balance/load_pool.hpp"
+#include "router/balance/target_group.hpp"
 #include "router/rules/choose.hpp"
 
 #include <chrono>

@@ -3,8 +3,8 @@
 /// SERIES_CALLS is the number of calls: 1,000,000 takes some minutes.
 #include "apps/lab/world/ask.hpp"
 #include "monitor/series/names.hpp"
+#include "monitor/series/query.hpp"
 #include "monitor/series/series_reader_actor.hpp"
-#include "monitor/series/window.hpp"
 #include "router/calls/admin.pb.h"
 #include "tests/simulation/outside_client.hpp"
 

@@ -3,7 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "actors/remote/byte_queue.hpp"
 #include "actors/remote/read_reply.hpp"
-#include "actors/remote/transport_error.hpp"
+#include "actors/remote/transport.hpp"
 
 #include <array>
 #include <cstdint>

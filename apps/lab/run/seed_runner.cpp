@@ -1,6 +1,6 @@
 #include "apps/lab/run/seed_runner.hpp"
 
-#include "actors/base/assertion_handler.hpp"
+#include "actors/base/assert.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/lab/plan/run_trace.hpp"

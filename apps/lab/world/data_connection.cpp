@@ -2,8 +2,8 @@
 
 #include "actors/base/assert.hpp"
 #include "apps/lab/world/ask.hpp"
+#include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
-#include "router/redis/protocol/reply_parts.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -194,7 +194,7 @@ void command_pipe::perform(router::redis::resp_pipeline::output out) {
                                                            : storage::read_level::master;
       ask_shard(x.ticket, std::move(request));
     }
-  for (const auto& x : out.errands)
+  for (const auto& x : out.tasks)
     x.start([weak = weak_from_this(), engine = in_.engine,
              ticket = x.ticket](std::string reply) {
       engine->after(duration{}, [weak, ticket, reply = std::move(reply)] {

@@ -15,7 +15,7 @@
 #include "apps/lab/world/replica_watch.hpp"
 #include "apps/lab/world/virtual_engine.hpp"
 #include "apps/node/node.hpp"
-#include "storage/store/memory_copies.hpp"
+#include "storage/store/memory_store.hpp"
 
 #include <cstddef>
 #include <cstdint>

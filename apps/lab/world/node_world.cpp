@@ -12,7 +12,7 @@
 #include "monitor/http/port_config.hpp"
 #include "router/redis/port/port_config.hpp"
 #include "storage/shards/storage_config.hpp"
-#include "storage/slots/mover_config.hpp"
+#include "storage/slots/slot_mover.hpp"
 
 #include <algorithm>
 #include <utility>

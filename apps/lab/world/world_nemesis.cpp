@@ -6,7 +6,7 @@
 #include "cluster/founding/identity_store.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "storage/catalog/first_placement.hpp"
+#include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
 
 #include <algorithm>

@@ -6,10 +6,10 @@
 #include "cluster/membership/membership_config.hpp"
 #include "registry/registry_config.hpp"
 #include "router/calls/call_table.hpp"
-#include "router/calls/service_host_config.hpp"
+#include "router/calls/config.hpp"
 #include "router/data/calls.hpp"
 #include "router/data/forwards.hpp"
-#include "router/entities/entity_config.hpp"
+#include "router/entities/config.hpp"
 #include "router/redis/port/pipeline.hpp"
 #include "storage/shards/storage_config.hpp"
 

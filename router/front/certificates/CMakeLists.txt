@@ -10,7 +10,6 @@ troupe_library(NAME router_front_certificates
     orderer.cpp
     records.proto
     records_wire.cpp
-    sealer.cpp
     store_io.cpp
     tls_signing_key.cpp
     upkeep.cpp

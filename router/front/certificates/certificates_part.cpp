@@ -2,7 +2,7 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/document.hpp"
-#include "actors/parts/own_name.hpp"
+#include "actors/parts/node_values.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"

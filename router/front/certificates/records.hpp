@@ -2,8 +2,8 @@
 /// Times are in seconds since 1970.
 #pragma once
 
-#include "router/front/certificates/sealer.hpp"
 #include "storage/catalog/catalog.hpp"
+#include "storage/repository/sealer.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -15,6 +15,9 @@
 #include <vector>
 
 namespace troupe::router::front {
+
+using storage::sealed_text;
+using storage::sealer;
 
 // Keys of entries, and their beginnings.
 inline constexpr auto tls_entries_prefix = std::string_view{"front/tls/"};

@@ -2,7 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/engine/in_worker.hpp"
-#include "router/front/routes/down_servers.hpp"
+#include "registry/entries.hpp"
 #include "router/front/routes/front_file.hpp"
 
 #include <algorithm>
@@ -49,7 +49,7 @@ void actor_state::start(const actor_environment& environment) {
   if (std::ranges::any_of(used_.rules.groups, has_file))
     apply(); // The port may have found it unreadable.
   subscribe(registered_servers_name);
-  subscribe(down_servers_name);
+  subscribe(registry::down_servers_name);
 }
 
 void actor_state::announce() {
@@ -104,7 +104,7 @@ caf::result<caf::ok_atom> actor_state::on(const check_front_rules& x) {
 // The others probe the server themselves. So it does not matter if an entry is lost.
 void actor_state::on(const server_health_news& x) {
   const auto key = registry::entry_key{
-    registry::entry_kind::config, std::string{down_servers_name}, x.server};
+    registry::entry_kind::config, std::string{registry::down_servers_name}, x.server};
   const auto ignore = [](const error&) {};
   const auto cause = as_bytes(x.cause);
   if (x.up)

@@ -1,15 +1,13 @@
 #include "actors/base/posix_log_file.hpp"
 #include "actors/base/posix_thread.hpp"
 #include "actors/engine/asio_loop.hpp"
-#include "actors/engine/asio_probes.hpp"
+#include "actors/engine/asio_watchdog.hpp"
 #include "actors/engine/in_worker.hpp"
 #include "actors/engine/posix_cores.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/net/tls_io.hpp"
 #include "actors/parts/alerts.hpp"
-#include "actors/parts/awaited_rules.hpp"
-#include "actors/parts/data_path.hpp"
-#include "actors/parts/own_name.hpp"
+#include "actors/parts/node_values.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "router/calls/service_http.hpp"
@@ -74,6 +72,7 @@ private:
 void prepare_front(parts::environment& in) {
   in.locator->put(in.make<open_front>());
   in.locator->put(in.make<gates>());
+  in.locator->put(parts::certificate_files{in.config_of<front::config>().certificates});
 }
 
 /// Calls a service for anybody. A token shows who it is, if its issuer is known.

@@ -1,14 +1,8 @@
 #include "router/front/routes/server_group.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/balance/consistent_hash.hpp"
-#include "router/balance/least_active.hpp"
-#include "router/balance/p2c.hpp"
-#include "router/balance/random.hpp"
-#include "router/balance/round_robin.hpp"
-#include "router/balance/shortest_response.hpp"
+#include "router/balance/algorithms.hpp"
 #include "router/balance/target_set.hpp"
-#include "router/balance/weighted_least_conn.hpp"
 #include "router/http/cookies.hpp"
 #include "router/http/response.hpp"
 

@@ -2,7 +2,6 @@
 /// Each rejects a mistake through `toml_entry::reject`, which throws.
 #pragma once
 
-#include "actors/base/any_case.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/toml/reader.hpp"
 #include "router/front/routes/group.hpp"

@@ -2,8 +2,8 @@
 
 #include "actors/base/assert.hpp"
 #include "router/grpc/protocol/metadata.hpp"
-#include "router/http/field_lines.hpp"
 #include "router/http/octets.hpp"
+#include "router/http/response.hpp"
 
 #include <array>
 #include <map>

@@ -4,7 +4,6 @@
 #include "registry/entries.hpp"
 #include "router/grpc/port/standard_wire.hpp"
 #include "router/grpc/protocol/framing.hpp"
-#include "router/http/field_lines.hpp"
 #include "router/http/gzip.hpp"
 #include "router/http/response.hpp"
 

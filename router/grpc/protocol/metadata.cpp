@@ -3,10 +3,9 @@
 #include "actors/base/containers.hpp"
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
-#include "cluster/keys/prefixes.hpp"
+#include "cluster/keys/keys.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/http/cookies.hpp"
-#include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>

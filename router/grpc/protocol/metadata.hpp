@@ -3,7 +3,7 @@
 /// Those of a request travel as `invocation::metadata`, and most are also attachments with the
 /// same names. Values of `-bin` fields stay in Base64.
 /// Those of a response travel as `invocation_result::metadata`: the lines of the head, an empty
-/// line, and the lines of the trailers (router/http/field_lines.hpp).
+/// line, and the lines of the trailers (router/http/response.hpp).
 #pragma once
 
 #include "actors/base/error.hpp"

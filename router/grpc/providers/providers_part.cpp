@@ -1,7 +1,6 @@
 #include "actors/base/config_value.hpp"
 #include "actors/base/encoding.hpp"
 #include "actors/parts/command.hpp"
-#include "actors/parts/file_flag.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "registry/admin.pb.h"

@@ -17,8 +17,6 @@
 #include "router/redis/values/recent_uses.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "storage/model/evaluator.hpp"
-#include "storage/model/precedence.hpp"
-#include "storage/model/removals.hpp"
 
 #include <cstdint>
 #include <functional>

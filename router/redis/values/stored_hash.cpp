@@ -4,7 +4,7 @@
 #include "actors/base/sip_hash.hpp"
 #include "router/redis/values/packed_bytes.hpp"
 #include "router/redis/values/row_types.hpp"
-#include "storage/model/row_prefetcher.hpp"
+#include "storage/model/evaluator.hpp"
 
 #include <array>
 #include <bit>

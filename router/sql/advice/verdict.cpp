@@ -1,6 +1,6 @@
 #include "router/sql/advice/verdict.hpp"
 
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/relay/parameters.hpp"
 
 #include <optional>

@@ -1,6 +1,6 @@
 #include "router/sql/keeper/channel.hpp"
 
-#include "router/sql/protocol/command.hpp"
+#include "router/sql/protocol/packet.hpp"
 
 #include <fmt/format.h>
 

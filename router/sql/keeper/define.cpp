@@ -3,7 +3,7 @@
 #include "router/sql/keeper/fit.hpp"
 #include "router/sql/keeper/work.hpp"
 #include "router/sql/map/map_wire.hpp"
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
 #include <utility>

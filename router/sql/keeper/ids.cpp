@@ -49,7 +49,7 @@ struct id_allocator::finder {
   bool is_busy = false;
 };
 
-keeper_reply id_allocator::take(sql::world& world, const id_wish& x) {
+keeper_reply id_allocator::take(sql::world& world, const id_request& x) {
   auto counter = std::uint64_t{0};
   auto result = keeper_reply{
     .number = reserve_ids(world, x.database, x.table, x.count, x.above, &counter)};
@@ -85,7 +85,7 @@ keeper_reply id_allocator::take(sql::world& world, const id_wish& x) {
 
 /// Never waits for a locked row, because the lock may be that of the asking client.
 void id_allocator::find_rows(
-  sql::world& world, const sharding_map& map, const id_wish& x, keeper_reply& reply) {
+  sql::world& world, const sharding_map& map, const id_request& x, keeper_reply& reply) {
   auto own = finder_.lock();
   if (!own) {
     finder_ = own = std::make_shared<finder>();

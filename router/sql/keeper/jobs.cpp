@@ -2,7 +2,7 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
 #include <limits>

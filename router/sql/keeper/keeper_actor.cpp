@@ -14,7 +14,7 @@
 #include "router/sql/keeper/tasks.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/protocol/config.hpp"
-#include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/protocol/roles.hpp"
 #include "storage/model/key_slot.hpp"
 #include "storage/model/row_fetch.hpp"
 
@@ -250,7 +250,7 @@ public:
     return answer.reply == "1";
   }
 
-  std::vector<node_state> ask_nodes(duration deadline, const id_wish& ids) override {
+  std::vector<node_state> ask_nodes(duration deadline, const id_request& ids) override {
     const auto admin
       = caf::actor_cast<parts::admin_actor>(node_->names->find(parts::admin_name));
     if (!admin)

@@ -2,7 +2,7 @@
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/fit.hpp"
 #include "router/sql/keeper/work.hpp"
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #include "actors/base/containers.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/port/connection_io.hpp"
-#include "router/sql/protocol/command.hpp"
+#include "router/sql/protocol/packet.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -51,8 +51,8 @@ public:
     const auto& in = environment_;
     wake_ = in.waker();
     const auto endpoint = look_up();
-    connection_ = std::make_shared<client_connection>(
-      *in.sockets, *in.poller, 0, 0, [](const client_connection&) {});
+    connection_ = std::make_shared<server_connection>(
+      *in.sockets, *in.poller, 0, 0, [](const server_connection&) {});
     if (in.tls)
       connection_->secure(in.tls, server_.address.host, true);
     auto credentials = sql::credentials{in.user, {}, 0, channel_charset};
@@ -209,13 +209,13 @@ private:
       to_string(server_.address), server_.group, lost_);
   }
 
-  void answer_moved(client_connection& from) override {
+  void answer_moved(server_connection& from) override {
     if (from.output().size() >= read_ahead_bytes)
       from.pause();
     wake_();
   }
 
-  void connection_lost(client_connection&, const sql_error& why) override {
+  void connection_lost(server_connection&, const sql_error& why) override {
     lost_ = why.text;
     wake_();
   }
@@ -225,7 +225,7 @@ private:
   std::optional<actors::address> master_;
   std::function<void()> wake_;
   std::function<void()> check_in_;
-  std::shared_ptr<client_connection> connection_; // Calls nothing after it is closed.
+  std::shared_ptr<server_connection> connection_; // Calls nothing after it is closed.
   bool is_connected_ = false;
   std::string lost_; // Why. Empty: it is not.
   std::string input_;

@@ -49,7 +49,7 @@ void answer_for_nodes(
 
 } // namespace
 
-parts::admin_request nodes_request(duration deadline, const id_wish& ids) {
+parts::admin_request nodes_request(duration deadline, const id_request& ids) {
   auto query = SqlNodesQuery{};
   *query.mutable_each()->mutable_port()->mutable_ids() = ids_to_wire(ids);
   return {

@@ -11,7 +11,8 @@
 namespace troupe::sql {
 
 /// For the admin actor of the keeper's own node.
-[[nodiscard]] parts::admin_request nodes_request(duration deadline, const id_wish& ids);
+[[nodiscard]] parts::admin_request
+nodes_request(duration deadline, const id_request& ids);
 
 /// Reads the reply to it. Throws ec::malformed.
 [[nodiscard]] std::vector<node_state> read_nodes(const std::string& reply);

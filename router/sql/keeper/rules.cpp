@@ -1,6 +1,6 @@
 #include "actors/base/containers.hpp"
 #include "router/sql/keeper/definitions.hpp"
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>

@@ -144,13 +144,13 @@ index_across_slots(sql::links& links, const spread& x, const std::string& table)
 class id_allocator {
 public:
   /// Answers the rpc `TakeSqlIds`.
-  [[nodiscard]] keeper_reply take(sql::world& world, const id_wish& x);
+  [[nodiscard]] keeper_reply take(sql::world& world, const id_request& x);
 
 private:
   struct finder;
 
   void find_rows(
-    sql::world& world, const sharding_map& map, const id_wish& x, keeper_reply& reply);
+    sql::world& world, const sharding_map& map, const id_request& x, keeper_reply& reply);
 
   std::weak_ptr<finder> finder_;
   std::string index_; // The unique one that has only the id, unless that is the key.

@@ -158,7 +158,7 @@ public:
   /// Asks each node that is alive or suspect once, for at most `deadline`.
   /// @param ids as in `SqlUsersQuery`. May be empty.
   [[nodiscard]] virtual std::vector<node_state>
-  ask_nodes(duration deadline, const id_wish& ids) = 0;
+  ask_nodes(duration deadline, const id_request& ids) = 0;
 
   /// Increases when a node dies, leaves or restarts.
   [[nodiscard]] virtual std::uint64_t departures() const = 0;

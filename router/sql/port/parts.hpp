@@ -1,4 +1,4 @@
-/// The SQL port as a part of a node.
+/// The parts that SQL adds to a node.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -10,6 +10,18 @@ namespace troupe::sql {
 
 /// One MySQL address in front of a master and its slaves.
 [[nodiscard]] parts::part sql_part();
+
+/// Coordinates sharded databases: their map, DDL and ids.
+[[nodiscard]] parts::part sql_keeper_part();
+
+/// Answers the rpcs of `sql explain` and `sql check FILE`.
+[[nodiscard]] parts::part sql_advice_part();
+
+/// Moves schemas between groups of database servers.
+[[nodiscard]] parts::part sql_moves_part();
+
+/// Supervises groups of database servers.
+[[nodiscard]] parts::part sql_group_part();
 
 /// Reads the password of `sql.user`. Empty if there is no file. Fails with
 /// ec::invalid_config.

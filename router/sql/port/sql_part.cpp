@@ -4,6 +4,7 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
+#include "actors/parts/node_values.hpp"
 #include "actors/parts/part.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "registry/messages.hpp"
@@ -329,7 +330,16 @@ void ask_own_node(
     });
 }
 
-void prepare(parts::environment& in) { in.locator->put(in.make<open_sql>()); }
+void prepare(parts::environment& in) {
+  auto* open = in.make<open_sql>();
+  in.locator->put(open);
+  in.locator->put(parts::database_health_source{[open] {
+    auto result = std::vector<parts::database_health>{};
+    for (const auto& x : open->status())
+      result.push_back({x.server, x.state, x.group});
+    return result;
+  }});
+}
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   const auto& config = in.config_of<sql::config>();

@@ -152,7 +152,7 @@ mysql_login::step mysql_login::take_proof(const info& x) {
   }
   if (auto key = native_key(account))
     return check(x, {.key = std::move(*key)});
-  // A name without an account gets the same queries as others.
+  // A name without an account gets the same prompts as others.
   const auto method = has_native && !has_sha2 ? login_method : sha2_method;
   const auto& used = client_.login.method;
   if (client_.challenge.empty() || method != (used.empty() ? login_method : used))

@@ -2,9 +2,9 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/net/asio_name_lookup.hpp"
-#include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/login.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -107,14 +107,14 @@ private:
       done_(troupe::fail(ec::wrong_state, std::move(why)));
   }
 
-  void connection_lost(client_connection&, const sql_error& why) override {
+  void connection_lost(server_connection&, const sql_error& why) override {
     end(why.text);
   }
 
   control& all_;
   std::function<void(const expected<sql_row>&)> done_;
   std::string text_;
-  std::shared_ptr<client_connection> connection_; // Null while there is none.
+  std::shared_ptr<server_connection> connection_; // Null while there is none.
   time_point deadline_ = time_point::max();       // Of the statement in progress.
 };
 
@@ -333,7 +333,7 @@ private:
       end_command(troupe::fail(ec::wrong_state, why.text));
   }
 
-  void connection_lost(client_connection&, const sql_error& why) override {
+  void connection_lost(server_connection&, const sql_error& why) override {
     fail(false, why.text);
   }
 
@@ -359,7 +359,7 @@ private:
   sql_row binlog_;
   bool knows_binlog_ = false;                     // Only a restart changes its filters.
   tcp::endpoint endpoint_;                        // As it was looked up last.
-  std::shared_ptr<client_connection> connection_; // Null while there is none.
+  std::shared_ptr<server_connection> connection_; // Null while there is none.
   command_script script_; // Empty unless a command is in progress.
   std::size_t next_statement_ = 0;
   time_point deadline_ = time_point::max();
@@ -422,9 +422,9 @@ void control::beat(member_id id) {
     (*found)->beat();
 }
 
-std::shared_ptr<client_connection> control::make_connection(const std::string& host) {
-  auto result = std::make_shared<client_connection>(
-    *environment_.context, poller_, 0, ++last_number_, [](const client_connection&) {});
+std::shared_ptr<server_connection> control::make_connection(const std::string& host) {
+  auto result = std::make_shared<server_connection>(
+    *environment_.context, poller_, 0, ++last_number_, [](const server_connection&) {});
   if (environment_.tls)
     result->secure(environment_.tls, host, true);
   return result;
@@ -432,7 +432,7 @@ std::shared_ptr<client_connection> control::make_connection(const std::string& h
 
 sql::credentials control::credentials() const {
   auto result = sql::credentials{
-    environment_.user, {}, sql_many_statements | many_results, charset};
+    environment_.user, {}, feature_many_statements | many_results, charset};
   result.set_password(environment_.password);
   return result;
 }

@@ -89,7 +89,7 @@ private:
   class link;
 
   void sweep();
-  [[nodiscard]] std::shared_ptr<client_connection>
+  [[nodiscard]] std::shared_ptr<server_connection>
   make_connection(const std::string& host);
   [[nodiscard]] sql::credentials credentials() const;
   [[nodiscard]] time_point now() const { return environment_.clock->now(); }

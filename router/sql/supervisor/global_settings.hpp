@@ -3,7 +3,7 @@
 #pragma once
 
 #include "router/sql/protocol/dialect.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <map>
 #include <string>

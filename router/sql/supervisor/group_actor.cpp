@@ -3,7 +3,7 @@
 #include "actors/base/containers.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/sql/keeper/action.hpp"
-#include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/protocol/roles.hpp"
 #include "router/sql/supervisor/record.hpp"
 
 #include <algorithm>

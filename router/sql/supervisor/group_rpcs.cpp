@@ -5,7 +5,7 @@
 #include "router/data/snapshot_cell.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/config.hpp"
-#include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/protocol/roles.hpp"
 #include "router/sql/supervisor/admin.hpp"
 #include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/group_actor.hpp"

@@ -6,7 +6,7 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 #include "router/sql/supervisor/options_file.hpp"
 #include "router/sql/supervisor/record.hpp"
 

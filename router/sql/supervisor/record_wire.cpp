@@ -1,5 +1,5 @@
 #include "router/sql/protocol/record.pb.h"
-#include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/protocol/roles.hpp"
 #include "router/sql/supervisor/record.hpp"
 
 namespace troupe::sql {

@@ -2,7 +2,7 @@
 /// `statements.cpp` has that of MariaDB 10.11, and `mysql_statements.cpp` that of MySQL.
 #pragma once
 
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 #include "router/sql/supervisor/server_command.hpp"
 
 #include <cstdint>

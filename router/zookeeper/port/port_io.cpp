@@ -3,7 +3,7 @@
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_server_io.hpp"
 #include "actors/net/socket_stream_io.hpp"
-#include "actors/parts/awaited_rules.hpp"
+#include "actors/parts/node_values.hpp"
 #include "router/http/client_certificates_io.hpp"
 
 #include <list>

@@ -1,5 +1,5 @@
 #include "actors/base/text.hpp"
-#include "actors/parts/own_name.hpp"
+#include "actors/parts/node_values.hpp"
 #include "actors/parts/readable.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "cluster/keys/client_keys.hpp"

@@ -1,5 +1,5 @@
 #include "actors/os/process.hpp"
-#include "apps/local/ports.hpp"
+#include "apps/local/processes.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 #include <algorithm>

@@ -12,7 +12,6 @@
 #include "router/sessions/stored_value_wire.hpp"
 #include "storage/objects/s3_xml.hpp"
 #include "storage/repository/backup_list.hpp"
-#include "storage/repository/shard_index.hpp"
 #include "tests/support/fuzz.hpp"
 
 #include <array>

@@ -1,6 +1,6 @@
 /// What entities refuse, and what erasing leaves.
 #include "apps/kit/entity_service.hpp"
-#include "router/entities/entity_listing.hpp"
+#include "router/entities/entity_host.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/outgoing_message.hpp"
 #include "storage/model/key_slot.hpp"

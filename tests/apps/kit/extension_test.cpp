@@ -1,8 +1,6 @@
 #include "apps/kit/app_services.hpp"
 #include "router/balance/balancer.hpp"
-#include "router/rules/app_mode.hpp"
-#include "router/rules/app_rule.hpp"
-#include "router/rules/call_filter.hpp"
+#include "router/rules/app_functions.hpp"
 
 #include <cstddef>
 #include <cstdint>

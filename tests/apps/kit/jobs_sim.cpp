@@ -2,7 +2,7 @@
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
-#include "router/entities/entity_config.hpp"
+#include "router/entities/config.hpp"
 #include "router/jobs/job_changes.hpp"
 #include "router/jobs/jobs_actor.hpp"
 

@@ -1,7 +1,7 @@
 /// The promises of docs/services/messages.md: speed, order, and what becomes of messages that fail.
 /// TROUPE_MESSAGES_SEEDS sets the number of runs with faults.
 #include "router/data/catalog_request.hpp"
-#include "storage/catalog/first_placement.hpp"
+#include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/model/key_slot.hpp"
 #include "tests/apps/kit/post_cluster.hpp"

@@ -5,8 +5,8 @@
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
 #include "apps/node/node_config.hpp"
+#include "router/calls/config.hpp"
 #include "router/calls/external_calls_actor.hpp"
-#include "router/calls/routing_config.hpp"
 #include "router/documents/admin.pb.h"
 
 #include <algorithm>

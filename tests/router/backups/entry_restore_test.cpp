@@ -1,6 +1,6 @@
 #include "router/backups/entry_restore.hpp"
 #include "router/data/entry_kinds.hpp"
-#include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/protocol/roles.hpp"
 #include "storage/catalog/placement.hpp"
 
 #include <cstddef>

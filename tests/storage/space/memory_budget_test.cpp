@@ -1,4 +1,4 @@
-#include "actors/limits/posix_memory.hpp"
+#include "actors/limits/posix_resources.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 #include <filesystem>

@@ -1,4 +1,4 @@
-// tests/integration/front_import_test.py compares what routes do with nginx itself.
+// tests/integration/front/front_import_test.py compares what routes do with nginx itself.
 #include "actors/base/text.hpp"
 #include "router/front/import/translate.hpp"
 #include "router/front/import/values.hpp"

@@ -7,10 +7,10 @@
 #include "router/redis/protocol/inline_request.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/notes.hpp"
+#include "storage/model/evaluator.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/key_slot.hpp"
 #include "storage/model/patch.hpp"
-#include "storage/model/row_prefetcher.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -79,7 +79,9 @@ public:
   write_row(const std::string& key, std::string value, std::uint64_t version) override {
     return write(key, std::move(value), version);
   }
-  std::vector<node_state> ask_nodes(duration, const id_wish&) override { return nodes; }
+  std::vector<node_state> ask_nodes(duration, const id_request&) override {
+    return nodes;
+  }
   [[nodiscard]] std::uint64_t departures() const override { return 0; }
   void alert(
     const alert_kind& kind, const std::string& subject, const std::string& text) override;

@@ -24,7 +24,7 @@ std::uint64_t crc_of(std::string_view x) {
 
 std::string little(std::uint64_t value, std::size_t bytes) {
   auto result = std::string{};
-  put_sql_integer(result, value, bytes);
+  append_little_endian(result, value, bytes);
   return result;
 }
 

@@ -378,7 +378,7 @@ bool move_model::write(
   return *is_written;
 }
 
-std::vector<node_state> move_model::ask_nodes(duration, const id_wish&) {
+std::vector<node_state> move_model::ask_nodes(duration, const id_request&) {
   step([] {});
   return nodes;
 }

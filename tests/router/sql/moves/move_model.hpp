@@ -113,7 +113,7 @@ public:
     return write(key, std::move(value), version);
   }
   [[nodiscard]] std::vector<node_state>
-  ask_nodes(duration deadline, const id_wish& ids) override;
+  ask_nodes(duration deadline, const id_request& ids) override;
   [[nodiscard]] std::uint64_t departures() const override { return 0; }
   void alert(
     const alert_kind& kind, const std::string& subject, const std::string& text) override;

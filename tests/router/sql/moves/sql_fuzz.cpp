@@ -124,7 +124,7 @@ void fuzz_binlog(random_source& random) {
     const auto& sample = events.at(random.below(events.size()));
     const auto x = damaged(sample, sql_bits, random) + ' ';
     auto event = "\1\0\0\0"s + x[0] + "\1\0\0\0"s;
-    put_sql_integer(event, 18 + x.size(), 4);
+    append_little_endian(event, 18 + x.size(), 4);
     if (filter.take(event + std::string(6, '\0') + x.substr(1), 1))
       break;
   }

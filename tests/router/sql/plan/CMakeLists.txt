@@ -8,7 +8,7 @@ troupe_test(RING unit
 
 troupe_fuzzer(sql_plan_fuzz.cpp
   router/sql/protocol/lexer.cpp
-  router/sql/plan/binding.cpp router/sql/plan/columns.cpp router/sql/plan/definitions.cpp
+  router/sql/plan/binding.cpp router/sql/plan/definitions.cpp
   router/sql/plan/edits.cpp router/sql/plan/input.cpp router/sql/plan/inserts.cpp
   router/sql/plan/keys.cpp router/sql/plan/others.cpp router/sql/plan/plan.cpp
   router/sql/syntax/query.cpp router/sql/plan/rows.cpp

@@ -1,11 +1,11 @@
-#include "router/front/certificates/sealer.hpp"
+#include "storage/repository/sealer.hpp"
 
 #include "storage/repository/cipher.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router::front {
+namespace troupe::storage {
 
 sealer::sealer() { use(secret{std::string(storage::backup_key_bytes, '\0')}); }
 
@@ -38,4 +38,4 @@ bool sealer::refresh(std::string_view place, sealed_text& x) const {
   return text.has_value();
 }
 
-} // namespace troupe::router::front
+} // namespace troupe::storage

@@ -1,4 +1,4 @@
-/// Encrypts the secrets that the catalog stores for the front.
+/// Encrypts the secrets that the catalog stores, such as the private keys of certificates.
 #pragma once
 
 #include "actors/base/secret.hpp"
@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router::front {
+namespace troupe::storage {
 
 struct sealed_text {
   std::string key_id{}; ///< Empty: there is no text.
@@ -47,4 +47,4 @@ private:
   std::vector<known_key> keys_; // The last one is in use.
 };
 
-} // namespace troupe::router::front
+} // namespace troupe::storage
