@@ -34,10 +34,8 @@ void ask_each(
         done(failure);
     }
   };
-  if (actors.empty()) {
-    done({});
-    return;
-  }
+  if (actors.empty())
+    return done({});
   auto all = std::make_shared<answers>(answers{std::move(done), actors.size(), {}});
   for (const auto& actor : actors)
     self->request(actor, deadline, question...)

@@ -84,10 +84,8 @@ void admin_state::answer(const admin_request& x, const receiver<std::string>& do
         + "; it may run an older version, or its part may be switched off"));
     return;
   }
-  if (auto why = refusal(found->second, x)) {
-    done(std::move(why));
-    return;
-  }
+  if (auto why = refusal(found->second, x))
+    return done(std::move(why));
   // What an rpc leads to is also asked by the same person.
   auto others = [this, deadline = x.deadline, who = x.who, mark](
                   const std::string& method, const std::string& body,

@@ -19,10 +19,8 @@ void ask_admin(
   Self* self, const actors::directory& names, const Query& query, duration deadline,
   receiver<typename Query::Reply> done) {
   const auto admin = caf::actor_cast<admin_actor>(names.find(admin_name));
-  if (!admin) {
-    done(fail(ec::wrong_state, "the node is starting"));
-    return;
-  }
+  if (!admin)
+    return done(fail(ec::wrong_state, "the node is starting"));
   self
     ->request(
       admin, deadline,

@@ -173,10 +173,8 @@ template <class Query>
     [handler = std::move(handler)](
       const rpc_context& in, const std::string& body, receiver<std::string> done) {
       auto query = Query{};
-      if (!parse(body, query)) {
-        done(fail(ec::malformed, "the request does not parse"));
-        return;
-      }
+      if (!parse(body, query))
+        return done(fail(ec::malformed, "the request does not parse"));
       handler(
         in, query,
         answer<Query>{[done = std::move(done)](expected<typename Query::Reply> x) {

@@ -118,10 +118,8 @@ void run(
   const std::vector<command>& commands, const rpc_context& in, const v1::RunCommand& x,
   const answer<v1::RunCommand>& to) {
   const auto found = std::ranges::find(commands, x.name(), &command::name);
-  if (found == commands.end()) {
-    to.fail(fail(ec::not_found, "this node has no command " + x.name()));
-    return;
-  }
+  if (found == commands.end())
+    return to.fail(fail(ec::not_found, "this node has no command " + x.name()));
   auto call = invocation{{x.arguments().begin(), x.arguments().end()}, {}};
   call.flags.insert(x.flags().begin(), x.flags().end());
   call.user = x.user();
@@ -144,10 +142,8 @@ void complete(
   const std::vector<name_source>& sources, const rpc_context& in, const v1::NamesQuery& x,
   const answer<v1::NamesQuery>& to) {
   const auto found = std::ranges::find(sources, x.kind(), &name_source::kind);
-  if (found == sources.end()) {
-    to({});
-    return;
-  }
+  if (found == sources.end())
+    return to({});
   found->names(in, x.typed(), [to](const expected<std::vector<std::string>>& names) {
     auto reply = v1::NamesQuery::Reply{};
     if (names)

@@ -71,12 +71,10 @@ std::vector<std::string> connection_state::known_addresses() const {
 // Tries one address after the other. If all fail, reports the error of the first.
 void connection_state::connect(
   std::vector<std::string> addresses, duration deadline, const connected& done) {
-  if (addresses.empty()) {
-    done(fail(
+  if (addresses.empty())
+    return done(fail(
       ec::unreachable,
       moves_ ? "no other node of the cluster is known" : "the connection was lost"));
-    return;
-  }
   const auto address = addresses.front();
   addresses.erase(addresses.begin());
   auto try_next = [=, this](const error& cause) {
@@ -85,10 +83,8 @@ void connection_state::connect(
       why = fail(
         ec::deadline_exceeded,
         address + ": no node answered within " + to_text(deadline));
-    if (addresses.empty()) {
-      done(why);
-      return;
-    }
+    if (addresses.empty())
+      return done(why);
     connect(addresses, deadline, [done, why](expected<connected_node> where) {
       done(where ? std::move(where) : expected<connected_node>{why});
     });

@@ -170,10 +170,9 @@ void inject(
   const parts::rpc_context& in, const inject_v1::InjectCommand& x,
   const parts::answer<inject_v1::InjectCommand>& to) {
   auto fault = injected_fault{};
-  if (!from_wire(x.what(), fault)) {
-    to.fail(fail(ec::invalid_argument, "this node does not know this kind of fault"));
-    return;
-  }
+  if (!from_wire(x.what(), fault))
+    return to.fail(
+      fail(ec::invalid_argument, "this node does not know this kind of fault"));
   if (fault.kind == fault_kind::end_actor)
     return end_named_actor(in, fault, x.author(), to);
   const auto text = text_of(fault);
@@ -290,9 +289,8 @@ std::vector<parts::command> commands_for_all() {
 
 std::vector<parts::rpc> inject_rpcs() {
   return {
-    parts::answering(inject), parts::for_viewers(parts::answering(list_faults)),
-    parts::answering(heal), parts::for_viewers(parts::answering(list_all)),
-    parts::answering(run_for_all)};
+    parts::answering(inject), parts::read_only(list_faults), parts::answering(heal),
+    parts::read_only(list_all), parts::answering(run_for_all)};
 }
 
 } // namespace

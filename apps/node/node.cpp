@@ -349,10 +349,8 @@ expected<actors::child_handle> node::start_lifecycle() {
 }
 
 void node::drain_ports(duration within, const std::function<void()>& done) {
-  if (ports_.empty()) {
-    done();
-    return;
-  }
+  if (ports_.empty())
+    return done();
   auto open = std::make_shared<std::atomic<std::size_t>>(ports_.size());
   for (const auto& port : ports_)
     port->drain(within, [open, done] {

@@ -365,10 +365,8 @@ void let_leave(
   const parts::answer<v1::LeaveCommand>& to) {
   command.clear_node();
   const auto look = [=](const expected<v1::LeaveCommand::Reply>& reply) {
-    if (reply) {
-      to(*reply);
-      return;
-    }
+    if (reply)
+      return to(*reply);
     in.ask(
       cluster::v1::MembersQuery{},
       [=, why = reply.error()](const expected<cluster::v1::MembersQuery::Reply>& all) {
@@ -568,7 +566,7 @@ std::vector<parts::command> commands() {
 std::vector<parts::rpc> node_rpcs() {
   return {
     parts::for_viewers(parts::using_services(parts::answering(status))),
-    parts::for_viewers(parts::answering(tree)), parts::answering(leave)};
+    parts::read_only(tree), parts::answering(leave)};
 }
 
 } // namespace

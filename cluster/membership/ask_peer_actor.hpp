@@ -55,12 +55,8 @@ void ask_all(
   std::function<void(const std::string& node, expected<typename Query::Reply>)> each,
   std::function<void(const error&)> done) {
   const auto membership = in.node->locator->get<membership_actor>();
-  if (!membership) {
-    done(fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready"));
-    return;
-  }
+  if (!membership)
+    return done(parts::not_joined());
   in.self->request(membership, deadline, atom::members_v)
     .then(
       [=](const std::vector<member>& members) {
@@ -88,12 +84,8 @@ void ask_member(
   const parts::rpc_context& in, const std::string& name, const Query& query,
   const parts::answer<Query>& to) {
   const auto membership = in.node->locator->get<membership_actor>();
-  if (!membership) {
-    to.fail(fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready"));
-    return;
-  }
+  if (!membership)
+    return to.fail(parts::not_joined());
   const auto find = [=](const std::vector<member>& members) {
     auto names = std::set<std::string>{};
     for (const auto& x : members) {

@@ -13,10 +13,8 @@ void read_rows(
   const parts::rpc_context& in, series_request what,
   const std::function<void(const expected<series_answer>&)>& done) {
   const auto reader = in.node->locator->get<series_reader_actor>();
-  if (!reader) {
-    done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-    return;
-  }
+  if (!reader)
+    return done(parts::not_joined());
   const auto within = in.deadline / 4 * 3; // The rest is for the way back.
   in.self->request(reader, in.deadline, read_series{std::move(what), within})
     .then(

@@ -61,10 +61,8 @@ void usage(
     in, std::move(question),
     [to, service = x.service(), provider = *provider,
      seconds = window->seconds](const expected<series_answer>& answer) {
-      if (!answer) {
-        to.fail(answer.error());
-        return;
-      }
+      if (!answer)
+        return to.fail(answer.error());
       auto reply = v1::UsageQuery::Reply{};
       reply.set_seconds(seconds);
       for (const auto& name : sorted_names(answer->table)) {

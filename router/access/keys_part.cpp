@@ -262,7 +262,7 @@ void revoke(
   if (keys == nullptr)
     return to.fail(no_key);
   if (!in.get<data_client_actor>())
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return to.fail(parts::not_joined());
   if (!cluster::is_key_name(x.name()))
     return to.fail(
       fail(ec::invalid_argument, "'" + x.name() + "' cannot be the name of a key"));
@@ -310,7 +310,7 @@ parts::part keys_part() {
     .children = keys_children,
     .rpcs
     = {parts::answering(revoke), parts::among_nodes(parts::answering(replace)),
-       parts::for_viewers(parts::answering(list_users))},
+       parts::read_only(list_users)},
     .commands
     = {{.name = "revoke",
         .parameters = {{"NAME", "", true}},

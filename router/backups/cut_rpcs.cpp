@@ -159,7 +159,7 @@ void copy_paused(const running_cut& cut, const parts::answer<v1::MakeCut>& to) {
 void make_cut(
   const parts::rpc_context& in, const v1::MakeCut& x,
   const parts::answer<v1::MakeCut>& to) {
-  const auto* locator = in.node->locator->get<const snapshot_cell*>();
+  const auto* locator = in.get<const snapshot_cell*>();
   if (locator == nullptr)
     return to.fail(not_ready_for_backups());
   if (x.shards().empty() || x.pause_max_ms() == 0)
@@ -185,7 +185,7 @@ void make_cut(
 void note_backup(
   const parts::rpc_context& in, const v1::NoteBackup& x,
   const parts::answer<v1::NoteBackup>& to) {
-  const auto client = in.node->locator->get<restore_client>().actor;
+  const auto client = in.get<restore_client>().actor;
   if (!client)
     return to.fail(not_ready_for_backups());
   auto entry = v1::BackupEntry{};
@@ -215,7 +215,7 @@ void tell_key_ids(
   const parts::rpc_context& in, const v1::KeyIdsQuery&,
   const parts::answer<v1::KeyIdsQuery>& to) {
   auto seals = storage::sealer{};
-  if (const auto* keys = in.node->locator->get<cluster::tls_keys*>())
+  if (const auto* keys = in.get<cluster::tls_keys*>())
     seals.use(keys->keys()->authority());
   auto reply = v1::KeyIdsQuery::Reply{};
   reply.set_cluster_key(cluster_key_id(*in.node));
@@ -257,7 +257,7 @@ std::vector<parts::rpc> cut_rpcs() {
     parts::answering(make_cut),
     parts::among_nodes(parts::answering(make_own_cut)),
     parts::answering(note_backup),
-    parts::for_viewers(parts::answering(tell_key_ids)),
+    parts::read_only(tell_key_ids),
     parts::answering(scrub_own_replica)};
 }
 

@@ -465,7 +465,7 @@ parts::rpc without_rows(parts::rpc x) {
 
 std::vector<parts::rpc> restore_rpcs() {
   return {
-    parts::for_viewers(parts::answering(about_backups)),
+    parts::read_only(about_backups),
     parts::among_nodes(parts::answering(own_backups)),
     parts::answering(begin_restore),
     without_rows(parts::answering(continue_restore)),

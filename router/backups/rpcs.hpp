@@ -28,9 +28,7 @@ struct restore_client {
 /// Lets the node check the files of its replica soon. A damaged replica is replaced.
 void scrub_soon(const parts::environment& node, shard_id shard);
 
-[[nodiscard]] inline error not_ready_for_backups() {
-  return fail(ec::wrong_state, "this node has not joined its cluster yet");
-}
+[[nodiscard]] inline error not_ready_for_backups() { return parts::not_joined(); }
 
 /// Reaches the catalog through the `restore_client`. Writes wait for a majority.
 [[nodiscard]] inline catalog_access

@@ -287,8 +287,8 @@ void upload_own_copies(
 
 std::vector<parts::rpc> schedule_rpcs() {
   return {
-    parts::for_viewers(parts::answering(list_backups)),
-    parts::for_viewers(parts::answering(list_own_backups)),
+    parts::read_only(list_backups),
+    parts::read_only(list_own_backups),
     parts::answering(start_backup_now),
     parts::answering(order_backup),
     parts::among_nodes(parts::answering(order_own_backup)),

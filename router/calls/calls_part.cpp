@@ -485,7 +485,7 @@ parts::part explain_part() {
     .name = "explain",
     .stage = parts::part_stage::member,
     .needs = {"router"},
-    .rpcs = {parts::for_viewers(parts::answering(explain))},
+    .rpcs = {parts::read_only(explain)},
     .commands
     = {{.name = "explain",
         .parameters

@@ -241,10 +241,8 @@ void external_calls_state::describe(
   if (
     const auto* known = find_or_null(descriptions_, service);
     known != nullptr
-    && (hash != 0 && known->hash != 0 ? hash == known->hash : now - known->since < description_age_max)) {
-    done(known->what);
-    return;
-  }
+    && (hash != 0 && known->hash != 0 ? hash == known->hash : now - known->since < description_age_max))
+    return done(known->what);
   const auto parsed = registry::parse_service_name(service);
   if (!parsed)
     return done(parsed.error());

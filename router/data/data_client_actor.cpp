@@ -82,10 +82,8 @@ write_session* data_client::session_with_room() {
 
 void data_client::write(data_write_request x, callback done) {
   auto* session = session_with_room();
-  if (session == nullptr) {
-    done(outcome_of(data_refusal::too_many, x.shard, x.in));
-    return;
-  }
+  if (session == nullptr)
+    return done(outcome_of(data_refusal::too_many, x.shard, x.in));
   auto request = session->begin();
   auto what
     = storage::data_write{request, session->answered_below(), std::move(x.what), x.mode};
@@ -200,10 +198,8 @@ void data_client::end(data_calls::ending& x) {
 void catalog_client::ask(
   const storage::catalog_command& x, duration time_left, callback done) {
   auto finish = [done = std::move(done)](const data_outcome& outcome) {
-    if (outcome.status != data_status::done) {
-      done(error_of(outcome));
-      return;
-    }
+    if (outcome.status != data_status::done)
+      return done(error_of(outcome));
     auto reply = storage::decode_catalog_reply(outcome.reply);
     if (reply)
       done(catalog_answer{std::move(*reply), outcome.at});

@@ -103,7 +103,7 @@ template <class Query, class Message, class Done>
 void ask_lost_records(
   const parts::rpc_context& in, const parts::answer<Query>& to, Message x, Done done) {
   if (!in.get<lost_records_actor>())
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return to.fail(parts::not_joined());
   in.request<lost_records_actor>(to, std::move(x), std::move(done));
 }
 
@@ -257,8 +257,7 @@ parts::part lost_records_part() {
     .children = lost_records_children,
     .rpcs = {
       parts::answering(list_own_lost), parts::answering(list_all_lost),
-      parts::for_viewers(parts::answering(list_own_lost_ranges)),
-      parts::for_viewers(parts::answering(list_all_lost_ranges)),
+      parts::read_only(list_own_lost_ranges), parts::read_only(list_all_lost_ranges),
       parts::answering(replay_own), parts::answering(replay_all),
       parts::answering(dismiss_own), parts::answering(dismiss_all)}};
 }

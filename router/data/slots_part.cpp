@@ -391,9 +391,8 @@ void add_shard(
 
 std::vector<parts::rpc> slots_rpcs() {
   return {
-    parts::for_viewers(parts::answering(list_slot_moves)),
-    parts::for_viewers(parts::answering(preview_slots)), parts::answering(order_slots),
-    parts::answering(add_shard)};
+    parts::read_only(list_slot_moves), parts::read_only(preview_slots),
+    parts::answering(order_slots), parts::answering(add_shard)};
 }
 
 } // namespace

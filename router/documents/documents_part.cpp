@@ -567,8 +567,8 @@ std::vector<actors::child_spec> documents_children(parts::environment& in) {
 
 std::vector<parts::rpc> document_rpcs() {
   return {
-    parts::for_viewers(parts::answering(document_versions)),
-    parts::for_viewers(parts::answering(check_document)), parts::answering(set_document)};
+    parts::read_only(document_versions), parts::read_only(check_document),
+    parts::answering(set_document)};
 }
 
 } // namespace

@@ -324,8 +324,8 @@ parts::part entities_part() {
     .config = {schema_of<outbox_config>()},
     .children = children,
     .rpcs
-    = {parts::for_viewers(parts::answering(entities)), parts::for_viewers(parts::answering(own_entities)),
-       parts::for_viewers(parts::answering(list)), parts::answering(unsubscribe)},
+    = {parts::read_only(entities), parts::read_only(own_entities),
+       parts::read_only(list), parts::answering(unsubscribe)},
     .commands
     = {{.name = "entities",
         .parameters = {{"SERVICE", "service", true}, {"KEY"}},

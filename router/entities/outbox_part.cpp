@@ -463,14 +463,13 @@ error run_outbox(
 
 void add_outbox_command(parts::part& to) {
   to.rpcs.insert(
-    to.rpcs.end(), {parts::for_viewers(parts::answering(outbox)),
-                    parts::for_viewers(parts::answering(own_outbox)),
-                    parts::for_viewers(parts::answering(failed_messages)),
-                    parts::for_viewers(parts::answering(own_failed_messages)),
-                    parts::answering(show_message), parts::answering(show_own_message),
-                    parts::answering(drop_message), parts::answering(drop_own_message),
-                    parts::answering(change_failed_messages),
-                    parts::answering(change_own_failed_messages)});
+    to.rpcs.end(),
+    {parts::read_only(outbox), parts::read_only(own_outbox),
+     parts::read_only(failed_messages), parts::read_only(own_failed_messages),
+     parts::answering(show_message), parts::answering(show_own_message),
+     parts::answering(drop_message), parts::answering(drop_own_message),
+     parts::answering(change_failed_messages),
+     parts::answering(change_own_failed_messages)});
   to.commands.push_back(
     {.name = "outbox",
      .parameters = {{"ACTION"}, {"ID"}},

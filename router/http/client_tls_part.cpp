@@ -41,8 +41,7 @@ parts::part client_tls_part() {
   return {
     .name = "client-tls",
     .config = {schema_of<client_tls_config>()},
-    .rpcs
-    = {parts::using_services(parts::for_viewers(parts::answering(root_certificate)))},
+    .rpcs = {parts::using_services(parts::read_only(root_certificate))},
     .check_files = check_certificate_files};
 }
 

@@ -345,13 +345,9 @@ void change_state(
 }
 
 std::vector<parts::rpc> job_rpcs() {
-  return {
-    parts::for_viewers(parts::answering(list)),
-    parts::for_viewers(parts::answering(list_own)),
-    parts::for_viewers(parts::answering(list_failing)),
-    parts::for_viewers(parts::answering(history)),
-    parts::answering(add_job),
-    parts::answering(change_state)};
+  return {parts::read_only(list),         parts::read_only(list_own),
+          parts::read_only(list_failing), parts::read_only(history),
+          parts::answering(add_job),      parts::answering(change_state)};
 }
 
 } // namespace

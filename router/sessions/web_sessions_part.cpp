@@ -177,7 +177,7 @@ void search(
   const std::function<void(const sessions_found&, std::uint64_t wall_ms)>& done) {
   const auto actor = in.get<session_search_actor>();
   if (!actor)
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return to.fail(parts::not_joined());
   const auto wall_ms = storage::to_wall_ms(in.node->context.clock->wall_time());
   auto filter = session_filter{wanted.user(), std::nullopt, wanted.key(), kept_max};
   if (wanted.has_age_ms())
@@ -451,7 +451,7 @@ parts::part web_sessions_part() {
     .prepare = prepare_sessions,
     .children = children,
     .rpcs
-    = {parts::for_viewers(parts::answering(list)), parts::for_viewers(parts::answering(list_own)), parts::answering(end_all), parts::answering(end_own)},
+    = {parts::read_only(list), parts::read_only(list_own), parts::answering(end_all), parts::answering(end_own)},
     .commands = commands(),
   };
 }

@@ -147,8 +147,8 @@ parts::part types_part() {
     .config = {schema_of<types_config>()},
     .prepare = publish_checks,
     .rpcs
-    = {parts::for_viewers(parts::answering(list_types)),
-       parts::for_viewers(parts::answering(list_unchecked)), parts::answering(forget_types)},
+    = {parts::read_only(list_types),
+       parts::read_only(list_unchecked), parts::answering(forget_types)},
     .commands
     = {{.name = "types",
         .parameters = {{"ACTION"}, {"NAME"}},

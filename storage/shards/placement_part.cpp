@@ -329,8 +329,7 @@ error run_shard_action(
 std::vector<parts::rpc> placement_rpcs() {
   auto result = maintenance_rpcs();
   for (auto& x :
-       {parts::for_viewers(parts::answering(plan)),
-        parts::for_viewers(parts::answering(await)), parts::answering(transfer),
+       {parts::read_only(plan), parts::read_only(await), parts::answering(transfer),
         parts::among_nodes(parts::answering(transfer_own))})
     result.push_back(x);
   return result;

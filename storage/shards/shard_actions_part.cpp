@@ -428,7 +428,7 @@ error run_lost(
 
 std::vector<parts::rpc> maintenance_rpcs() {
   return {
-    parts::for_viewers(parts::answering(compare)),
+    parts::read_only(compare),
     // Only nodes may ask this, because the replica stops applying records meanwhile.
     parts::among_nodes(parts::answering(own_digest)), parts::answering(compact_all),
     parts::among_nodes(parts::answering(compact_own)), parts::answering(answer_rejoin)};

@@ -277,9 +277,7 @@ shard_numbers(const v1::ShardsQuery::Reply& x, std::string_view) {
 }
 
 std::vector<parts::rpc> shard_rpcs() {
-  return {
-    parts::for_viewers(parts::answering(shards)),
-    parts::for_viewers(parts::answering(own_shards))};
+  return {parts::read_only(shards), parts::read_only(own_shards)};
 }
 
 } // namespace

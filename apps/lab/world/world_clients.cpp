@@ -396,10 +396,8 @@ void world_clients::failed(const operation_ptr& x, const error& why) {
     in_.violated(
       "clients: " + describe(x->seen) + " through " + x->through->to().name()
       + " to an idle cluster fails: " + render(why));
-  if (is_refusal(why)) {
-    done(x, "refused: " + render(why));
-    return;
-  }
+  if (is_refusal(why))
+    return done(x, "refused: " + render(why));
   x->seen.returned.reset();
   x->seen.read.reset();
   if (x->seen.call != register_call::read) {

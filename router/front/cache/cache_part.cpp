@@ -423,7 +423,7 @@ parts::part front_cache_part() {
     .prepare = prepare_cache,
     .children = cache_children,
     .rpcs = {
-      parts::for_viewers(parts::answering(gather_caches)),
+      parts::read_only(gather_caches),
       parts::among_nodes(parts::answering(tell_own_cache)), parts::answering(purge_cache),
       parts::among_nodes(parts::answering(confirm_purge))}};
 }

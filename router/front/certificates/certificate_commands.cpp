@@ -284,7 +284,7 @@ std::vector<parts::rpc> certificate_rpcs() {
   // The log must not have the private key. The journal names the certificate.
   add.print = [](const std::string&) { return std::string{}; };
   return {
-    parts::for_viewers(parts::answering(list_certificates)), std::move(add),
+    parts::read_only(list_certificates), std::move(add),
     parts::answering(remove_certificate), parts::answering(renew_certificate)};
 }
 

@@ -185,7 +185,7 @@ parts::part front_limits_part() {
     .prepare = prepare_limits,
     .children = limits_children,
     .rpcs
-    = {parts::for_viewers(parts::answering(gather_limits)), parts::among_nodes(parts::answering(tell_own_limits))},
+    = {parts::read_only(gather_limits), parts::among_nodes(parts::answering(tell_own_limits))},
   };
 }
 

@@ -398,7 +398,7 @@ parts::part front_part(std::vector<action> actions) {
     .prepare = prepare_front,
     .children = proxy_children,
     .open_port = open_port,
-    .rpcs = {parts::for_viewers(parts::answering(servers))},
+    .rpcs = {parts::read_only(servers)},
     .commands = {front_command(std::move(actions))},
     .documents = front_documents(),
     .port_setting = proxy_port_setting,

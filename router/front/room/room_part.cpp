@@ -361,7 +361,7 @@ parts::part front_room_part() {
     .needs = {"front", "data"},
     .prepare = prepare_rooms,
     .children = room_children,
-    .rpcs = {parts::for_viewers(parts::answering(list_rooms))}};
+    .rpcs = {parts::read_only(list_rooms)}};
 }
 
 std::vector<action> room_actions() {

@@ -53,7 +53,7 @@ void edit_list(
   std::function<void(const database_list&)> then) {
   const auto actor = in.get<databases_actor>();
   if (!actor)
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return to.fail(parts::not_joined());
   const auto* directory = in.get<database_directory*>();
   in.self->request(actor, in.deadline, list_edit{std::move(apply)})
     .then(
@@ -166,7 +166,7 @@ parts::part redis_databases_part() {
     .prepare = prepare_databases,
     .children = databases_children,
     .rpcs
-    = {parts::for_viewers(parts::answering(list_sets)), parts::answering(bind_key), parts::answering(configure_database)},
+    = {parts::read_only(list_sets), parts::answering(bind_key), parts::answering(configure_database)},
     .documents
     = {{.name = database_list::document, .journal_kind = "keys", .apply = &parts::sent_to<databases_actor>}},
   };

@@ -87,9 +87,7 @@ std::vector<actors::child_spec> import_children(parts::environment& in) {
     in.child("redis-import-tasks", start_tasks), {"redis-import-client", start_client}};
 }
 
-error not_ready_for_imports() {
-  return fail(ec::wrong_state, "this node has not joined its cluster yet");
-}
+error not_ready_for_imports() { return parts::not_joined(); }
 
 template <class Request>
 void ask_for_import(const parts::rpc_context& in, Request x, const rows_answered& done) {

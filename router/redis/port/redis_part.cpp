@@ -476,7 +476,7 @@ parts::part redis_part() {
     = {schema_of<resp_port_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
     .prepare = prepare_redis,
     .open_port = open_port,
-    .rpcs = {data_query(), parts::for_viewers(parts::answering(tell_url))},
+    .rpcs = {data_query(), parts::read_only(tell_url)},
     .commands = data_shell_commands(),
   };
 }

@@ -95,7 +95,7 @@ void list_channels_for(
   const parts::answer<pubsub::v1::ChannelsQuery>& to) {
   const auto* hub = in.get<pubsub_hub*>();
   if (hub == nullptr)
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return to.fail(parts::not_joined());
   const auto set = set_of_caller(in);
   if (!set)
     return to.fail(set.error());

@@ -535,7 +535,7 @@ parts::part redis_statistics_part() {
     .prepare = prepare_statistics,
     .children = statistics_children,
     .rpcs
-    = {parts::among_nodes(parts::answering(tell_own_counts)), parts::for_viewers(parts::answering(collect_counts)), parts::for_viewers(parts::answering(list_databases)), keys_query()},
+    = {parts::among_nodes(parts::answering(tell_own_counts)), parts::read_only(collect_counts), parts::read_only(list_databases), keys_query()},
     .commands
     = {{.name = "redis", .parameters = {{"ACTION"}, {"ARGUMENT", "", false, true}}, .flags = {{"--set", "SET"}, {"--database", "N"}, {"--type", "TYPE"}, {"--count", "N"}, {"--cursor", "CURSOR"}}, .about = "show and configure the databases of the Redis port", .details = redis_details(), .effect = parts::command_effect::cluster, .run = run_redis_action}},
   };

@@ -67,8 +67,7 @@ parts::part sql_advice_part() {
     .name = "sql-advice",
     .stage = parts::part_stage::member,
     .needs = {"sql-keeper"},
-    .rpcs
-    = {parts::for_viewers(parts::answering(answer_basis)), parts::for_viewers(parts::answering(answer_overlay))},
+    .rpcs = {parts::read_only(answer_basis), parts::read_only(answer_overlay)},
   };
 }
 

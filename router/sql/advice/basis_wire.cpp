@@ -84,7 +84,6 @@ overlay_tables(sharding_map& map, const SqlOverlayQuery& x, const definition_map
       return fail(
         ec::invalid_argument,
         fmt::format(
-
           "the table {}.{} has no column '{}'", x.database(), each.name(), each.key()));
   }
   for (const auto& [name, definition] : found) {

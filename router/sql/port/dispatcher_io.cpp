@@ -124,7 +124,7 @@ void dispatcher::interrupt(bool with_connection) {
 
 void dispatcher::leave() {
   client_ = nullptr;
-  // Otherwise locks would end early, or only some groups commit.
+  // A commit goes on, or locks would end early and only some groups commit.
   if (coordinator_.is_committing())
     return;
   for (const auto& x : branches_.all())
@@ -436,7 +436,7 @@ void dispatcher::answer(query_result x) {
   const auto has_rows = !x.columns.empty();
   x.status = status();
   branches_.last.row_count = has_rows ? -1 : static_cast<std::int64_t>(x.affected);
-  // Otherwise a server keeps them, too.
+  // As in a server, a statement without tables or warnings keeps the former warnings.
   if (!targets_.empty() || !current_.warnings.rows.empty())
     branches_.last.warnings = current_.saved_warnings();
   branches_.last_at = nullptr;

@@ -433,7 +433,7 @@ void find_range(
   const parts::answer<sql::v1::NumbersQuery>& to) {
   const auto membership = in.get<cluster::membership_actor>();
   if (!membership)
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return to.fail(parts::not_joined());
   const auto hash_of = [](const node_id& x) { return sql_id(to_string(x.value())); };
   const auto own = hash_of(in.get<cluster::stored_identity>().id);
   in.self->request(membership, in.deadline, cluster::atom::members_v)
@@ -519,8 +519,7 @@ expected<std::string> read_sql_password(const std::string& path) {
 
 parts::part sql_part() {
   auto rpcs = std::vector{
-    parts::for_viewers(parts::answering(status)),
-    parts::among_nodes(parts::answering(list_clients)),
+    parts::read_only(status), parts::among_nodes(parts::answering(list_clients)),
     parts::among_nodes(parts::answering(find_range)),
     parts::among_nodes(parts::answering(count_users))};
   return {

@@ -519,9 +519,7 @@ void change(
 } // namespace
 
 std::vector<parts::rpc> group_rpcs() {
-  return {
-    parts::for_viewers(parts::answering(list)), parts::answering(found),
-    parts::answering(change)};
+  return {parts::read_only(list), parts::answering(found), parts::answering(change)};
 }
 
 } // namespace troupe::sql

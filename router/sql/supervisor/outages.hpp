@@ -31,8 +31,9 @@ struct server_view {
   std::string failure;
   std::optional<std::uint64_t> disk_free_bytes;
   bool is_short_of_disk = false;
-  bool receives_nothing = false; ///< Yet it is connected and behind.
-  std::vector<outage> risks{};   ///< Why a failover could lose writes.
+  bool receives_nothing
+    = false;                   ///< The slave is connected and behind, but gets no bytes.
+  std::vector<outage> risks{}; ///< Why a failover could lose writes.
 };
 
 [[nodiscard]] server_view

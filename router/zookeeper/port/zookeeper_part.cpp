@@ -247,7 +247,7 @@ std::vector<actors::child_spec> hub_children(parts::environment& in) {
 std::vector<parts::rpc> tree_rpcs() {
   return {
     parts::using_services(parts::answering(answer_znodes)),
-    parts::for_viewers(parts::answering(answer_sessions))};
+    parts::read_only(answer_sessions)};
 }
 
 parts::command tree_command() {
