@@ -6,7 +6,6 @@
 #include "actors/base/ids.hpp"
 
 #include <compare>
-#include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <string>

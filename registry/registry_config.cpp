@@ -2,8 +2,6 @@
 
 #include "registry/sync.hpp"
 
-#include <string>
-
 namespace troupe::registry {
 
 using namespace std::chrono_literals;

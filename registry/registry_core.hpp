@@ -27,7 +27,6 @@
 /// Source: Scuttlebutt (van Renesse et al., 2008).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "registry/owner_watch.hpp"
 #include "registry/registry_config.hpp"
@@ -38,7 +37,6 @@
 
 #include <map>
 #include <set>
-#include <string>
 #include <string_view>
 #include <vector>
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "actors/base/error.hpp"
 #include "actors/remote/codec.hpp"
 #include "registry/entries.hpp"
 #include "registry/sync.hpp"

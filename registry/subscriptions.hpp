@@ -7,7 +7,6 @@
 /// Not thread-safe. Cost of a change: O(log patterns + subscribers that want it).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "registry/registry_config.hpp"
 #include "registry/view.hpp"
 

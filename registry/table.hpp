@@ -5,7 +5,6 @@
 /// Source: Scuttlebutt (van Renesse et al., 2008).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "registry/owner_table.hpp"
 #include "registry/registry_config.hpp"
 

@@ -2,7 +2,6 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/saved_text.hpp"
-#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <cctype>

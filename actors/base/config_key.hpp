@@ -16,7 +16,6 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_set.hpp"
 #include "actors/base/config_value.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/text.hpp"
 
 #include <chrono>

@@ -1,7 +1,6 @@
 #include "actors/base/config_value.hpp"
 
 #include "actors/base/saved_text.hpp"
-#include "actors/base/text.hpp"
 
 #include <system_error>
 

@@ -1,14 +1,11 @@
 #include "actors/engine/asio_watchdog.hpp"
 
 #include "actors/base/posix_thread.hpp"
-#include "actors/engine/asio_loop.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <utility>
-#include <vector>
 
 namespace troupe::actors {
 

@@ -1,7 +1,6 @@
 /// Sends the same request to several actors and waits for all answers.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/behavior.hpp"
 

@@ -5,13 +5,11 @@
 
 #include <exception>
 #include <memory>
-#include <string>
 
 #include <caf/atom.hpp>
 #include <caf/exit_reason.hpp>
 #include <caf/message_view.hpp>
 #include <caf/result.hpp>
-#include <caf/scheduled_actor.hpp>
 #include <caf/sec.hpp>
 #include <caf/system_messages.hpp>
 

@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <ctime>
-#include <utility>
 
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>

@@ -3,7 +3,6 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 
 #include <vector>
 

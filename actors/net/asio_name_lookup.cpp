@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <cstring>
 #include <thread>
-#include <utility>
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>

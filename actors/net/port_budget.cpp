@@ -1,7 +1,5 @@
 #include "actors/net/port_budget.hpp"
 
-#include <algorithm>
-
 namespace troupe::actors {
 
 namespace {

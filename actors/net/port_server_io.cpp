@@ -5,7 +5,6 @@
 #include "actors/net/port_listener_io.hpp"
 
 #include <array>
-#include <atomic>
 #include <chrono>
 #include <deque>
 #include <utility>

@@ -9,7 +9,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/time.hpp"
 

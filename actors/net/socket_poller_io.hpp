@@ -11,7 +11,6 @@
 #include "actors/net/asio_input_watch.hpp"
 #include "actors/net/port_budget.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>

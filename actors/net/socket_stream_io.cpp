@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <utility>
 
 #include <boost/asio/post.hpp>
 #include <sys/socket.h>

@@ -8,7 +8,6 @@
 #include "actors/os/aligned_blocks.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 

@@ -4,7 +4,6 @@
 #include "actors/base/text.hpp"
 #include "actors/os/system_error.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <csignal>

@@ -2,11 +2,9 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/alerts.hpp"
-#include "actors/parts/messages.hpp"
 #include "actors/parts/rights_of.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <utility>
 

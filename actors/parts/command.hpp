@@ -9,7 +9,6 @@
 /// commands of a newer node.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/parts/json.hpp"
 #include "actors/parts/rpc.hpp"
 #include "actors/parts/text_table.hpp"

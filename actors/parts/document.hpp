@@ -4,7 +4,6 @@
 /// stores its versions, tells the journal who has changed it, and passes each version on.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/parts/locator.hpp"
 #include "actors/parts/rpc.hpp"
 

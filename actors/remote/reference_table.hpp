@@ -1,7 +1,6 @@
 /// The two tables with which a link maps actors to addresses on the wire and back.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/remote/codec.hpp"
 #include "actors/remote/remote.hpp"
 

@@ -2,7 +2,6 @@
 
 #include "actors/base/assert.hpp"
 
-#include <atomic>
 #include <typeinfo>
 #include <utility>
 

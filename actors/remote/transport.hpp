@@ -12,7 +12,6 @@
 #include "actors/access/peer_proof.hpp"
 #include "actors/base/address.hpp"
 #include "actors/base/bytes.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "actors/base/time.hpp"
 

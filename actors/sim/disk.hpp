@@ -19,13 +19,11 @@
 #include "actors/base/disk.hpp"
 #include "actors/base/random.hpp"
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace troupe::sim {

@@ -16,7 +16,6 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/bytes.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/strong.hpp"
 #include "actors/base/time.hpp"

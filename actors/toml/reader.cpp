@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <sstream>
-#include <vector>
 
 #include <fmt/format.h>
 #include <toml++/toml.h>

@@ -2,7 +2,6 @@
 /// docs/internals/formats/backup.md describes it.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/record.hpp"
 
 #include <cstdint>

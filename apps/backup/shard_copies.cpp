@@ -13,7 +13,6 @@
 #include <fstream>
 #include <random>
 #include <thread>
-#include <utility>
 
 #include <fmt/format.h>
 

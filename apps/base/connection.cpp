@@ -16,7 +16,6 @@
 #include <chrono>
 #include <mutex>
 #include <optional>
-#include <utility>
 
 #include <caf/actor_system.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>

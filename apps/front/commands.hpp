@@ -1,7 +1,6 @@
 /// `troupe front`: moves the sites of an nginx to the load balancer.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/base/app_command.hpp"
 
 #include <chrono>

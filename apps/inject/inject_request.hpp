@@ -5,7 +5,6 @@
 /// each other; a single group is cut off from all other nodes).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/parts/command.hpp"
 #include "apps/inject/injected_fault.hpp"
 

@@ -4,7 +4,6 @@
 /// clock, or the whole process. Shells and Redis clients are never cut off.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "actors/base/strong.hpp"
 #include "actors/base/time.hpp"

@@ -5,9 +5,6 @@
 #include "apps/inject/injected_transport.hpp"
 #include "cluster/link/link_wire.hpp"
 
-#include <algorithm>
-#include <utility>
-
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 

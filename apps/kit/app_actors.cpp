@@ -6,20 +6,13 @@
 #include "router/calls/service_host_actor.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdlib>
-#include <memory>
 #include <set>
 #include <stdexcept>
-#include <string>
-#include <string_view>
-#include <utility>
-#include <vector>
 
 #include <caf/send.hpp>
 #include <cxxabi.h>
 #include <fmt/format.h>
-#include <troupe/actor.hpp>
 
 namespace troupe::apps {
 

@@ -2,10 +2,8 @@
 
 #include "apps/kit/service_object.hpp"
 #include "apps/kit/stored_calls.hpp"
-#include "router/entities/outgoing_message.hpp"
 
 #include <stdexcept>
-#include <utility>
 
 #include <fmt/format.h>
 

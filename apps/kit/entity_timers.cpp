@@ -3,14 +3,11 @@
 #include "apps/kit/scheduled_calls.hpp"
 #include "apps/kit/service_object.hpp"
 #include "router/entities/entity_rows.hpp"
-#include "router/jobs/job_changes.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <chrono>
 #include <memory>
-#include <optional>
 #include <stdexcept>
-#include <string>
 #include <utility>
 
 #include <fmt/format.h>

@@ -1,7 +1,6 @@
 #include "apps/kit/scheduled_calls.hpp"
 
 #include "apps/kit/service_object.hpp"
-#include "router/jobs/job_changes.hpp"
 #include "router/jobs/job_text.hpp"
 
 #include <chrono>

@@ -13,16 +13,12 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <map>
-#include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
 #include <google/protobuf/descriptor.h>
-#include <troupe/service.hpp>
 
 namespace troupe::apps {
 

@@ -10,8 +10,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <utility>
 
 namespace troupe {
 

@@ -4,7 +4,6 @@
 #include "actors/base/containers.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/lab/plan/words.hpp"
-#include "apps/lab/plan/workload.hpp"
 #include "router/calls/outside_attachments.hpp"
 
 #include <algorithm>
@@ -21,7 +20,6 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <troupe/workload.hpp>
 
 namespace troupe {
 

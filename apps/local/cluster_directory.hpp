@@ -2,7 +2,6 @@
 /// holds the directory's lock.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/os/file_lock.hpp"
 #include "apps/local/layout.hpp"
 #include "apps/local/options.hpp"

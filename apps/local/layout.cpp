@@ -6,7 +6,6 @@
 #include "apps/node/node_config.hpp"
 #include "router/redis/port/port_config.hpp"
 
-#include <cstdint>
 #include <string_view>
 
 namespace troupe::apps {

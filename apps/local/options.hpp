@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/base/containers.hpp"
-#include "actors/base/error.hpp"
 #include "storage/model/shard_config.hpp"
 
 #include <chrono>

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 #include "actors/os/process.hpp"
 #include "apps/local/layout.hpp"
 #include "apps/local/wait_ready.hpp"

@@ -4,7 +4,6 @@
 /// server that has taken the port.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/local/layout.hpp"
 

@@ -2,7 +2,6 @@
 /// program node by node.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/local/options.hpp"
 
 #include <ostream>

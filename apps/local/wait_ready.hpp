@@ -1,7 +1,6 @@
 /// Waits until the nodes of a cluster on this machine are ready and form one cluster.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "apps/local/layout.hpp"
 #include "apps/node/admin.pb.h"

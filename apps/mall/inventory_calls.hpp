@@ -2,7 +2,6 @@
 /// simulated cluster.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/mall/stock.hpp"
 

@@ -28,7 +28,6 @@
 #include <mutex>
 #include <optional>
 #include <sstream>
-#include <string>
 #include <thread>
 #include <utility>
 #include <vector>

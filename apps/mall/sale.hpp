@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 
 #include <cstdint>
 #include <string>

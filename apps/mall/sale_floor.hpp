@@ -4,7 +4,6 @@
 /// order with an unknown outcome is retried under the same name until there is an answer.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "apps/mall/sale_book.hpp"

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/base/config_set.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/os/posix_disk.hpp"
 

@@ -7,13 +7,10 @@
 #include "storage/catalog/rows.hpp"
 
 #include <algorithm>
-#include <cstdint>
 #include <iterator>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
-#include <utility>
 #include <variant>
 
 namespace troupe::migration {

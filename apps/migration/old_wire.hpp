@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "actors/base/error.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/model/hard_state.hpp"
 #include "storage/model/record.hpp"

@@ -1,7 +1,6 @@
 /// Copies a RocksDB store of release 0.1 (commit 7d9aa6a) into a store of today's format.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/migration/conversion.hpp"
 #include "storage/store/rocksdb_engine.hpp"
 

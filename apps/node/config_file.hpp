@@ -1,7 +1,6 @@
 /// Reads and writes troupe.toml.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/node/config_settings.hpp"
 
 #include <string>

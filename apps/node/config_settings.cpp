@@ -1,9 +1,6 @@
 #include "apps/node/config_settings.hpp"
 
 #include "actors/base/config_key.hpp"
-#include "actors/base/containers.hpp"
-
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -3,7 +3,6 @@
 
 #include "actors/base/config_set.hpp"
 #include "actors/base/containers.hpp"
-#include "actors/base/error.hpp"
 #include "apps/node/config_keys.hpp"
 
 #include <map>

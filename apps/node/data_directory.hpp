@@ -9,7 +9,6 @@
 /// otherwise two processes could hold locks on two different files of that name.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/os/file_lock.hpp"
 
 #include <string>

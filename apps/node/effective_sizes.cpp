@@ -4,7 +4,6 @@
 #include "actors/engine/posix_cores.hpp"
 #include "actors/limits/posix_resources.hpp"
 #include "storage/shards/storage_config.hpp"
-#include "storage/store/store_config.hpp"
 
 #include <cstdint>
 #include <thread>

@@ -17,7 +17,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 #include <caf/actor_cast.hpp>

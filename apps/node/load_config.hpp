@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/base/config_set.hpp"
-#include "actors/base/error.hpp"
 #include "apps/node/config_settings.hpp"
 
 #include <string>

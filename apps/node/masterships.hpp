@@ -5,7 +5,6 @@
 /// masters in one epoch. docs/internals/formats/node.md describes the format.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "actors/base/time.hpp"
 #include "apps/node/line_file.hpp"

@@ -10,7 +10,6 @@
 #include "apps/node/leave_event.hpp"
 #include "apps/node/lifecycle_actor.hpp"
 #include "apps/node/node_config.hpp"
-#include "apps/node/parts.hpp"
 #include "apps/node/supervision.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/keys/own_keys.hpp"

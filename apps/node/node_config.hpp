@@ -9,7 +9,6 @@
 #include "actors/base/config_key.hpp"
 #include "actors/base/config_set.hpp"
 #include "actors/base/config_value.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "cluster/model/member_meta.hpp"
 

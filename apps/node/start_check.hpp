@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/base/config_set.hpp"
-#include "actors/base/error.hpp"
 #include "cluster/keys/tls_channel.hpp"
 
 #include <memory>

@@ -2,7 +2,6 @@
 /// them to an RDB file of Redis 7.0. Values of any size need only bounded memory.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/redis/data_file.hpp"
 #include "router/redis/rdb/dump_payload.hpp"
 #include "router/redis/values/live_rows.hpp"

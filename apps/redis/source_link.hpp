@@ -7,7 +7,6 @@
 #include "actors/base/time.hpp"
 #include "apps/redis/options.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>

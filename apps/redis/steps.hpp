@@ -4,7 +4,6 @@
 /// The same value always gives the same steps, so that a later process numbers them alike.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/redis/database_map.hpp"
 #include "router/redis/commands/command_table.hpp"
 #include "router/redis/commands/import_commands.hpp"

@@ -13,7 +13,6 @@
 #include <iostream>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include <fcntl.h>
 #include <fmt/format.h>

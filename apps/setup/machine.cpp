@@ -10,7 +10,6 @@
 #include "apps/node/start_check.hpp"
 #include "apps/setup/config_plan.hpp"
 #include "apps/setup/own_address.hpp"
-#include "apps/setup/setup_files.hpp"
 #include "cluster/authority/authority.hpp"
 #include "cluster/keys/kept_keys.hpp"
 #include "cluster/keys/own_keys.hpp"

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 
 #include <string>
 #include <string_view>

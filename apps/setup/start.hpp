@@ -2,7 +2,6 @@
 /// ready.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/setup/machine.hpp"

@@ -1,7 +1,6 @@
 /// Reads the token of `join`. It is never an argument, which everybody on the machine could read.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "cluster/keys/keys.hpp"
 

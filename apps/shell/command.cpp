@@ -3,7 +3,6 @@
 #include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
-#include "actors/parts/shell_wire.hpp"
 #include "apps/inject/inject_commands.hpp"
 #include "apps/node/parts.hpp"
 #include "apps/shell/help.hpp"

@@ -5,7 +5,6 @@
 /// executed by the shell itself.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/parts/shell_wire.hpp"
 
 #include <string>

@@ -14,7 +14,6 @@
 #include "cluster/membership/admin.pb.h"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 namespace troupe::apps::shell {

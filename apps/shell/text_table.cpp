@@ -4,7 +4,6 @@
 #include "actors/parts/readable.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <string_view>
 
 namespace troupe::apps::shell {

@@ -4,7 +4,6 @@
 /// and a machine that has slept never shows an expired one.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/secret.hpp"
 #include "actors/net/tls_io.hpp"

@@ -1,7 +1,6 @@
 /// The Protobuf form of founding messages and of the files that identify a node.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/remote/codec.hpp"
 #include "cluster/founding/founding.hpp"
 

@@ -2,7 +2,6 @@
 
 #include "cluster/founding/founding_wire.hpp"
 
-#include <array>
 #include <utility>
 
 namespace troupe::cluster {

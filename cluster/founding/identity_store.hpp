@@ -6,7 +6,6 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "actors/base/random.hpp"
 #include "cluster/founding/founding.hpp"

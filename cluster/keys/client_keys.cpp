@@ -1,7 +1,6 @@
 #include "cluster/keys/client_keys.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::cluster {
 

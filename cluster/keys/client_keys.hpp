@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/line_limit.hpp"
 #include "actors/engine/behavior.hpp"
 #include "cluster/keys/issuer_registry.hpp"
@@ -11,7 +10,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>

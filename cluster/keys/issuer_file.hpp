@@ -10,7 +10,6 @@
 /// Instead of `jwks_uri` it can have a `public_key`. Without both, the keys are discovered.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "cluster/keys/token.hpp"
 
 #include <string>

@@ -1,7 +1,6 @@
 /// The issuers whose tokens this node accepts, with the keys that it has fetched from them.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "cluster/keys/token.hpp"
 
 #include <atomic>

@@ -6,7 +6,6 @@
 /// docs/internals/formats/join.md describes the file. All functions block.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "cluster/keys/keys.hpp"
 #include "cluster/keys/tls_channel.hpp"
 

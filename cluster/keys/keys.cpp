@@ -7,8 +7,6 @@
 #include "cluster/keys/keys.hpp"
 #include "cluster/model/uuid_wire.hpp"
 
-#include <algorithm>
-#include <array>
 #include <sstream>
 #include <utility>
 

@@ -4,7 +4,6 @@
 /// from its arguments, which everybody on the machine can read.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "cluster/keys/tls_channel.hpp"
 
 #include <memory>

@@ -3,7 +3,6 @@
 /// Source: RFC 7517 (JSON Web Keys), RFC 7468 (PEM), OpenID Connect Discovery 1.0.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "cluster/keys/public_key.hpp"
 
 #include <cstddef>

@@ -3,9 +3,6 @@
 #include "actors/base/assert.hpp"
 
 #include <array>
-#include <string>
-#include <string_view>
-#include <utility>
 
 #include <openssl/bio.h>
 #include <openssl/err.h>

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "actors/base/error.hpp"
 #include "cluster/keys/keys.hpp"
 
 #include <atomic>

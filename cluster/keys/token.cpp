@@ -4,7 +4,6 @@
 #include "actors/base/text_gate.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <utility>
 

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "cluster/keys/public_key.hpp"
 
 #include <chrono>

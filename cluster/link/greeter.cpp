@@ -1,9 +1,7 @@
 #include "cluster/link/greeter.hpp"
 
 #include "cluster/keys/keys.hpp"
-#include "cluster/link/handshake.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace troupe::cluster {

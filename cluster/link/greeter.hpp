@@ -11,14 +11,12 @@
 /// Pure. One instance per process. Not thread-safe.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "actors/remote/transport.hpp"
 #include "cluster/link/frame.hpp"
 #include "cluster/link/handshake.hpp"
 #include "cluster/link/link_config.hpp"
 
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>

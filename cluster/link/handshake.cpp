@@ -4,7 +4,6 @@
 #include "cluster/keys/client_keys.hpp"
 
 #include <algorithm>
-#include <string>
 
 #include <fmt/format.h>
 

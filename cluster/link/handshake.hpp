@@ -6,7 +6,6 @@
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
-#include "actors/base/error.hpp"
 #include "cluster/link/frame.hpp"
 #include "cluster/model/peer.hpp"
 

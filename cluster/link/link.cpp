@@ -1,10 +1,8 @@
 #include "cluster/link/link.hpp"
 
 #include "actors/base/assert.hpp"
-#include "cluster/link/handshake.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::cluster {
 

@@ -40,7 +40,6 @@
 #pragma once
 
 #include "actors/base/backoff.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/remote/transport.hpp"

@@ -4,7 +4,6 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "actors/remote/codec.hpp"
 
 #include <chrono>

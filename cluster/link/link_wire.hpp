@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "actors/base/error.hpp"
 #include "cluster/link/frame.hpp"
 
 #include <cstdint>

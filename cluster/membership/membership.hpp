@@ -27,7 +27,6 @@
 /// `moderated`, `outdated_accusation`, `stood_still` and `conclude_failed`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"

@@ -2,8 +2,6 @@
 #include "actors/base/assert.hpp"
 #include "cluster/membership/membership.hpp"
 
-#include <algorithm>
-
 namespace troupe::cluster {
 
 void member_table::check_invariants() const {

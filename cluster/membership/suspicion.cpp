@@ -1,6 +1,5 @@
 #include "cluster/membership/suspicion.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <cmath>
 

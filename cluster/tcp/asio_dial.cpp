@@ -1,7 +1,6 @@
 #include "cluster/tcp/asio_dial.hpp"
 
 #include "actors/net/asio_error.hpp"
-#include "actors/remote/transport.hpp"
 
 #include <algorithm>
 #include <utility>

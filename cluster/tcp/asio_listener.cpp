@@ -2,7 +2,6 @@
 
 #include "actors/net/asio_error.hpp"
 #include "actors/net/asio_name_lookup.hpp"
-#include "actors/remote/transport.hpp"
 
 #include <map>
 #include <string_view>

@@ -2,7 +2,6 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/net/asio_error.hpp"
-#include "actors/remote/transport.hpp"
 
 #include <algorithm>
 #include <array>

@@ -10,7 +10,6 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/alerts.hpp"
 #include "actors/parts/rpc.hpp"
-#include "cluster/membership/messages.hpp"
 #include "monitor/alerts/alert_gauges.hpp"
 #include "monitor/alerts/alert_repeater.hpp"
 #include "monitor/alerts/alert_tracker.hpp"
@@ -19,7 +18,6 @@
 #include "monitor/alerts/own_alerts.hpp"
 #include "monitor/alerts/webhook_file.hpp"
 #include "monitor/journal/journal_actor.hpp"
-#include "registry/messages.hpp"
 #include "router/data/messages.hpp"
 #include "router/http/webhook_io.hpp"
 

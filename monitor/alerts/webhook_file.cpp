@@ -6,7 +6,6 @@
 #include "actors/toml/reader.hpp"
 #include "router/http/characters.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <filesystem>
 #include <system_error>

@@ -1,7 +1,6 @@
 /// Reads the files that the settings of the webhook name.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "monitor/alerts/alerts_config.hpp"
 #include "router/http/webhook_io.hpp"
 

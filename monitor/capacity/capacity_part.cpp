@@ -1,6 +1,5 @@
 #include "actors/base/config.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
-#include "actors/parts/view.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "monitor/capacity/capacity.pb.h"
 #include "monitor/capacity/capacity_actor.hpp"

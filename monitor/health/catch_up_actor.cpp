@@ -1,6 +1,5 @@
 #include "monitor/health/catch_up_actor.hpp"
 
-#include "actors/engine/node_clock.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
 #include "actors/parts/node_values.hpp"
 #include "monitor/health/catch_up_wire.hpp"

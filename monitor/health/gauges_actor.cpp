@@ -3,7 +3,6 @@
 #include "monitor/health/cluster_gauges.hpp"
 #include "monitor/health/posix_figures.hpp"
 #include "monitor/health/tls_expiry.hpp"
-#include "storage/shards/messages.hpp"
 
 #include <chrono>
 #include <map>

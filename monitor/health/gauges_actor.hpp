@@ -3,7 +3,6 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/locator.hpp"
-#include "cluster/membership/messages.hpp"
 #include "router/data/messages.hpp"
 #include "storage/shards/messages.hpp"
 

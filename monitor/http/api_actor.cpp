@@ -1,7 +1,5 @@
 #include "monitor/http/api_actor.hpp"
 
-#include "actors/parts/messages.hpp"
-
 #include <chrono>
 #include <memory>
 #include <utility>

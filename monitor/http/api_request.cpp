@@ -5,8 +5,6 @@
 #include "router/calls/service_http.hpp"
 
 #include <algorithm>
-#include <cstddef>
-#include <utility>
 
 namespace troupe::monitor {
 

@@ -7,7 +7,6 @@
 #include "cluster/keys/keys.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>

@@ -3,7 +3,6 @@
 
 #include "router/http/head.hpp"
 
-#include <string>
 #include <string_view>
 
 namespace troupe::monitor {

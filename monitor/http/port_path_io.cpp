@@ -1,6 +1,5 @@
 #include "monitor/http/port_path_io.hpp"
 
-#include "actors/base/config_value.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "monitor/health/posix_figures.hpp"

@@ -5,7 +5,6 @@
 /// storage/catalog/rows.hpp.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/data/messages.hpp"
 
 #include <cstdint>

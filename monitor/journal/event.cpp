@@ -1,9 +1,7 @@
 #include "monitor/journal/event.hpp"
 
 #include <array>
-#include <cstddef>
 #include <set>
-#include <string_view>
 #include <utility>
 
 namespace troupe::monitor {

@@ -5,7 +5,6 @@
 #include "monitor/series/figures.hpp"
 
 #include <optional>
-#include <string>
 #include <string_view>
 #include <vector>
 

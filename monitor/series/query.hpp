@@ -7,7 +7,6 @@
 /// Pure: the caller sends the requests, in any order and several at a time.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "monitor/series/rows.hpp"
 #include "monitor/series/series_config.hpp"

@@ -9,7 +9,6 @@
 /// names the nodes and incarnations of a day. So a reader knows all keys, and scans nothing.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "monitor/series/recorder.hpp"
 #include "storage/model/record.hpp"

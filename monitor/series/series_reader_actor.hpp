@@ -5,8 +5,6 @@
 #include "monitor/series/query.hpp"
 #include "router/data/data_client_actor.hpp"
 
-#include <cstddef>
-#include <memory>
 #include <string>
 #include <vector>
 

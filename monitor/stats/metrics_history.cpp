@@ -4,7 +4,6 @@
 #include "actors/base/config.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::monitor {
 

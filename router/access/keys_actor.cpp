@@ -3,7 +3,6 @@
 #include "actors/base/bytes.hpp"
 #include "cluster/keys/issuer_file.hpp"
 #include "cluster/keys/kept_keys.hpp"
-#include "cluster/keys/own_keys.hpp"
 
 #include <utility>
 

@@ -2,7 +2,6 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/parts/readable.hpp"
-#include "router/backups/entries.hpp"
 #include "router/data/entry_kinds.hpp"
 
 #include <utility>

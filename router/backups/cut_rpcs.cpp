@@ -21,7 +21,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <memory>
 #include <utility>
 #include <variant>
 

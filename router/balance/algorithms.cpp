@@ -1,7 +1,5 @@
 #include "router/balance/algorithms.hpp"
 
-#include "router/balance/balancer.hpp"
-
 #include <algorithm>
 #include <array>
 #include <cmath>

@@ -6,7 +6,6 @@
 /// all callers share; report there how requests end (`active_request`).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "router/balance/target_set.hpp"

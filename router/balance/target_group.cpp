@@ -1,10 +1,8 @@
 #include "router/balance/target_group.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/containers.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::router {
 

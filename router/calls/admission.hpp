@@ -10,7 +10,6 @@
 /// functions. Cost: O(1).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
 

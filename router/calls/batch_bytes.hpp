@@ -4,7 +4,6 @@
 /// A batch refers to no other message, so it can wait in a queue while a link is opened again.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/calls/call.hpp"
 
 #include <cstddef>

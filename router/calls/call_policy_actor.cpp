@@ -1,6 +1,5 @@
 #include "router/calls/call_policy_actor.hpp"
 
-#include "router/calls/policy_texts.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/documents/authored_text.hpp"
@@ -9,7 +8,6 @@
 
 #include <array>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 #include <caf/actor_cast.hpp>

@@ -1,7 +1,6 @@
 /// Encodes the messages of service calls for the links between nodes.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/remote/codec.hpp"
 #include "router/calls/call.hpp"
 

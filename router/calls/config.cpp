@@ -1,6 +1,5 @@
 #include "router/calls/config.hpp"
 
-#include "actors/base/config.hpp"
 #include "router/balance/balancer.hpp"
 
 namespace troupe::router {

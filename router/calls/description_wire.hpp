@@ -5,7 +5,6 @@
 /// been compiled for this service.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/calls/service.hpp"
 
 #include <memory>

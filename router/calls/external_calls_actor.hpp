@@ -8,7 +8,6 @@
 #pragma once
 
 #include "actors/access/rights.hpp"
-#include "actors/engine/behavior.hpp"
 #include "router/calls/call_table.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/messages.hpp"

@@ -4,7 +4,6 @@
 /// ends the streams of readers that have fallen silent. Use it only in the actor of the host.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/numbered_table.hpp"
 #include "router/calls/admission.hpp"
 #include "router/calls/batcher_actor.hpp"

@@ -4,7 +4,6 @@
 /// Pure. Not thread-safe. `cluster_mode` says what each mode does.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/rules/call_settings.hpp"
 
 #include <cstdint>

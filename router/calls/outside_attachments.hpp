@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/base/containers.hpp"
-#include "actors/base/error.hpp"
 #include "router/calls/call.hpp"
 
 #include <cstddef>

@@ -5,7 +5,6 @@
 /// exist. So only the file or a read makes the texts known. Not thread-safe.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "registry/provider_controls.hpp"
 #include "router/documents/document_commands.hpp"
 #include "router/rules/call_settings.hpp"

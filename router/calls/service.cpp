@@ -1,7 +1,6 @@
 #include "router/calls/service.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::router {
 

@@ -1,10 +1,8 @@
 #include "router/calls/service_host_actor.hpp"
 
-#include "actors/base/containers.hpp"
 #include "registry/registry_wire.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/java_name_wire.hpp"
-#include "router/calls/service.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/messages.hpp"
 #include "router/data/table_key_mark.hpp"

@@ -7,7 +7,6 @@
 #include "actors/base/numbered_table.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/messages.hpp"
-#include "cluster/model/peer.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/calls/admission.hpp"
 #include "router/calls/batcher_actor.hpp"
@@ -21,7 +20,6 @@
 #include "router/calls/service.hpp"
 #include "router/calls/service_client.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "router/rules/call_statistics.hpp"
 
 #include <memory>
 #include <optional>

@@ -6,7 +6,6 @@
 #include "router/calls/outside_attachments.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::router {
 

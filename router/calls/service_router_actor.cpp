@@ -4,7 +4,6 @@
 #include "registry/registry_wire.hpp"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include <caf/actor_cast.hpp>

@@ -4,7 +4,6 @@
 #include "actors/remote/json_wire.hpp"
 
 #include <limits>
-#include <utility>
 
 #include <google/protobuf/util/json_util.h>
 

@@ -12,7 +12,6 @@
 #pragma once
 
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "actors/engine/behavior.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"

@@ -2,7 +2,6 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
-#include "router/data/call.hpp"
 
 #include <algorithm>
 #include <utility>

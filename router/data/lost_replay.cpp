@@ -1,6 +1,5 @@
 #include "router/data/lost_replay.hpp"
 
-#include "storage/model/evaluator.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 

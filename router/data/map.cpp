@@ -4,7 +4,6 @@
 #include "actors/base/containers.hpp"
 #include "storage/model/key_slot.hpp"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 

@@ -13,7 +13,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <string>
 #include <utility>
 
 #include <fmt/format.h>

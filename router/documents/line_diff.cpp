@@ -3,7 +3,6 @@
 #include "actors/toml/reader.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <iterator>
 #include <map>
 #include <span>

@@ -22,7 +22,6 @@
 /// Cost: an event O(log calls), and O(calls) after a conflict.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/admission.hpp"
 #include "router/entities/config.hpp"

@@ -1,7 +1,5 @@
 #include "router/entities/active_entity.hpp"
 
-#include <cstddef>
-
 namespace troupe::router {
 
 void entity_events::handle_all() {

@@ -6,14 +6,11 @@
 #include "router/calls/keyed_calls.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_access.hpp"
-#include "router/data/catalog_request.hpp"
 #include "router/entities/failed_messages.hpp"
 #include "router/entities/message_marks.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
-#include <utility>
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

@@ -11,14 +11,12 @@
 /// rules apply to them as to its other calls.
 #pragma once
 
-#include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "actors/parts/alerts.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/rows_answered.hpp"
 #include "router/entities/config.hpp"
-#include "router/entities/outbox_keys.hpp"
 #include "router/entities/outbox_queue.hpp"
 #include "storage/shards/messages.hpp"
 

@@ -1,5 +1,4 @@
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/view.hpp"
 #include "router/calls/command_views.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/data/ask_data.hpp"

@@ -11,7 +11,6 @@
 #include "router/entities/timer.hpp"
 
 #include <compare>
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>

@@ -5,7 +5,6 @@
 #include "router/calls/service_wire.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <memory>
 
 #include <fmt/format.h>

@@ -20,9 +20,7 @@
 ///     due       = entity "w" due:u64 id:u64              ; a message like all others
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/entities/entity_call.hpp"
-#include "router/entities/outbox_keys.hpp"
 #include "storage/model/data.hpp"
 
 #include <cstdint>

@@ -8,7 +8,6 @@
 #include "actors/base/sip_hash.hpp"
 #include "actors/base/time.hpp"
 #include "router/entities/activation.hpp"
-#include "router/entities/config.hpp"
 
 #include <algorithm>
 #include <chrono>

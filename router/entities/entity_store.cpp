@@ -9,7 +9,6 @@
 #include <chrono>
 #include <iterator>
 #include <utility>
-#include <vector>
 
 namespace troupe::router {
 

@@ -1,6 +1,5 @@
 #include "router/entities/failed_messages.hpp"
 
-#include "actors/base/error.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/entity_key.hpp"
 #include "router/entities/message_marks.hpp"
@@ -8,7 +7,6 @@
 #include "router/entities/subscription.hpp"
 
 #include <cstddef>
-#include <string>
 #include <utility>
 
 namespace troupe::router {

@@ -5,7 +5,6 @@
 /// even if two nodes try it.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/entities/outgoing_message.hpp"
 #include "storage/model/evaluator.hpp"
 

@@ -1,7 +1,6 @@
 /// Gathers the rows of a listing from all nodes, for shell commands such as `entities` and `outbox`.
 #pragma once
 
-#include "actors/parts/command.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 
 #include <chrono>

@@ -1,6 +1,5 @@
 #include "router/entities/outbox_keys.hpp"
 
-#include "actors/base/bytes.hpp"
 #include "actors/base/text.hpp"
 #include "storage/model/record.hpp"
 

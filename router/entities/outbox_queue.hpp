@@ -15,7 +15,6 @@
 /// Pure: the caller performs the output. Not thread-safe. Cost: an event O(log messages).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/entities/outbox_lanes.hpp"
 #include "router/entities/subscription.hpp"

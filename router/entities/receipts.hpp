@@ -9,7 +9,6 @@
 /// See docs/internals/decisions/0021-replies-of-entities.md.
 #pragma once
 
-#include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
 #include "router/data/rows_answered.hpp"
 #include "router/entities/outbox_keys.hpp"

@@ -4,7 +4,6 @@
 #include "router/entities/subscription.hpp"
 
 #include <chrono>
-#include <string>
 #include <utility>
 
 namespace troupe::router {

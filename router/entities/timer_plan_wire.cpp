@@ -6,12 +6,9 @@
 #include "registry/entries.hpp"
 #include "router/calls/entity_key.hpp"
 #include "router/entities/timer.hpp"
-#include "router/entities/timer.pb.h"
 #include "storage/model/record.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <utility>
 
 #include <fmt/format.h>
 #include <google/protobuf/unknown_field_set.h>

@@ -1,6 +1,5 @@
 #include "router/http/characters.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,6 @@
 /// Provides the server certificates for the ports of clients, and reloads them when they change.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/net/tls_io.hpp"
 #include "actors/parts/part.hpp"

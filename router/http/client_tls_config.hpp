@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 
 #include <chrono>
 #include <string>

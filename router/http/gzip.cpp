@@ -3,7 +3,6 @@
 #include "actors/base/assert.hpp"
 
 #include <algorithm>
-#include <memory>
 
 #include <fmt/format.h>
 #define ZLIB_CONST

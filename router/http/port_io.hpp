@@ -7,7 +7,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"

@@ -1,6 +1,5 @@
 #include "router/http/response.hpp"
 
-#include <algorithm>
 #include <array>
 #include <charconv>
 #include <utility>

@@ -2,7 +2,6 @@
 /// Each request has its own connection, uses no proxy, and follows no redirect.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/http/webhook_url.hpp"
 

@@ -1,9 +1,7 @@
 /// Settings of jobs. `keys()` describes them.
 #pragma once
 
-#include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,6 +1,5 @@
 #include "router/jobs/shard_timers.hpp"
 
-#include "actors/base/containers.hpp"
 #include "router/entities/entity_rows.hpp"
 
 #include <algorithm>

@@ -11,7 +11,6 @@
 #include "router/calls/command_views.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_access.hpp"
-#include "router/data/catalog_request.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/listing/app_listings.hpp"
 #include "router/listing/listing.pb.h"

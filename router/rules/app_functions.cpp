@@ -2,12 +2,7 @@
 
 #include "actors/base/containers.hpp"
 
-#include <functional>
-#include <map>
-#include <memory>
 #include <mutex>
-#include <string>
-#include <string_view>
 #include <utility>
 
 namespace troupe::router {

@@ -8,7 +8,6 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 
 #include <chrono>

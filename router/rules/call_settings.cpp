@@ -1,7 +1,6 @@
 #include "router/rules/call_settings.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "router/balance/balancer.hpp"
@@ -11,7 +10,6 @@
 #include <array>
 #include <sstream>
 #include <utility>
-#include <vector>
 
 #include <fmt/format.h>
 

@@ -5,17 +5,12 @@
 #include "actors/base/error.hpp"
 #include "router/balance/algorithms.hpp"
 #include "router/rules/app_functions.hpp"
-#include "router/rules/choice_table.hpp"
 #include "router/rules/rule.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <iterator>
 #include <limits>
 #include <span>
-#include <string>
-#include <utility>
-#include <vector>
 
 #include <fmt/format.h>
 

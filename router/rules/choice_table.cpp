@@ -1,7 +1,6 @@
 #include "router/rules/choice_table.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,6 @@
 /// shared by the callers of a node. `explain` runs the same function and lists its steps.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "router/rules/call_info.hpp"

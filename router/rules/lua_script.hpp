@@ -11,7 +11,6 @@
 /// limited.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/rules/choice_table.hpp"
 #include "router/rules/rule.hpp"
 

@@ -7,7 +7,6 @@
 /// blocks its calls.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/rules/condition.hpp"
 
 #include <cstdint>

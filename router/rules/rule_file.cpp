@@ -2,7 +2,6 @@
 
 #include "actors/toml/reader.hpp"
 #include "router/rules/lua_script.hpp"
-#include "router/rules/rule.hpp"
 #include "router/rules/rule_check.hpp"
 #include "router/rules/rule_names.hpp"
 

@@ -17,7 +17,6 @@
 ///     methods = ["Get*"]                               # default: all methods
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/rules/rule.hpp"
 
 #include <string>

@@ -3,14 +3,11 @@
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
-#include "router/rules/rule.hpp"
 #include "router/rules/term_logic.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
 #include <set>
-#include <string_view>
 
 #include <fmt/format.h>
 

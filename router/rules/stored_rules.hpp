@@ -15,7 +15,6 @@
 /// could not read the text, it would have no rules after its next start.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/rules/rule.hpp"
 
 #include <string>

@@ -1,6 +1,5 @@
 #include "router/types/record_wire.hpp"
 
-#include "router/types/record.pb.h"
 #include "router/types/type_record.hpp"
 
 #include <algorithm>

@@ -9,9 +9,7 @@
 /// a record. A difference is then an alert: ending the node would end all nodes at once.
 #pragma once
 
-#include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/parts/alerts.hpp"
 #include "router/calls/service.hpp"

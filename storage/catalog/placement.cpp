@@ -3,7 +3,6 @@
 #include "actors/base/config.hpp"
 #include "actors/base/text.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace troupe::storage {

@@ -3,7 +3,6 @@
 #include "storage/catalog/catalog_wire.hpp"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include <caf/actor_cast.hpp>

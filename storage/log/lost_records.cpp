@@ -9,8 +9,6 @@
 #include <array>
 #include <cstdint>
 #include <map>
-#include <optional>
-#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>

@@ -7,8 +7,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <set>
-#include <utility>
 
 namespace troupe::storage {
 

@@ -1,7 +1,5 @@
 #include "storage/model/dedup.hpp"
 
-#include <utility>
-
 namespace troupe::storage {
 
 namespace {

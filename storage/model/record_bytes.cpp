@@ -7,9 +7,7 @@
 #include <algorithm>
 #include <cstring>
 #include <optional>
-#include <string>
 #include <utility>
-#include <vector>
 
 namespace troupe::storage {
 

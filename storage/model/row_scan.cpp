@@ -2,7 +2,6 @@
 
 #include "actors/base/bytes.hpp"
 #include "storage/model/byte_fields.hpp"
-#include "storage/model/evaluator.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -22,7 +22,6 @@
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::storage {
 

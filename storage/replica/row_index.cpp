@@ -1,7 +1,6 @@
 #include "storage/replica/row_index.hpp"
 
 #include "actors/base/assert.hpp"
-#include "storage/model/evaluator.hpp"
 
 #include <algorithm>
 #include <new>

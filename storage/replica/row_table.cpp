@@ -4,7 +4,6 @@
 #include "actors/base/random.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
-#include "storage/replica/row_index.hpp"
 
 #include <algorithm>
 

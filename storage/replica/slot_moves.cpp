@@ -1,13 +1,11 @@
 #include "storage/replica/slot_moves.hpp"
 
 #include "storage/model/record_view.hpp"
-#include "storage/model/requests.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slot_locks.hpp"
-#include "storage/replica/state.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>

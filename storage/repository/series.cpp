@@ -12,9 +12,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
-#include <string>
-#include <string_view>
 
 #include <fmt/format.h>
 #include <zstd.h>

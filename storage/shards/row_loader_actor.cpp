@@ -6,12 +6,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstddef>
 #include <iterator>
-#include <memory>
 #include <span>
 #include <utility>
-#include <vector>
 
 #include <caf/actor_cast.hpp>
 

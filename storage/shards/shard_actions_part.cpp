@@ -5,7 +5,6 @@
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "storage/model/disk_room.hpp"
 #include "storage/shards/admin.pb.h"
-#include "storage/shards/messages.hpp"
 #include "storage/shards/parts.hpp"
 #include "storage/shards/shards_actor.hpp"
 

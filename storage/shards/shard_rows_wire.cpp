@@ -7,7 +7,6 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <string>
 #include <utility>
 
 namespace troupe::storage {

@@ -5,9 +5,7 @@
 #include "storage/catalog/placement_wire.hpp"
 
 #include <algorithm>
-#include <utility>
 
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
 namespace troupe::storage {

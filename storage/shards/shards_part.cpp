@@ -1,5 +1,4 @@
 #include "actors/base/text.hpp"
-#include "actors/parts/view.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "storage/catalog/genesis.hpp"

@@ -4,7 +4,6 @@
 #include "storage/model/record.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace troupe::storage {

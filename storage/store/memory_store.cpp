@@ -6,9 +6,6 @@
 #include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cstddef>
-#include <utility>
 
 namespace troupe::storage {
 

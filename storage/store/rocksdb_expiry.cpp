@@ -3,7 +3,6 @@
 #include "storage/model/row_scan.hpp"
 #include "storage/model/store_rows.hpp"
 
-#include <algorithm>
 #include <tuple>
 #include <utility>
 #include <vector>

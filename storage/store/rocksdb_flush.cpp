@@ -4,7 +4,6 @@
 #include "storage/model/store_rows.hpp"
 
 #include <algorithm>
-#include <memory>
 #include <set>
 #include <tuple>
 #include <utility>

@@ -4,18 +4,13 @@
 #include "actors/base/posix_thread.hpp"
 #include "storage/model/patch.hpp"
 #include "storage/model/record_view.hpp"
-#include "storage/model/store_rows.hpp"
-#include "storage/store/rocksdb_failure.hpp"
 #include "storage/store/rocksdb_flush.hpp"
 #include "storage/store/rocksdb_merges.hpp"
 #include "storage/store/store_wire.hpp"
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
 #include <string_view>
 #include <system_error>
-#include <utility>
 
 #include <fmt/format.h>
 #include <rocksdb/iterator.h>

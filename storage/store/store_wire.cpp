@@ -2,7 +2,6 @@
 
 #include "storage/model/record_wire.hpp"
 
-#include <string>
 #include <utility>
 
 namespace troupe::storage {

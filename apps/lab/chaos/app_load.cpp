@@ -4,7 +4,6 @@
 #include "apps/lab/plan/words.hpp"
 
 #include <atomic>
-#include <chrono>
 #include <deque>
 #include <string_view>
 #include <utility>

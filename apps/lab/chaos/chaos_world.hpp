@@ -2,7 +2,6 @@
 /// Real processes implement this interface, and so do the fakes of tests.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "apps/inject/injected_fault.hpp"
 #include "apps/local/layout.hpp"

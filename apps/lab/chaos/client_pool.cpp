@@ -10,12 +10,8 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
-#include <cstdint>
-#include <string>
 #include <string_view>
-#include <utility>
 #include <variant>
-#include <vector>
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -2,7 +2,6 @@
 /// they see.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
 #include "apps/lab/check/history.hpp"

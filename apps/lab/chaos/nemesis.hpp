@@ -2,7 +2,6 @@
 /// plan when they are due, and ends them.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "apps/lab/chaos/chaos_world.hpp"

@@ -3,7 +3,6 @@
 #include "apps/base/connection.hpp"
 #include "apps/inject/fault_wire.hpp"
 #include "apps/node/admin.pb.h"
-#include "cluster/membership/admin.pb.h"
 #include "router/calls/admin.pb.h"
 #include "storage/shards/admin.pb.h"
 

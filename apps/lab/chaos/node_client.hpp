@@ -4,7 +4,6 @@
 /// other nodes. Calls block, each at most for a deadline. Used by one thread.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/inject/injected_fault.hpp"
 #include "apps/lab/plan/workload.hpp"
 #include "apps/local/layout.hpp"

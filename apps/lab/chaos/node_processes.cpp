@@ -13,7 +13,6 @@
 #include <filesystem>
 #include <limits>
 #include <system_error>
-#include <thread>
 
 #include <fmt/format.h>
 

@@ -1,7 +1,6 @@
 /// `troupe chaos run`: a cluster of processes, clients, faults, checkers and a verdict.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/lab/plan/workload.hpp"
 
 #include <cstdint>

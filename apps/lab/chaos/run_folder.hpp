@@ -6,7 +6,6 @@
 ///       histories/          what the clients saw
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/os/file_lock.hpp"
 
 #include <cstdint>

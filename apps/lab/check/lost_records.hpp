@@ -5,7 +5,6 @@
 /// master executed the repeated request. Then a log has the write, too.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/lab/check/history.hpp"
 #include "storage/model/record.hpp"
 

@@ -6,7 +6,6 @@
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::lab {
 

@@ -14,7 +14,6 @@
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <memory>
 #include <utility>
 
 namespace troupe::lab {

@@ -37,7 +37,6 @@
 /// Every section and key may be left out.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/plan/node_usage.hpp"
 #include "apps/lab/plan/simulation.hpp"

@@ -1,7 +1,6 @@
 /// The options of `troupe sim`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/lab/plan/scenario.hpp"
 #include "apps/lab/plan/simulation.hpp"
 

@@ -4,7 +4,6 @@
 /// request has the same result in every process, to the byte of its trace.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/lab/plan/fault_plan.hpp"
 
 #include <cstddef>

@@ -9,7 +9,6 @@
 /// `troupe::workload` (troupe/workload.hpp) is built on this interface, and is what apps use.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/call_table.hpp"

@@ -1,7 +1,6 @@
 /// Runs `troupe sim` with parsed options.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/lab/plan/sim_options.hpp"
 
 #include <iosfwd>

@@ -14,7 +14,6 @@
 #include <fstream>
 #include <iostream>
 #include <map>
-#include <string>
 #include <vector>
 
 #include <fmt/format.h>

@@ -2,7 +2,6 @@
 /// seed is deterministic.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/lab/plan/memory_file.hpp"
 #include "apps/lab/plan/sim_options.hpp"
 #include "apps/lab/plan/simulation.hpp"

@@ -4,7 +4,6 @@
 #include "actors/base/text.hpp"
 #include "actors/base/text_gate.hpp"
 #include "apps/base/build_words.hpp"
-#include "apps/lab/plan/words.hpp"
 
 #include <algorithm>
 #include <ostream>

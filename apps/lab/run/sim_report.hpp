@@ -1,7 +1,6 @@
 /// The output of `troupe sim`, as text and as JSON, and the sums of many runs.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "apps/lab/plan/sim_options.hpp"
 #include "apps/lab/plan/simulation.hpp"
 

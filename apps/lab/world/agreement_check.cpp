@@ -12,7 +12,6 @@
 
 #include <array>
 #include <set>
-#include <utility>
 
 #include <fmt/format.h>
 

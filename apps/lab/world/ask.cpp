@@ -3,7 +3,6 @@
 #include "router/calls/external_calls_actor.hpp"
 
 #include <chrono>
-#include <utility>
 
 namespace troupe::lab {
 

@@ -10,7 +10,6 @@
 #include <map>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

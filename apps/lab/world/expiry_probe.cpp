@@ -4,7 +4,6 @@
 #include "storage/model/row_fetch.hpp"
 
 #include <chrono>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -1,7 +1,6 @@
 #include "apps/lab/world/life.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include <caf/message_id.hpp>
 

@@ -1,7 +1,6 @@
 #include "apps/lab/world/machine.hpp"
 
 #include "actors/base/assert.hpp"
-#include "apps/lab/plan/log_damage.hpp"
 #include "apps/node/node_config.hpp"
 #include "storage/shards/messages.hpp"
 #include "storage/store/directory.hpp"

@@ -5,7 +5,6 @@
 #include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
 #include "apps/lab/world/ordered_maps.hpp"
-#include "apps/lab/world/world_options.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/node_config.hpp"
 #include "cluster/link/link_config.hpp"

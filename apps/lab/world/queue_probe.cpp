@@ -1,7 +1,6 @@
 #include "apps/lab/world/queue_probe.hpp"
 
 #include "actors/base/text.hpp"
-#include "apps/lab/world/data_connection.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/pubsub/hub.hpp"
 #include "router/redis/scripts/script_feature.hpp"

@@ -3,8 +3,6 @@
 #include "actors/base/containers.hpp"
 
 #include <algorithm>
-#include <optional>
-#include <utility>
 
 namespace troupe::lab {
 

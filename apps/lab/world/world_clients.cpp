@@ -4,7 +4,6 @@
 #include "apps/lab/plan/sim_options.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "router/redis/commands/data_command.hpp"
-#include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "storage/model/dedup.hpp"
 #include "storage/model/key_slot.hpp"

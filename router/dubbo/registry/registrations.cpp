@@ -10,9 +10,7 @@
 #include "router/dubbo/import/sanitize.hpp"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
-#include <vector>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

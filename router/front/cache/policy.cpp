@@ -5,7 +5,6 @@
 #include "router/front/routes/forwarding.hpp"
 #include "router/front/routes/response_fields.hpp"
 #include "router/front/routes/room_rule.hpp"
-#include "router/front/routes/static_file.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/date.hpp"
 #include "router/http/response.hpp"

@@ -10,7 +10,6 @@
 #include <ctime>
 #include <iomanip>
 #include <sstream>
-#include <utility>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -4,7 +4,6 @@
 /// The number of requests and the sum of the pauses are limited. Not thread-safe.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "actors/fetch/web_client.hpp"
 #include "router/front/certificates/records.hpp"

@@ -3,7 +3,6 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/encoding.hpp"
 
-#include <algorithm>
 #include <array>
 
 #include <fmt/format.h>

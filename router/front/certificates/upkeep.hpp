@@ -2,7 +2,6 @@
 /// certificates, rotate ticket keys, and encrypt secrets again. Times are in seconds since 1970.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/certificates/certificate_config.hpp"
 #include "router/front/certificates/records.hpp"

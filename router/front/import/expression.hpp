@@ -1,7 +1,6 @@
 /// A regular expression of nginx, which PCRE2 matches.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/front/routes/re2_pattern.hpp"
 
 #include <cstddef>

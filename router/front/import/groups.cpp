@@ -3,7 +3,6 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include <fmt/format.h>
 

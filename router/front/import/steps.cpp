@@ -4,7 +4,6 @@
 #include "router/front/import/values.hpp"
 
 #include <algorithm>
-#include <vector>
 
 namespace troupe::router::front::nginx {
 

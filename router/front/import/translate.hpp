@@ -1,7 +1,6 @@
 /// Translates a configuration of nginx into a routes file. docs/proxy/from-nginx.md describes it.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/front/import/syntax.hpp"
 #include "router/front/import/verdicts.hpp"
 

@@ -2,12 +2,10 @@
 
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
-#include "router/front/routes/request_info.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/networks_io.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <string_view>
 #include <utility>
 

@@ -5,7 +5,6 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "cluster/link/messages.hpp"
-#include "registry/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/front/limits/gate_io.hpp"
 #include "router/front/limits/messages.hpp"

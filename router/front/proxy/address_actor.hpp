@@ -8,7 +8,6 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
-#include "registry/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/front/routes/address_lease.hpp"

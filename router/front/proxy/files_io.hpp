@@ -4,7 +4,6 @@
 /// than its client takes them.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/proxy/worker_io.hpp"

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <chrono>
 #include <set>
-#include <utility>
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

@@ -6,7 +6,6 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/alerts.hpp"
 #include "actors/parts/document.hpp"
-#include "registry/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/front/proxy/port_io.hpp"
 #include "router/front/routes/registration.hpp"

@@ -1,6 +1,5 @@
 #include "actors/engine/in_worker.hpp"
 #include "actors/os/read_text.hpp"
-#include "actors/parts/part.hpp"
 #include "actors/parts/readable.hpp"
 #include "router/documents/admin.pb.h"
 #include "router/documents/document_commands.hpp"

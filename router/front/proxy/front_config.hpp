@@ -5,7 +5,6 @@
 #include "actors/base/address.hpp"
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "router/front/routes/registration.hpp"
 
 #include <chrono>

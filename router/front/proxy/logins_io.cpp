@@ -5,7 +5,6 @@
 #include "router/front/routes/passwords.hpp"
 
 #include <chrono>
-#include <cstddef>
 #include <utility>
 
 namespace troupe::router::front {

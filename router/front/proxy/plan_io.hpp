@@ -4,7 +4,6 @@
 /// A request keeps the version that it began with, so rules can change at any time.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/metrics.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/front/proxy/server_io.hpp"

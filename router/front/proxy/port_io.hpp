@@ -5,7 +5,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/metrics.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/proxy/call_io.hpp"

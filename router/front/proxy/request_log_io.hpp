@@ -2,7 +2,6 @@
 /// `request_log`, and all share one `log_writer`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/front_metrics.hpp"
 #include "router/front/proxy/request.hpp"

@@ -1,7 +1,6 @@
 /// TLS from the load balancer to its servers, with OpenSSL.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/net/tls_io.hpp"
 #include "router/front/routes/group.hpp"
 

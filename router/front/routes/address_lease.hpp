@@ -16,7 +16,6 @@
 #pragma once
 
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 

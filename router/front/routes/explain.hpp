@@ -1,7 +1,6 @@
 /// Describes how the load balancer would route a request, for the shell command `front explain`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/front/routes/rules.hpp"
 
 #include <string>

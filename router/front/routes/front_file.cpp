@@ -10,7 +10,6 @@
 #include "router/http/characters.hpp"
 
 #include <algorithm>
-#include <cstdint>
 #include <filesystem>
 #include <limits>
 #include <map>

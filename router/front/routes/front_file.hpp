@@ -1,7 +1,6 @@
 /// Reads the routes and servers of the load balancer. docs/proxy/routes.md describes the file.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/front/routes/rules.hpp"
 
 #include <cstdint>

@@ -4,7 +4,6 @@
 /// An expression that begins with `pcre_mark` is a `pcre2_pattern` instead.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/front/routes/pcre2_pattern.hpp"
 
 #include <cstddef>

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 #include "router/front/routes/rules.hpp"
 
 #include <compare>

@@ -1,7 +1,6 @@
 #include "router/front/routes/request_info.hpp"
 
 #include "actors/base/encoding.hpp"
-#include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 
 #include <algorithm>

@@ -4,7 +4,6 @@
 /// Immutable. A result is void if its search has spent the `match_budget`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/front/routes/re2_pattern.hpp"
 #include "router/front/routes/request_info.hpp"
 #include "router/front/routes/rules.hpp"

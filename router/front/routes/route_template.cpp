@@ -11,8 +11,6 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
-#include <memory>
-#include <utility>
 
 #include <fmt/format.h>
 

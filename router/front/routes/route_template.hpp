@@ -5,7 +5,6 @@
 /// that no request can add a field, an argument or a tag.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/front/routes/pcre2_pattern.hpp"
 #include "router/front/routes/re2_pattern.hpp"
 #include "router/front/routes/request_info.hpp"

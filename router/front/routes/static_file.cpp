@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <optional>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -4,7 +4,6 @@
 #include "router/calls/entity_key.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/entities/outgoing_message.hpp"
-#include "router/grpc/entities/schema_wire.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -3,11 +3,9 @@
 #include "actors/parts/json.hpp"
 #include "registry/entries.hpp"
 #include "router/grpc/port/standard_wire.hpp"
-#include "router/grpc/protocol/framing.hpp"
 #include "router/http/gzip.hpp"
 #include "router/http/response.hpp"
 
-#include <algorithm>
 #include <array>
 #include <map>
 #include <utility>

@@ -5,7 +5,6 @@
 #include "router/calls/description_wire.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/outside_attachments.hpp"
-#include "router/grpc/port/standard_wire.hpp"
 #include "router/grpc/protocol/framing.hpp"
 #include "router/grpc/protocol/status.hpp"
 #include "router/http/response.hpp"
@@ -15,7 +14,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <string>
 #include <utility>
 #include <vector>
 

@@ -6,7 +6,6 @@
 /// line, and the lines of the trailers (router/http/response.hpp).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/grpc/protocol/status.hpp"
 

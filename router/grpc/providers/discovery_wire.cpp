@@ -10,13 +10,9 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <map>
-#include <set>
-#include <string>
 #include <utility>
 
 #include <fmt/format.h>
-#include <google/protobuf/descriptor.pb.h>
 
 namespace troupe::router::grpc {
 

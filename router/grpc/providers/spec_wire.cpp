@@ -6,7 +6,6 @@
 #include "actors/os/read_text.hpp"
 #include "actors/parts/command.hpp"
 #include "actors/remote/json_wire.hpp"
-#include "actors/toml/reader.hpp"
 #include "registry/provider_controls.hpp"
 #include "router/grpc/providers/admin.pb.h"
 #include "router/grpc/providers/discovery_wire.hpp"

@@ -7,7 +7,6 @@
 #include "actors/access/rights.hpp"
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/grpc/providers/server_spec.hpp"
 

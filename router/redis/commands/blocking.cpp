@@ -16,7 +16,6 @@
 #include <cstdlib>
 #include <numeric>
 #include <tuple>
-#include <utility>
 
 namespace troupe::router::redis {
 

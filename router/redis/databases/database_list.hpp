@@ -9,7 +9,6 @@
 /// of a set (`database.hpp`), so sets are never removed.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/redis/values/database.hpp"
 #include "storage/model/shard_config.hpp"
 

@@ -3,7 +3,6 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 
 #include <string>
 #include <vector>

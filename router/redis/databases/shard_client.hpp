@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/access/rights.hpp"
-#include "actors/base/error.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <functional>

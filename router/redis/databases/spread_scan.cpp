@@ -2,7 +2,6 @@
 
 #include "actors/base/sip_hash.hpp"
 #include "router/redis/values/database.hpp"
-#include "storage/model/row_scan.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -2,7 +2,6 @@
 /// and `ATTACH name value`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/calls/call.hpp"
 
 #include <optional>

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/access/rights.hpp"
-#include "actors/base/error.hpp"
 #include "router/redis/commands/port_feature.hpp"
 #include "router/redis/databases/database_list.hpp"
 #include "router/redis/port/cluster_view.hpp"

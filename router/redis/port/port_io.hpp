@@ -14,7 +14,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/metrics.hpp"
 #include "actors/engine/node_clock.hpp"

@@ -17,7 +17,6 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 
 #include <cstddef>
 #include <cstdint>

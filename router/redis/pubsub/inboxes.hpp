@@ -6,7 +6,6 @@
 #include "router/redis/pubsub/core.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <list>
 #include <map>

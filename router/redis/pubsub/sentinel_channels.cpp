@@ -1,6 +1,5 @@
 #include "router/redis/pubsub/sentinel_channels.hpp"
 
-#include "actors/base/containers.hpp"
 #include "cluster/model/member_meta.hpp"
 
 #include <utility>

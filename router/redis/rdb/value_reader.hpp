@@ -7,7 +7,6 @@
 #include "router/redis/rdb/input.hpp"
 #include "router/redis/rdb/value_item.hpp"
 
-#include <cstdint>
 #include <string>
 
 namespace troupe::router::redis {

@@ -8,7 +8,6 @@
 /// Not thread-safe. Each task is answered within `script_task_deadline`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/line_limit.hpp"
 #include "actors/base/time.hpp"
 #include "router/redis/commands/port_feature.hpp"

@@ -1,7 +1,6 @@
 #include "router/redis/values/changed_rows.hpp"
 
 #include "actors/base/containers.hpp"
-#include "storage/model/evaluator.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 

@@ -12,7 +12,6 @@
 #include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/packed_bytes.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>

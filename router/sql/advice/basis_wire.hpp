@@ -2,7 +2,6 @@
 /// be if further tables were sharded.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/sql/advice/advice.pb.h"
 #include "router/sql/advice/verdict.hpp"
 #include "router/sql/keeper/definitions.hpp"

@@ -5,7 +5,6 @@
 #include "actors/parts/journal_note.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/ask_data.hpp"
-#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/data/snapshot_cell.hpp"

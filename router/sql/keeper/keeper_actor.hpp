@@ -7,7 +7,6 @@
 
 #include "actors/parts/part.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
-#include "registry/messages.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/data/messages.hpp"
 #include "router/sql/keeper/channel.hpp"

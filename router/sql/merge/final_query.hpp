@@ -8,7 +8,6 @@
 #include "router/sql/merge/slot_queries.hpp"
 #include "router/sql/protocol/result.hpp"
 
-#include <cstddef>
 #include <optional>
 #include <string>
 #include <variant>

@@ -2,7 +2,6 @@
 /// the catalog, and its settings.
 #pragma once
 
-#include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"

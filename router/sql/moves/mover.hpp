@@ -2,7 +2,6 @@
 /// fail. It runs in a fiber at the catalog's master.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/sql/keeper/world.hpp"
 #include "router/sql/moves/move.hpp"

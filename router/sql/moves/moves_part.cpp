@@ -1,5 +1,3 @@
-#include "actors/base/config_value.hpp"
-#include "actors/parts/view.hpp"
 #include "cluster/membership/admin.pb.h"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/keeper_actor.hpp"

@@ -4,11 +4,9 @@
 #include "router/sql/plan/binding.hpp"
 #include "router/sql/plan/edits.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 namespace troupe::sql::planning {
 

@@ -1,7 +1,6 @@
 /// The parts that SQL adds to a node.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/parts/part.hpp"
 
 #include <string>

@@ -5,8 +5,6 @@
 /// `router/sql/protocol/session.hpp` what a connection keeps.
 #pragma once
 
-#include "actors/base/address.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/metrics.hpp"
 #include "actors/base/time.hpp"

@@ -1,7 +1,6 @@
 /// TLS between the node and the database servers, with OpenSSL.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/net/tls_io.hpp"
 
 #include <memory>

@@ -2,7 +2,6 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/net/asio_name_lookup.hpp"
-#include "router/sql/protocol/login.hpp"
 #include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/result.hpp"
 

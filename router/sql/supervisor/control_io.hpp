@@ -7,7 +7,6 @@
 /// Runs on the loop of the node.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/socket_poller_io.hpp"

@@ -3,7 +3,6 @@
 /// MySQL has only the range. Groups that a release has made have the domain 0.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/sql/supervisor/newcomers.hpp"
 #include "router/sql/supervisor/record.hpp"
 

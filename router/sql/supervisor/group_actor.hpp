@@ -7,7 +7,6 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "actors/parts/alerts.hpp"
-#include "registry/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/sql/supervisor/agent_actor.hpp"

@@ -1,6 +1,5 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/config_value.hpp"
 #include "actors/base/error.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/parts/ask_admin_actor.hpp"

@@ -3,7 +3,6 @@
 #include "router/sql/supervisor/statements.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 

@@ -2,7 +2,6 @@
 /// some group uses must never pass.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/sql/supervisor/record.hpp"
 
 #include <cstdint>

@@ -3,7 +3,6 @@
 /// the functions that make decisions get it as a constant.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/sql/supervisor/record.hpp"
 #include "router/sql/supervisor/server_command.hpp"

@@ -4,7 +4,6 @@
 /// line, and MySQL's `SET PERSIST`, take precedence over all files.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/sql/supervisor/record.hpp"
 
 #include <string>

@@ -4,7 +4,6 @@
 /// runs as root, or as the user of the servers.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/sql/protocol/result.hpp"
 #include "router/sql/supervisor/options_file.hpp"

@@ -2,7 +2,6 @@
 /// functions block.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/os/posix_program.hpp"
 #include "router/sql/supervisor/record.hpp"
 #include "router/sql/supervisor/server_command.hpp"

@@ -2,8 +2,6 @@
 /// shard, and serves `tree_client`. It has no timer while nobody needs the tree.
 #pragma once
 
-#include "actors/engine/wake_timer.hpp"
-#include "cluster/membership/messages.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/zookeeper/port/client_actor.hpp"
 #include "router/zookeeper/port/hub.hpp"

@@ -2,7 +2,6 @@
 
 #include "actors/base/containers.hpp"
 #include "router/zookeeper/protocol/path.hpp"
-#include "router/zookeeper/tree/znodes.hpp"
 
 #include <algorithm>
 #include <array>
