@@ -16,6 +16,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -30,11 +31,8 @@ namespace troupe {
 inline constexpr std::size_t disk_block_bytes = 4'096;
 
 /// An open file. The destructor closes it without a sync.
-class disk_file {
+class disk_file : public noncopyable {
 public:
-  disk_file() = default;
-  disk_file(const disk_file&) = delete;
-  disk_file& operator=(const disk_file&) = delete;
   virtual ~disk_file() = default;
 
   /// Writes all of `bytes` at `offset`. If `offset` is beyond the end of the file, the
@@ -81,11 +79,8 @@ struct disk_space {
 };
 
 /// A file system. Paths are relative to its root and use '/' as the separator.
-class disk {
+class disk : public noncopyable {
 public:
-  disk() = default;
-  disk(const disk&) = delete;
-  disk& operator=(const disk&) = delete;
   virtual ~disk() = default;
 
   /// Opens an existing file. Fails with `ec::not_found` if it does not exist.

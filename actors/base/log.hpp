@@ -27,6 +27,7 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <array>
@@ -72,7 +73,7 @@ struct log_field {
 class log_queue;
 
 /// Formats the log lines of a process and writes them to one destination.
-class log_sink {
+class log_sink : public noncopyable {
 public:
   using write_function = std::function<void(std::string_view line)>;
   using now_function = std::function<wall_point()>;
@@ -89,9 +90,6 @@ public:
 
   /// Writes the lines that still wait.
   ~log_sink();
-
-  log_sink(const log_sink&) = delete;
-  log_sink& operator=(const log_sink&) = delete;
 
   [[nodiscard]] bool enabled(log_level level) const noexcept {
     return level >= level_.load(std::memory_order_relaxed);
@@ -131,13 +129,10 @@ private:
 
 /// Flushes a sink when an assertion fails, as long as this object exists. There can be only
 /// one. Create it before the threads that may fail, and destroy it after them.
-class flush_on_failed_assertion {
+class flush_on_failed_assertion : public noncopyable {
 public:
   explicit flush_on_failed_assertion(const log_sink& sink);
   ~flush_on_failed_assertion();
-
-  flush_on_failed_assertion(const flush_on_failed_assertion&) = delete;
-  flush_on_failed_assertion& operator=(const flush_on_failed_assertion&) = delete;
 };
 
 /// The text of a log line, which must be a compile-time constant so that people can

@@ -4,6 +4,8 @@
 /// An entry keeps its address until it is erased. Not thread-safe. All operations are O(1).
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <cstddef>
 #include <list>
 #include <string>
@@ -15,16 +17,12 @@
 namespace troupe {
 
 template <class Key, class Value>
-class lru_map {
+class lru_map : public noncopyable {
 public:
   using entry = std::pair<const Key, Value>;
   /// A string is stored once, in its entry, and the index points to it.
   using key_view
     = std::conditional_t<std::is_same_v<Key, std::string>, std::string_view, Key>;
-
-  lru_map() = default;
-  lru_map(const lru_map&) = delete;
-  lru_map& operator=(const lru_map&) = delete;
 
   /// Returns the value, or null. Counts as a use.
   [[nodiscard]] Value* find(key_view key) {

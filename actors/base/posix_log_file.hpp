@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -13,15 +14,13 @@ namespace troupe {
 
 /// Keeps its descriptor between lines, so that a process without free descriptors can still say
 /// so. Blocks, and is not thread-safe.
-class log_file {
+class log_file : public noncopyable {
 public:
   /// Creates the file and its folders if necessary. Fails with ec::system.
   [[nodiscard]] static expected<std::unique_ptr<log_file>> open(const std::string& path);
 
   log_file(std::string path, int descriptor)
       : path_{std::move(path)}, descriptor_{descriptor} {}
-  log_file(const log_file&) = delete;
-  log_file& operator=(const log_file&) = delete;
   ~log_file();
 
   /// Opens the path again if it no longer names the open file. If that fails, the old file stays

@@ -1,5 +1,7 @@
 #include "actors/base/posix_thread.hpp"
 
+#include "actors/base/noncopyable.hpp"
+
 #include <algorithm>
 #include <array>
 #include <csignal>
@@ -18,7 +20,7 @@ namespace troupe {
 namespace {
 
 /// Lets a signal's handler run after the thread's own stack has overflowed.
-class signal_stack {
+class signal_stack : public noncopyable {
 public:
   signal_stack() {
     auto stack = stack_t{};
@@ -28,8 +30,6 @@ public:
     stack = {.ss_sp = memory_->data(), .ss_flags = 0, .ss_size = memory_->size()};
     ::sigaltstack(&stack, nullptr);
   }
-  signal_stack(const signal_stack&) = delete;
-  signal_stack& operator=(const signal_stack&) = delete;
   ~signal_stack() {
     const auto none = stack_t{.ss_sp = nullptr, .ss_flags = SS_DISABLE, .ss_size = 0};
     if (memory_)

@@ -1,6 +1,8 @@
 /// Keeps a client from waiting for ever when the actor that has its request ends.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <atomic>
 #include <memory>
 #include <utility>
@@ -14,10 +16,8 @@ struct is_only_reply {
 /// Returns a function like `reply`. If its last copy ends before the last reply, `lost(reply)` runs.
 template <class Reply, class Lost, class IsLast = is_only_reply>
 [[nodiscard]] auto sure_reply(Reply reply, Lost lost, IsLast is_last = {}) {
-  struct shared {
+  struct shared : noncopyable {
     shared(Reply x, Lost y) : reply{std::move(x)}, lost{std::move(y)} {}
-    shared(const shared&) = delete;
-    shared& operator=(const shared&) = delete;
     ~shared() {
       if (!is_called)
         lost(reply);

@@ -20,6 +20,7 @@
 /// (docs/internals/decisions/0011-one-loop.md).
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/asio_queue.hpp"
 
 #include <atomic>
@@ -210,14 +211,12 @@ private:
 /// wait (docs/internals/decisions/0011-one-loop.md).
 ///
 /// Create it before everything that uses a loop, and destroy it after that.
-class event_loops {
+class event_loops : public noncopyable {
 public:
   /// Creates `count` loops, of which `data_count` are data loops. With a single loop, the app
   /// shares it with the node.
   /// @pre 0 < `data_count` < `count`, or both are 1.
   explicit event_loops(std::size_t count = 1, std::size_t data_count = 1);
-  event_loops(const event_loops&) = delete;
-  event_loops& operator=(const event_loops&) = delete;
 
   /// @pre nothing uses the loops any more.
   ~event_loops();

@@ -9,6 +9,7 @@
 /// A timer whose receiver has ended has no effect.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <cstdint>
@@ -32,11 +33,8 @@ enum class wall_trust : std::uint8_t {
   trusted,
 };
 
-class node_clock {
+class node_clock : public noncopyable {
 public:
-  node_clock() = default;
-  node_clock(const node_clock&) = delete;
-  node_clock& operator=(const node_clock&) = delete;
   virtual ~node_clock() = default;
 
   [[nodiscard]] virtual time_point now() const = 0;

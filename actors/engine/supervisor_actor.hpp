@@ -6,6 +6,7 @@
 /// When a supervisor ends for any reason, even if it is killed, it kills its children.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/messages.hpp"
 #include "actors/engine/supervisor.hpp"
@@ -76,10 +77,8 @@ struct child_spec {
   duration watchdog{};
 };
 
-struct supervisor_state {
+struct supervisor_state : noncopyable {
   supervisor_state() = default;
-  supervisor_state(const supervisor_state&) = delete;
-  supervisor_state& operator=(const supervisor_state&) = delete;
   ~supervisor_state();
 
   std::string name = "supervisor";

@@ -3,6 +3,8 @@
 /// Source: docs/internals/decisions/0011-one-loop.md.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -23,11 +25,9 @@ enum class work_kind : std::uint8_t {
 }
 
 /// Thread-safe. The threads of a kind start with its first task.
-class workers {
+class workers : public noncopyable {
 public:
   workers();
-  workers(const workers&) = delete;
-  workers& operator=(const workers&) = delete;
   ~workers();
 
   /// Returns false, and drops `task`, after `stop` or if too many of its kind wait.

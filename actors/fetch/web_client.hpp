@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/secret.hpp"
 
 #include <chrono>
@@ -53,11 +54,8 @@ struct web_response {
 };
 
 /// Keeps its connections open between requests. Not thread-safe.
-class web_client {
+class web_client : public noncopyable {
 public:
-  web_client() = default;
-  web_client(const web_client&) = delete;
-  web_client& operator=(const web_client&) = delete;
   virtual ~web_client() = default;
 
   /// Blocks, so no loop may call it. Each status is a response: it follows no redirection.

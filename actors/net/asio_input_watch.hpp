@@ -6,6 +6,8 @@
 /// Runs on the loop of the context.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <functional>
 #include <memory>
 
@@ -13,7 +15,7 @@
 
 namespace troupe::actors {
 
-class input_watch {
+class input_watch : public noncopyable {
 public:
   /// Calls `arrived` each time that input has arrived, or that the connection has ended. Two
   /// events may be reported as one. `arrived` may destroy the watch.
@@ -22,8 +24,6 @@ public:
   [[nodiscard]] static std::unique_ptr<input_watch>
   of(boost::asio::io_context& context, int descriptor, std::function<void()> arrived);
 
-  input_watch(const input_watch&) = delete;
-  input_watch& operator=(const input_watch&) = delete;
   ~input_watch();
 
 private:

@@ -1,5 +1,6 @@
 #include "actors/net/asio_name_lookup.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/posix_thread.hpp"
 
 #include <cerrno>
@@ -129,13 +130,12 @@ void name_lookup::run(const std::string& host) {
 
 /// One call of `find`. The resolver's thread has no share in it, so a resolver that hangs
 /// keeps nothing of the caller alive.
-class name_query::search : public std::enable_shared_from_this<search> {
+class name_query::search : public std::enable_shared_from_this<search>,
+                           public noncopyable {
 public:
   search(boost::asio::io_context& context, name_lookup::callback done)
       : gate_{std::make_shared<context_gate>(context)}, timer_{context}, done_{std::move(
                                                                            done)} {}
-  search(const search&) = delete;
-  search& operator=(const search&) = delete;
 
   // A context that ends destroys the handler of the timer, and with it this object.
   ~search() { gate_->close(); }

@@ -7,6 +7,7 @@
 /// of different names in use. So use `name_query`, never the resolver of Asio.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <chrono>
@@ -71,14 +72,12 @@ private:
 ///
 /// While a look-up is pending, use and destroy the query on that thread only. The context may
 /// be destroyed while the resolver still hangs.
-class name_query {
+class name_query : public noncopyable {
 public:
   explicit name_query(
     boost::asio::io_context& context,
     std::shared_ptr<name_lookup> lookup = name_lookup::of_process())
       : context_{context}, lookup_{std::move(lookup)} {}
-  name_query(const name_query&) = delete;
-  name_query& operator=(const name_query&) = delete;
   ~name_query() { cancel(); }
 
   /// Cancels the pending look-up, and begins one for `host`. Calls `done` once, after this

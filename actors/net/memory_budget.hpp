@@ -12,6 +12,8 @@
 /// Thread-safe. Cost: a report takes a mutex only if it crosses a multiple of 4 KiB.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -60,7 +62,7 @@ private:
 };
 
 /// The share of one connection. One thread at a time may use it.
-class memory_holder {
+class memory_holder : public noncopyable {
 public:
   /// Smaller amounts are not counted.
   static constexpr std::size_t grain_bytes = std::size_t{4} << 10;
@@ -70,8 +72,6 @@ public:
   /// @pre `budget` outlives the holder.
   memory_holder(memory_budget& budget, std::function<void()> close)
       : budget_{budget}, close_{std::move(close)} {}
-  memory_holder(const memory_holder&) = delete;
-  memory_holder& operator=(const memory_holder&) = delete;
   ~memory_holder() { set(0, 0); }
 
   /// `expected` is an estimate of the replies to come. It makes memory tight, never full.

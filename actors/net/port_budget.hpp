@@ -7,6 +7,7 @@
 /// Thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/net/memory_budget.hpp"
 
 #include <algorithm>
@@ -114,12 +115,10 @@ private:
 ///
 /// A new client can replace only an idle one of its own address. So each address is guaranteed
 /// a part of the clients, and a few descriptors.
-class client_quota {
+class client_quota : public noncopyable {
 public:
   /// @pre `whole` outlives the quota, and `address_count` is not 0.
   client_quota(port_account& whole, std::size_t clients_max, std::size_t address_count);
-  client_quota(const client_quota&) = delete;
-  client_quota& operator=(const client_quota&) = delete;
 
   /// The account for the clients of an address. It has room if both the quota and `whole` have.
   /// Only a lack of descriptors counts as a refusal.

@@ -4,6 +4,7 @@
 /// pauses: new connections wait in the system's queue, and existing ones are served.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <cstdint>
@@ -16,7 +17,7 @@
 
 namespace troupe::actors {
 
-class port_listener {
+class port_listener : public noncopyable {
 public:
   using tcp = boost::asio::ip::tcp;
   using error_code = boost::system::error_code;
@@ -33,8 +34,6 @@ public:
   /// Waits for `backoff` after an accept has failed.
   /// @pre `context` outlives the listener.
   port_listener(boost::asio::io_context& context, duration backoff, callbacks tell);
-  port_listener(const port_listener&) = delete;
-  port_listener& operator=(const port_listener&) = delete;
 
   /// Binds and listens. Call it before `start`, on any thread.
   [[nodiscard]] error_code open(const tcp::endpoint& where) { return open(where, {}); }

@@ -10,6 +10,7 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/log.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <atomic>
@@ -31,11 +32,9 @@ class port_account;
 /// The server calls every function on that loop, in this order: `start`; `serve` for each
 /// connection; in a drain `leave` and perhaps `close_connections`; `close`. A server that
 /// has not started calls only `close`. Nothing is called after `close`.
-class port_protocol {
+class port_protocol : public noncopyable {
 public:
   port_protocol() = default;
-  port_protocol(const port_protocol&) = delete;
-  port_protocol& operator=(const port_protocol&) = delete;
   virtual ~port_protocol() = default;
 
   virtual void start() {}
@@ -96,13 +95,11 @@ private:
 
 /// Set it up with `add_loop` and `listen`, and then call `start`, all on one thread. As a
 /// member, declare it after its protocols and everything that they use.
-class port_server {
+class port_server : public noncopyable {
 public:
   /// `loop` accepts all connections, and `protocol` serves the share of that loop.
   /// @pre both outlive the server.
   port_server(event_loop& loop, port_protocol& protocol, logger log);
-  port_server(const port_server&) = delete;
-  port_server& operator=(const port_server&) = delete;
 
   /// Closes the listeners and the protocols, and waits until their loops have settled.
   /// @pre not called on one of its loops.

@@ -8,6 +8,7 @@
 /// Runs on the loop of the context.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/net/asio_input_watch.hpp"
 #include "actors/net/port_budget.hpp"
 
@@ -22,11 +23,9 @@
 namespace troupe::actors {
 
 /// Receives the events of a socket.
-class socket_owner {
+class socket_owner : public noncopyable {
 public:
   socket_owner() = default;
-  socket_owner(const socket_owner&) = delete;
-  socket_owner& operator=(const socket_owner&) = delete;
 
   /// New input has arrived. `ended`: it is the last, or the connection is broken. The same
   /// input may be reported twice, first without `ended`.
@@ -43,12 +42,10 @@ protected:
   ~socket_owner() = default;
 };
 
-class socket_poller {
+class socket_poller : public noncopyable {
 public:
   /// @pre `context` outlives the poller.
   explicit socket_poller(boost::asio::io_context& context);
-  socket_poller(const socket_poller&) = delete;
-  socket_poller& operator=(const socket_poller&) = delete;
 
   /// The descriptors and the memory of all streams count towards `account` from now on. It
   /// may be null. @pre it outlives the streams.

@@ -5,6 +5,7 @@
 /// Only what the socket does not accept is copied, and sent later.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/net/connection_failure.hpp"
 #include "actors/net/socket_poller_io.hpp"
 #include "actors/net/tls_io.hpp"
@@ -21,11 +22,9 @@
 namespace troupe::actors {
 
 /// Receives the events of a `socket_stream`.
-class socket_stream_owner {
+class socket_stream_owner : public noncopyable {
 public:
   socket_stream_owner() = default;
-  socket_stream_owner(const socket_stream_owner&) = delete;
-  socket_stream_owner& operator=(const socket_stream_owner&) = delete;
 
   /// There is input, or the end of it: call `read`.
   virtual void readable() = 0;

@@ -1,13 +1,15 @@
 /// A function that runs on a stack of its own, and can be suspended. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <cstddef>
 #include <functional>
 #include <memory>
 
 namespace troupe::actors {
 
-class fiber {
+class fiber : public noncopyable {
 public:
   /// `body` begins at the first `resume`. Only the used pages of the stack take memory, and a
   /// protected one ends it.
@@ -16,9 +18,6 @@ public:
 
   /// Unwinds the stack of a suspended body, by an exception from `suspend` that it must let pass.
   ~fiber();
-
-  fiber(const fiber&) = delete;
-  fiber& operator=(const fiber&) = delete;
 
   /// Runs the body until it suspends itself or ends.
   /// @pre it has not ended, and is not the caller.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <cstddef>
@@ -49,12 +50,10 @@ read_from_program(int pipe, std::size_t bytes_max, duration silence_max);
 write_to_program(int pipe, std::string_view bytes, duration silence_max);
 
 /// A file without a name, in memory.
-class memory_descriptor {
+class memory_descriptor : public noncopyable {
 public:
   explicit memory_descriptor(std::string_view content = {});
   ~memory_descriptor();
-  memory_descriptor(const memory_descriptor&) = delete;
-  memory_descriptor& operator=(const memory_descriptor&) = delete;
   [[nodiscard]] int get() const { return descriptor_; }
   [[nodiscard]] std::string content() const;
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/os/aligned_blocks.hpp"
 
 #include <cstddef>
@@ -26,13 +27,10 @@ struct ring_result {
 /// Interprets what the kernel has answered to a write of so many bytes.
 [[nodiscard]] ring_result ring_result_of(int answer, std::size_t bytes);
 
-class write_ring {
+class write_ring : public noncopyable {
 public:
   /// Fails if the kernel lacks io_uring or forbids it, as the defaults of containers do.
   [[nodiscard]] static expected<std::unique_ptr<write_ring>> make();
-
-  write_ring(const write_ring&) = delete;
-  write_ring& operator=(const write_ring&) = delete;
 
   /// Blocks until a write that is under way has ended.
   ~write_ring();

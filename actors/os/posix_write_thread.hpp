@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
+#include "actors/base/noncopyable.hpp"
 
 #include <atomic>
 #include <memory>
@@ -14,12 +15,9 @@
 
 namespace troupe::actors {
 
-class write_thread {
+class write_thread : public noncopyable {
 public:
   [[nodiscard]] static expected<std::unique_ptr<write_thread>> make();
-
-  write_thread(const write_thread&) = delete;
-  write_thread& operator=(const write_thread&) = delete;
 
   /// Blocks until a write that is under way has ended.
   ~write_thread();

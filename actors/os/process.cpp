@@ -1,6 +1,7 @@
 #include "actors/os/process.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/system_error.hpp"
 
@@ -48,7 +49,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 }
 
 /// The two parameter objects of posix_spawn. Setting them up fails only without memory.
-class spawn_plan {
+class spawn_plan : public noncopyable {
 public:
   explicit spawn_plan(const process_spec& what) {
     check(::posix_spawn_file_actions_init(&actions_));
@@ -56,8 +57,6 @@ public:
     redirect(what);
     leave_nothing();
   }
-  spawn_plan(const spawn_plan&) = delete;
-  spawn_plan& operator=(const spawn_plan&) = delete;
   ~spawn_plan() {
     check(::posix_spawnattr_destroy(&attributes_));
     check(::posix_spawn_file_actions_destroy(&actions_));

@@ -8,6 +8,7 @@
 
 #include "actors/base/config_key.hpp"
 #include "actors/base/config_set.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
@@ -119,12 +120,8 @@ struct program {
 };
 
 /// An open port for clients outside the cluster.
-class port {
+class port : public noncopyable {
 public:
-  port() = default;
-  port(const port&) = delete;
-  port& operator=(const port&) = delete;
-
   /// Closes the port and its connections.
   virtual ~port() = default;
 

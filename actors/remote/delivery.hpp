@@ -6,6 +6,8 @@
 /// destroyed.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <cstdint>
 #include <memory>
 
@@ -15,11 +17,8 @@
 
 namespace troupe::actors {
 
-class consumption {
+class consumption : public noncopyable {
 public:
-  consumption() = default;
-  consumption(const consumption&) = delete;
-  consumption& operator=(const consumption&) = delete;
   virtual ~consumption() = default;
 
   /// Called when a message of `bytes` bytes was handled or dropped, on any thread.

@@ -16,6 +16,7 @@
 /// References pass messages to a `remote_carrier`; the one in production is a link.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/remote/codec.hpp"
 
 #include <atomic>
@@ -57,11 +58,8 @@ enum class claim : std::uint8_t {
 };
 
 /// Sends the messages of remote references. Implementations are thread-safe.
-class remote_carrier {
+class remote_carrier : public noncopyable {
 public:
-  remote_carrier() = default;
-  remote_carrier(const remote_carrier&) = delete;
-  remote_carrier& operator=(const remote_carrier&) = delete;
   virtual ~remote_carrier() = default;
 
   /// Sends a message, which is delivered at most once. If a request cannot be delivered,

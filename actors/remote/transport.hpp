@@ -13,6 +13,7 @@
 #include "actors/base/address.hpp"
 #include "actors/base/bytes.hpp"
 #include "actors/base/ids.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <cstddef>
@@ -74,11 +75,8 @@ using dial_owner
   = caf::typed_actor<caf::reacts_to<connected>, caf::reacts_to<dial_failed>>;
 
 /// One end of an established connection. Releasing the last reference calls `close`.
-class connection {
+class connection : public noncopyable {
 public:
-  connection() = default;
-  connection(const connection&) = delete;
-  connection& operator=(const connection&) = delete;
   virtual ~connection() = default;
 
   [[nodiscard]] virtual connection_id id() const = 0;
@@ -122,11 +120,8 @@ public:
 };
 
 /// Accepts connections until it is destroyed.
-class listener {
+class listener : public noncopyable {
 public:
-  listener() = default;
-  listener(const listener&) = delete;
-  listener& operator=(const listener&) = delete;
   virtual ~listener() = default;
 
   /// The address it listens on. If port 0 was requested, this is the port that was
@@ -134,11 +129,8 @@ public:
   [[nodiscard]] virtual const address& where() const = 0;
 };
 
-class transport {
+class transport : public noncopyable {
 public:
-  transport() = default;
-  transport(const transport&) = delete;
-  transport& operator=(const transport&) = delete;
   virtual ~transport() = default;
 
   /// Listens on `where`. `owner` gets an `accepted` for each new connection. Fails with

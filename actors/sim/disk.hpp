@@ -17,6 +17,7 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 
 #include <cstdint>
@@ -31,11 +32,8 @@ namespace troupe::sim {
 inline constexpr std::size_t sector_bytes = 512;
 
 /// Chooses what a power loss leaves of the changes that were not synced.
-class survivors {
+class survivors : public noncopyable {
 public:
-  survivors() = default;
-  survivors(const survivors&) = delete;
-  survivors& operator=(const survivors&) = delete;
   virtual ~survivors() = default;
 
   /// Returns how many of `count` changes of the names in one directory are kept.

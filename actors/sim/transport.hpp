@@ -10,6 +10,7 @@
 /// the same name. Connections and listeners that outlive the fabric have no effect.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/remote/transport.hpp"
 #include "actors/sim/fault.hpp"
 #include "actors/sim/network.hpp"
@@ -24,12 +25,10 @@ namespace troupe::sim {
 
 class fabric_state;
 
-class fabric {
+class fabric : public noncopyable {
 public:
   /// @pre `system` has stepped scheduling and outlives the fabric.
   fabric(caf::actor_system& system, network_config config, std::uint64_t seed);
-  fabric(const fabric&) = delete;
-  fabric& operator=(const fabric&) = delete;
   ~fabric();
 
   /// Applies a fault.

@@ -4,6 +4,7 @@
 // a copy of each directory.
 #include "actors/base/containers.hpp"
 #include "actors/base/iso_time.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "actors/os/system_error.hpp"
@@ -42,12 +43,10 @@ namespace {
 namespace fs = std::filesystem;
 
 /// Keeps a node from starting on a directory. `file_lock` would write to the directory.
-class reader_lock {
+class reader_lock : public noncopyable {
 public:
   explicit reader_lock(const std::string& directory)
       : descriptor_{::open(lock_file_of(directory).c_str(), O_RDONLY | O_CLOEXEC)} {}
-  reader_lock(const reader_lock&) = delete;
-  reader_lock& operator=(const reader_lock&) = delete;
   ~reader_lock() {
     if (descriptor_ >= 0)
       ::close(descriptor_);

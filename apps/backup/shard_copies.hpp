@@ -2,6 +2,7 @@
 /// `troupe backup`. A cut is a set of snapshots of the same moment.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "apps/backup/progress.hpp"
 #include "apps/base/admin_client.hpp"
 #include "apps/inject/members.hpp"
@@ -69,13 +70,11 @@ struct remote_copy {
   [[nodiscard]] std::uint64_t bytes() const;
 };
 
-class shard_copies {
+class shard_copies : public noncopyable {
 public:
   /// @pre `client` outlives the object.
   shard_copies(admin_client& client, duration deadline)
       : client_{&client}, deadline_{deadline} {}
-  shard_copies(const shard_copies&) = delete;
-  shard_copies& operator=(const shard_copies&) = delete;
   ~shard_copies() { give_back(); }
 
   /// Lets the masters copy these shards as of one cut, and returns its time in milliseconds since

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/parts/rpc.hpp"
 #include "cluster/model/peer.hpp"
@@ -14,11 +15,9 @@
 
 namespace troupe::apps {
 
-class admin_client {
+class admin_client : public noncopyable {
 public:
   admin_client() = default;
-  admin_client(const admin_client&) = delete;
-  admin_client& operator=(const admin_client&) = delete;
   virtual ~admin_client() = default;
 
   /// The node that answers. Changes after `connect`, and when the client switches nodes.

@@ -1,6 +1,7 @@
 #include "apps/base/connection.hpp"
 
 #include "actors/base/metrics.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/engine/behavior.hpp"
@@ -72,7 +73,7 @@ later_actor::behavior_type make_later(
 
 } // namespace
 
-struct connection::engine {
+struct connection::engine : noncopyable {
   engine(reach asked, std::shared_ptr<const cluster::tls_keys> keys)
       : random{entropy_seed()}, transport{loops.of_node(), {.keys = std::move(keys)}} {
     parts::register_codecs(codecs);
@@ -91,8 +92,6 @@ struct connection::engine {
     later = system->spawn(make_later, &context, connected);
     self.emplace(*system);
   }
-  engine(const engine&) = delete;
-  engine& operator=(const engine&) = delete;
 
   // Releases the actors' handles before the actor system, which waits for its actors. The
   // members that the actors use are destroyed last.

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/behavior.hpp"
@@ -169,14 +170,12 @@ struct injector_metrics {
   counter& injected;
 };
 
-class injector_state {
+class injector_state : public noncopyable {
 public:
   static inline constexpr const char* name = "injector";
   using pointer = injector_actor::stateful_pointer<injector_state>;
 
   explicit injector_state(pointer self) : self_{self} {}
-  injector_state(const injector_state&) = delete;
-  injector_state& operator=(const injector_state&) = delete;
 
   /// Ends all faults of the disk, and closes all connections.
   ~injector_state();

@@ -1,5 +1,6 @@
 #include "apps/kit/app_actors.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
 #include "apps/kit/stored_types.hpp"
 #include "router/calls/service.hpp"
@@ -93,11 +94,9 @@ namespace {
 constexpr auto messages_per_turn = 64;
 
 /// What a message takes in its mailbox until its method ends, with or without a result.
-class mailbox_slot {
+class mailbox_slot : public noncopyable {
 public:
   explicit mailbox_slot(std::shared_ptr<mailbox> in) : in_{std::move(in)} {}
-  mailbox_slot(const mailbox_slot&) = delete;
-  mailbox_slot& operator=(const mailbox_slot&) = delete;
   ~mailbox_slot() { leave(); }
 
   void leave() {
@@ -109,15 +108,14 @@ private:
   std::shared_ptr<mailbox> in_;
 };
 
-class actor_object : public std::enable_shared_from_this<actor_object> {
+class actor_object : public std::enable_shared_from_this<actor_object>,
+                     public noncopyable {
 public:
   actor_object(
     router::service_runtime& runtime, std::string type, const service_place& place,
     std::shared_ptr<mailbox> inbox)
       : runtime_{runtime}, type_{std::move(type)}, name_{place.actor_name},
         context_{*place.context}, inbox_{std::move(inbox)} {}
-  actor_object(const actor_object&) = delete;
-  actor_object& operator=(const actor_object&) = delete;
   ~actor_object() { inbox_->detach(); }
 
   void start(object_entrance object) {

@@ -1,5 +1,6 @@
 #include "apps/base/connection.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/kit/stream_inboxes.hpp"
@@ -30,15 +31,13 @@ namespace troupe::apps {
 /// The threads of the connection keep a request open at the node for each stream
 /// (router/calls/stream_relay_actor.hpp). So a stream stays alive while the program does other
 /// things. The program's own thread calls all functions.
-class connection_streams {
+class connection_streams : public noncopyable {
 public:
   /// Lets the program's thread run a function when it waits next. Must be thread-safe.
   using poster = std::function<void(std::function<void()>)>;
 
   /// @pre `node` outlives this object.
   connection_streams(connection& node, poster post);
-  connection_streams(const connection_streams&) = delete;
-  connection_streams& operator=(const connection_streams&) = delete;
   ~connection_streams();
 
   [[nodiscard]] stream<std::string> open(detail::outgoing_call what);

@@ -1,5 +1,6 @@
 #include "apps/kit/entity_service.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "apps/kit/entity_object.hpp"
 #include "apps/kit/entity_timers.hpp"
 #include "apps/kit/row_callbacks.hpp"
@@ -85,11 +86,9 @@ public:
 
 private:
   /// Reports the end of a method once: with its outcome, or when it disappears without one.
-  struct method_run {
+  struct method_run : noncopyable {
     method_run(entity_runner& by, router::entity_turn&& which)
         : runner{by}, alive{by.alive_}, turn{std::move(which)} {}
-    method_run(const method_run&) = delete;
-    method_run& operator=(const method_run&) = delete;
     ~method_run() {
       if (!has_ended)
         threw("the method has ended without an answer");

@@ -1,6 +1,7 @@
 /// Stores the calls of `troupe::schedule` as jobs.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "apps/kit/row_callbacks.hpp"
 #include "router/calls/service.hpp"
@@ -29,7 +30,7 @@ void refuse_job(
   detail::host& host, const std::string& name, const error& why,
   const std::function<void(outcome<bool>)>& done);
 
-class scheduled_calls {
+class scheduled_calls : public noncopyable {
 public:
   using answered = std::function<void(outcome<bool>)>;
 
@@ -37,8 +38,6 @@ public:
   scheduled_calls(
     detail::host& host, router::service_runtime& runtime,
     const actors::actor_context* context);
-  scheduled_calls(const scheduled_calls&) = delete;
-  scheduled_calls& operator=(const scheduled_calls&) = delete;
 
   void add(
     const std::string& name, const detail::job_time& when, detail::outgoing_call what,

@@ -1,6 +1,7 @@
 #include "apps/kit/service_object.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "apps/kit/app_actors.hpp"
 #include "apps/kit/scheduled_calls.hpp"
 #include "apps/kit/service_waits.hpp"
@@ -157,12 +158,10 @@ duration bounded(std::chrono::milliseconds x) {
 
 /// Gives a variable another value for as long as this object lives.
 template <class T>
-class replaced {
+class replaced : public noncopyable {
 public:
   replaced(T& what, T value)
       : what_{what}, before_{std::exchange(what, std::move(value))} {}
-  replaced(const replaced&) = delete;
-  replaced& operator=(const replaced&) = delete;
   ~replaced() { what_ = std::move(before_); }
 
 private:

@@ -2,6 +2,7 @@
 /// result from another thread or actor.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/calls/service.hpp"
 
 #include <cstdint>
@@ -17,7 +18,7 @@ namespace troupe::apps {
 
 /// Declare it behind the object that the callbacks use. Each callback runs once, in a later turn
 /// of the actor, unless this object ends before.
-class service_waits {
+class service_waits : public noncopyable {
 public:
   struct wait {
     router::call_id on_behalf_of;
@@ -26,8 +27,6 @@ public:
   };
 
   service_waits(router::service_runtime& runtime, bool simulated);
-  service_waits(const service_waits&) = delete;
-  service_waits& operator=(const service_waits&) = delete;
   ~service_waits();
 
   /// Succeeds after `length`, or fails when the time is over.

@@ -5,6 +5,8 @@
 /// Not thread-safe. Streams may outlive this object; then they fail.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -16,7 +18,7 @@
 
 namespace troupe::apps {
 
-class stream_inboxes {
+class stream_inboxes : public noncopyable {
 public:
   /// How a reader reaches the provider of its stream.
   struct way_back {
@@ -26,8 +28,6 @@ public:
 
   /// @param host Resumes each reader on behalf of its call. Null outside of a service.
   explicit stream_inboxes(detail::host* host = nullptr) : host_{host} {}
-  stream_inboxes(const stream_inboxes&) = delete;
-  stream_inboxes& operator=(const stream_inboxes&) = delete;
   ~stream_inboxes();
 
   /// Returns the number of a new stream, and the stream.

@@ -2,6 +2,7 @@
 /// simulated cluster.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/mall/stock.hpp"
 
@@ -13,11 +14,8 @@
 
 namespace troupe::mall {
 
-class inventory_calls {
+class inventory_calls : public noncopyable {
 public:
-  inventory_calls() = default;
-  inventory_calls(const inventory_calls&) = delete;
-  inventory_calls& operator=(const inventory_calls&) = delete;
   virtual ~inventory_calls() = default;
 
   // Each calls `done` once.

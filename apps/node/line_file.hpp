@@ -1,6 +1,8 @@
 /// A file of lines that a thread of its own appends to, so that no loop waits for the disk.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -8,12 +10,10 @@
 namespace troupe::apps {
 
 /// Thread-safe. Lines are dropped if the disk is full, or if many wait for it.
-class line_file {
+class line_file : public noncopyable {
 public:
   /// Above `bytes_max` the file gets the ending `.old`, and a new one is started.
   line_file(std::string path, std::size_t bytes_max);
-  line_file(const line_file&) = delete;
-  line_file& operator=(const line_file&) = delete;
   ~line_file();
 
   /// Never blocks. `line` has no newline.

@@ -7,6 +7,7 @@
 #include "actors/base/disk.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/metrics.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/engine/home.hpp"
 #include "actors/engine/node_clock.hpp"
@@ -69,7 +70,7 @@ struct node_environment {
 /// Registers the codecs of all parts, so that their messages can be sent to other nodes.
 void register_all_codecs(actors::message_codecs& codecs);
 
-class node {
+class node : public noncopyable {
 public:
   /// `services` creates the node's services after it has joined; empty: no services.
   /// `ended` is called once, on any thread: without an error after a leave, otherwise
@@ -78,8 +79,6 @@ public:
   node(
     node_environment environment, config_set config, cluster::stored_identity identity,
     service_maker services, std::function<void(const error&)> ended);
-  node(const node&) = delete;
-  node& operator=(const node&) = delete;
 
   /// Opens the ports for outside clients. Real processes call this before `start`.
   [[nodiscard]] error open_ports();

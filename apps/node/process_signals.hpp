@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <functional>
@@ -13,7 +14,7 @@
 
 namespace troupe::apps {
 
-class process_signals {
+class process_signals : public noncopyable {
 public:
   /// SIGHUP is an event of its own, because closing a terminal can send it twice: from
   /// the shell, and from the kernel. A second `hangup` must not count as a second request
@@ -26,8 +27,6 @@ public:
 
   /// Blocks the signals in this thread and in all threads that it starts later.
   explicit process_signals(process_kind kind = process_kind::command);
-  process_signals(const process_signals&) = delete;
-  process_signals& operator=(const process_signals&) = delete;
   ~process_signals();
 
   /// The error that occurred in the constructor, or none.

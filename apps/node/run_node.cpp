@@ -1,6 +1,7 @@
 #include "apps/node/run_node.hpp"
 
 #include "actors/base/line_limit.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/engine/asio_watchdog.hpp"
@@ -204,7 +205,7 @@ void exit_if_hanging(
 }
 
 /// Logs the exceptions of connections while it exists.
-class connection_failure_log {
+class connection_failure_log : public noncopyable {
 public:
   connection_failure_log(const logger& log, const actors::node_clock& clock) {
     actors::on_connection_failure([this, log, &clock](const char* why) {
@@ -214,8 +215,6 @@ public:
           "connection closed by an exception", "why", why, "suppressed", *suppressed);
     });
   }
-  connection_failure_log(const connection_failure_log&) = delete;
-  connection_failure_log& operator=(const connection_failure_log&) = delete;
   ~connection_failure_log() { actors::on_connection_failure({}); }
 
 private:

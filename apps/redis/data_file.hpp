@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 
 #include <cstdint>
 #include <string>
@@ -9,11 +10,8 @@
 
 namespace troupe::apps::redis {
 
-class data_file {
+class data_file : public noncopyable {
 public:
-  data_file() = default;
-  data_file(const data_file&) = delete;
-  data_file& operator=(const data_file&) = delete;
   ~data_file() { close(); }
 
   /// Accepts only a regular file.

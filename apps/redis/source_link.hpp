@@ -4,6 +4,7 @@
 /// silent fails with ec::link_lost, and so does a Redis that is not ready. Other errors last.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "apps/redis/options.hpp"
 
@@ -14,12 +15,10 @@
 
 namespace troupe::apps::redis {
 
-class source_link {
+class source_link : public noncopyable {
 public:
   /// @pre `what` has a server, and outlives this object.
   explicit source_link(const options& what) : options_{&what} {}
-  source_link(const source_link&) = delete;
-  source_link& operator=(const source_link&) = delete;
   ~source_link() { close(); }
 
   /// Connects and logs in.

@@ -1,6 +1,7 @@
 #include "apps/shell/line_editor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "apps/shell/text_table.hpp"
 
 #include <array>
@@ -34,7 +35,7 @@ constexpr auto key_bindings = std::array{
 
 } // namespace
 
-struct line_editor::parts {
+struct line_editor::parts : noncopyable {
   explicit parts(completer how) : complete{std::move(how)} {
     // Otherwise libedit treats each byte of a UTF-8 character as a character.
     std::setlocale(LC_CTYPE, "");
@@ -52,8 +53,6 @@ struct line_editor::parts {
     bind_keys();
     el_source(edit, nullptr);
   }
-  parts(const parts&) = delete;
-  parts& operator=(const parts&) = delete;
   ~parts() {
     history_end(past);
     el_end(edit);

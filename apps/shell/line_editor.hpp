@@ -4,6 +4,7 @@
 /// Only this file uses libedit. The user's ~/.editrc applies.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "apps/shell/completion.hpp"
 
 #include <functional>
@@ -14,14 +15,12 @@
 
 namespace troupe::apps::shell {
 
-class line_editor {
+class line_editor : public noncopyable {
 public:
   /// Completes `line`, the text before the cursor.
   using completer = std::function<completion(std::string_view line)>;
 
   explicit line_editor(completer complete);
-  line_editor(const line_editor&) = delete;
-  line_editor& operator=(const line_editor&) = delete;
   ~line_editor();
 
   /// Returns the next line, an empty line after Ctrl-C, or nothing at the end of the

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/log.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/secret.hpp"
 #include "actors/net/tls_io.hpp"
 #include "cluster/authority/authority.hpp"
@@ -34,7 +35,7 @@ struct own_certificate_settings {
 };
 
 /// Thread-safe.
-class own_certificate {
+class own_certificate : public noncopyable {
 public:
   /// Makes the first certificate. Fails with ec::system.
   /// @pre `keys` has a cluster key, and is valid in each call of `current`.
@@ -42,8 +43,6 @@ public:
   open(const tls_keys& keys, own_certificate_settings settings, logger log);
 
   own_certificate(const tls_keys& keys, own_certificate_settings settings, logger log);
-  own_certificate(const own_certificate&) = delete;
-  own_certificate& operator=(const own_certificate&) = delete;
   ~own_certificate();
 
   /// For a new connection. A renewal takes about as long as two handshakes.

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "cluster/keys/keys.hpp"
 
 #include <atomic>
@@ -68,12 +69,10 @@ private:
   std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> context_;
 };
 
-class tls_channel {
+class tls_channel : public noncopyable {
 public:
   /// @param dialled Whether this process has made the connection.
   tls_channel(std::shared_ptr<const tls_keys> keys, bool dialled);
-  tls_channel(const tls_channel&) = delete;
-  tls_channel& operator=(const tls_channel&) = delete;
   ~tls_channel();
 
   /// Whether the handshake is complete, so that `send` may be called.

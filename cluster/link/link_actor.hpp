@@ -4,6 +4,7 @@
 /// The links actor spawns it and passes it its connections, and gets its reports.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/parts/alerts.hpp"
@@ -147,14 +148,12 @@ struct link_metrics {
 class link_carrier;
 class receipt_table;
 
-class link_state {
+class link_state : public noncopyable {
 public:
   static inline constexpr const char* name = "link";
   using pointer = link_actor::stateful_pointer<link_state>;
 
   explicit link_state(pointer self) : self_{self} {}
-  link_state(const link_state&) = delete;
-  link_state& operator=(const link_state&) = delete;
 
   /// Ends all remote references and closes all connections.
   ~link_state();

@@ -6,6 +6,7 @@
 /// unused.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "cluster/link/greeter.hpp"
 #include "cluster/link/link_actor.hpp"
 #include "cluster/link/refusal_log.hpp"
@@ -24,14 +25,12 @@
 
 namespace troupe::cluster {
 
-class links_state {
+class links_state : public noncopyable {
 public:
   static inline constexpr const char* name = "links";
   using pointer = links_actor::stateful_pointer<links_state>;
 
   explicit links_state(pointer self) : self_{self} {}
-  links_state(const links_state&) = delete;
-  links_state& operator=(const links_state&) = delete;
 
   /// Ends all link actors.
   ~links_state();

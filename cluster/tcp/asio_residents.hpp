@@ -5,6 +5,7 @@
 /// Only `cluster/asio_*.cpp` use this.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/socket_poller_io.hpp"
 
@@ -17,11 +18,8 @@
 
 namespace troupe::cluster {
 
-class io_resident {
+class io_resident : public noncopyable {
 public:
-  io_resident() = default;
-  io_resident(const io_resident&) = delete;
-  io_resident& operator=(const io_resident&) = delete;
   virtual ~io_resident() = default;
 
   /// The transport ends: closes sockets, cancels timers, drops handles of actors. Called
@@ -29,12 +27,10 @@ public:
   virtual void stop() = 0;
 };
 
-class io_residents {
+class io_residents : public noncopyable {
 public:
   /// @pre `loop` outlives this object and all residents. Not called on the loop's thread.
   explicit io_residents(actors::event_loop& loop);
-  io_residents(const io_residents&) = delete;
-  io_residents& operator=(const io_residents&) = delete;
   ~io_residents() = default;
 
   [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }

@@ -1,5 +1,7 @@
 #include "monitor/http/api_actor.hpp"
 
+#include "actors/base/noncopyable.hpp"
+
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -25,12 +27,10 @@ constexpr auto end_begins_within = duration{1s};
 bool can_change(const parts::v1::Command& x) { return x.effect() != parts::v1::NONE; }
 
 /// Takes one answer. Gives an error if it is destroyed without one.
-class awaited_answer {
+class awaited_answer : public noncopyable {
 public:
   explicit awaited_answer(std::function<void(api_answer)> done)
       : done_{std::move(done)} {}
-  awaited_answer(const awaited_answer&) = delete;
-  awaited_answer& operator=(const awaited_answer&) = delete;
   ~awaited_answer() {
     if (done_)
       done_(answer_of(fail(

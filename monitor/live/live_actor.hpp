@@ -4,6 +4,7 @@
 /// After a second without any, it sets no timer, and the next request wakes it.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "monitor/live/live_history.hpp"
 #include "monitor/live/request_meter.hpp"
@@ -55,14 +56,12 @@ struct live_environment {
     pass;
 };
 
-class live_state {
+class live_state : public noncopyable {
 public:
   static inline constexpr const char* name = "live";
   using pointer = live_actor::stateful_pointer<live_state>;
 
   explicit live_state(pointer self) : self_{self} {}
-  live_state(const live_state&) = delete;
-  live_state& operator=(const live_state&) = delete;
   ~live_state();
 
   void start(live_environment environment);

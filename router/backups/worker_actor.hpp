@@ -1,6 +1,7 @@
 /// The thread on which a node uses the store of backups. It does one thing at a time.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/fetch/web_client.hpp"
 
@@ -73,11 +74,8 @@ struct backup_worker {
 };
 
 /// Cancels the work that was given its `token`: by `cancel`, and when it is destroyed.
-class work_canceller {
+class work_canceller : public noncopyable {
 public:
-  work_canceller() = default;
-  work_canceller(const work_canceller&) = delete;
-  work_canceller& operator=(const work_canceller&) = delete;
   ~work_canceller() { *is_cancelled_ = true; }
 
   [[nodiscard]] actors::cancellation token() const {

@@ -5,6 +5,7 @@
 /// been compiled for this service.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/calls/service.hpp"
 
 #include <memory>
@@ -30,15 +31,12 @@ inline constexpr auto describe_method = std::string_view{"troupe.describe"};
   service_definition x, const google::protobuf::ServiceDescriptor* service);
 
 /// Immutable.
-class service_description {
+class service_description : public noncopyable {
 public:
   /// Reads what `describe_method` of the service `name` has returned. Fails with
   /// ec::malformed.
   [[nodiscard]] static expected<std::shared_ptr<const service_description>>
   read(const std::string& name, const std::string& files);
-
-  service_description(const service_description&) = delete;
-  service_description& operator=(const service_description&) = delete;
 
   /// Fails with ec::not_found, naming the most similar method.
   [[nodiscard]] expected<const google::protobuf::MethodDescriptor*>

@@ -1,6 +1,7 @@
 /// Reads the fields of a request that routing rules and balancers can use.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "registry/entries.hpp"
 #include "router/rules/lua_script.hpp"
 
@@ -10,7 +11,7 @@
 
 namespace troupe::router {
 
-class request_fields {
+class request_fields : public noncopyable {
 public:
   request_fields() = default;
 
@@ -19,8 +20,6 @@ public:
   request_fields(
     std::string_view method, std::string_view content,
     const std::vector<registry::routable_field>& wanted);
-  request_fields(const request_fields&) = delete;
-  request_fields& operator=(const request_fields&) = delete;
 
   /// Texts that are empty are absent.
   [[nodiscard]] const std::vector<request_field>& all() const { return all_; }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/call.hpp"
 #include "router/calls/call_table.hpp"
@@ -43,10 +44,7 @@ public:
   void operator()(expected<std::string> result, answer_notes notes = {}) const;
 
 private:
-  struct once {
-    once() = default;
-    once(const once&) = delete;
-    once& operator=(const once&) = delete;
+  struct once : noncopyable {
     virtual ~once() = default;
 
     virtual void pass_on(expected<std::string>&& result, answer_notes&& notes) = 0;
@@ -59,8 +57,6 @@ private:
   template <class Sink>
   struct once_to final : once {
     explicit once_to(Sink x) : to{std::move(x)} {}
-    once_to(const once_to&) = delete;
-    once_to& operator=(const once_to&) = delete;
     ~once_to() override { fail_unless_answered(); }
 
     void pass_on(
@@ -78,14 +74,11 @@ private:
 };
 
 /// Makes the messages of one stream. It is destroyed when the stream ends.
-class message_source {
+class message_source : public noncopyable {
 public:
   /// Gets the next message; none after the last one.
   using receiver = std::function<void(expected<std::optional<std::string>>)>;
 
-  message_source() = default;
-  message_source(const message_source&) = delete;
-  message_source& operator=(const message_source&) = delete;
   virtual ~message_source() = default;
 
   /// Calls `done` once, now or later, in the actor of the host. Must not throw.
@@ -123,11 +116,9 @@ struct method_definition {
 
 /// What methods can use of the actor that executes them. Everything that they pass to it is
 /// executed there, too, unless the actor ends before.
-class service_runtime {
+class service_runtime : public noncopyable {
 public:
   service_runtime() = default;
-  service_runtime(const service_runtime&) = delete;
-  service_runtime& operator=(const service_runtime&) = delete;
 
   /// Calls the service with this name: `group/interface:version`. See `service_client`.
   virtual call_id call(const std::string& service, call_request what, call_ended done)

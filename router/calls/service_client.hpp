@@ -8,6 +8,7 @@
 /// subscription when it has not called the service for a minute.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/engine/wake_timer.hpp"
@@ -55,7 +56,7 @@ struct service_client_environment {
 
 inline constexpr auto dispatcher_name = std::string_view{"courier"};
 
-class service_client {
+class service_client : public noncopyable {
 public:
   /// Services that one client may call at a time.
   static constexpr std::size_t services_max = 1'000;
@@ -66,8 +67,6 @@ public:
   service_client(
     const service_client_environment* environment, std::string service,
     random_source random, const service_client_parts& owner, batcher* sender = nullptr);
-  service_client(const service_client&) = delete;
-  service_client& operator=(const service_client&) = delete;
   ~service_client();
 
   /// Calls `service`, written `group/interface:version`. `done` may run before this returns.

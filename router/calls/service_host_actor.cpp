@@ -1,5 +1,6 @@
 #include "router/calls/service_host_actor.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "registry/registry_wire.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/java_name_wire.hpp"
@@ -151,13 +152,11 @@ void service_host_state::start(
 // Most answers come in the thread of the host. They need no message.
 template <class Event>
 void service_host_state::take(const Event& event, std::size_t count) {
-  struct turn {
+  struct turn : noncopyable {
     explicit turn(std::atomic<const void*>& x)
         : thread{x}, before{x.load(std::memory_order_relaxed)} {
       thread.store(mark_of_this_thread(), std::memory_order_relaxed);
     }
-    turn(const turn&) = delete;
-    turn& operator=(const turn&) = delete;
     ~turn() { thread.store(before, std::memory_order_relaxed); }
     std::atomic<const void*>& thread;
     const void* before;

@@ -109,8 +109,6 @@ public:
   using pointer = service_host_actor::stateful_pointer<service_host_state>;
 
   explicit service_host_state(pointer self) : self_{self} {}
-  service_host_state(const service_host_state&) = delete;
-  service_host_state& operator=(const service_host_state&) = delete;
   virtual ~service_host_state();
 
   void start(

@@ -6,6 +6,7 @@
 /// describes the order of requests.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "router/data/calls.hpp"
 #include "router/data/data_router_actor.hpp"
@@ -39,7 +40,7 @@ struct data_client_environment {
 };
 
 /// The requests of one actor to the shards. A member of its state; not thread-safe.
-class data_client {
+class data_client : public noncopyable {
 public:
   /// Called once with the outcome, in the actor that owns the client.
   using callback = std::function<void(data_outcome)>;
@@ -52,8 +53,6 @@ public:
   data_client(
     const data_client_environment* environment, random_source random,
     const data_client_parts& owner);
-  data_client(const data_client&) = delete;
-  data_client& operator=(const data_client&) = delete;
 
   /// Closes the sessions. The callbacks of requests under way are not called.
   ~data_client();

@@ -12,6 +12,7 @@
 #pragma once
 
 #include "actors/base/config_key.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
@@ -85,14 +86,12 @@ struct data_router_metrics {
   counter& lost;
 };
 
-class data_router_state {
+class data_router_state : public noncopyable {
 public:
   static inline constexpr const char* name = "data-router";
   using pointer = data_router_actor::stateful_pointer<data_router_state>;
 
   explicit data_router_state(pointer self) : self_{self} {}
-  data_router_state(const data_router_state&) = delete;
-  data_router_state& operator=(const data_router_state&) = delete;
 
   void start(const data_router_environment* environment);
 

@@ -8,6 +8,7 @@
 /// Source: the client sessions of Ongaro's thesis on Raft, section 6.3.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/data/map.hpp"
 #include "storage/model/record.hpp"
 
@@ -58,13 +59,11 @@ private:
 };
 
 /// The sessions of one incarnation of a node. Thread-safe.
-class session_table {
+class session_table : public noncopyable {
 public:
   session_table(
     const node_id& node, troupe::incarnation incarnation, std::uint64_t first = 1)
       : node_{node}, incarnation_{incarnation}, next_{first} {}
-  session_table(const session_table&) = delete;
-  session_table& operator=(const session_table&) = delete;
 
   /// Returns an id that was never used before.
   [[nodiscard]] storage::client_id open();

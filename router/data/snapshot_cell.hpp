@@ -4,6 +4,7 @@
 /// A `data_watcher` tells a port of each new one. Thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/data/messages.hpp"
 
 #include <atomic>
@@ -15,22 +16,15 @@
 namespace troupe::router {
 
 /// Gets every new snapshot, on the thread of the data router. Must not block or call the cell.
-class data_watcher {
+class data_watcher : public noncopyable {
 public:
-  data_watcher() = default;
-  data_watcher(const data_watcher&) = delete;
-  data_watcher& operator=(const data_watcher&) = delete;
   virtual ~data_watcher() = default;
 
   virtual void changed(const data_snapshot_ptr& now) = 0;
 };
 
-class snapshot_cell {
+class snapshot_cell : public noncopyable {
 public:
-  snapshot_cell() = default;
-  snapshot_cell(const snapshot_cell&) = delete;
-  snapshot_cell& operator=(const snapshot_cell&) = delete;
-
   /// Never null.
   [[nodiscard]] data_snapshot_ptr read() const;
 

@@ -11,6 +11,7 @@
 /// rules apply to them as to its other calls.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "actors/parts/alerts.hpp"
 #include "router/calls/external_calls_actor.hpp"
@@ -37,12 +38,10 @@ namespace troupe::router {
 
 /// The alerts of one kind that an actor reports, one for each service.
 /// They end with the object. Not thread-safe.
-class service_alerts {
+class service_alerts : public noncopyable {
 public:
   service_alerts(std::shared_ptr<parts::alerts> to, std::string condition)
       : to_{std::move(to)}, condition_{std::move(condition)} {}
-  service_alerts(const service_alerts&) = delete;
-  service_alerts& operator=(const service_alerts&) = delete;
   ~service_alerts() {
     for (const auto& [service, text] : texts_)
       to_->end(condition_, service);

@@ -6,6 +6,7 @@
 /// lets an `entity_code` and the `entity_store` perform that. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/entities/entity_set.hpp"
 #include "router/entities/entity_store.hpp"
 
@@ -64,7 +65,7 @@ protected:
   ~entity_code() = default;
 };
 
-class entity_host {
+class entity_host : public noncopyable {
 public:
   /// All references outlive the host.
   struct tools {
@@ -78,8 +79,6 @@ public:
   };
 
   entity_host(tools with, entity_code& code);
-  entity_host(const entity_host&) = delete;
-  entity_host& operator=(const entity_host&) = delete;
 
   /// Returns the methods of the app, and then `entity_timer_method`.
   [[nodiscard]] const std::vector<entity_method>& methods() const {

@@ -5,6 +5,7 @@
 /// Cost: O(1) for a call.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/sip_hash.hpp"
 #include "actors/base/time.hpp"
 #include "router/entities/activation.hpp"
@@ -24,7 +25,7 @@ namespace troupe::router {
 
 /// @param Entity An `activation`, or a class that adds to it and has its constructor.
 template <class Entity>
-class entity_set {
+class entity_set : public noncopyable {
 public:
   /// @param secret Keeps clients from choosing keys with equal hashes.
   /// @pre `surroundings` outlives the set.
@@ -33,8 +34,6 @@ public:
       : service_{std::move(service)}, surroundings_{surroundings}, by_key_{
                                                                      0,
                                                                      key_hash{secret}} {}
-  entity_set(const entity_set&) = delete;
-  entity_set& operator=(const entity_set&) = delete;
 
   /// Adds the entity if it is missing. It stays at its address until it is dropped.
   [[nodiscard]] Entity& at(std::string_view key, time_point now) {

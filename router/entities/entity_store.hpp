@@ -3,6 +3,7 @@
 /// Each outcome becomes an event of the activation. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "router/entities/active_entity.hpp"
 #include "router/entities/entity_watches.hpp"
@@ -18,7 +19,7 @@ namespace troupe::router {
   const active_entity& of, std::vector<std::string> keys, bool without_bytes,
   duration time_left);
 
-class entity_store {
+class entity_store : public noncopyable {
 public:
   /// All of them outlive the store.
   struct tools {
@@ -30,8 +31,6 @@ public:
   };
 
   explicit entity_store(const tools& with) : with_{with} {}
-  entity_store(const entity_store&) = delete;
-  entity_store& operator=(const entity_store&) = delete;
 
   void write(active_entity& of, activation::write& what, time_point now);
   void check(active_entity& of, const activation::check& what, time_point now);

@@ -1,5 +1,6 @@
 #include "router/entities/entity_watches.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/entity_key.hpp"
 
@@ -26,7 +27,8 @@ constexpr auto first_view_call = std::uint64_t{1} << 63;
 } // namespace
 
 /// Lives as long as its watchers do.
-class entity_watches::view : public std::enable_shared_from_this<view> {
+class entity_watches::view : public std::enable_shared_from_this<view>,
+                             public noncopyable {
 public:
   using handler = std::function<void(const invocation&, responder)>;
 
@@ -38,8 +40,6 @@ public:
     call_.remaining = view_deadline;
     call_.stream = stream_kind::none;
   }
-  view(const view&) = delete;
-  view& operator=(const view&) = delete;
   ~view() {
     if (!failure)
       all_->views_.erase(name_);

@@ -15,6 +15,7 @@
 /// Pure: the caller performs the output. Not thread-safe. Cost: an event O(log messages).
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/entities/outbox_lanes.hpp"
 #include "router/entities/subscription.hpp"
@@ -30,7 +31,7 @@
 
 namespace troupe::router {
 
-class outbox_queue {
+class outbox_queue : public noncopyable {
 public:
   using place = message_place;
   using stored_message = router::stored_message;
@@ -87,8 +88,6 @@ public:
   /// @pre `config` outlives the queue.
   explicit outbox_queue(const outbox_config& config, time_point midnight = {})
       : config_{&config}, midnight_{midnight} {}
-  outbox_queue(const outbox_queue&) = delete;
-  outbox_queue& operator=(const outbox_queue&) = delete;
 
   /// Messages that were committed just now. All come here, in the order of their commits.
   [[nodiscard]] output added(std::vector<stored_message> xs, time_point now);

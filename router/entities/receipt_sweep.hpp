@@ -7,6 +7,7 @@
 /// for each slot of senders, and one read and one write for each slot of receivers.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/entities/receipts.hpp"
 #include "storage/model/row_scan.hpp"
 
@@ -19,7 +20,7 @@
 
 namespace troupe::router {
 
-class receipt_sweep {
+class receipt_sweep : public noncopyable {
 public:
   struct tools {
     row_reader read;
@@ -30,8 +31,6 @@ public:
   };
 
   explicit receipt_sweep(tools with) : with_{std::move(with)} {}
-  receipt_sweep(const receipt_sweep&) = delete;
-  receipt_sweep& operator=(const receipt_sweep&) = delete;
 
   /// Does nothing while a pass is under way.
   void begin(std::vector<storage::slot_range> slots, std::uint64_t wall_ms);

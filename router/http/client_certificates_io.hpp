@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/log.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/net/tls_io.hpp"
 #include "actors/parts/part.hpp"
 
@@ -19,7 +20,7 @@ namespace troupe::router {
 
 /// Certificates from PEM files. Reads their files again when they change, with a thread of
 /// its own, because a slow disk must not delay requests.
-class certificate_files {
+class certificate_files : public noncopyable {
 public:
   /// Fails as `tls_certificates::load`.
   [[nodiscard]] static expected<std::unique_ptr<certificate_files>> open(
@@ -29,8 +30,6 @@ public:
   certificate_files(
     std::vector<std::string> paths, std::chrono::milliseconds interval, logger log,
     std::shared_ptr<const actors::tls_certificates> first);
-  certificate_files(const certificate_files&) = delete;
-  certificate_files& operator=(const certificate_files&) = delete;
   ~certificate_files();
 
   /// For new connections. Any thread may call this.

@@ -5,6 +5,7 @@
 /// later. It does not know the version of HTTP. All calls are made on the loop of the connection.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/http/head.hpp"
 
 #include <cstddef>
@@ -15,11 +16,8 @@ namespace troupe::router {
 
 /// The treatment of one request. Destroyed when its response is complete or its client is
 /// gone.
-class http_exchange {
+class http_exchange : public noncopyable {
 public:
-  http_exchange() = default;
-  http_exchange(const http_exchange&) = delete;
-  http_exchange& operator=(const http_exchange&) = delete;
   virtual ~http_exchange() = default;
 
   /// Takes the next part of the body. `last` comes once, also for a request without a body.
@@ -63,20 +61,15 @@ struct response_part {
 };
 
 /// What a service keeps from one request of a connection to the next.
-class connection_attachment {
+class connection_attachment : public noncopyable {
 public:
-  connection_attachment() = default;
-  connection_attachment(const connection_attachment&) = delete;
-  connection_attachment& operator=(const connection_attachment&) = delete;
   virtual ~connection_attachment() = default;
 };
 
 /// What an exchange can do with its client.
-class http_client {
+class http_client : public noncopyable {
 public:
   http_client() = default;
-  http_client(const http_client&) = delete;
-  http_client& operator=(const http_client&) = delete;
 
   /// Drops the data of a response that can have none: to HEAD, or with 204 or 304.
   virtual void send(const response_part& x) = 0;
@@ -132,11 +125,9 @@ protected:
   ~http_client() = default;
 };
 
-class http_service {
+class http_service : public noncopyable {
 public:
   http_service() = default;
-  http_service(const http_service&) = delete;
-  http_service& operator=(const http_service&) = delete;
 
   /// Begins to treat a request. `head` is valid during the call only, `client` for as long
   /// as the exchange. A response may be sent at once.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -25,13 +26,11 @@ namespace troupe::router {
 from_gzip(std::string_view packed, std::size_t bytes_max);
 
 /// Compresses a text that arrives in parts. Needs up to 270 KiB.
-class gzip_stream {
+class gzip_stream : public noncopyable {
 public:
   /// `level` is from 1 to 9. If the size of the whole text is known, a small one needs less
   /// memory and time.
   gzip_stream(unsigned level, std::optional<std::uint64_t> text_bytes);
-  gzip_stream(const gzip_stream&) = delete;
-  gzip_stream& operator=(const gzip_stream&) = delete;
   ~gzip_stream();
 
   /// Appends bytes from which a reader gets all parts so far.

@@ -1,6 +1,7 @@
 #include "router/http/nghttp2_server.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
 #include "router/http/http2_head.hpp"
 #include "router/http/octets.hpp"
@@ -53,7 +54,7 @@ bool is_only_for_http1(std::string_view name) {
 
 /// The fields of one frame. They are views, and all lists of a thread share their memory. The
 /// library copies them, with their names in lower case.
-class field_pairs {
+class field_pairs : public noncopyable {
 public:
   /// `status` is 0 for trailers.
   field_pairs(unsigned status, std::string_view lines) : status_{std::to_string(status)} {
@@ -74,8 +75,6 @@ public:
       add(name, value);
     });
   }
-  field_pairs(const field_pairs&) = delete;
-  field_pairs& operator=(const field_pairs&) = delete;
 
   void add(std::string_view name, std::string_view value) {
     pairs_.push_back({octets_of(name), octets_of(value), name.size(), value.size(), 0});

@@ -5,6 +5,7 @@
 /// reset within the same input does not begin. Not thread-safe. Source: RFC 9113.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/http/exchange.hpp"
 #include "router/http/limits.hpp"
@@ -26,15 +27,12 @@ struct http2_peer {
   std::function<std::string_view()> date{};
 };
 
-class http2_server {
+class http2_server : public noncopyable {
 public:
   /// @pre `limits.http2` is set. `service` and `limits` outlive the result.
   [[nodiscard]] static std::unique_ptr<http2_server>
   make(http_service& service, const http_client_limits& limits, http2_peer peer);
 
-  http2_server() = default;
-  http2_server(const http2_server&) = delete;
-  http2_server& operator=(const http2_server&) = delete;
   virtual ~http2_server() = default;
 
   /// Takes the next input, from the preface on.

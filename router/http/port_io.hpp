@@ -8,6 +8,7 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/log.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "router/http/exchange.hpp"
@@ -32,7 +33,7 @@ struct http_environment {
   actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
 };
 
-class http_port {
+class http_port : public noncopyable {
 public:
   /// Listens at `where` until the port is destroyed, which closes all connections.
   /// `setting` names the address in error messages. Fails with ec::in_use or ec::system,
@@ -42,10 +43,6 @@ public:
     const actors::address& where, std::string_view setting,
     const http_client_limits& limits, const http_environment& environment,
     http_service& service, http_preface preface = {});
-
-  http_port() = default;
-  http_port(const http_port&) = delete;
-  http_port& operator=(const http_port&) = delete;
 
   /// @pre not called on the loop's thread.
   virtual ~http_port() = default;

@@ -2,6 +2,7 @@
 /// Each request has its own connection, uses no proxy, and follows no redirect.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/http/webhook_url.hpp"
 
@@ -39,7 +40,7 @@ struct webhook_request {
 };
 
 /// A request under way. Use it on the loop of its sockets only.
-class webhook_post {
+class webhook_post : public noncopyable {
 public:
   using callback = std::function<void(const error&)>;
 
@@ -50,8 +51,6 @@ public:
   webhook_post(
     boost::asio::io_context& sockets, const webhook_url& to, const webhook_request& what,
     duration deadline, callback done);
-  webhook_post(const webhook_post&) = delete;
-  webhook_post& operator=(const webhook_post&) = delete;
 
   /// Ends it without calling `done`.
   ~webhook_post();

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/alerts.hpp"
 #include "cluster/keys/client_keys.hpp"
@@ -32,12 +33,10 @@ struct fetcher_environment {
   cluster::token_config config;
 };
 
-class key_fetcher {
+class key_fetcher : public noncopyable {
 public:
   /// Gives the gate the keys of an earlier start. Blocks on the disk.
   explicit key_fetcher(fetcher_environment in);
-  key_fetcher(const key_fetcher&) = delete;
-  key_fetcher& operator=(const key_fetcher&) = delete;
   ~key_fetcher() { release(); }
 
   /// Ends the thread, within about a second.

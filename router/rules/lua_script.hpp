@@ -11,6 +11,7 @@
 /// limited.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/rules/choice_table.hpp"
 #include "router/rules/rule.hpp"
 
@@ -31,14 +32,12 @@ struct request_field {
 };
 
 /// Not thread-safe.
-class lua_script {
+class lua_script : public noncopyable {
 public:
   /// Fails with ec::invalid_argument if `what` is not Lua. The text begins with the line.
   [[nodiscard]] static expected<std::unique_ptr<lua_script>>
   load(const script_rule& what, script_limits limits);
 
-  lua_script(const lua_script&) = delete;
-  lua_script& operator=(const lua_script&) = delete;
   ~lua_script();
 
   /// Tells for each provider whether the script keeps it. Fails with ec::invalid_argument if

@@ -6,6 +6,7 @@
 /// `not_master`, and name the master's node if they know it.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "storage/model/requests.hpp"
 
@@ -81,11 +82,8 @@ struct remote_answers {
 
 /// Receives the answers to requests from the same process. Called in the replica's
 /// thread; must not block. The replica keeps it until the last answer.
-class answer_sink {
+class answer_sink : public noncopyable {
 public:
-  answer_sink() = default;
-  answer_sink(const answer_sink&) = delete;
-  answer_sink& operator=(const answer_sink&) = delete;
   virtual ~answer_sink() = default;
 
   virtual void take(shard_id from, std::vector<data_answer> answers) = 0;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/base/ids.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "storage/model/record.hpp"
 
@@ -65,11 +66,8 @@ struct memory_read {
 class row_iterator;
 
 /// The rows that an evaluation can read. Reading may throw `unreadable_row`.
-class row_view {
+class row_view : public noncopyable {
 public:
-  row_view() = default;
-  row_view(const row_view&) = delete;
-  row_view& operator=(const row_view&) = delete;
   virtual ~row_view() = default;
 
   [[nodiscard]] virtual std::optional<row>
@@ -129,11 +127,8 @@ struct command {
 };
 
 /// Executes commands. The folder with the ports implements it.
-class evaluator {
+class evaluator : public noncopyable {
 public:
-  evaluator() = default;
-  evaluator(const evaluator&) = delete;
-  evaluator& operator=(const evaluator&) = delete;
   virtual ~evaluator() = default;
 
   /// Evaluates a command. A wrong command changes nothing and has an error as its reply.
@@ -230,11 +225,8 @@ evaluate(const conditional_write& what, slot in, const row_view& rows);
 inline constexpr std::size_t announced_rows_max = 64;
 
 /// A `row_view` whose rows are in a hash table also implements this.
-class row_prefetcher {
+class row_prefetcher : public noncopyable {
 public:
-  row_prefetcher() = default;
-  row_prefetcher(const row_prefetcher&) = delete;
-  row_prefetcher& operator=(const row_prefetcher&) = delete;
   virtual ~row_prefetcher() = default;
 
   /// Announces the rows whose keys are `prefix` and one of the first `announced_rows_max`
@@ -248,11 +240,8 @@ public:
 // for an element. Only the order of evaluation changes, so the log knows nothing of it.
 
 /// An `evaluator` may also implement this. Called in the thread of the replica; must not block.
-class precedence {
+class precedence : public noncopyable {
 public:
-  precedence() = default;
-  precedence(const precedence&) = delete;
-  precedence& operator=(const precedence&) = delete;
   virtual ~precedence() = default;
 
   /// Receives the notes of each record that the master appends.
@@ -277,11 +266,8 @@ public:
 }
 
 /// An `evaluator` whose commands can remove a part of a value also implements this.
-class removal_judge {
+class removal_judge : public noncopyable {
 public:
-  removal_judge() = default;
-  removal_judge(const removal_judge&) = delete;
-  removal_judge& operator=(const removal_judge&) = delete;
   virtual ~removal_judge() = default;
 
   /// Whether the command only removes data, or is a step of consuming a queue.

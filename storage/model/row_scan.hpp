@@ -11,6 +11,7 @@
 /// prefix.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/record.hpp"
 
@@ -25,11 +26,8 @@ namespace troupe::storage {
 
 /// Walks through the rows of a view, for scans that jump from slot to slot.
 /// All functions may wait for the disk, and throw `unreadable_row`.
-class row_iterator {
+class row_iterator : public noncopyable {
 public:
-  row_iterator() = default;
-  row_iterator(const row_iterator&) = delete;
-  row_iterator& operator=(const row_iterator&) = delete;
   virtual ~row_iterator() = default;
 
   /// Goes to the first row of `in` whose key is not less than `from`. Returns false if there

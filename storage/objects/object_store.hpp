@@ -1,6 +1,7 @@
 /// Named byte strings outside the cluster: in a folder, or in a bucket of S3.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/fetch/web_client.hpp"
 
 #include <chrono>
@@ -29,11 +30,8 @@ struct listed_object {
 
 /// Names are paths with '/' between their parts. Each call sees the effect of all calls that have
 /// ended before it. All functions block. Not thread-safe.
-class object_store {
+class object_store : public noncopyable {
 public:
-  object_store() = default;
-  object_store(const object_store&) = delete;
-  object_store& operator=(const object_store&) = delete;
   virtual ~object_store() = default;
 
   /// Creates or replaces an object, atomically and durably. After an error, it may have done so.

@@ -13,6 +13,7 @@
 /// Source: docs/internals/decisions/0010-row-table.md.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/slot_ownership.hpp"
 #include "storage/replica/grace_periods.hpp"
@@ -67,14 +68,12 @@ struct wanted_row {
 
 /// Reads that have arrived together. No master frees a row while a batch exists, so its thread
 /// must not wait for anything meanwhile.
-class read_batch {
+class read_batch : public noncopyable {
 public:
   /// @pre `now` and `trust` were read from the clock after the reads had arrived, and after
   /// the answers that they have waited for.
   read_batch(time_point now, actors::wall_trust trust, const stopwatch* watch = nullptr)
       : now_{now}, trust_{trust}, budget_{watch} {}
-  read_batch(const read_batch&) = delete;
-  read_batch& operator=(const read_batch&) = delete;
   ~read_batch();
 
   /// Lets the processor fetch all these rows at the same time. They may be of several shards.

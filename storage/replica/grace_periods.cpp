@@ -1,5 +1,7 @@
 #include "storage/replica/grace_periods.hpp"
 
+#include "actors/base/noncopyable.hpp"
+
 #include <atomic>
 #include <utility>
 
@@ -35,10 +37,8 @@ reading_thread* enrol_thread() {
   return result;
 }
 
-struct thread_sections {
+struct thread_sections : noncopyable {
   thread_sections() = default;
-  thread_sections(const thread_sections&) = delete;
-  thread_sections& operator=(const thread_sections&) = delete;
   ~thread_sections() { self->is_taken.store(false); }
 
   reading_thread* self = enrol_thread();

@@ -8,6 +8,8 @@
 /// Source: Fraser, "Practical lock-freedom" (2004), section 5.2.3, "epoch-based reclamation".
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -16,11 +18,9 @@
 namespace troupe::storage {
 
 /// Must end on the thread that has begun it. Sections may be nested.
-class read_section {
+class read_section : public noncopyable {
 public:
   read_section();
-  read_section(const read_section&) = delete;
-  read_section& operator=(const read_section&) = delete;
   ~read_section();
 };
 

@@ -4,6 +4,7 @@
 /// from a slave. The replica's actor is the only one that changes a reader.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "storage/model/requests.hpp"
 
 #include <atomic>
@@ -31,15 +32,13 @@ struct read_permit;
 struct replica_state;
 class retired_memory;
 
-class replica_reader {
+class replica_reader : public noncopyable {
 public:
   using function = std::function<std::optional<direct_reply>(
     slot in, const read_terms& terms, const row_query& query)>;
 
   /// `home` is the loop of the replica; null in simulations.
   explicit replica_reader(const caf::execution_unit* home);
-  replica_reader(const replica_reader&) = delete;
-  replica_reader& operator=(const replica_reader&) = delete;
   ~replica_reader();
 
   // -- for any thread

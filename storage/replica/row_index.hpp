@@ -7,6 +7,7 @@
 /// Source: Fagin and others, "Extendible hashing" (1979); Knuth, volume 3, algorithm 6.4R.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/sip_hash.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/families.hpp"
@@ -85,7 +86,7 @@ inline constexpr auto family_marks = space{0};
            : std::string_view{};
 }
 
-class row_index {
+class row_index : public noncopyable {
 public:
   /// What a row costs beside its block: 16 bytes in a segment that is half full, and the
   /// rounding of the allocator.
@@ -93,8 +94,6 @@ public:
 
   /// Clients must not know `seed`, or they could choose keys that collide.
   explicit row_index(const sip_key& seed);
-  row_index(const row_index&) = delete;
-  row_index& operator=(const row_index&) = delete;
   ~row_index();
 
   // -- for any thread. Others than the owner need a `read_section`.

@@ -33,8 +33,6 @@ public:
   explicit rows_at_hand(row_table& table) : table_{&table}, budget_{nullptr} {}
   explicit rows_at_hand(replica_state& master)
       : table_{&master.master->rows}, of_{&master}, budget_{&master.time_since} {}
-  rows_at_hand(const rows_at_hand&) = delete;
-  rows_at_hand& operator=(const rows_at_hand&) = delete;
 
   /// Settles the table, so that a batch of requests needs no more memory than one.
   ~rows_at_hand() override;

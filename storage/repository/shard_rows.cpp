@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/sip_hash.hpp"
 #include "storage/objects/sha256.hpp"
 #include "storage/repository/cipher.hpp"
@@ -82,11 +83,9 @@ private:
 };
 
 /// The rows that layers yield together. For each key, the last layer that has an entry counts.
-class merged_layers {
+class merged_layers : public noncopyable {
 public:
   explicit merged_layers(std::vector<entry_reader> layers) : layers_{std::move(layers)} {}
-  merged_layers(const merged_layers&) = delete;
-  merged_layers& operator=(const merged_layers&) = delete;
 
   /// Goes to the next row, at first to the first one. Cost: O(layers).
   [[nodiscard]] error next();

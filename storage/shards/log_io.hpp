@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
+#include "actors/base/noncopyable.hpp"
 
 #include <functional>
 #include <memory>
@@ -17,7 +18,7 @@ class write_thread;
 
 namespace troupe::storage {
 
-class log_io {
+class log_io : public noncopyable {
 public:
   /// Is called on the loop, with the result of each write.
   using handler = std::function<void(error)>;
@@ -25,8 +26,6 @@ public:
   /// Returns null if the caller does not run on a loop, as in simulations.
   [[nodiscard]] static expected<std::shared_ptr<log_io>> on_this_loop(handler done);
 
-  log_io(const log_io&) = delete;
-  log_io& operator=(const log_io&) = delete;
   ~log_io();
 
   /// Lets writes use io_uring, or returns why they cannot.

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/turn_end.hpp"
 #include "storage/log/stretch_read.hpp"
 #include "storage/shards/log_io.hpp"
@@ -22,7 +23,7 @@
 
 namespace troupe::storage {
 
-class log_rounds {
+class log_rounds : public noncopyable {
 public:
   using pointer = log_writer_actor::stateful_pointer<log_writer_state>;
 
@@ -30,8 +31,6 @@ public:
       : self_{self}, in_{std::move(in)}, config_{config}, metrics_{*in_.context->metrics},
         worker_{spawn_worker(log_waiter::worker)}, reader_{
                                                      spawn_worker(log_waiter::reader)} {}
-  log_rounds(const log_rounds&) = delete;
-  log_rounds& operator=(const log_rounds&) = delete;
   ~log_rounds();
 
   void start();

@@ -14,6 +14,7 @@
 /// records ends only the replica to which they belong, with ec::corrupt.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "storage/shards/damage_alarm.hpp"
 #include "storage/shards/log_messages.hpp"
@@ -98,12 +99,10 @@ struct log_writer_metrics {
 class log_rounds;
 
 /// The members are in the source, because many files include this header.
-struct log_writer_state {
+struct log_writer_state : noncopyable {
   static inline constexpr const char* name = "log-writer";
 
   log_writer_state();
-  log_writer_state(const log_writer_state&) = delete;
-  log_writer_state& operator=(const log_writer_state&) = delete;
   ~log_writer_state();
 
   std::unique_ptr<log_rounds> rounds;

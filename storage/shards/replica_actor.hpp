@@ -16,6 +16,7 @@
 ///   replicas are dropped, and clients are answered with Busy.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "storage/checkpoint/copy_fetcher_actor.hpp"
@@ -96,14 +97,12 @@ struct replica_limits {
   bool rejoin_by_hand = false;
 };
 
-class replica_shell {
+class replica_shell : public noncopyable {
 public:
   static inline constexpr const char* name = "replica";
   using pointer = replica_actor::stateful_pointer<replica_shell>;
 
   explicit replica_shell(pointer self) : self_{self} {}
-  replica_shell(const replica_shell&) = delete;
-  replica_shell& operator=(const replica_shell&) = delete;
   ~replica_shell();
 
   void start(

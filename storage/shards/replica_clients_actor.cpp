@@ -1,4 +1,5 @@
 // The requests of clients, and the answers. Part of `replica_shell`.
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/in_worker.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/shards/replica_actor.hpp"
@@ -12,11 +13,9 @@ namespace {
 
 /// Counts answered requests and their latencies. Those that arrived together are counted in
 /// one step, because the metrics are atomic.
-class latency_runs {
+class latency_runs : public noncopyable {
 public:
   latency_runs(counter& total, histogram& times) : total_{&total}, times_{&times} {}
-  latency_runs(const latency_runs&) = delete;
-  latency_runs& operator=(const latency_runs&) = delete;
   ~latency_runs() { end_run(); }
 
   void add(duration latency) {

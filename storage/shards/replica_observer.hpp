@@ -2,6 +2,7 @@
 /// node in production records its masterships (apps/node/masterships.hpp).
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "storage/replica/output.hpp"
 #include "storage/shards/open_replica.hpp"
 
@@ -9,11 +10,8 @@ namespace troupe::storage {
 
 class replica;
 
-class replica_observer {
+class replica_observer : public noncopyable {
 public:
-  replica_observer() = default;
-  replica_observer(const replica_observer&) = delete;
-  replica_observer& operator=(const replica_observer&) = delete;
   virtual ~replica_observer() = default;
 
   /// A replica starts with the files in `found`. `core` has handled no event yet.

@@ -15,6 +15,7 @@
 /// actors that it has started end with it.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/engine/home.hpp"
@@ -76,14 +77,12 @@ struct shards_environment {
   std::shared_ptr<const reluctance> reluctant{}; ///< May be null.
 };
 
-class shards_state {
+class shards_state : public noncopyable {
 public:
   static inline constexpr const char* name = "shards";
   using pointer = shards_actor::stateful_pointer<shards_state>;
 
   explicit shards_state(pointer self) : self_{self} {}
-  shards_state(const shards_state&) = delete;
-  shards_state& operator=(const shards_state&) = delete;
 
   /// Ends the actors that were started.
   ~shards_state();

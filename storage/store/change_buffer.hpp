@@ -9,6 +9,7 @@
 /// reader sees those up to a number of its choice.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "storage/model/record.hpp"
 
 #include <atomic>
@@ -51,7 +52,7 @@ struct hashed_key {
   std::size_t hash = 0;
 };
 
-class change_buffer {
+class change_buffer : public noncopyable {
   struct version;
 
 public:
@@ -81,8 +82,6 @@ public:
   };
 
   change_buffer();
-  change_buffer(const change_buffer&) = delete;
-  change_buffer& operator=(const change_buffer&) = delete;
   ~change_buffer();
 
   // -- for the writer

@@ -4,6 +4,8 @@
 /// Thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -13,13 +15,11 @@
 
 namespace troupe::storage {
 
-class posix_table_file {
+class posix_table_file : public noncopyable {
 public:
   /// Returns null if the file cannot be opened in the way that `read_cached` needs.
   [[nodiscard]] static std::unique_ptr<posix_table_file> open(const std::string& path);
 
-  posix_table_file(const posix_table_file&) = delete;
-  posix_table_file& operator=(const posix_table_file&) = delete;
   ~posix_table_file();
 
   /// Returns the number of bytes read. It is less than asked for at the end of the file, or if

@@ -7,6 +7,7 @@
 /// Thread-safe. The stores may outlive the engine.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "storage/model/hard_state.hpp"
 #include "storage/model/store.hpp"
 #include "storage/store/store_config.hpp"
@@ -23,15 +24,13 @@ namespace troupe::storage {
 
 class buffer_budget;
 
-class rocksdb_engine {
+class rocksdb_engine : public noncopyable {
 public:
   /// `env` is RocksDB's access to the operating system; null is the default. It must
   /// outlive all stores.
   /// @pre `validate_config(config)` is none.
   explicit rocksdb_engine(const store_config& config, rocksdb::Env* env = nullptr);
   ~rocksdb_engine();
-  rocksdb_engine(const rocksdb_engine&) = delete;
-  rocksdb_engine& operator=(const rocksdb_engine&) = delete;
 
   /// Opens the store `number` in a replica's directory. 0 is the first one: it is created if
   /// it never existed. Blocks. `directory` is a path of the operating system. A store must

@@ -2,6 +2,8 @@
 /// in its page cache. That costs much less than handing the read to another thread.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <memory>
 
 #include <rocksdb/env.h>
@@ -15,11 +17,9 @@ namespace troupe::storage {
 ///
 /// RocksDB also makes a reader wait while another thread opens the file. So use it only on a
 /// database whose files are all open.
-class page_cache_only {
+class page_cache_only : public noncopyable {
 public:
   page_cache_only();
-  page_cache_only(const page_cache_only&) = delete;
-  page_cache_only& operator=(const page_cache_only&) = delete;
   ~page_cache_only();
 
   /// If so, the result of the read means nothing.

@@ -4,6 +4,7 @@
 /// error as the store's failure, and throws `unreadable_row`.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/store/change_buffer.hpp"
 #include "storage/store/rocksdb_failure.hpp"
@@ -64,12 +65,10 @@ struct rocksdb_rows {
 };
 
 /// Walks through keys in their order. It is cheaper to seek again than to make another one.
-class merged_iterator {
+class merged_iterator : public noncopyable {
 public:
   /// @pre `rows` outlives it, and has a snapshot unless no buffer can be flushed meanwhile.
   explicit merged_iterator(const rocksdb_rows& rows, rocksdb::ReadOptions how = {});
-  merged_iterator(const merged_iterator&) = delete;
-  merged_iterator& operator=(const merged_iterator&) = delete;
   ~merged_iterator() = default;
 
   /// Return false if there is no further key before `end`.

@@ -10,6 +10,7 @@
 /// The caller must end the process. A read that fails throws `unreadable_row`.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "storage/model/store.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/change_buffer.hpp"
@@ -44,13 +45,11 @@ public:
   [[nodiscard]] std::size_t used_bytes() const { return used_bytes_; }
 
   /// The part of one store.
-  class share {
+  class share : public noncopyable {
   public:
     explicit share(std::shared_ptr<buffer_budget> of) : of_{std::move(of)} {
       ++of_->share_count_;
     }
-    share(const share&) = delete;
-    share& operator=(const share&) = delete;
     ~share() {
       set(0);
       --of_->share_count_;

@@ -1,6 +1,7 @@
 /// Runs the workload of an app against the real processes of `troupe chaos run`.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
 #include "apps/lab/check/history.hpp"
@@ -80,15 +81,13 @@ private:
 ///
 /// A workload that does not return within `timeout` is blocked. It then counts as idle and
 /// checked, with a violation, and its thread runs until the process ends.
-class app_load {
+class app_load : public noncopyable {
 public:
   /// @pre `make` is not empty.
   app_load(
     const workload_maker& make, const std::vector<apps::local_node>& nodes,
     random_source random, const run_clock& clock, const std::string& notes_file,
     duration timeout = std::chrono::seconds{30});
-  app_load(const app_load&) = delete;
-  app_load& operator=(const app_load&) = delete;
   ~app_load();
 
   void start();

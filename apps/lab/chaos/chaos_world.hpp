@@ -2,6 +2,7 @@
 /// Real processes implement this interface, and so do the fakes of tests.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "apps/inject/injected_fault.hpp"
 #include "apps/local/layout.hpp"
@@ -14,11 +15,8 @@
 namespace troupe::lab {
 
 /// Used by one thread. A node is named by its place in `nodes`.
-class chaos_world {
+class chaos_world : public noncopyable {
 public:
-  chaos_world() = default;
-  chaos_world(const chaos_world&) = delete;
-  chaos_world& operator=(const chaos_world&) = delete;
   virtual ~chaos_world() = default;
 
   /// All nodes, whether they run or not. The list never changes.

@@ -2,6 +2,7 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/assert.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/os/system_error.hpp"
 #include "apps/lab/check/history_file.hpp"
@@ -177,11 +178,8 @@ void take_reply(const expected<router::redis::resp_value>& reply, recorded_opera
 /// A client's connection to the RESP port of a node, for one command at a time.
 ///
 /// Calls block, each at most for its deadline. Used by one thread.
-class resp_client {
+class resp_client : public noncopyable {
 public:
-  resp_client() = default;
-  resp_client(const resp_client&) = delete;
-  resp_client& operator=(const resp_client&) = delete;
   ~resp_client() { close(); }
 
   /// Connects, and leaves the node before. Fails with ec::unreachable.

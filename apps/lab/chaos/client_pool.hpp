@@ -2,6 +2,7 @@
 /// they see.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
 #include "apps/lab/check/history.hpp"
@@ -90,11 +91,9 @@ struct client_setting {
   run_clock clock;
 };
 
-class client_pool {
+class client_pool : public noncopyable {
 public:
   explicit client_pool(client_setting what);
-  client_pool(const client_pool&) = delete;
-  client_pool& operator=(const client_pool&) = delete;
   ~client_pool();
 
   /// Creates the histories, and starts the clients. Fails with ec::system.

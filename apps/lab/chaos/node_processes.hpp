@@ -1,6 +1,7 @@
 /// The nodes of a chaos run: processes of this machine on the loopback interface.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/os/process.hpp"
 #include "apps/lab/chaos/chaos_world.hpp"
@@ -18,13 +19,11 @@ namespace troupe::lab {
 
 /// Leaves a process a tenth of its CPU time, as on an overloaded machine: it is stopped
 /// for 90 of each 100 ms.
-class starvation {
+class starvation : public noncopyable {
 public:
   /// Begins. The destructor lets the process continue.
   explicit starvation(actors::process whom)
       : whom_{std::move(whom)}, thread_{[this](const std::stop_token& x) { run(x); }} {}
-  starvation(const starvation&) = delete;
-  starvation& operator=(const starvation&) = delete;
   ~starvation();
 
 private:

@@ -2,6 +2,7 @@
 /// run.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
 #include "apps/local/layout.hpp"
@@ -24,12 +25,10 @@ struct member_sample {
   std::string state;
 };
 
-class watcher {
+class watcher : public noncopyable {
 public:
   /// Starts a thread for each of `nodes`.
   watcher(const std::vector<apps::local_node>& nodes, const run_clock& clock);
-  watcher(const watcher&) = delete;
-  watcher& operator=(const watcher&) = delete;
   ~watcher();
 
   /// Ends, and returns all changes by time.

@@ -5,6 +5,7 @@
 /// Used by one thread.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <cstddef>
@@ -17,15 +18,13 @@
 
 namespace troupe::lab {
 
-class run_trace {
+class run_trace : public noncopyable {
 public:
   /// The lines that a failed run shows.
   static constexpr std::size_t last_lines_max = 200;
 
   /// Writes each line to `file`, too, unless that is null. `file` outlives this.
   explicit run_trace(std::ostream* file = nullptr);
-  run_trace(const run_trace&) = delete;
-  run_trace& operator=(const run_trace&) = delete;
   ~run_trace();
 
   /// Adds "TIME NODE KIND PAYLOAD": `when` is virtual time since the run's start, written

@@ -9,6 +9,7 @@
 /// `troupe::workload` (troupe/workload.hpp) is built on this interface, and is what apps use.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/call_table.hpp"
@@ -22,11 +23,8 @@
 namespace troupe::lab {
 
 /// What a workload can use.
-class stage {
+class stage : public noncopyable {
 public:
-  stage() = default;
-  stage(const stage&) = delete;
-  stage& operator=(const stage&) = delete;
   virtual ~stage() = default;
 
   /// The time since the run began. It is virtual in a simulation.
@@ -52,11 +50,8 @@ public:
   virtual void note(const std::string& kind, const std::string& what) = 0;
 };
 
-class workload {
+class workload : public noncopyable {
 public:
-  workload() = default;
-  workload(const workload&) = delete;
-  workload& operator=(const workload&) = delete;
   virtual ~workload() = default;
 
   /// The run begins. Nodes start, and faults may strike.

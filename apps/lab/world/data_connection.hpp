@@ -9,6 +9,7 @@
 /// actor.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/virtual_engine.hpp"
@@ -75,7 +76,7 @@ private:
   std::uint64_t first_ticket_ = 1; // The ticket of the first in `waiting_`.
 };
 
-class data_connection {
+class data_connection : public noncopyable {
 public:
   /// What the connections share. Outlives their actors.
   struct environment {
@@ -92,8 +93,6 @@ public:
 
   /// @pre `accepts(to)`.
   data_connection(environment& in, machine& to, random_source random);
-  data_connection(const data_connection&) = delete;
-  data_connection& operator=(const data_connection&) = delete;
 
   /// Closes the session. Requests under way fail.
   ~data_connection();

@@ -5,6 +5,7 @@
 /// The actors of a killed node may still run for a while, but have no effect outside.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/remote/codec.hpp"
 #include "actors/sim/clock.hpp"
 #include "actors/sim/disk.hpp"
@@ -52,15 +53,13 @@ struct disk_copy {
   std::map<std::string, std::shared_ptr<storage::memory_store>> stores;
 };
 
-class machine {
+class machine : public noncopyable {
 public:
   /// `services` is what each life of its node provides.
   /// @pre `config` is valid; its ports are on the host with its node's name.
   machine(
     machine_environment environment, config_set config, apps::service_maker services,
     const sim::clock_config& clock, random_source random);
-  machine(const machine&) = delete;
-  machine& operator=(const machine&) = delete;
 
   /// @pre `stop` was called, and the engine has run until `stopped`.
   ~machine();

@@ -2,6 +2,7 @@
 /// to it. `node_world.hpp` is the one that draws faults from a seed.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/sim/transport.hpp"
 #include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/machine.hpp"
@@ -30,11 +31,9 @@ struct node_cluster_options {
   std::function<void(const std::string& what)> failed{};
 };
 
-class node_cluster {
+class node_cluster : public noncopyable {
 public:
   explicit node_cluster(const node_cluster_options& options);
-  node_cluster(const node_cluster&) = delete;
-  node_cluster& operator=(const node_cluster&) = delete;
 
   /// Ends all nodes.
   ~node_cluster();

@@ -6,6 +6,7 @@
 /// recover, agree on its members and services, and have lost nothing.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "apps/lab/plan/simulation.hpp"
 #include "apps/lab/world/agreement_check.hpp"
 #include "apps/lab/world/backup_probe.hpp"
@@ -39,11 +40,9 @@ struct simulated_app {
   workload_maker make_workload{};
 };
 
-class node_world {
+class node_world : public noncopyable {
 public:
   explicit node_world(const sim_request& request, simulated_app app = {});
-  node_world(const node_world&) = delete;
-  node_world& operator=(const node_world&) = delete;
 
   /// Ends all nodes.
   ~node_world();

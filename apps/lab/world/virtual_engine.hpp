@@ -9,6 +9,7 @@
 /// Used by one thread.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/system_config.hpp"
@@ -27,13 +28,11 @@ class test_coordinator;
 
 namespace troupe::lab {
 
-class virtual_engine {
+class virtual_engine : public noncopyable {
 public:
   using action = std::function<void()>;
 
   explicit virtual_engine(std::uint64_t seed);
-  virtual_engine(const virtual_engine&) = delete;
-  virtual_engine& operator=(const virtual_engine&) = delete;
 
   /// @pre all actors apart from the engine's own were asked to end, and none sleeps.
   ~virtual_engine();

@@ -2,6 +2,7 @@
 /// tags.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <atomic>
@@ -16,15 +17,13 @@ namespace troupe::router::front {
 
 /// The body of a page. It counts against the memory of the cache from its first byte until its
 /// last owner has gone: the fetch, the store, or a client that still reads it.
-class page_body {
+class page_body : public noncopyable {
 public:
   /// It is kept in pieces of this size, so that it grows without a copy.
   static constexpr std::size_t piece_bytes = std::size_t{64} << 10;
 
   explicit page_body(std::shared_ptr<std::atomic<std::size_t>> total)
       : total_{std::move(total)} {}
-  page_body(const page_body&) = delete;
-  page_body& operator=(const page_body&) = delete;
   ~page_body() { count_as(0); }
 
   /// Sets its share of the total.

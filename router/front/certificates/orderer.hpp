@@ -9,6 +9,7 @@
 /// It blocks in the functions of `orderer_node`, and has no other I/O. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/fetch/web_client.hpp"
 #include "actors/net/tls_identity.hpp"
 #include "router/front/certificates/acme_order.hpp"
@@ -25,11 +26,9 @@
 
 namespace troupe::router::front {
 
-class orderer_node {
+class orderer_node : public noncopyable {
 public:
   orderer_node() = default;
-  orderer_node(const orderer_node&) = delete;
-  orderer_node& operator=(const orderer_node&) = delete;
 
   /// A conflict and a refusal are errors, as in `catalog_reply_of`.
   [[nodiscard]] virtual expected<storage::catalog_reply>

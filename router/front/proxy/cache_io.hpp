@@ -2,6 +2,7 @@
 /// them, and registers itself in `gates`.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/routes/route_walk.hpp"
 
@@ -39,11 +40,8 @@ protected:
 };
 
 /// The cache, as one loop of the front uses it. Its end cancels the fetches of that loop.
-class cache_of_loop {
+class cache_of_loop : public noncopyable {
 public:
-  cache_of_loop() = default;
-  cache_of_loop(const cache_of_loop&) = delete;
-  cache_of_loop& operator=(const cache_of_loop&) = delete;
   virtual ~cache_of_loop() = default;
 
   /// Returns an exchange, which begins with its first `receive`. Or returns null and sets
@@ -60,11 +58,9 @@ public:
 };
 
 /// Thread-safe.
-class cache {
+class cache : public noncopyable {
 public:
   cache() = default;
-  cache(const cache&) = delete;
-  cache& operator=(const cache&) = delete;
 
   /// The proxy is about to use these rules. Requests may still come with the former ones.
   virtual void rules_are(const front::rules& rules) = 0;

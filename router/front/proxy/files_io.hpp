@@ -4,6 +4,7 @@
 /// than its client takes them.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/proxy/worker_io.hpp"
@@ -21,7 +22,7 @@ namespace troupe::router::front {
 
 /// The search for a file, and then that file. One thread at a time uses it: the loop waits while
 /// the worker does.
-class served_file {
+class served_file : public noncopyable {
 public:
   enum class outcome : std::uint8_t {
     nothing,
@@ -50,9 +51,6 @@ public:
   wall_point changed{};
   std::string piece; ///< After `search`, all of a small file.
 
-  served_file() = default;
-  served_file(const served_file&) = delete;
-  served_file& operator=(const served_file&) = delete;
   ~served_file();
 
   // These block.

@@ -2,6 +2,7 @@
 /// or refuses it, and may ask other nodes first. Rate limits and waiting rooms are gates.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/routes/own_answer.hpp"
 #include "router/front/routes/request_info.hpp"
@@ -52,11 +53,9 @@ struct gate_request {
 };
 
 /// Thread-safe. No function may block.
-class gate {
+class gate : public noncopyable {
 public:
   gate() = default;
-  gate(const gate&) = delete;
-  gate& operator=(const gate&) = delete;
 
   /// The front is about to use these rules. Requests may still come with the former ones.
   virtual void rules_are(const front::rules& rules) = 0;

@@ -2,6 +2,7 @@
 /// client.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/net/port_budget.hpp"
 #include "router/front/routes/route.hpp"
 #include "router/http/exchange.hpp"
@@ -32,7 +33,7 @@ struct spool_space {
 ///
 /// Files are written and read on the calling thread. They are never synced, so that takes the
 /// time of a copy unless the machine is short of memory.
-class spool {
+class spool : public noncopyable {
 public:
   static constexpr std::size_t memory_bytes_max = std::size_t{64} << 10;
 
@@ -42,8 +43,6 @@ public:
 
   /// @pre `space` outlives it.
   spool(spool_space& space, content what) : space_{space}, what_{what} {}
-  spool(const spool&) = delete;
-  spool& operator=(const spool&) = delete;
   ~spool() { close(); }
 
   /// Always keeps `bytes`. The sender must stop when `is_full()`.
@@ -78,14 +77,12 @@ struct resources {
   std::atomic<std::size_t> call_bytes = 0; ///< Bodies for services.
 };
 
-class response_output {
+class response_output : public noncopyable {
 public:
   /// @pre the references outlive it.
   response_output(http_client& client, resources& shared)
       : client_{client}, shared_{shared}, kept_{shared.spools, spool::content::response} {
   }
-  response_output(const response_output&) = delete;
-  response_output& operator=(const response_output&) = delete;
   ~response_output() { end_compression(); }
 
   struct treatment {

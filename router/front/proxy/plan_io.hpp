@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/metrics.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/front/proxy/server_io.hpp"
 #include "router/front/routes/route_finder.hpp"
@@ -85,12 +86,10 @@ struct location {
 };
 
 /// Belongs to one thread.
-class plan {
+class plan : public noncopyable {
 public:
   /// Groups that `former` has too, unchanged, keep their connections. `former` may be null.
   plan(front::environment& environment, const shared_plan& shared, const plan* former);
-  plan(const plan&) = delete;
-  plan& operator=(const plan&) = delete;
 
   [[nodiscard]] const std::map<std::string, std::shared_ptr<upstream>>& groups() const {
     return groups_;

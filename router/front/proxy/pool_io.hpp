@@ -6,6 +6,7 @@
 
 #include "actors/base/line_limit.hpp"
 #include "actors/base/log.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/front_metrics.hpp"
 #include "router/front/proxy/tls_client_io.hpp"
@@ -57,11 +58,9 @@ struct pool_environment {
 };
 
 /// The part of a group that belongs to one thread.
-class pool_member {
+class pool_member : public noncopyable {
 public:
   pool_member() = default;
-  pool_member(const pool_member&) = delete;
-  pool_member& operator=(const pool_member&) = delete;
 
   /// Lets the request with this ticket ask for a server again, if it still waits.
   virtual void take_turn(std::uint64_t ticket) = 0;

@@ -1,5 +1,6 @@
 #include "router/front/proxy/port_io.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/port_server_io.hpp"
@@ -60,7 +61,7 @@ struct commons {
 };
 
 /// Create and destroy it on another thread, and use it on its loop only.
-class proxy_thread {
+class proxy_thread : public noncopyable {
 public:
   /// The first thread probes the servers, and calls `tick` four times a second. The others
   /// sleep while they have nothing with a deadline.
@@ -68,8 +69,6 @@ public:
   proxy_thread(
     const front::commons& commons, std::size_t number, random_source random,
     std::function<void()> tick);
-  proxy_thread(const proxy_thread&) = delete;
-  proxy_thread& operator=(const proxy_thread&) = delete;
 
   /// Switches to the published plan if it is new, and returns it.
   /// @pre not closed, and a plan has been published.

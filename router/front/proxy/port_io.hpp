@@ -6,6 +6,7 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/metrics.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/proxy/call_io.hpp"
 #include "router/front/proxy/front_config.hpp"
@@ -55,7 +56,7 @@ struct callbacks {
   std::function<bool()> is_held{}; ///< See `port_server::start`.
 };
 
-class proxy_port {
+class proxy_port : public noncopyable {
 public:
   /// Listens until the port is destroyed, which closes all connections. Fails with
   /// ec::in_use, ec::system or ec::invalid_config, naming the remedy.
@@ -64,10 +65,6 @@ public:
   [[nodiscard]] static expected<std::unique_ptr<proxy_port>> open(
     const front::config& config, checked_rules_ptr rules, const front::host& host,
     metrics_registry& metrics, std::uint64_t seed, front::callbacks callbacks = {});
-
-  proxy_port() = default;
-  proxy_port(const proxy_port&) = delete;
-  proxy_port& operator=(const proxy_port&) = delete;
 
   /// @pre not called on one of its loops.
   virtual ~proxy_port() = default;

@@ -2,6 +2,7 @@
 /// its client, and what they report for the access log.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/proxy/plan_io.hpp"
 #include "router/front/routes/access_line.hpp"
@@ -34,11 +35,9 @@ struct report {
   bool answered = false;            ///< By the server.
 };
 
-class reporter {
+class reporter : public noncopyable {
 public:
   reporter() = default;
-  reporter(const reporter&) = delete;
-  reporter& operator=(const reporter&) = delete;
 
   virtual void ended(const report& x) = 0;
 

@@ -2,6 +2,7 @@
 /// `request_log`, and all share one `log_writer`.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/front_metrics.hpp"
 #include "router/front/proxy/request.hpp"
@@ -21,15 +22,13 @@ namespace troupe::router::front {
 /// delay requests.
 ///
 /// The file is opened again for each batch of lines, so log rotation can simply rename it.
-class log_writer {
+class log_writer : public noncopyable {
 public:
   /// Fails with ec::system if the file cannot be written.
   [[nodiscard]] static expected<std::unique_ptr<log_writer>>
   open(const std::string& path);
 
   explicit log_writer(std::string path);
-  log_writer(const log_writer&) = delete;
-  log_writer& operator=(const log_writer&) = delete;
 
   /// Writes what is left.
   ~log_writer();

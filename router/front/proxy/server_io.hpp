@@ -5,6 +5,7 @@
 /// it notices when a server closes one.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/socket_stream_io.hpp"
@@ -39,11 +40,9 @@ enum class server_failure : std::uint8_t {
 };
 
 /// Receives the events of a connection while it uses it.
-class connection_user {
+class connection_user : public noncopyable {
 public:
   connection_user() = default;
-  connection_user(const connection_user&) = delete;
-  connection_user& operator=(const connection_user&) = delete;
 
   virtual void connected() = 0;
   virtual void received(std::string_view bytes) = 0;

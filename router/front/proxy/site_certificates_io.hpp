@@ -2,6 +2,7 @@
 /// pointer to it in the locator. Thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/net/tls_io.hpp"
 #include "router/front/routes/site.hpp"
 
@@ -12,11 +13,9 @@
 
 namespace troupe::router::front {
 
-class site_certificates {
+class site_certificates : public noncopyable {
 public:
   site_certificates() = default;
-  site_certificates(const site_certificates&) = delete;
-  site_certificates& operator=(const site_certificates&) = delete;
 
   /// The front uses new rules. Must not block.
   virtual void sites_are(const std::vector<site>& sites) = 0;

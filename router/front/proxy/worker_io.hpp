@@ -1,6 +1,8 @@
 /// A thread for work that would delay a loop: reading files, and checking passwords.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
+
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -14,14 +16,12 @@ class event_loop;
 
 namespace troupe::router::front {
 
-class worker {
+class worker : public noncopyable {
 public:
   using task = std::function<void()>;
 
   /// The thread starts with the first task. @pre `loop` and `name` outlive it.
   worker(actors::event_loop& loop, const char* name) : loop_{loop}, name_{name} {}
-  worker(const worker&) = delete;
-  worker& operator=(const worker&) = delete;
   ~worker();
 
   /// Runs `work` on the thread, and then `after` on the loop, each only if `owner` still exists.

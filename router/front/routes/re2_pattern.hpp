@@ -4,6 +4,7 @@
 /// An expression that begins with `pcre_mark` is a `pcre2_pattern` instead.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/front/routes/pcre2_pattern.hpp"
 
 #include <cstddef>
@@ -64,10 +65,8 @@ private:
 
 /// While it exists, it collects what its thread compiles, and refuses more than `size_max`
 /// instructions. An expression of RE2 that still exists anywhere is not compiled again.
-struct pattern_budget {
+struct pattern_budget : noncopyable {
   explicit pattern_budget(std::size_t most);
-  pattern_budget(const pattern_budget&) = delete;
-  pattern_budget& operator=(const pattern_budget&) = delete;
   ~pattern_budget();
 
   std::size_t size_max;

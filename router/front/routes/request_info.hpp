@@ -2,6 +2,7 @@
 /// routes read it.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/site.hpp"
 #include "router/http/characters.hpp"
@@ -78,11 +79,9 @@ cookie_values(const request_head& x, std::string_view name) {
 }
 
 /// A copy of the head of a request, for steps that follow after its input is gone.
-class kept_head {
+class kept_head : public noncopyable {
 public:
   explicit kept_head(const request_head& x);
-  kept_head(const kept_head&) = delete;
-  kept_head& operator=(const kept_head&) = delete;
 
   [[nodiscard]] const request_head& get() const { return head_; }
 

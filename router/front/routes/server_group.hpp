@@ -8,6 +8,7 @@
 /// Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "router/balance/balancer.hpp"
@@ -217,11 +218,9 @@ private:
 /// failed it before. It keeps its place then.
 ///
 /// Not thread-safe.
-class waiting_request {
+class waiting_request : public noncopyable {
 public:
   waiting_request() = default;
-  waiting_request(const waiting_request&) = delete;
-  waiting_request& operator=(const waiting_request&) = delete;
 
   /// Asks for a server again. Returns false if there is still none.
   virtual bool try_again() = 0;

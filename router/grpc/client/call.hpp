@@ -4,6 +4,7 @@
 /// only then. So that input outlives the connection. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
 #include "router/grpc/protocol/framing.hpp"
@@ -120,11 +121,8 @@ private:
 
 /// The way to one gRPC server. It connects when a call needs it, and again after a GOAWAY or
 /// when a connection has as many streams as the server allows.
-class channel {
+class channel : public noncopyable {
 public:
-  channel() = default;
-  channel(const channel&) = delete;
-  channel& operator=(const channel&) = delete;
   virtual ~channel() = default;
 
   virtual void start(std::shared_ptr<call> x) = 0;

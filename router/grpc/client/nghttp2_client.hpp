@@ -5,6 +5,7 @@
 /// Not thread-safe. Source: RFC 9113, section 8.7.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/grpc/client/call.hpp"
 
 #include <cstddef>
@@ -15,15 +16,12 @@
 
 namespace troupe::router::grpc {
 
-class grpc_session {
+class grpc_session : public noncopyable {
 public:
   /// @param wake Asks for a call of `take_output`, which must come after it has returned.
   [[nodiscard]] static std::unique_ptr<grpc_session>
   make(std::string authority, std::size_t message_bytes_max, std::function<void()> wake);
 
-  grpc_session() = default;
-  grpc_session(const grpc_session&) = delete;
-  grpc_session& operator=(const grpc_session&) = delete;
   /// Cancels the calls that are left.
   virtual ~grpc_session() = default;
 

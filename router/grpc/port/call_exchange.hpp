@@ -5,6 +5,7 @@
 /// bytes, without being read. Each request of reflection waits until the reply before it has left.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/stream_window.hpp"
 #include "router/grpc/port/request.hpp"
@@ -95,11 +96,9 @@ struct rpc_caller {
 class rpc_exchange;
 
 /// What exchanges need of their node.
-class rpc_backend {
+class rpc_backend : public noncopyable {
 public:
   rpc_backend() = default;
-  rpc_backend(const rpc_backend&) = delete;
-  rpc_backend& operator=(const rpc_backend&) = delete;
 
   /// Passes the events of the task to `rpc_exchange::take`, after it has returned.
   virtual void start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) = 0;

@@ -6,6 +6,7 @@
 /// It runs on the thread of the channels, as its hosts do, and has no timer without servers.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/grpc/client/channel_io.hpp"
@@ -64,14 +65,12 @@ struct adopter_environment {
   void release() { hosts.release(); }
 };
 
-class adopter_state {
+class adopter_state : public noncopyable {
 public:
   static inline constexpr const char* name = "adopter";
   using pointer = adopter_actor::stateful_pointer<adopter_state>;
 
   explicit adopter_state(pointer self) : self_{self} {}
-  adopter_state(const adopter_state&) = delete;
-  adopter_state& operator=(const adopter_state&) = delete;
   ~adopter_state();
 
   void start(const adopter_environment* environment, random_source random);

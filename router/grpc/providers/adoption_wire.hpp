@@ -8,6 +8,7 @@
 #pragma once
 
 #include "actors/base/backoff.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "router/grpc/client/call.hpp"
 #include "router/grpc/providers/discovery_wire.hpp"
 #include "router/grpc/providers/wanted_servers.hpp"
@@ -21,7 +22,7 @@
 
 namespace troupe::router::grpc {
 
-class adoption {
+class adoption : public noncopyable {
 public:
   struct tools {
     std::shared_ptr<grpc::channel> channel;
@@ -32,8 +33,6 @@ public:
   };
 
   adoption(wanted_server what, tools with);
-  adoption(const adoption&) = delete;
-  adoption& operator=(const adoption&) = delete;
   ~adoption();
 
   /// Begins a round if one is due.

@@ -1,5 +1,6 @@
 #include "router/grpc/providers/forwarding_wire.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/outside_attachments.hpp"
@@ -104,7 +105,7 @@ private:
 };
 
 /// The calls of one host. They end with it.
-class forwarder {
+class forwarder : public noncopyable {
 public:
   forwarder(
     std::shared_ptr<const service_description> description, const server_spec& server,
@@ -116,8 +117,6 @@ public:
     if (!server.version.empty())
       append_field("tri-service-version", server.version, fields_);
   }
-  forwarder(const forwarder&) = delete;
-  forwarder& operator=(const forwarder&) = delete;
   ~forwarder() {
     for (const auto& [id, x] : running_)
       x.call->cancel();

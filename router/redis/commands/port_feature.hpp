@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/access/rights.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/values/database_statistics.hpp"
 
@@ -62,11 +63,8 @@ struct preparation {
   bool needs_task = false;
 };
 
-class port_feature {
+class port_feature : public noncopyable {
 public:
-  port_feature() = default;
-  port_feature(const port_feature&) = delete;
-  port_feature& operator=(const port_feature&) = delete;
   virtual ~port_feature() = default;
 
   /// Whether the port passes this command or subcommand to `run`; if it reads or writes data, to
@@ -110,11 +108,8 @@ struct database_report {
 using keyspace_report = std::vector<database_report>;
 
 /// Thread-safe; no function blocks.
-class keyspace_source {
+class keyspace_source : public noncopyable {
 public:
-  keyspace_source() = default;
-  keyspace_source(const keyspace_source&) = delete;
-  keyspace_source& operator=(const keyspace_source&) = delete;
   virtual ~keyspace_source() = default;
 
   /// Calls `done` once, on any thread, within about a second. It gets the last known numbers of

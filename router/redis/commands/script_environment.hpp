@@ -1,6 +1,7 @@
 /// What Redis scripts use of their node: its log and its clock.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <chrono>
@@ -12,11 +13,8 @@
 namespace troupe::router::redis {
 
 /// Gets the lines of `redis.log`, and reports of stopped scripts. Thread-safe; nothing blocks.
-class script_log {
+class script_log : public noncopyable {
 public:
-  script_log() = default;
-  script_log(const script_log&) = delete;
-  script_log& operator=(const script_log&) = delete;
   virtual ~script_log() = default;
 
   /// @param level from 0, `redis.LOG_DEBUG`, to 3, `redis.LOG_WARNING`

@@ -4,6 +4,7 @@
 /// anything there that a later one could read.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/redis/protocol/reply.hpp"
 
@@ -28,11 +29,8 @@ inline constexpr auto script_memory_bytes_max = std::size_t{128} << 20;
 enum class script_permit : std::uint8_t { unknown_command, refused, granted };
 
 /// What a script can do outside of Lua. An exception stops the script, and leaves `run_script`.
-class script_host {
+class script_host : public noncopyable {
 public:
-  script_host() = default;
-  script_host(const script_host&) = delete;
-  script_host& operator=(const script_host&) = delete;
   virtual ~script_host() = default;
 
   struct call_result {

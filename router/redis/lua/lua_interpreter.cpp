@@ -1,3 +1,4 @@
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/lua/lua_run.hpp"
@@ -52,11 +53,8 @@ int describe_failure(lua_State* in) {
   return 1;
 }
 
-class interpreter {
+class interpreter : public noncopyable {
 public:
-  interpreter() = default;
-  interpreter(const interpreter&) = delete;
-  interpreter& operator=(const interpreter&) = delete;
   ~interpreter() { close(); }
 
   /// Without a host, it only compiles. The reply is then the text of an error, or empty.

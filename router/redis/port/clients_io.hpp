@@ -95,8 +95,6 @@ struct resp_call {
 class resp_clients final : public actors::port_protocol {
 public:
   resp_clients(resp_shared& shared, actors::event_loop& loop, std::uint64_t seed);
-  resp_clients(const resp_clients&) = delete;
-  resp_clients& operator=(const resp_clients&) = delete;
 
   /// @pre `close` was called, and the loop has settled since.
   ~resp_clients() override = default;

@@ -5,6 +5,7 @@
 /// Pure. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/data/seen_records.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/protocol/parser.hpp"
@@ -56,11 +57,9 @@ private:
 };
 
 /// Reads rows without a message to their shard, if it has a replica on this node.
-class near_rows {
+class near_rows : public noncopyable {
 public:
   near_rows() = default;
-  near_rows(const near_rows&) = delete;
-  near_rows& operator=(const near_rows&) = delete;
 
   /// Finds the replicas of the reads among these commands, and begins to fetch their rows.
   /// @pre together they are no more than a `command_batch` holds.

@@ -22,8 +22,6 @@ public:
     const resp_shared& shared, const data_map& map, const local_shards& shards,
     const actors::event_loop& loop)
       : shared_{shared}, map_{map}, shards_{shards}, loop_{loop} {}
-  direct_reader(const direct_reader&) = delete;
-  direct_reader& operator=(const direct_reader&) = delete;
 
   /// Records the latency of its reads, whose replies leave together.
   ~direct_reader();

@@ -16,6 +16,7 @@
 #include "actors/base/address.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/metrics.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/port_budget.hpp"
 #include "router/data/calls.hpp"
@@ -82,7 +83,7 @@ struct resp_environment {
   std::function<bool()> is_held{}; ///< See `port_server::start`.
 };
 
-class resp_port {
+class resp_port : public noncopyable {
 public:
   /// Listens at `where` until the port is destroyed, which closes all connections. Fails
   /// with ec::in_use or ec::system, naming address and remedy.
@@ -90,10 +91,6 @@ public:
   [[nodiscard]] static expected<std::unique_ptr<resp_port>> open(
     const actors::address& where, const resp_port_settings& settings,
     resp_environment environment);
-
-  resp_port() = default;
-  resp_port(const resp_port&) = delete;
-  resp_port& operator=(const resp_port&) = delete;
 
   /// @pre not called on one of its loops.
   virtual ~resp_port() = default;

@@ -4,6 +4,7 @@
 /// for its reply. Pure. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/redis/port/client_state.hpp"
 #include "router/redis/port/pipeline_output.hpp"
 #include "router/redis/port/transaction.hpp"
@@ -19,11 +20,9 @@
 namespace troupe::router::redis {
 
 /// What a job can do. Each step leads to one `port_job::answered`, in the order of the steps.
-class job_steps {
+class job_steps : public noncopyable {
 public:
   job_steps() = default;
-  job_steps(const job_steps&) = delete;
-  job_steps& operator=(const job_steps&) = delete;
 
   /// Whether the limits of the connection allow another `send`.
   [[nodiscard]] virtual bool has_room() const = 0;
@@ -46,11 +45,8 @@ protected:
   ~job_steps() = default;
 };
 
-class port_job {
+class port_job : public noncopyable {
 public:
-  port_job() = default;
-  port_job(const port_job&) = delete;
-  port_job& operator=(const port_job&) = delete;
   virtual ~port_job() = default;
 
   /// Takes the next steps. Returns the reply to the command once no step is under way.

@@ -5,6 +5,7 @@
 /// and requests to the connection's `reply_queue`. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/redis/port/client_state.hpp"
 #include "router/redis/port/reply_queue.hpp"
 #include "router/redis/pubsub/client.hpp"
@@ -13,13 +14,11 @@
 
 namespace troupe::router::redis {
 
-class pubsub_session {
+class pubsub_session : public noncopyable {
 public:
   /// @pre `client` and `queue` outlive this object.
   pubsub_session(client_state& client, reply_queue& queue, std::size_t output_bytes_max)
       : client_{client}, queue_{queue}, output_bytes_max_{output_bytes_max} {}
-  pubsub_session(const pubsub_session&) = delete;
-  pubsub_session& operator=(const pubsub_session&) = delete;
 
   /// Begins MONITOR or a command on channels.
   /// @pre the port has a hub, here and in `block`.

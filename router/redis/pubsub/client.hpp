@@ -9,6 +9,7 @@
 #pragma once
 
 #include "actors/access/rights.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "router/data/call.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/pubsub/blocked_command.hpp"
@@ -43,7 +44,7 @@ struct pubsub_caller {
   return x.group == "pubsub" && !x.name.starts_with("pubsub");
 }
 
-class pubsub_client {
+class pubsub_client : public noncopyable {
 public:
   /// What the caller must do. Events add to it.
   struct output {
@@ -55,8 +56,6 @@ public:
   /// @param wake must make the connection call `poll` soon. It is called on any thread, with a
   /// lock held, and not after the destructor.
   pubsub_client(pubsub_hub& hub, std::function<void()> wake);
-  pubsub_client(const pubsub_client&) = delete;
-  pubsub_client& operator=(const pubsub_client&) = delete;
   ~pubsub_client();
 
   /// @pre `is_pubsub_command(spec)`, and `spec` accepts the request.

@@ -1,5 +1,7 @@
 #include "router/redis/pubsub/inboxes.hpp"
 
+#include "actors/base/noncopyable.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -17,11 +19,9 @@ std::size_t bytes_of_delivery(const pubsub_core::delivery& x) {
 
 } // namespace
 
-class pubsub_inboxes::charge {
+class pubsub_inboxes::charge : public noncopyable {
 public:
   explicit charge(std::size_t& total) : total_{&total} {}
-  charge(const charge&) = delete;
-  charge& operator=(const charge&) = delete;
   ~charge() { *total_ -= bytes_; }
 
   void add(std::size_t bytes) {

@@ -3,6 +3,7 @@
 /// Subscribers share the bytes of a message. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/redis/pubsub/core.hpp"
 
 #include <cstddef>
@@ -25,11 +26,9 @@ struct pubsub_mail {
   }
 };
 
-class pubsub_inboxes {
+class pubsub_inboxes : public noncopyable {
 public:
   explicit pubsub_inboxes(const pubsub_config& config) : config_{config} {}
-  pubsub_inboxes(const pubsub_inboxes&) = delete;
-  pubsub_inboxes& operator=(const pubsub_inboxes&) = delete;
   ~pubsub_inboxes() = default;
 
   /// @param wake is called for the first mail since the last `take`

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "actors/base/line_limit.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/redis/commands/port_feature.hpp"
 #include "router/redis/scripts/script_cache.hpp"
@@ -75,11 +76,9 @@ struct script_manager_environment {
   script_cache* cache = nullptr;
 };
 
-class script_manager {
+class script_manager : public noncopyable {
 public:
   explicit script_manager(script_manager_environment in) : in_{std::move(in)} {}
-  script_manager(const script_manager&) = delete;
-  script_manager& operator=(const script_manager&) = delete;
 
   /// @pre `task` is a SCRIPT LOAD or EVAL whose script compiles, a valid SCRIPT FLUSH, a SCRIPT
   /// EXISTS, or an EVALSHA.

@@ -14,6 +14,7 @@
 /// Source: Comer, "The Ubiquitous B-Tree", 1979; Bayer and Unterauer, "Prefix B-Trees", 1977.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/tree_page.hpp"
 
@@ -200,14 +201,12 @@ private:
 };
 
 /// A value that is one tree: the row of its key has the id of the family, if any, and the root.
-class tree_value {
+class tree_value : public noncopyable {
 public:
   /// Looks the key up. `rows` and `key` must outlive this object.
   tree_value(
     live_rows& rows, std::string_view key, std::uint8_t small_type,
     std::uint8_t owner_type);
-  tree_value(const tree_value&) = delete;
-  tree_value& operator=(const tree_value&) = delete;
 
   /// Whether the key holds something else. Then the tree is empty, and must not be changed.
   [[nodiscard]] bool is_other() const { return is_other_; }

@@ -9,6 +9,7 @@
 /// put or removed; only `revise` changes it in place. A part is valid until its next change.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/redis/values/changed_rows.hpp"
 #include "router/redis/values/database.hpp"
 #include "router/redis/values/database_statistics.hpp"
@@ -40,14 +41,12 @@ struct write_forms {
   const awaited_keys* awaited = nullptr; ///< Null: nobody waits in this database.
 };
 
-class live_rows {
+class live_rows : public noncopyable {
 public:
   live_rows(
     const storage::row_view& stored, slot in, std::uint64_t wall_ms,
     const write_forms& forms = {}, const database_terms& database = {})
       : rows_{stored, in}, wall_ms_{wall_ms}, forms_{forms}, database_{database} {}
-  live_rows(const live_rows&) = delete;
-  live_rows& operator=(const live_rows&) = delete;
 
   /// Returns the same rows without the changes, to try a command.
   [[nodiscard]] live_rows scratch() const;

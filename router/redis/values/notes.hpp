@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/base/ids.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/redis/values/leases.hpp"
 
@@ -70,11 +71,8 @@ struct upcoming_use {
 };
 
 /// Passes notes on to the clients of all nodes. Thread-safe; no function blocks.
-class note_reader {
+class note_reader : public noncopyable {
 public:
-  note_reader() = default;
-  note_reader(const note_reader&) = delete;
-  note_reader& operator=(const note_reader&) = delete;
   virtual ~note_reader() = default;
 
   /// The bits of `event_class` for which evaluations make notes.

@@ -8,6 +8,7 @@
 /// Cost: O(log n) for each member that is changed or ranked, O(1) for a score.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/redis/values/counted_tree.hpp"
 #include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/packed_bytes.hpp"
@@ -107,12 +108,10 @@ struct rank_range {
 /// Brings members into the order of a sorted set.
 void sort_by_score(std::span<scored_member> members);
 
-class stored_sorted_set {
+class stored_sorted_set : public noncopyable {
 public:
   /// Looks the key up. `rows` and `key` must outlive this object.
   stored_sorted_set(live_rows& rows, std::string_view key);
-  stored_sorted_set(const stored_sorted_set&) = delete;
-  stored_sorted_set& operator=(const stored_sorted_set&) = delete;
 
   /// Whether the key holds something else. Then no other function may be called.
   [[nodiscard]] bool is_other() const { return is_other_; }

@@ -9,6 +9,7 @@
 /// Indexes start from 0, at the oldest entry.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/redis/values/counted_tree.hpp"
 #include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/stream_id.hpp"
@@ -131,12 +132,10 @@ struct stream_history {
 /// Returns whether to continue. It may read the stream, but must not change it.
 using entry_visitor = std::function<bool(stream_id id, stream_fields fields)>;
 
-class stored_stream {
+class stored_stream : public noncopyable {
 public:
   /// Looks the key up. `rows` and `key` must outlive this object.
   stored_stream(live_rows& rows, std::string_view key);
-  stored_stream(const stored_stream&) = delete;
-  stored_stream& operator=(const stored_stream&) = delete;
 
   /// Whether the key holds something else. Then no other function may be called.
   [[nodiscard]] bool is_other() const { return is_other_; }

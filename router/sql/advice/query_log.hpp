@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -40,11 +41,8 @@ struct log_entry {
 using log_receiver = std::function<void(const log_entry&)>;
 
 /// Reads one format.
-class query_log_format {
+class query_log_format : public noncopyable {
 public:
-  query_log_format() = default;
-  query_log_format(const query_log_format&) = delete;
-  query_log_format& operator=(const query_log_format&) = delete;
   virtual ~query_log_format() = default;
 
   virtual void read(std::string_view bytes) = 0;

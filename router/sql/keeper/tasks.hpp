@@ -2,6 +2,7 @@
 /// task has a stack of its own, and one runs at a time. Not thread-safe.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 
 #include <cstdint>
@@ -11,12 +12,10 @@
 
 namespace troupe::sql {
 
-class tasks {
+class tasks : public noncopyable {
 public:
   tasks();
   ~tasks();
-  tasks(const tasks&) = delete;
-  tasks& operator=(const tasks&) = delete;
 
   /// It begins in the next `run`.
   /// @pre `body` throws nothing.

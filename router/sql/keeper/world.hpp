@@ -12,6 +12,7 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/sql/map/map.hpp"
 #include "router/sql/port/keeper_messages.hpp"
@@ -49,11 +50,8 @@ struct linked_server {
 
 /// A connection with troupe's own account to the master of a group. Its session has utf8mb4,
 /// an empty `sql_mode`, UTC and autocommit. It is closed when the object is destroyed.
-class server_link {
+class server_link : public noncopyable {
 public:
-  server_link() = default;
-  server_link(const server_link&) = delete;
-  server_link& operator=(const server_link&) = delete;
   virtual ~server_link() = default;
 
   [[nodiscard]] virtual const linked_server& server() const = 0;
@@ -104,11 +102,8 @@ struct alert_kind {
 
 using all_roles = std::map<std::string, published_roles, std::less<>>;
 
-class world {
+class world : public noncopyable {
 public:
-  world() = default;
-  world(const world&) = delete;
-  world& operator=(const world&) = delete;
   virtual ~world() = default;
 
   [[nodiscard]] virtual time_point now() const = 0;

@@ -1,6 +1,7 @@
 /// The tokens and clauses of a SELECT whose rows are merged from several slots (shards).
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/sql/merge/merge.hpp"
 #include "router/sql/syntax/tokens.hpp"
 
@@ -103,10 +104,8 @@ struct row_limit {
 };
 
 /// The clauses of a SELECT. The members point into each other, so it cannot be moved.
-struct clauses {
+struct clauses : noncopyable {
   explicit clauses(const merge_query& x) : text{x.text}, words{text, x.syntax, false} {}
-  clauses(const clauses&) = delete;
-  clauses& operator=(const clauses&) = delete;
 
   /// The statement with another LIMIT and without SQL_CALC_FOUND_ROWS. All other bytes stay,
   /// because the names of columns are made of them.

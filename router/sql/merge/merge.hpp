@@ -5,6 +5,7 @@
 /// client's session, and passes their results to `take`.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/sql/map/map.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/packet.hpp"
@@ -53,11 +54,8 @@ struct merge_round {
   std::size_t bytes_max = 0;
 };
 
-class merge {
+class merge : public noncopyable {
 public:
-  merge() = default;
-  merge(const merge&) = delete;
-  merge& operator=(const merge&) = delete;
   virtual ~merge() = default;
 
   /// None: `answer` is ready.

@@ -1,6 +1,7 @@
 #include "router/sql/moves/mover.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/marks.hpp"
 
@@ -32,14 +33,12 @@ using namespace std::chrono_literals;
 
 /// Calls throw `known_failure`: ec::in_use if another mover has claimed the move,
 /// ec::cancelled if somebody has cancelled it, and ec::invalid_argument if it is impossible.
-class move_attempt {
+class move_attempt : public noncopyable {
 public:
   /// Claims the move.
   move_attempt(
     sql::world& world, const move_config& config, const move_servers_maker& make,
     std::uint64_t id);
-  move_attempt(const move_attempt&) = delete;
-  move_attempt& operator=(const move_attempt&) = delete;
 
   /// Takes the move to its end.
   void run();

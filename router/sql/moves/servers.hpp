@@ -2,6 +2,7 @@
 /// group. `transfers` implements them in SQL, and tests have a model.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/keeper/world.hpp"
 #include "router/sql/map/map.hpp"
@@ -15,11 +16,8 @@ namespace troupe::sql {
 /// Keeps its connections. So after `take_source` or `take_target`, every call for that group
 /// fails once the group has another master, or another mover has taken it. Calls throw
 /// `known_failure`, and the object is useless then.
-class move_servers {
+class move_servers : public noncopyable {
 public:
-  move_servers() = default;
-  move_servers(const move_servers&) = delete;
-  move_servers& operator=(const move_servers&) = delete;
   virtual ~move_servers() = default;
 
   /// Throws ec::invalid_argument if the schema cannot move. Changes nothing.

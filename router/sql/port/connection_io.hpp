@@ -2,6 +2,7 @@
 /// executes one command at a time. Runs on the loop of the SQL port.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/net/socket_stream_io.hpp"
 #include "router/sql/port/server_tls_io.hpp"
@@ -30,11 +31,9 @@ class server_connection;
 inline constexpr auto sql_unreachable = std::uint16_t{2003};
 
 /// Receives the events of a connection while it uses it.
-class connection_user {
+class connection_user : public noncopyable {
 public:
   connection_user() = default;
-  connection_user(const connection_user&) = delete;
-  connection_user& operator=(const connection_user&) = delete;
 
   /// `output` has more of the answer.
   virtual void answer_moved(server_connection& /*from*/) {}

@@ -5,6 +5,7 @@
 /// branch may capture `this`; any other callback needs `dispatcher::guarded`.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/sql/plan/plan.hpp"
 #include "router/sql/port/branch_io.hpp"
 #include "router/sql/port/groups_io.hpp"
@@ -65,7 +66,7 @@ struct current_statement {
   }
 };
 
-class dispatcher_component {
+class dispatcher_component : public noncopyable {
 public:
   using step = std::function<void()>;
   using outcome_step = std::function<void(const std::optional<sql_error>&)>;
@@ -94,8 +95,6 @@ public:
   };
 
   explicit dispatcher_component(dispatcher& owner);
-  dispatcher_component(const dispatcher_component&) = delete;
-  dispatcher_component& operator=(const dispatcher_component&) = delete;
 
 protected:
   using kind = plan::kind;

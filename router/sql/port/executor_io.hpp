@@ -5,6 +5,7 @@
 /// of the SQL port.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/sql/port/client_servers_io.hpp"
 #include "router/sql/port/connection_io.hpp"
@@ -29,11 +30,9 @@ namespace troupe::sql {
 inline constexpr std::size_t unsent_max = std::size_t{256} << 10;
 
 /// The client of an executor.
-class executor_owner {
+class executor_owner : public noncopyable {
 public:
   executor_owner() = default;
-  executor_owner(const executor_owner&) = delete;
-  executor_owner& operator=(const executor_owner&) = delete;
 
   /// Sends a part of the answer. May end the executor.
   virtual void reply(std::string_view bytes) = 0;

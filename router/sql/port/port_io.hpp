@@ -7,6 +7,7 @@
 
 #include "actors/base/log.hpp"
 #include "actors/base/metrics.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/engine/workers.hpp"
@@ -81,17 +82,13 @@ struct held_users {
   bool contests_ids = false;
 };
 
-class sql_port {
+class sql_port : public noncopyable {
 public:
   /// Listens at `config.listen` until the port is destroyed, which closes all
   /// connections. Fails with ec::in_use or ec::system, naming address and remedy.
   /// @pre `config` is valid and outlives the port.
   [[nodiscard]] static expected<std::unique_ptr<sql_port>>
   open(const sql::config& config, sql::environment environment);
-
-  sql_port() = default;
-  sql_port(const sql_port&) = delete;
-  sql_port& operator=(const sql_port&) = delete;
 
   /// @pre not called on the loop's thread.
   virtual ~sql_port() = default;

@@ -5,6 +5,7 @@
 #include "actors/base/address.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/metrics.hpp"
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/socket_poller_io.hpp"
@@ -70,11 +71,9 @@ struct defaults {
 };
 
 /// Waits for a connection.
-class connection_waiter {
+class connection_waiter : public noncopyable {
 public:
   connection_waiter() = default;
-  connection_waiter(const connection_waiter&) = delete;
-  connection_waiter& operator=(const connection_waiter&) = delete;
 
   /// The client does not need it any more.
   [[nodiscard]] virtual bool has_left() const = 0;

@@ -5,6 +5,7 @@
 /// convert them.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <cstdint>
@@ -39,12 +40,10 @@ struct relay_options {
   std::uint16_t status_mask = 0;
 };
 
-class relay {
+class relay : public noncopyable {
 public:
   relay();
   ~relay();
-  relay(const relay&) = delete;
-  relay& operator=(const relay&) = delete;
 
   /// The client has sent a command, whose last packet has the number `command`. The first
   /// packet of its answer gets the next number.

@@ -7,6 +7,7 @@
 /// Runs on the loop of the node.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/socket_poller_io.hpp"
@@ -63,12 +64,10 @@ struct control_environment {
   std::shared_ptr<const server_tls> tls{}; ///< Null: no TLS.
 };
 
-class control {
+class control : public noncopyable {
 public:
   explicit control(control_environment environment);
   ~control();
-  control(const control&) = delete;
-  control& operator=(const control&) = delete;
 
   /// Controls the members of `group` and no others. Connects again when a connection ends.
   void attach(const record& group);

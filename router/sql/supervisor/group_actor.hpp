@@ -4,6 +4,7 @@
 /// others do nothing.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "actors/parts/alerts.hpp"
@@ -95,14 +96,12 @@ struct group_environment {
   }
 };
 
-class group_state {
+class group_state : public noncopyable {
 public:
   static inline constexpr const char* name = "sql-group";
 
   explicit group_state(group_pointer self) : self_{self} {}
   ~group_state();
-  group_state(const group_state&) = delete;
-  group_state& operator=(const group_state&) = delete;
   void start(std::string group, const group_environment* environment);
 
   void on(const router::data_changed& x);

@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/posix_server_work.hpp"
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
@@ -95,7 +96,7 @@ error install(const member& on, std::uint32_t domain, const sql::owner& owner) {
 // -- the relay log of a server that was restarted
 
 /// The bytes of a file, without reading all of them at once.
-class mapped_file {
+class mapped_file : public noncopyable {
 public:
   explicit mapped_file(const fs::path& path) {
     const auto file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
@@ -112,8 +113,6 @@ public:
     if (!bytes_.empty())
       ::munmap(start_, bytes_.size());
   }
-  mapped_file(const mapped_file&) = delete;
-  mapped_file& operator=(const mapped_file&) = delete;
 
   [[nodiscard]] std::string_view bytes() const { return bytes_; }
 

@@ -2,6 +2,7 @@
 /// functions block.
 #pragma once
 
+#include "actors/base/noncopyable.hpp"
 #include "actors/os/posix_program.hpp"
 #include "router/sql/supervisor/record.hpp"
 #include "router/sql/supervisor/server_command.hpp"
@@ -25,7 +26,7 @@ struct owner {
   server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
 
 /// The data of a running MariaDB server, as a stream.
-class copy_source {
+class copy_source : public noncopyable {
 public:
   [[nodiscard]] static expected<std::unique_ptr<copy_source>>
   open(const sql::process& from);
@@ -34,8 +35,6 @@ public:
     int process, int stream, std::unique_ptr<actors::memory_descriptor> errors)
       : process_{process}, stream_{stream}, errors_{std::move(errors)} {}
   ~copy_source();
-  copy_source(const copy_source&) = delete;
-  copy_source& operator=(const copy_source&) = delete;
 
   /// Returns nothing after the last part. Fails if the copy is incomplete.
   [[nodiscard]] expected<std::string> read();
@@ -47,7 +46,7 @@ private:
 };
 
 /// Replaces the data of a MariaDB server.
-class copy_target {
+class copy_target : public noncopyable {
 public:
   [[nodiscard]] static expected<std::unique_ptr<copy_target>> open(const member& to);
 
@@ -56,8 +55,6 @@ public:
       : to_{std::move(to)}, process_{process}, stream_{stream}, errors_{
                                                                   std::move(errors)} {}
   ~copy_target();
-  copy_target(const copy_target&) = delete;
-  copy_target& operator=(const copy_target&) = delete;
 
   [[nodiscard]] error write(std::string_view bytes);
 
