@@ -109,4 +109,13 @@ registry_actor::behavior_type make_registry(
   const actors::actor_context* context, cluster::links_actor links,
   const cluster::membership_actor& membership, registry_core core);
 
+/// Subscribes `self` to entries. Ends `self` if that fails, so that its supervisor tries again.
+template <class Self>
+void subscribe_or_quit(
+  Self* self, const registry_actor& registry, duration deadline, pattern wanted) {
+  auto x = subscribe_entries{std::move(wanted), caf::actor_cast<registry_listener>(self)};
+  self->request(registry, deadline, std::move(x))
+    .then([](caf::ok_atom) {}, [self](error& why) { self->quit(std::move(why)); });
+}
+
 } // namespace troupe::registry

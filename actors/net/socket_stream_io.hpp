@@ -117,11 +117,6 @@ public:
       report_memory();
   }
 
-  /// Whether the owner should buffer no more than it must (`actors::memory_budget`).
-  [[nodiscard]] bool is_memory_tight() const {
-    return poller_.account() != nullptr && poller_.account()->memory().is_tight();
-  }
-
   /// Shuts down our side of the connection, when all output is sent.
   void end_output();
 

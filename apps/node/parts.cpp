@@ -58,7 +58,7 @@ const std::vector<parts::part>& node_parts() {
     cluster::founding_part(),
     cluster::membership_part(),
     registry::registry_part(),
-    clocks::clocks_part(),
+    storage::clocks_part(),
     storage::shards_part(),
     storage::placement_part(),
     router::client_tls_part(),

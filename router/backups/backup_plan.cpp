@@ -1,5 +1,6 @@
 #include "router/backups/backup_plan.hpp"
 
+#include "actors/base/backoff.hpp"
 #include "actors/base/config.hpp"
 #include "actors/base/iso_time.hpp"
 #include "actors/base/text.hpp"
@@ -72,11 +73,10 @@ backup_plan::next_run(const schedule_state& x, wall_point now) const {
   const auto due = times ? times->next_after(last) : std::nullopt;
   if (!x.failure)
     return due;
-  auto pause = retry_after;
-  for (auto i = 1U; i < x.failure->count && pause < retry_after_max; ++i)
-    pause *= 2;
-  return std::min(
-    due.value_or(wall_point::max()), last + std::min(pause, retry_after_max));
+  auto pauses = backoff{retry_after, retry_after_max};
+  for (auto i = 1U; i < x.failure->count && pauses.peek() < retry_after_max; ++i)
+    pauses.next();
+  return std::min(due.value_or(wall_point::max()), last + pauses.peek());
 }
 
 std::optional<wall_point> backup_plan::old_from(const schedule_state& x) const {

@@ -44,11 +44,8 @@ void backups_state::start(
   static_cast<void>(backup_failures_gauge(*context->metrics)); // Creates it.
   for (const auto* key :
        {backup_entry_key, restore_entry_key, schedule_entry_key, drill_entry_key}) {
-    auto wanted = registry::subscribe_entries{
-      {registry::entry_kind::config, key},
-      caf::actor_cast<registry::registry_listener>(self_)};
-    self_->request(entries, subscribe_deadline, std::move(wanted))
-      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+    registry::subscribe_or_quit(
+      self_, entries, subscribe_deadline, {registry::entry_kind::config, key});
   }
 }
 

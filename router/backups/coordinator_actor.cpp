@@ -69,12 +69,9 @@ void backup_coordinator_state::start(
   watcher_
     = std::make_shared<master_watcher>(caf::actor_cast<backup_coordinator_actor>(self_));
   locator.get<snapshot_cell*>()->watch(watcher_);
-  auto wanted = registry::subscribe_entries{
-    {registry::entry_kind::config, schedule_entry_key},
-    caf::actor_cast<registry::registry_listener>(self_)};
-  self_
-    ->request(locator.get<registry::registry_actor>(), entry_deadline, std::move(wanted))
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, locator.get<registry::registry_actor>(), entry_deadline,
+    {registry::entry_kind::config, schedule_entry_key});
   follow_master();
 }
 
@@ -235,7 +232,7 @@ void backup_coordinator_state::ask(
   else if (const auto admin = node_->names->find(parts::admin_name))
     send(admin);
   else
-    later([failed] { failed(not_ready_for_backups()); });
+    later([failed] { failed(parts::not_joined()); });
 }
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::check_cluster& x) {

@@ -52,7 +52,7 @@ void copy_store(
   auto question = storage::copy_query{};
   auto asked = x.question();
   if (!source)
-    return to.fail(not_ready_for_backups());
+    return to.fail(parts::not_joined());
   if (!from_wire(asked, question))
     return to.fail(fail(ec::malformed, "the question for a copy is malformed"));
   if (std::holds_alternative<storage::copy_wanted>(question.what))
@@ -160,7 +160,7 @@ void make_cut(
   const parts::answer<v1::MakeCut>& to) {
   const auto* locator = in.get<const snapshot_cell*>();
   if (locator == nullptr)
-    return to.fail(not_ready_for_backups());
+    return to.fail(parts::not_joined());
   if (x.shards().empty() || x.pause_max_ms() == 0)
     return to.fail(fail(ec::invalid_argument, "a cut needs shards and a pause"));
   const auto map = locator->read()->map;
@@ -186,7 +186,7 @@ void note_backup(
   const parts::answer<v1::NoteBackup>& to) {
   const auto client = in.get<restore_client>().actor;
   if (!client)
-    return to.fail(not_ready_for_backups());
+    return to.fail(parts::not_joined());
   auto entry = v1::BackupEntry{};
   entry.set_time_ms(x.time_ms());
   entry.set_bytes(x.bytes());

@@ -57,7 +57,7 @@ void write_all(
   const error_receiver& done) {
   const auto client = in.get<restore_client>().actor;
   if (!client && !writes.empty())
-    return done(not_ready_for_backups());
+    return done(parts::not_joined());
   const auto all
     = parts::gathering<error>::make(writes.size() + 1, [done](error& why) { done(why); });
   for (auto& x : writes) {

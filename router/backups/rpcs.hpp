@@ -28,13 +28,11 @@ struct restore_client {
 /// Lets the node check the files of its replica soon. A damaged replica is replaced.
 void scrub_soon(const parts::environment& node, shard_id shard);
 
-[[nodiscard]] inline error not_ready_for_backups() { return parts::not_joined(); }
-
 /// Reaches the catalog through the `restore_client`. Writes wait for a majority.
 [[nodiscard]] inline catalog_access
 catalog_for_backups(const parts::rpc_context& in, duration timeout) {
   return catalog_access{
-    in.self, in.get<restore_client>().actor, timeout, not_ready_for_backups()}
+    in.self, in.get<restore_client>().actor, timeout, parts::not_joined()}
     .with_quorum();
 }
 

@@ -39,7 +39,7 @@ data_map_ptr data_map_of(const parts::rpc_context& in) {
 
 error lacks_actors(const parts::rpc_context& in) {
   if (in.node->config_of<backup_config>().is_on())
-    return not_ready_for_backups();
+    return parts::not_joined();
   return fail(
     ec::invalid_config,
     fmt::format(
@@ -207,7 +207,7 @@ void check_own_settings(
   if (!in.node->config_of<backup_config>().is_on())
     return to({});
   if (!in.get<backup_uploader_actor>())
-    return to.fail(not_ready_for_backups());
+    return to.fail(parts::not_joined());
   in.request<backup_uploader_actor>(
     to, backup_run_began{x.run()}, [to](const own_backup_settings& y) {
       auto reply = v1::CheckOwnSettings::Reply{};

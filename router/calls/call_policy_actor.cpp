@@ -55,11 +55,9 @@ void call_policy_state::start(call_policy_environment environment) {
     read_catalog();
   }
   publish();
-  auto wanted = registry::subscribe_entries{
-    {registry::entry_kind::config, std::string{raised_weights_name}},
-    caf::actor_cast<registry::registry_listener>(self_)};
-  self_->request(in_.registry, subscription_deadline, std::move(wanted))
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, in_.registry, subscription_deadline,
+    {registry::entry_kind::config, std::string{raised_weights_name}});
 }
 
 std::uint64_t call_policy_state::on(const registry::push& x) {

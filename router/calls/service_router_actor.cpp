@@ -116,10 +116,8 @@ void service_router_state::on(const watch_routes& x) {
                     environment_->balancing, environment_->health)},
                   .retries = std::make_shared<retry_budget>(environment_->retries)})
               .first;
-    auto wanted = registry::subscribe_entries{
-      pattern_for(x.service), caf::actor_cast<registry::registry_listener>(self_)};
-    self_->request(environment_->registry, snapshot_deadline, std::move(wanted))
-      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+    registry::subscribe_or_quit(
+      self_, environment_->registry, snapshot_deadline, pattern_for(x.service));
   }
   const auto address = x.listener.address();
   if (!is_monitored(address))

@@ -122,12 +122,7 @@ void data_router_state::start(const data_router_environment* environment) {
 }
 
 void data_router_state::listen(registry::entry_kind kind) {
-  self_
-    ->request(
-      environment_->registry, local_deadline,
-      registry::subscribe_entries{
-        {kind, {}}, caf::actor_cast<registry::registry_listener>(self_)})
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(self_, environment_->registry, local_deadline, {kind, {}});
 }
 
 // -- the map

@@ -102,8 +102,6 @@ void fill_lost(const lost_records& x, const std::string& node, wire::LostRange& 
 template <class Query, class Message, class Done>
 void ask_lost_records(
   const parts::rpc_context& in, const parts::answer<Query>& to, Message x, Done done) {
-  if (!in.get<lost_records_actor>())
-    return to.fail(parts::not_joined());
   in.request<lost_records_actor>(to, std::move(x), std::move(done));
 }
 

@@ -48,13 +48,8 @@ void slot_mover_state::start(slot_mover_environment environment, random_source r
   in_ = std::move(environment);
   core_.emplace(in_.config);
   client_.emplace(in_.data, random, caf::actor_cast<data_client_parts>(self_));
-  self_
-    ->request(
-      in_.registry, mover_subscription_deadline,
-      registry::subscribe_entries{
-        {registry::entry_kind::config, {}},
-        caf::actor_cast<registry::registry_listener>(self_)})
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, in_.registry, mover_subscription_deadline, {registry::entry_kind::config, {}});
 }
 
 // -- events

@@ -76,13 +76,9 @@ void documents_state::start(
 }
 
 void documents_state::subscribe(std::string_view entries) {
-  auto wanted = registry::subscribe_entries{
-    {registry::entry_kind::config, std::string{entries}},
-    caf::actor_cast<registry::registry_listener>(self_)};
-  self_
-    ->request(
-      locator_->get<registry::registry_actor>(), follow_deadline, std::move(wanted))
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, locator_->get<registry::registry_actor>(), follow_deadline,
+    {registry::entry_kind::config, std::string{entries}});
 }
 
 std::uint64_t documents_state::on(const registry::push& x) {

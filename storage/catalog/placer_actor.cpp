@@ -58,12 +58,7 @@ void placer_state::start(placer_environment environment, placer core) {
 }
 
 void placer_state::subscribe(registry::entry_kind kind) {
-  self_
-    ->request(
-      in_.registry, subscription_deadline,
-      registry::subscribe_entries{
-        {kind, {}}, caf::actor_cast<registry::registry_listener>(self_)})
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(self_, in_.registry, subscription_deadline, {kind, {}});
 }
 
 // -- news

@@ -102,17 +102,6 @@ bool from_wire(const v1::ClockAnswer& in, clock_answer& out) {
 
 } // namespace
 
-parts::part clocks_part() {
-  return {
-    .name = "clocks",
-    .stage = parts::part_stage::member,
-    .needs = {"membership"},
-    .config = {schema_of<clocks_config>()},
-    .register_codecs = register_codecs,
-    .children = clocks_children,
-  };
-}
-
 void register_codecs(actors::message_codecs& codecs) {
   add_codec<clock_query, v1::ClockQuestion>(
     codecs, actors::lane::control, to_wire, from_wire);
@@ -121,3 +110,14 @@ void register_codecs(actors::message_codecs& codecs) {
 }
 
 } // namespace troupe::clocks
+
+troupe::parts::part troupe::storage::clocks_part() {
+  return {
+    .name = "clocks",
+    .stage = parts::part_stage::member,
+    .needs = {"membership"},
+    .config = {schema_of<clocks::clocks_config>()},
+    .register_codecs = clocks::register_codecs,
+    .children = clocks::clocks_children,
+  };
+}

@@ -50,12 +50,8 @@ struct shard_action {
 /// Returns the number of a shard that somebody has typed.
 [[nodiscard]] expected<std::uint32_t> shard_number(const std::string& text);
 
-} // namespace troupe::storage
-
-namespace troupe::clocks {
-
 /// Compares wall clocks. Needs the `guarded_clock*` that all parts read in the locator. Must
 /// start before the shards.
 [[nodiscard]] parts::part clocks_part();
 
-} // namespace troupe::clocks
+} // namespace troupe::storage

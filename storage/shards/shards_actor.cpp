@@ -73,12 +73,7 @@ error shards_state::start(
     in_.membership,
     cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(self_)});
   for (const auto kind : {registry::entry_kind::config, registry::entry_kind::shard_role})
-    self_
-      ->request(
-        in_.registry, local_deadline,
-        registry::subscribe_entries{
-          {kind, {}}, caf::actor_cast<registry::registry_listener>(self_)})
-      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+    registry::subscribe_or_quit(self_, in_.registry, local_deadline, {kind, {}});
   return {};
 }
 

@@ -28,7 +28,9 @@ KIT = [
     (r"\bfrom_chars\(", "parse_number or take_number (actors/base/text.hpp)",
      ("actors/base/text.", "router/redis/")),  # Redis has a grammar of its own.
     (r'(?<!_of\()"0123456789(?:abcdef|ABCDEF)"|0123456789(?:\+/|-_)"',
-     "actors/base/encoding.hpp", ()),
+     "actors/base/encoding.hpp",
+     ("router/http/trace_parent.",  # Must not allocate.
+      "router/redis/rdb/value_reader.")),  # The name of a module is no base64.
     (r"^\w.* (?:\w+_)?(?:big|little)_endian\(std::string", "actors/base/bytes.hpp",
      ("actors/base/bytes.",)),
     (r"^\w.* (?:is_digit|hex_digit|trimmed|trim|joined)\((?:char|std::string_view) ",

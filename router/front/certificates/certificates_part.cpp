@@ -85,11 +85,9 @@ constexpr auto served_token_name = "front.challenge";
 
 void certificate_follower_state::start(follower_environment in) {
   in_ = std::move(in);
-  auto wanted = registry::subscribe_entries{
-    {registry::entry_kind::config, served_token_name},
-    caf::actor_cast<registry::registry_listener>(self_)};
-  self_->request(in_.registry, follower_deadline, std::move(wanted))
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, in_.registry, follower_deadline,
+    {registry::entry_kind::config, served_token_name});
   announce({});
 }
 

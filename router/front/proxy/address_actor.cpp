@@ -33,11 +33,9 @@ void address_actor_state::start(address_environment environment) {
 }
 
 void address_actor_state::subscribe() {
-  auto wanted = registry::subscribe_entries{
-    {registry::entry_kind::config, std::string{renewals_name}},
-    caf::actor_cast<registry::registry_listener>(self_)};
-  self_->request(environment_.registry, announcement_deadline, std::move(wanted))
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, environment_.registry, announcement_deadline,
+    {registry::entry_kind::config, std::string{renewals_name}});
 }
 
 std::uint64_t address_actor_state::on(const registry::push& x) {

@@ -62,11 +62,9 @@ void actor_state::announce() {
 }
 
 void actor_state::subscribe(std::string_view entries) {
-  auto wanted = registry::subscribe_entries{
-    {registry::entry_kind::config, std::string{entries}},
-    caf::actor_cast<registry::registry_listener>(self_)};
-  self_->request(environment_.registry, snapshot_deadline, std::move(wanted))
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, environment_.registry, snapshot_deadline,
+    {registry::entry_kind::config, std::string{entries}});
 }
 
 /// Looks up the names of servers in the background.

@@ -87,8 +87,6 @@ std::vector<actors::child_spec> import_children(parts::environment& in) {
     in.child("redis-import-tasks", start_tasks), {"redis-import-client", start_client}};
 }
 
-error not_ready_for_imports() { return parts::not_joined(); }
-
 template <class Request>
 void ask_for_import(const parts::rpc_context& in, Request x, const rows_answered& done) {
   x.time_left = import_call_deadline;
@@ -96,7 +94,7 @@ void ask_for_import(const parts::rpc_context& in, Request x, const rows_answered
   if (const auto client = in.get<import_client>().actor)
     ask_data(in.self, client, std::move(x), done);
   else
-    done(not_ready_for_imports());
+    done(parts::not_joined());
 }
 
 /// Whatever the `ack` of the database: the record must never be ahead of what survives.
@@ -146,7 +144,7 @@ void run_import_task(
   parts::demand(*in.node->locator, "redis_import");
   const auto actor = in.get<import_tasks_actor>();
   if (!actor)
-    return to.fail(not_ready_for_imports());
+    return to.fail(parts::not_joined());
   const auto place = in.get<database_directory*>()->find(x.set(), x.number());
   if (!place)
     return to.fail(fail(ec::wrong_state, "this node does not know that database yet"));

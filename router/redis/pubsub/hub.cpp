@@ -1,5 +1,7 @@
 #include "router/redis/pubsub/hub.hpp"
 
+#include "actors/parts/rpc.hpp"
+
 #include <string>
 
 namespace troupe::router::redis {
@@ -145,7 +147,7 @@ void pubsub_hub::store_events(event_request x) {
   auto lock = std::unique_lock{mutex_};
   if (!call_actor_) {
     lock.unlock();
-    return x.done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return x.done(parts::not_joined());
   }
   event_requests_.push_back(std::move(x));
   call_actor();

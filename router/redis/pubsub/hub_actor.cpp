@@ -1,6 +1,7 @@
 #include "router/redis/pubsub/hub_actor.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "registry/registry_actor.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
@@ -47,13 +48,8 @@ void pubsub_state::start(pubsub_environment environment) {
   self_->send(
     in_.membership,
     cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(self_)});
-  self_
-    ->request(
-      in_.registry, 2 * event_setting_deadline,
-      registry::subscribe_entries{
-        {registry::entry_kind::config, {}},
-        caf::actor_cast<registry::registry_listener>(self_)})
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, in_.registry, 2 * event_setting_deadline, {registry::entry_kind::config, {}});
   turn();
 }
 

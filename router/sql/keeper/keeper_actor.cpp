@@ -69,13 +69,9 @@ public:
     self_->send(
       node->get<router::data_router_actor>(),
       router::subscribe_data{caf::actor_cast<router::data_listener>(self_)});
-    self_
-      ->request(
-        node->get<registry::registry_actor>(), 10s,
-        registry::subscribe_entries{
-          {registry::entry_kind::config, {}},
-          caf::actor_cast<registry::registry_listener>(self_)})
-      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+    registry::subscribe_or_quit(
+      self_, node->get<registry::registry_actor>(), 10s,
+      {registry::entry_kind::config, {}});
   }
 
   void on(const router::data_changed& x) {

@@ -306,13 +306,8 @@ make_group(group_pointer self, std::string group, const group_environment* envir
 
 void groups_state::start(groups_environment environment) {
   environment_ = std::move(environment);
-  self_
-    ->request(
-      environment_.registry, subscribe_deadline,
-      registry::subscribe_entries{
-        {registry::entry_kind::config, {}},
-        caf::actor_cast<registry::registry_listener>(self_)})
-    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  registry::subscribe_or_quit(
+    self_, environment_.registry, subscribe_deadline, {registry::entry_kind::config, {}});
 }
 
 std::uint64_t groups_state::on(const registry::push& x) {

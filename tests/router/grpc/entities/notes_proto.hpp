@@ -16,6 +16,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::router::grpc;
+
 inline const auto notes_proto = std::string{R"(
   syntax = "proto3";
   package notes;
