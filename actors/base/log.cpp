@@ -108,8 +108,7 @@ void append_json(std::string& out, const log_field& x) {
   append_quoted(out, x.key);
   out += ':';
   // JSON has no literals for infinity and NaN.
-  const auto special = x.value.find("inf") != std::string::npos
-                       || x.value.find("nan") != std::string::npos;
+  const auto special = has_substring(x.value, "inf") || has_substring(x.value, "nan");
   if (x.bare && !special)
     out += x.value;
   else

@@ -31,8 +31,6 @@ behavior_metrics::behavior_metrics(metrics_registry& registry, const std::string
 
 namespace {
 
-using metrics_ptr = std::shared_ptr<behavior_metrics>;
-
 caf::result<caf::message> answer_unknown(
   caf::scheduled_actor* self, caf::message_view& view, behavior_metrics& metrics) {
   if (view.content().match_elements<caf::ping_atom>())

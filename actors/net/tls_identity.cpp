@@ -107,7 +107,7 @@ error why_empty(const pem_text& x) {
       "{} is in DER or PKCS #12, not in PEM; convert it with 'openssl x509 -inform der', "
       "'openssl pkey -inform der' or 'openssl pkcs12 -nodes'",
       x.name);
-  if (x.text.find("CERTIFICATE REQUEST-----") != std::string::npos)
+  if (has_substring(x.text, "CERTIFICATE REQUEST-----"))
     return pem_mistake("{} is a request for a certificate, not the certificate", x.name);
   return pem_mistake("{} has neither a certificate nor a private key in PEM", x.name);
 }
@@ -129,7 +129,7 @@ expected<pem_content> content_of(const pem_text& x) {
     result.chain.emplace_back(next, X509_free);
   if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
     return pem_mistake("{} has a certificate or key that is damaged or cut off", x.name);
-  if (text.find("PRIVATE KEY-----") != std::string::npos) {
+  if (has_substring(text, "PRIVATE KEY-----")) {
     result.key = {
       PEM_read_bio_PrivateKey(open().get(), nullptr, refuse_password, &is_encrypted),
       EVP_PKEY_free};

@@ -320,9 +320,9 @@ error read_toml(
     return x.why;
   } catch (const toml::parse_error& x) {
     auto sentence = std::string{x.description()};
-    if (sentence.find("unknown escape sequence") != std::string::npos)
+    if (has_substring(sentence, "unknown escape sequence"))
       sentence += "; a text with backslashes needs single quotes";
-    else if (sentence.find("decimal integer: expected digit") != std::string::npos)
+    else if (has_substring(sentence, "decimal integer: expected digit"))
       sentence += "; a size or a time needs quotes, as in \"10 MiB\"";
     return mistake_at(report, place_of(x.source()), sentence);
   }

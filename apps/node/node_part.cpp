@@ -220,9 +220,8 @@ config_schema log_schema() {
 void status(
   const parts::rpc_context& in, const v1::StatusQuery&,
   const parts::answer<v1::StatusQuery>& to) {
-  const auto& locator = *in.node->locator;
-  const auto self = locator.get<cluster::stored_identity>();
-  const auto cluster = locator.get<cluster::charter>().cluster;
+  const auto self = in.get<cluster::stored_identity>();
+  const auto cluster = in.get<cluster::charter>().cluster;
   auto reply = v1::StatusQuery::Reply{};
   reply.set_name(self.name.value());
   reply.set_id(to_string(self.id));
@@ -230,8 +229,8 @@ void status(
   reply.set_cluster_name(in.node->config_of<node_config>().cluster_name);
   if (!cluster.value().nil())
     reply.set_cluster_id(to_string(cluster));
-  reply.set_phase(locator.get<parts::health>().phase);
-  reply.set_pid(locator.get<parts::program>().pid);
+  reply.set_phase(in.get<parts::health>().phase);
+  reply.set_pid(in.get<parts::program>().pid);
   to(std::move(reply));
 }
 

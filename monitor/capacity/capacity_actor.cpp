@@ -9,7 +9,6 @@
 #include <utility>
 
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 
 namespace troupe::monitor {
 

@@ -28,20 +28,19 @@ namespace {
 constexpr auto master_deadline = duration{std::chrono::seconds{1}};
 
 expected<actors::child_handle> start_gauges(parts::environment& in) {
-  const auto& locator = *in.locator;
   auto certificates = in.config_of<router::client_tls_config>().certificates;
   for (const auto& x : in.get<parts::certificate_files>().paths)
     certificates.push_back(x);
   const auto actor = in.spawn_blocking(
     make_gauges,
     gauges_environment{
-      &in.context, locator.get<storage::shards_actor>(),
-      locator.get<parts::data_path>().folder, std::move(certificates), in.locator});
+      &in.context, in.get<storage::shards_actor>(), in.get<parts::data_path>().folder,
+      std::move(certificates), in.locator});
   caf::anon_send(
-    locator.get<cluster::membership_actor>(),
+    in.get<cluster::membership_actor>(),
     cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(actor)});
   caf::anon_send(
-    locator.get<router::data_router_actor>(),
+    in.get<router::data_router_actor>(),
     router::subscribe_data{caf::actor_cast<router::data_listener>(actor)});
   return actors::child_handle{actor};
 }

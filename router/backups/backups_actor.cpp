@@ -6,7 +6,6 @@
 
 #include <utility>
 
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::router {

@@ -10,7 +10,6 @@
 #include <chrono>
 #include <utility>
 
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::router {

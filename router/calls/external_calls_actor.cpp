@@ -10,7 +10,6 @@
 #include <utility>
 
 #include <caf/mailbox_element.hpp>
-#include <caf/send.hpp>
 
 namespace troupe::router {
 

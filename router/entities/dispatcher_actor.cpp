@@ -13,7 +13,6 @@
 #include <chrono>
 
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <fmt/format.h>
 
 namespace troupe::router {

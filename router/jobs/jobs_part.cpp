@@ -21,8 +21,6 @@
 #include <memory>
 #include <utility>
 
-#include <caf/actor_cast.hpp>
-
 namespace troupe::jobs {
 
 namespace {

@@ -22,7 +22,6 @@
 #include <utility>
 #include <variant>
 
-#include <caf/actor_cast.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>

@@ -14,7 +14,6 @@
 #include <tuple>
 #include <utility>
 
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::router::front {

@@ -9,14 +9,14 @@ namespace troupe::sql {
 
 namespace {
 
-bool is_known_layout(const sql::v1::TableLayout& x) {
+bool is_known_layout(const v1::TableLayout& x) {
   for (const auto& column : x.columns())
-    if (!sql::v1::TableColumn::Kind_IsValid(column.kind()))
+    if (!v1::TableColumn::Kind_IsValid(column.kind()))
       return false;
-  return sql::v1::TableLayout::Kind_IsValid(x.kind());
+  return v1::TableLayout::Kind_IsValid(x.kind());
 }
 
-table_layout layout_from_wire(const sql::v1::TableLayout& x) {
+table_layout layout_from_wire(const v1::TableLayout& x) {
   auto result
     = table_layout{static_cast<table_layout::kind>(x.kind()), x.key(), x.schema()};
   for (const auto& each : x.columns())
@@ -27,14 +27,14 @@ table_layout layout_from_wire(const sql::v1::TableLayout& x) {
   return result;
 }
 
-void layout_to_wire(const table_layout& x, sql::v1::TableLayout& to) {
-  to.set_kind(static_cast<sql::v1::TableLayout::Kind>(x.what));
+void layout_to_wire(const table_layout& x, v1::TableLayout& to) {
+  to.set_kind(static_cast<v1::TableLayout::Kind>(x.what));
   to.set_key(x.key);
   to.set_schema(x.schema);
   for (const auto& each : x.columns) {
     auto& column = *to.add_columns();
     column.set_name(each.name);
-    column.set_kind(static_cast<sql::v1::TableColumn::Kind>(each.what));
+    column.set_kind(static_cast<v1::TableColumn::Kind>(each.what));
     column.set_size(each.size);
     column.set_is_unsigned(each.is_unsigned);
     column.set_is_id(each.is_id);
@@ -48,7 +48,7 @@ void layout_to_wire(const table_layout& x, sql::v1::TableLayout& to) {
 expected<sharding_map> read_sql_map(std::string_view value) {
   const auto malformed
     = [] { return fail(ec::malformed, "the map of SQL databases cannot be read"); };
-  auto record = sql::v1::MapRecord{};
+  auto record = v1::MapRecord{};
   if (!record.ParseFromArray(value.data(), static_cast<int>(value.size())))
     return malformed();
   auto result = sharding_map{.version = record.version()};
@@ -70,7 +70,7 @@ expected<sharding_map> read_sql_map(std::string_view value) {
 }
 
 std::string print_sql_map(const sharding_map& x) {
-  auto record = sql::v1::MapRecord{};
+  auto record = v1::MapRecord{};
   record.set_version(x.version);
   for (const auto& [schema, group] : x.groups)
     (*record.mutable_groups())[schema] = group;

@@ -45,8 +45,8 @@ namespace {
 
 // -- the process list between nodes
 
-sql::v1::ClientsQuery to_wire(const clients_query& x) {
-  auto result = sql::v1::ClientsQuery{};
+v1::ClientsQuery to_wire(const clients_query& x) {
+  auto result = v1::ClientsQuery{};
   result.set_servers(x.servers);
   result.set_master(x.master);
   result.set_only_locking(x.only_locking);
@@ -61,7 +61,7 @@ sql::v1::ClientsQuery to_wire(const clients_query& x) {
   return result;
 }
 
-clients_query from_wire(const sql::v1::ClientsQuery& x) {
+clients_query from_wire(const v1::ClientsQuery& x) {
   auto result = clients_query{
     .servers = x.servers(), .master = x.master(), .only_locking = x.only_locking()};
   if (x.has_kill())
@@ -71,8 +71,8 @@ clients_query from_wire(const sql::v1::ClientsQuery& x) {
   return result;
 }
 
-sql::v1::ClientsQuery::Reply to_wire(const process_list& x) {
-  auto result = sql::v1::ClientsQuery::Reply{};
+v1::ClientsQuery::Reply to_wire(const process_list& x) {
+  auto result = v1::ClientsQuery::Reply{};
   for (const auto& each : x.clients) {
     auto& row = *result.add_clients();
     row.set_number(each.number);
@@ -89,7 +89,7 @@ sql::v1::ClientsQuery::Reply to_wire(const process_list& x) {
   return result;
 }
 
-process_list from_wire(const sql::v1::ClientsQuery::Reply& x) {
+process_list from_wire(const v1::ClientsQuery::Reply& x) {
   auto result = process_list{.threads = {x.threads().begin(), x.threads().end()}};
   for (const auto& row : x.clients())
     result.clients.push_back(
@@ -102,10 +102,10 @@ process_list from_wire(const sql::v1::ClientsQuery::Reply& x) {
 
 constexpr auto keeper_deadline = duration{std::chrono::seconds{5}};
 
-sql::v1::OpenSqlJob query_for(const job_opening& x) {
-  auto result = sql::v1::OpenSqlJob{};
+v1::OpenSqlJob query_for(const job_opening& x) {
+  auto result = v1::OpenSqlJob{};
   result.set_database(x.database);
-  result.set_kind(static_cast<sql::v1::OpenSqlJob::Kind>(x.what));
+  result.set_kind(static_cast<v1::OpenSqlJob::Kind>(x.what));
   result.mutable_tables()->Assign(x.tables.begin(), x.tables.end());
   result.set_ticket(x.ticket);
   result.set_statement(x.statement);
@@ -113,30 +113,30 @@ sql::v1::OpenSqlJob query_for(const job_opening& x) {
   return result;
 }
 
-sql::v1::StartSqlJob query_for(const job_start& x) {
-  auto result = sql::v1::StartSqlJob{};
+v1::StartSqlJob query_for(const job_start& x) {
+  auto result = v1::StartSqlJob{};
   result.set_database(x.database);
   result.set_job(x.job);
   result.set_gives_up(x.gives_up);
   return result;
 }
 
-sql::v1::AwaitSqlJob query_for(const job_wait& x) {
-  auto result = sql::v1::AwaitSqlJob{};
+v1::AwaitSqlJob query_for(const job_wait& x) {
+  auto result = v1::AwaitSqlJob{};
   result.set_database(x.database);
   result.set_job(x.job);
   return result;
 }
 
-sql::v1::TakeSqlIds query_for(const id_request& x) { return ids_to_wire(x); }
+v1::TakeSqlIds query_for(const id_request& x) { return ids_to_wire(x); }
 
-keeper_reply reply_of(const sql::v1::OpenSqlJob::Reply& x) {
+keeper_reply reply_of(const v1::OpenSqlJob::Reply& x) {
   return {.number = x.job(), .failure = sql_failure_in(x)};
 }
 
-keeper_reply reply_of(const sql::v1::StartSqlJob::Reply&) { return {}; }
+keeper_reply reply_of(const v1::StartSqlJob::Reply&) { return {}; }
 
-keeper_reply reply_of(const sql::v1::AwaitSqlJob::Reply& x) {
+keeper_reply reply_of(const v1::AwaitSqlJob::Reply& x) {
   return {
     .failure = sql_failure_in(x),
     .has_ended = x.has_ended(),
@@ -144,7 +144,7 @@ keeper_reply reply_of(const sql::v1::AwaitSqlJob::Reply& x) {
     .affected = x.affected()};
 }
 
-keeper_reply reply_of(const sql::v1::TakeSqlIds::Reply& x) {
+keeper_reply reply_of(const v1::TakeSqlIds::Reply& x) {
   return {
     .number = x.first(),
     .failure = sql_failure_in(x),
@@ -367,15 +367,14 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
        [&in](const clients_query& x, auto done) {
          auto query = to_wire(x);
          query.set_of_cluster(true);
-         ask_own_node(in, query, [done](const sql::v1::ClientsQuery::Reply* reply) {
+         ask_own_node(in, query, [done](const v1::ClientsQuery::Reply* reply) {
            done(reply != nullptr ? std::optional{from_wire(*reply)} : std::nullopt);
          });
        },
      .ask_range =
        [&in](auto done) {
          ask_own_node(
-           in, sql::v1::NumbersQuery{},
-           [done](const sql::v1::NumbersQuery::Reply* reply) {
+           in, v1::NumbersQuery{}, [done](const v1::NumbersQuery::Reply* reply) {
              done(reply != nullptr ? std::optional{reply->range()} : std::nullopt);
            });
        },
@@ -406,15 +405,15 @@ std::vector<actors::child_spec> children(parts::environment& in) {
 // -- other nodes
 
 void list_clients(
-  const parts::rpc_context& in, const sql::v1::ClientsQuery& x,
-  const parts::answer<sql::v1::ClientsQuery>& to) {
-  using reply = sql::v1::ClientsQuery::Reply;
+  const parts::rpc_context& in, const v1::ClientsQuery& x,
+  const parts::answer<v1::ClientsQuery>& to) {
+  using reply = v1::ClientsQuery::Reply;
   if (!x.of_cluster())
     return to(to_wire(in.get<open_sql*>()->clients(from_wire(x))));
   auto local = x;
   local.set_of_cluster(false);
   const auto all = std::make_shared<reply>();
-  cluster::ask_all<sql::v1::ClientsQuery>(
+  cluster::ask_all<v1::ClientsQuery>(
     in, local, peer_deadline,
     [all](const std::string&, expected<reply> part) {
       if (part) // Older nodes do not know the rpc.
@@ -429,8 +428,8 @@ void list_clients(
 }
 
 void find_range(
-  const parts::rpc_context& in, const sql::v1::NumbersQuery&,
-  const parts::answer<sql::v1::NumbersQuery>& to) {
+  const parts::rpc_context& in, const v1::NumbersQuery&,
+  const parts::answer<v1::NumbersQuery>& to) {
   const auto membership = in.get<cluster::membership_actor>();
   if (!membership)
     return to.fail(parts::not_joined());
@@ -442,7 +441,7 @@ void find_range(
         auto nodes = std::vector<std::uint64_t>{};
         for (const auto& x : members)
           nodes.push_back(hash_of(x.node.id));
-        auto reply = sql::v1::NumbersQuery::Reply{};
+        auto reply = v1::NumbersQuery::Reply{};
         reply.set_range(range_of(own, std::move(nodes)));
         to(std::move(reply));
       },
@@ -450,9 +449,9 @@ void find_range(
 }
 
 void count_users(
-  const parts::rpc_context& in, const sql::v1::SqlUsersQuery& query,
-  const parts::answer<sql::v1::SqlUsersQuery>& to) {
-  auto reply = sql::v1::SqlUsersQuery::Reply{};
+  const parts::rpc_context& in, const v1::SqlUsersQuery& query,
+  const parts::answer<v1::SqlUsersQuery>& to) {
+  auto reply = v1::SqlUsersQuery::Reply{};
   const auto users = in.get<open_sql*>()->held_users(ids_from_wire(query.ids()));
   reply.set_has_port(users && !in.node->config_of<config>().group.empty());
   if (users) {
@@ -467,9 +466,9 @@ void count_users(
 // -- the shell
 
 void status(
-  const parts::rpc_context& in, const sql::v1::StatusQuery&,
-  const parts::answer<sql::v1::StatusQuery>& to) {
-  auto reply = sql::v1::StatusQuery::Reply{};
+  const parts::rpc_context& in, const v1::StatusQuery&,
+  const parts::answer<v1::StatusQuery>& to) {
+  auto reply = v1::StatusQuery::Reply{};
   for (const auto& x : in.get<open_sql*>()->status()) {
     auto& row = *reply.add_servers();
     row.set_server(x.server);

@@ -9,8 +9,8 @@ namespace troupe::sql {
 
 namespace {
 
-using sql::v1::GroupMember;
-using sql::v1::GroupRecord;
+using v1::GroupMember;
+using v1::GroupRecord;
 
 actors::address address_in(const GroupMember& x) {
   return {x.host(), static_cast<std::uint16_t>(x.port())};

@@ -10,7 +10,6 @@
 #include "router/zookeeper/port/server.hpp"
 #include "router/zookeeper/protocol/path.hpp"
 
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::zookeeper {
