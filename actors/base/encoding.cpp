@@ -62,12 +62,13 @@ std::optional<std::string> from_any_base64(std::string_view text) {
 }
 
 std::string percent_encode(std::string_view bytes, std::string_view kept) {
+  constexpr auto digits = std::string_view{"0123456789ABCDEF"};
   auto result = std::string{};
   for (const auto x : bytes) {
     if (is_alnum(x) || kept.find(x) != std::string_view::npos)
       result += x;
     else
-      result.append("%").append(upper_case(to_hex({&x, 1})));
+      result.append({'%', digits[x >> 4 & 15], digits[x & 15]});
   }
   return result;
 }

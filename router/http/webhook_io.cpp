@@ -51,6 +51,11 @@ struct webhook_transfer {
                                                                : CURL_PREREQFUNC_ABORT;
   }
 
+  static CURLcode trust_default_folder(CURL*, void* context, void*) {
+    SSL_CTX_set_default_verify_dir(static_cast<SSL_CTX*>(context));
+    return CURLE_OK;
+  }
+
   static std::size_t take_line(char* bytes, std::size_t, std::size_t count, void* self) {
     const auto text = std::string_view{bytes, std::min<std::size_t>(count, 80)};
     static_cast<webhook_transfer*>(self)->status_line = text.substr(0, text.find("\r\n"));
@@ -98,8 +103,8 @@ struct webhook_transfer {
       set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.json.size()));
       set(CURLOPT_POSTFIELDS, request.json.c_str());
     }
-    set(
-      CURLOPT_FORBID_REUSE, 1L); // libcurl repeats a request if a kept connection fails.
+    // libcurl repeats a request if a kept connection fails.
+    set(CURLOPT_FORBID_REUSE, 1L);
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_PREREQFUNCTION, &before_request);
     set(CURLOPT_PREREQDATA, this);
@@ -111,14 +116,18 @@ struct webhook_transfer {
     set(CURLOPT_SSL_OPTIONS, long{CURLSSLOPT_NO_PARTIALCHAIN});
     set(CURLOPT_SSL_SESSIONID_CACHE, 0L);
     const auto has_pem = request.trust && !request.trust->pem.empty();
-    // Without a folder, libcurl keeps the machine's authorities, which take 50 ms to read.
-    set(CURLOPT_CAPATH, has_pem ? nullptr : ::secure_getenv("SSL_CERT_DIR"));
+    // With a folder, libcurl reads the machine's authorities for each request, in 50 ms. So
+    // `trust_default_folder` adds it behind libcurl's cache.
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     if (has_pem) {
       auto& pem = request.trust->pem;
       auto blob = curl_blob{pem.data(), pem.size(), CURL_BLOB_NOCOPY};
       set(CURLOPT_CAINFO_BLOB, &blob);
-    } else if (const auto* file = ::secure_getenv("SSL_CERT_FILE")) {
-      set(CURLOPT_CAINFO, file);
+    } else {
+      set(CURLOPT_SSL_CTX_FUNCTION, &trust_default_folder);
+      if (const auto* file = ::secure_getenv("SSL_CERT_FILE");
+          file != nullptr && std::ifstream{file})
+        set(CURLOPT_CAINFO, file);
     }
   }
 
@@ -136,12 +145,13 @@ struct webhook_transfer {
       return fail(ec::unreachable, "certificate verify failed");
     auto number = 0L;
     static_cast<void>(libcurl().easy_getinfo(handle, CURLINFO_OS_ERRNO, &number));
-    if (code == CURLE_COULDNT_CONNECT && number != 0)
-      return fail(
-        ec::unreachable, std::system_category().message(static_cast<int>(number)));
+    const auto is_of_socket = code == CURLE_COULDNT_CONNECT || code == CURLE_RECV_ERROR
+                              || code == CURLE_SEND_ERROR;
     return fail(
       progress == phase::connecting ? ec::unreachable : ec::link_lost,
-      libcurl().easy_strerror(code));
+      is_of_socket && number != 0
+        ? std::system_category().message(static_cast<int>(number))
+        : libcurl().easy_strerror(code));
   }
 };
 

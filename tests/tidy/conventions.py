@@ -29,7 +29,8 @@ KIT = [
      ("actors/base/text.", "router/redis/")),  # Redis has a grammar of its own.
     (r'(?<!_of\()"0123456789(?:abcdef|ABCDEF)"|0123456789(?:\+/|-_)"',
      "actors/base/encoding.hpp",
-     ("router/http/trace_parent.",  # Must not allocate.
+     ("actors/base/encoding.",
+      "router/http/trace_parent.",  # Must not allocate.
       "router/redis/rdb/value_reader.")),  # The name of a module is no base64.
     (r"^\w.* (?:\w+_)?(?:big|little)_endian\(std::string", "actors/base/bytes.hpp",
      ("actors/base/bytes.",)),

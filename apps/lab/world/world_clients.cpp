@@ -146,8 +146,7 @@ bool is_refusal(const error& why) {
 
 world_clients::world_clients(
   const environment& in, const world_clients_config& config, random_source random)
-    : in_{std::move(in)}, config_{config}, random_{random},
-      clients_(config.client_count) {
+    : in_{in}, config_{config}, random_{random}, clients_(config.client_count) {
   connecting_.engine = in.engine;
   connecting_.violated = in.violated;
   connecting_.deadline = config.deadline;

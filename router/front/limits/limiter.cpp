@@ -264,7 +264,7 @@ std::uint32_t limiter::lease_size() const {
            : 1;
 }
 
-// -- rpcs
+// -- token requests
 
 /// Takes the answer at once if this node is the owner.
 void limiter::ask(key_record& x, std::size_t waiting, time_point now, output& out) {

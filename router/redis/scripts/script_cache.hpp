@@ -36,7 +36,7 @@ public:
 private:
   struct entry {
     text_ptr text;
-    mutable std::uint64_t version = 0; // Raising it is no use of the script.
+    mutable std::uint64_t version = 0; // An update does not change the LRU order.
   };
 
   void forget(const lru_map<std::string, entry>::entry& x);
