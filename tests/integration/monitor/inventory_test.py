@@ -9,7 +9,7 @@ import sys
 import time
 
 from integration.lib import (TROUPE, LocalClusterTest, Origin, OriginHandler, environment, main,
-                             self_signed, troupe, wait_until)
+                             run_program, self_signed, troupe, wait_until)
 
 SECRETS = ("pass-of-url", "path-of-url", "value-of-header", "value-of-app", "value-of-user")
 
@@ -160,6 +160,18 @@ class InventoryTest(LocalClusterTest):
             self.has_no_secret(log.read_text(encoding="utf-8"))
         self.check_report()
         self.check_half_dead_cluster()
+
+    def test_a_webhook_trusts_the_machines_folder_of_authorities(self):
+        certificate, key = self.folder / "chat.pem", self.folder / "chat.key"
+        self_signed(certificate, "chat", "IP:127.0.0.1", key)
+        run_program("openssl", "rehash", self.folder, check=True)
+        chat = self.enterContext(Origin(Chat, 0, certificate, key, posts=[], status=200))
+        self.first_up(1, env=environment(
+            TROUPE_ALERTS_WEBHOOK=f"https://127.0.0.1:{chat.server_port}/",
+            SSL_CERT_DIR=str(self.folder), SSL_CERT_FILE=str(self.folder / "missing")))
+        for _ in range(2):  # The second post uses libcurl's cache of authorities.
+            self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"],
+                                 "-c", "alerts test"))
 
 
 if __name__ == "__main__":
