@@ -1,4 +1,4 @@
-/// Who is at the other end of a connection, as far as that is proven.
+/// The authenticated identity of the peer of a connection.
 #pragma once
 
 #include <cstdint>
@@ -7,12 +7,12 @@
 
 namespace troupe::actors {
 
-/// What a key permits its owner.
+/// What the owner of an access key may do.
 enum class key_role : std::uint8_t {
   none,   ///< Connections need no key, and everything is permitted.
   node,   ///< Everything.
   op,     ///< An operator: see and change the cluster.
-  viewer, ///< See it.
+  viewer, ///< See the cluster.
   app,    ///< Call services and use data.
   join,   ///< A token: fetch the cluster key for a new machine, once.
 };
@@ -20,8 +20,8 @@ enum class key_role : std::uint8_t {
 struct peer_proof {
   key_role role = key_role::none;
   std::string name{};                ///< The person or program that the key was made for.
-  std::string address{};             ///< From where it has connected.
-  std::vector<std::string> groups{}; ///< That its token names: "staff@login".
+  std::string address{};             ///< The peer's network address.
+  std::vector<std::string> groups{}; ///< The groups in the peer's token: "staff@login".
 
   friend bool operator==(const peer_proof&, const peer_proof&) = default;
 };

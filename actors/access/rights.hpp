@@ -1,17 +1,17 @@
 /// What single people and programs may do with data, services and the cluster.
 ///
-/// The role of a key says what it permits at most. Rights are less than that. They are the text
-/// of an entry in the catalog, with a line for each name:
+/// The role of an access key is the upper bound of its permissions, and rights narrow them. The
+/// catalog (the cluster's metadata shard) stores the rights as text, one line per name:
 ///
 ///     ann operate=* read=*
 ///     shop call=mall.* read=cart:*,order:* write=cart:*
 ///     *@login call=mall.Cart
 ///     group:staff@login read=order:*
 ///
-/// `*` stands for any text. Of all lines that match a name, only the one without `*` applies, or
-/// else the longest. It lists all rights of the name. A key without a line has the rights of its
-/// role. The user of an issuer of tokens without a line has none. The lines of its groups add
-/// to its rights, unless a line has its exact name.
+/// `*` matches any text. Only one line applies to a name: the exact match, or else the longest
+/// matching pattern. A key without a line has all rights of its role. A user who logs in with a
+/// token (`user@issuer`) and has no line has no rights. The lines of that user's groups add rights,
+/// unless a line has the user's exact name.
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -32,7 +32,7 @@ namespace troupe::actors {
 
 enum class right : std::uint8_t {
   read,    ///< Keys of data.
-  write,   ///< The same.
+  write,   ///< Keys of data.
   call,    ///< Services, written `group/interface:version`.
   operate, ///< Methods that change the cluster, as the log shows them.
   provide, ///< Services that a server outside of the cluster may offer.
@@ -43,7 +43,7 @@ inline constexpr auto all_rights
 
 [[nodiscard]] std::string_view to_string(right x);
 
-/// The patterns after each right of a line.
+/// The patterns granted for each right. `cover` tests whether one of them matches `what`.
 class granted_rights {
 public:
   void grant(right x, std::vector<std::string> patterns);
@@ -66,11 +66,11 @@ using rights_ptr = std::shared_ptr<const granted_rights>;
 /// A client that has proven who it is.
 struct client_identity {
   key_role role = key_role::none;
-  std::string name{}; ///< Empty: nobody has a name, or it has the cluster key.
+  std::string name{}; ///< Empty: keys are not in use, or this is the cluster key.
   rights_ptr rights{};
 };
 
-/// The text in the catalog.
+/// The parsed form of the text above.
 class rights_list {
 public:
   /// The name of the entry in the catalog.
@@ -90,7 +90,7 @@ public:
   /// Removes the line of a name. Fails with ec::not_found.
   [[nodiscard]] error unset(const std::string& name);
 
-  /// @param groups of the user of an issuer: "staff@login"
+  /// Returns the rights of `name`. `groups` come from the user's token: "staff@login".
   /// @pre `name` is not empty.
   [[nodiscard]] rights_ptr
   of(std::string_view name, const std::vector<std::string>& groups = {}) const;

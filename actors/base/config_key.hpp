@@ -60,7 +60,7 @@ struct config_key {
   /// None, or ec::invalid_config when the value is outside of the range.
   std::function<error(const config_set&)> check;
 
-  /// Another section.name that sets it, also as a flag and as a variable; or empty.
+  /// A second section.name for this setting, also as flag and environment variable; or empty.
   std::string_view alias{};
 
   /// In a key that `as_alias` has made, the `full()` of the original. Otherwise empty.
@@ -216,7 +216,7 @@ template <class Config>
     return check_ranges(Config::keys(), config);
 }
 
-/// What a part says about one of its config structs, which has a static function `keys()`.
+/// The settings and the validation of one config struct, which has a static function `keys()`.
 struct config_schema {
   std::vector<config_key> keys;
   std::function<error(const config_set&)> validate;
@@ -229,9 +229,8 @@ template <class Config>
           }};
 }
 
-// -- Reads what people have typed, where a choice may have any letter case: "HTTP" is "http".
-//
-// `read_choice` and `config_key::read` compare exactly, which suits texts that programs write.
+// -- User input. Unlike `read_choice` and `config_key::read`, these functions accept a choice in
+// any letter case: "HTTP" is "http".
 
 /// Calls `read` with `text`. If that fails, tries the text in lower case and without the blanks
 /// around it. Errors quote the text as it was typed.
@@ -245,7 +244,7 @@ read_typed_choice(std::string_view text, T& result, const std::vector<T>& choice
     text, [&](std::string_view x) { return read_choice(x, result, choices); });
 }
 
-/// Use it instead of `key.read`. Only choices change their case: names and paths do not.
+/// Like `key.read`, but ignores the letter case of choices. Names and paths keep their case.
 [[nodiscard]] error
 read_setting(const config_key& key, config_set& all, std::string_view text);
 

@@ -1,4 +1,4 @@
-/// The config structs of all parts of a node: one value of each type.
+/// The config structs of all parts (modules) of a node: one value of each type.
 ///
 /// A part defines its own struct and reads it by its type, so that a new part needs no
 /// member in a common struct. Copies are independent. Not thread-safe.

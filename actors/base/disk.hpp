@@ -4,14 +4,13 @@
 /// simulated disk for tests (`actors/sim/disk.hpp`), which can lose unsynced data in a
 /// simulated power failure.
 ///
-/// Changes are durable only after the matching sync has returned: the bytes and length of
-/// a file after `disk_file::sync`; a created, renamed or removed name after
-/// `disk::sync_directory`.
+/// Changes are durable only after the matching sync has returned: the bytes and length of a file
+/// after `disk_file::sync`; a created, renamed or removed name after `disk::sync_directory`.
 ///
-/// A node's writes wait for room on a full disk (`storage/space/posix_ballast.hpp`).
-/// After a failed write or sync, the file's content is
-/// unknown: the kernel may have dropped the unwritten pages. The caller must end the
-/// process and must not retry (docs/internals/decisions/0002-log-as-durability.md).
+/// On a full disk, a node's writes wait for free space (`storage/space/posix_ballast.hpp`). After a
+/// failed write or sync, the file's content is unknown: the kernel may have dropped the unwritten
+/// pages. The caller must end the process and must not retry
+/// (docs/internals/decisions/0002-log-as-durability.md).
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -39,8 +38,7 @@ public:
   /// gap reads as zeros.
   [[nodiscard]] virtual error write(std::uint64_t offset, byte_view bytes) = 0;
 
-  /// Reads from `offset` until `out` is full or the file ends. Returns the number of
-  /// bytes read.
+  /// Reads from `offset` until `out` is full or the file ends. Returns the number of bytes read.
   [[nodiscard]] virtual expected<std::size_t>
   read(std::uint64_t offset, std::span<std::byte> out) const = 0;
 
@@ -59,12 +57,12 @@ public:
   /// operating system, if the file system allows that. It changes only their cost.
   virtual void bypass_cache() {}
 
-  /// Returns a descriptor with which others may do what `write_durably` does for whole blocks;
-  /// negative if there is none at the moment. Does not block.
+  /// Returns a file descriptor for direct writes of whole blocks, in place of `write_durably`.
+  /// Negative if there is none at the moment. Does not block.
   [[nodiscard]] virtual int direct_descriptor() const { return -1; }
 };
 
-/// A call of `write_durably` with whole blocks, for somebody else to make.
+/// The arguments of a deferred `write_durably` of whole blocks.
 struct block_write {
   disk_file* file = nullptr;
   std::uint64_t offset = 0;
@@ -108,7 +106,7 @@ public:
   /// Blocks until the names in the directory are durable.
   [[nodiscard]] virtual error sync_directory(const std::string& path) = 0;
 
-  /// Like every other call, it blocks for as long as the disk hangs.
+  /// Returns the total and the free space. Like all calls, it blocks while the disk hangs.
   [[nodiscard]] virtual expected<disk_space> space() = 0;
 };
 

@@ -4,7 +4,7 @@
 /// `caf::result<T>`. Create an error with `fail(ec::x, "text")` and print it with
 /// `render`. The text names what failed and, where there is one, the remedy.
 ///
-/// `caf::error` and `caf::expected` are the only parts of CAF that a core may use.
+/// Cores (logic without I/O) may use only `caf::error` and `caf::expected` of the library CAF.
 #pragma once
 
 #include <cstdint>
@@ -41,8 +41,7 @@ enum class ec : std::uint8_t {
   link_lost = 8,
   /// No connection to the peer could be established. Nothing was sent.
   unreachable = 9,
-  /// The message type has no codec, so it cannot be sent to another process. Nothing was
-  /// sent.
+  /// The message type has no codec, so it cannot be sent to another process. Nothing was sent.
   not_remotable = 10,
   /// The peer has restarted: its incarnation is not the one addressed.
   stale_incarnation = 11,
@@ -90,13 +89,13 @@ inline constexpr auto last_ec = ec::caller_limit;
 [[nodiscard]] error fail(ec code, std::string what);
 
 /// Makes an error about `subject`: the name of a setting or a node, for code that has to know it.
-/// It crosses links only with `ec::app_failed`.
+/// The subject is sent to other nodes only with `ec::app_failed`.
 [[nodiscard]] error fail(ec code, std::string what, std::string subject);
 
 /// The subject of `e`, or empty.
 [[nodiscard]] std::string subject_of(const error& e);
 
-/// `e` with bytes that pass through troupe unread, such as the trailers of a gRPC server.
+/// Returns `e` with opaque bytes attached, such as the trailers of a gRPC server.
 [[nodiscard]] error with_metadata(const error& e, std::string metadata);
 
 /// Empty if `e` has none.

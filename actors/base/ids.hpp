@@ -21,19 +21,17 @@ using node_name = strong<struct node_name_tag, std::string>;
 /// The higher of two incarnations of a node is the later one.
 using incarnation = strong<struct incarnation_tag, std::uint64_t>;
 
-/// Counts the masterships of a shard. Each election raises it.
+/// The election term of a shard. Each election of a master raises it.
 using epoch = strong<struct epoch_tag, std::uint64_t>;
 
-/// Log sequence number: the position of a record in a shard's log, from 1, without gaps.
-/// After an election another record may take the same position, so only (epoch, lsn)
-/// identifies a record.
+/// Log sequence number: the position of a record in a shard's log, from 1, without gaps. After an
+/// election another record may take the same position, so only (epoch, lsn) identifies a record.
 using lsn = strong<struct lsn_tag, std::uint64_t>;
 
-/// Identifies a shard. Shard 0 is the catalog.
+/// Identifies a shard. Shard 0 is the catalog, which stores the cluster's metadata.
 using shard_id = strong<struct shard_id_tag, std::uint32_t>;
 
-/// Identifies a replica of a shard. Never reused: a replica that lost its disk gets a new
-/// id.
+/// Identifies a replica of a shard. Never reused: a replica that lost its disk gets a new id.
 using replica_id = strong<struct replica_id_tag, std::uint64_t>;
 
 /// A hash slot, from 0 to 16383.

@@ -3,7 +3,7 @@
 /// Use it for lines whose number depends on peers or load. Without a limit, logging makes
 /// an overload worse.
 ///
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -57,9 +57,9 @@ struct log_config {
   log_format format = log_format::text;
   /// The file that lines are appended to. Empty means stderr.
   std::string file{};
-  /// Lines that wait to be written. Beyond it, lines below `warn` are dropped and counted.
-  /// 256 lines later all are, so that nobody waits for a disk that hangs.
-  /// Each takes some 500 bytes, from the start.
+  /// Queue length from which lines below `warn` are dropped and counted. With 256 more lines in the
+  /// queue, all levels are dropped, so that a hanging disk blocks no thread. Each entry takes about
+  /// 500 bytes, allocated at startup.
   std::size_t queue_lines_max = 4'096;
 };
 
@@ -108,8 +108,7 @@ public:
   /// process ends without destructors.
   void flush() const;
 
-  /// Lets go of a file that was renamed or removed, without waiting for the next line. Never
-  /// blocks.
+  /// Reopens the log file after a rotation, without waiting for the next line. Never blocks.
   void reopen() const;
 
 private:

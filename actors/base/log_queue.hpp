@@ -1,8 +1,7 @@
 /// A bounded queue of log lines, and the thread that writes them.
 ///
-/// Queue and thread are those of spdlog. This class adds what spdlog 1.10 lacks: to see
-/// that the queue is full before a line is made, and to wait until all lines are written.
-/// Thread-safe.
+/// Queue and thread are those of spdlog. This class adds what spdlog 1.10 lacks: to see that the
+/// queue is full before a line is made, and to wait until all lines are written. Thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -23,11 +22,10 @@ public:
   /// Writes to `out`, and flushes it after each line.
   log_queue(spdlog::sink_ptr out, std::size_t lines_max);
 
-  /// Whether `lines_max` lines wait. There is room for some more, which are for warnings
-  /// and errors.
+  /// Whether `lines_max` lines are queued. A reserve remains for warnings and errors.
   [[nodiscard]] bool is_full() const;
 
-  /// Whether `push` might have to wait, because the file takes nothing.
+  /// Whether the reserve is used up too, so that `push` might block.
   [[nodiscard]] bool has_no_room() const;
 
   /// Adds a line without its newline. Waits if there is no room at all.

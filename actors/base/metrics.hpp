@@ -40,8 +40,8 @@ namespace troupe {
 /// See `metrics_registry::watch`. Thread-safe.
 class metrics_alarm {
 public:
-  /// `tell` is called at most once, by the thread that changes a metric. It must be quick, must
-  /// not throw, and must not use this alarm. After `set(nullptr)` has returned, no call runs.
+  /// Arms the alarm: the next thread that changes a watched metric calls `tell`, once. `tell` must
+  /// be quick, not throw, and not use this alarm. After `set(nullptr)` has returned, no call runs.
   void set(std::function<void()> tell);
 
   void changed() noexcept {
@@ -89,10 +89,9 @@ private:
   std::atomic<double> value_{0};
 };
 
-/// Maps values to the buckets of a histogram. Each power of two is divided into 16
-/// buckets of equal width, so a bucket's width is at most 1/16 of its smallest value. The
-/// values 0 to 15 have buckets of their own. Source: HdrHistogram (Gil Tene), with 4 bits
-/// of precision.
+/// Maps values to the buckets of a histogram. Each power of two is divided into 16 buckets of equal
+/// width, so a bucket's width is at most 1/16 of its smallest value. The values 0 to 15 have
+/// buckets of their own. Source: HdrHistogram (Gil Tene), with 4 bits of precision.
 struct histogram_layout {
   static constexpr unsigned precision_bits = 4;
   /// Larger values are counted as this one, which is 73 minutes in nanoseconds, or 4 TiB.
@@ -111,9 +110,8 @@ class histogram_snapshot {
 public:
   void merge(const histogram_snapshot& other);
 
-  /// Returns the values recorded after `earlier`, a previous snapshot of the same
-  /// histogram. The maximum of the result is the upper bound of its bucket, not an exact
-  /// value.
+  /// Returns the values recorded after `earlier`, a previous snapshot of the same histogram. The
+  /// maximum of the result is the upper bound of its bucket, not an exact value.
   [[nodiscard]] histogram_snapshot since(const histogram_snapshot& earlier) const;
 
   [[nodiscard]] std::uint64_t count() const noexcept { return count_; }

@@ -12,8 +12,8 @@
 
 namespace troupe {
 
-/// Keeps its descriptor between lines, so that a process without free descriptors can still say
-/// so. Blocks, and is not thread-safe.
+/// Keeps the file open, so that a process that has run out of descriptors can still log. Blocks,
+/// and is not thread-safe.
 class log_file : public noncopyable {
 public:
   /// Creates the file and its folders if necessary. Fails with ec::system.

@@ -7,8 +7,8 @@ namespace troupe {
 /// thread, except those that a thread causes itself.
 void begin_thread(const char* name);
 
-/// Lets the calling thread give way, from now on, to threads that wake up. For threads whose
-/// bursts of work nobody waits for. It still gets a fair part of a busy processor.
+/// Lowers the scheduling priority of the calling thread, so that waking threads run first. For work
+/// that is not urgent. The thread still gets a fair share of a busy processor.
 void run_in_background();
 
 } // namespace troupe

@@ -1,4 +1,4 @@
-/// Undoes what editors and keyboards add to a text, and recognises other encodings than UTF-8.
+/// Strips stray whitespace and byte order marks from user input, and detects non-UTF-8 text.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -28,11 +28,12 @@ struct encoding_mistake {
 [[nodiscard]] std::optional<encoding_mistake>
 find_other_encoding(std::string_view text, std::string_view what = "the file");
 
-/// For files whose comments or secrets may have any bytes. Fails with ec::invalid_config.
+/// Fails with ec::invalid_config if `text`, the content of `path`, looks like UTF-16. Accepts other
+/// invalid UTF-8, because comments or secrets may have any bytes.
 [[nodiscard]] error refuse_utf16(std::string_view text, std::string_view path);
 
-/// Returns the first line of the file `path`, without a byte order mark and a line break. Blanks
-/// belong to the password. Fails as `refuse_utf16` does.
+/// Returns the first line of `text`, the content of `path`, without byte order mark and line break.
+/// Blanks belong to the password. Fails as `refuse_utf16` does.
 [[nodiscard]] expected<std::string>
 password_in(std::string_view text, std::string_view path);
 

@@ -1,4 +1,4 @@
-/// A hash whose collisions nobody finds who does not know its key.
+/// A keyed hash: an attacker who lacks the key cannot find collisions.
 ///
 /// For tables whose keys clients choose: with a plain checksum they could choose keys that
 /// all fall into one place, and make each access slow.

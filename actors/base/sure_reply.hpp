@@ -13,7 +13,8 @@ struct is_only_reply {
   bool operator()(const auto&...) const { return true; }
 };
 
-/// Returns a function like `reply`. If its last copy ends before the last reply, `lost(reply)` runs.
+/// Wraps the callback `reply`. If all copies of the wrapper are destroyed before the final reply,
+/// `lost(reply)` runs and can send an error. `is_last` recognises the final reply by its arguments.
 template <class Reply, class Lost, class IsLast = is_only_reply>
 [[nodiscard]] auto sure_reply(Reply reply, Lost lost, IsLast is_last = {}) {
   struct shared : noncopyable {

@@ -1,7 +1,7 @@
-/// Checks foreign text in one pass, before a library parses it.
+/// Limits the size and nesting depth of untrusted JSON and TOML, in one pass before parsing.
 ///
-/// The libraries take quadratic time for deep nesting, or overflow the stack. The gate does not
-/// judge the syntax. tests/tidy/layering.py forbids the ways around it.
+/// The parser libraries take quadratic time for deep nesting, or overflow the stack. The syntax is
+/// not checked here. tests/tidy/layering.py forbids calls of the parsers that bypass this check.
 #pragma once
 
 #include "actors/base/error.hpp"

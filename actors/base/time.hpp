@@ -1,8 +1,8 @@
 /// Time types. A `time_point` is a reading of one node's monotonic clock.
 ///
-/// Cores receive a `time_point` with each event and never read a clock. Actors read the
-/// node's clock (`actors/engine/node_clock.hpp`), which is CLOCK_BOOTTIME in production and
-/// virtual time in simulation. Never compare time points of different nodes.
+/// Cores (logic without I/O) receive a `time_point` with each event and never read a clock. Actors
+/// read the node's clock (`actors/engine/node_clock.hpp`): CLOCK_BOOTTIME in production, virtual
+/// time in simulation. Never compare time points of different nodes.
 #pragma once
 
 #include <chrono>
@@ -22,7 +22,7 @@ struct node_time {
 using duration = node_time::duration;
 using time_point = node_time::time_point;
 
-/// The longest duration from outside: 100 years. A time plus two of them does not overflow.
+/// The longest duration accepted as input: 100 years. Adding it twice to a time cannot overflow.
 inline constexpr auto duration_max = duration{std::chrono::days{36'500}};
 
 /// The clock type of `wall_point`: Unix time, which is UTC without leap seconds.

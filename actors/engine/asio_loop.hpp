@@ -1,23 +1,20 @@
-/// A loop that runs actors, sockets and timers.
+/// Event loops that run actors, sockets and timers. *Data loops* run troupe itself, and the first
+/// of them is the *node's loop*. *App loops* run the user's code.
 ///
-/// It works in turns. In a turn it runs the actors that have messages and the functions of
-/// `post`, then the functions of `at_turn_end`, and then handles what has arrived at the
-/// sockets. It asks the system for that once in a turn, and sleeps there if nothing is left.
-/// So a message between actors of the same loop wakes no thread, and everything that one turn
-/// writes to a connection leaves in one system call.
+/// A loop works in iterations, called turns. A turn runs the actors that have messages and the
+/// functions of `post`, then the functions of `at_turn_end`. Then it polls the sockets once, and
+/// sleeps in that poll if no work is left. So a message within a loop wakes no thread, and all that
+/// one turn writes to a connection leaves in one system call.
 ///
-/// One thread at a time runs a loop, but not always the same one. The node's loop may be
-/// the *host* of a loop of the app: a host that has nothing else to do runs the turn that a
-/// message to the other loop causes, because that takes less time than to wake a thread. If
-/// the turn takes long, the sleeping thread takes over the host, and the threads have
-/// swapped their loops.
+/// One thread at a time runs a loop, but not always the same one. The node's loop may be the *host*
+/// of an app loop (its *guest*): an idle host runs a turn of the guest itself (a *visit*), which is
+/// faster than waking the guest's thread. If the visit takes long, the guest's thread takes over
+/// the host loop, so the two threads swap loops.
 ///
-/// Nothing that runs on a loop may block, because all others wait for it. An actor or a
-/// socket belongs to one loop for its whole life, so it needs no locks against others of
-/// that loop.
+/// Nothing that runs on a loop may block, because all others wait for it. An actor or a socket
+/// belongs to one loop for its whole life, so it needs no locks against others of that loop.
 ///
-/// A loop knows no protocol. Simulations do without it
-/// (docs/internals/decisions/0011-one-loop.md).
+/// A loop knows no protocol. Simulations do without it (docs/internals/decisions/0011-one-loop.md).
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -62,8 +59,7 @@ public:
   /// Runs `what` on the loop, soon. Any thread may call this.
   void post(task what);
 
-  /// Runs `what` at the end of the present turn. Outside of the loop, this is the same as
-  /// `post`.
+  /// Runs `what` at the end of the present turn. Outside of the loop, this is the same as `post`.
   void at_turn_end(task what);
 
   /// Runs `what` when no data loop has anything to do, or in the first turn after `timeout`.
@@ -77,15 +73,15 @@ public:
   /// @pre not called on the loop.
   void run_and_settle(const task& what);
 
-  /// The actor that runs now. The numbers of two runs differ.
+  /// One run of an actor. Each run has a new number.
   struct activity {
     std::uint64_t number = 0;
     const char* actor = nullptr; ///< Its name; null between actors.
   };
   [[nodiscard]] activity running() const { return {run_number_, running_actor_}; }
 
-  /// Returns the last run that has ended after `length` or more, and forgets it. `length`
-  /// applies from the first call on. Any thread may call this.
+  /// Returns and clears the last finished run that took at least `length`. Such runs are recorded
+  /// only after the first call. Any thread may call this.
   [[nodiscard]] activity take_long_run(std::chrono::steady_clock::duration length);
 
   // For the scheduler (`asio_scheduler.cpp`):
@@ -112,7 +108,7 @@ public:
   event_loop& operator=(const event_loop&) = delete;
   ~event_loop() override = default;
 
-  /// Returns the loop that this thread runs next; null if this one has ended.
+  /// Runs the loop. Returns this thread's next loop after a swap, or null after `end`.
   [[nodiscard]] event_loop* run_turns();
 
   /// Ends `run_turns`. Any thread may call this.
@@ -129,7 +125,7 @@ private:
 
   void run_what_is_ready();
   void run_all(std::vector<task>& list);
-  /// Returns when the job has ended.
+  /// Runs one job, and returns the time at which it ended.
   std::chrono::steady_clock::time_point
   run_next_job(std::chrono::steady_clock::time_point begin);
   void take_inbox();
@@ -173,8 +169,7 @@ private:
   std::chrono::steady_clock::time_point idle_due_
     = std::chrono::steady_clock::time_point::max();
   event_loop* guest_ = nullptr; // The loop to run at the end of this turn.
-  /// Whether no more than one socket had something at once. None if nobody has looked since
-  /// the last visit.
+  /// Whether at most one socket was ready at once. None if not polled since the last visit.
   std::optional<bool> is_calm_;
   bool ended_ = false;
 
@@ -186,8 +181,8 @@ private:
 
   // For the node's loop:
   std::atomic<int> awake_count_ = 0; // How many other data loops are awake.
-  std::atomic<bool> awaits_idle_
-    = false; // The last of them that falls asleep wakes this one.
+  // If set, the last data loop that falls asleep wakes this one.
+  std::atomic<bool> awaits_idle_ = false;
 
   std::atomic<bool> has_mail_ = false; // Changed under the mutex.
   std::mutex mutex_;                   // Guards all below.
@@ -198,17 +193,17 @@ private:
 
   // For a loop with a host:
   std::condition_variable woken_;
-  std::uint64_t visit_count_ = 0; // Counts both the beginning and the end of each.
-  bool is_watching_ = false;      // Its thread looks after the host while it rests.
+  std::uint64_t visit_count_ = 0; // Incremented at the start and end of a visit.
+  bool is_watching_ = false;      // The idle thread watches for long visits.
   int wakes_until_visit_ = 0;     // Its thread runs the next turns itself.
 };
 
 /// The loops of a process, and a thread for each.
 ///
-/// The *data loops* run replicas and the connections of Redis clients. The first of them is
-/// the node's loop, which also runs links, the timers of the app and the rest of the node. The remaining
-/// loops run the code of the app, which may keep a thread busy for longer than a replica can
-/// wait (docs/internals/decisions/0011-one-loop.md).
+/// The data loops run replicas and the connections of Redis clients. The node's loop also runs
+/// links to other nodes, the app's timers and the rest of the node. App code has separate loops
+/// because it may keep a thread busy for longer than a replica can wait
+/// (docs/internals/decisions/0011-one-loop.md).
 ///
 /// Create it before everything that uses a loop, and destroy it after that.
 class event_loops : public noncopyable {

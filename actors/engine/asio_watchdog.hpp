@@ -23,15 +23,15 @@ public:
   /// the watchdog's thread.
   using report = std::function<void(const char* actor)>;
 
-  /// Reports actors that run for `turn_max` without a pause, also if they never end. It looks
-  /// after four times as long, and names the last such actor of each loop.
+  /// Reports actors that run for `turn_max` without a pause, even if they never return. Checks
+  /// every 4 * `turn_max`, and reports the last such actor of each loop.
   /// @pre `loops` outlives it.
   turn_watchdog(const event_loops& loops, duration turn_max, report tell);
 
 private:
   struct sight {
-    std::uint64_t seen = 0; // Numbers of runs.
-    std::uint64_t told = 0;
+    std::uint64_t seen = 0; // The run of an actor that was last seen,
+    std::uint64_t told = 0; // and last reported.
   };
 
   void watch(const std::stop_token& stop);
@@ -46,17 +46,17 @@ private:
   std::jthread thread_; // Last, because it uses the other members.
 };
 
-// -- Probes find the loops that no longer run anything. They are counted, and not timed, so a
-// process that was paused as a whole does not seem to hang.
+// -- Hang detection. A probe is a small task posted to a loop. Unanswered probe intervals are
+// counted instead of timed, so a process that was paused as a whole does not seem to hang.
 
 inline constexpr auto probe_interval = std::chrono::seconds{1};
 
-/// `may_hang`: its hang only fails the health check.
+/// Registers `x` for probing. With `may_hang`, only `has_hanging_loop` reports a hang of `x`.
 void add_probed_loop(event_loop& x, bool may_hang);
 void remove_probed_loop(const event_loop& x);
 
-/// Call it once in each `probe_interval`. Returns for how long a loop has not answered, of those
-/// that must not hang.
+/// Probes the registered loops; call it once per `probe_interval`. Returns the longest time for
+/// which a loop without `may_hang` has not answered.
 [[nodiscard]] std::chrono::seconds probe_loops();
 
 /// Whether any loop has not answered for some seconds. Any thread may call this.

@@ -11,13 +11,13 @@
 namespace troupe::actors {
 
 struct engine_config {
-  std::uint32_t loop_count = 0;
-  std::uint32_t data_loop_count = 0;
-  std::chrono::milliseconds turn_max{250};
-  std::chrono::milliseconds hang_max{30'000};
+  std::uint32_t loop_count = 0;            ///< Event loops. 0: one per core.
+  std::uint32_t data_loop_count = 0;       ///< Loops that run replicas. 0: automatic.
+  std::chrono::milliseconds turn_max{250}; ///< An actor that runs for longer is logged.
+  std::chrono::milliseconds hang_max{30'000}; ///< A longer hang of a data loop is fatal.
 
-  /// The cores to plan with, if the process may use `usable_count` of the machine's. Such a
-  /// limit does not reduce a number of data loops that was set.
+  /// Returns the `core_count` for the functions below: `usable_count` (the process's CPU limit),
+  /// raised as far as `machine_count` if the configured data loops and one app loop need more.
   [[nodiscard]] std::size_t
   cores_for(std::size_t machine_count, std::size_t usable_count) const;
 

@@ -1,4 +1,4 @@
-/// Lets an actor compute something on one of the node's workers.
+/// Lets an actor run a long computation on one of the node's worker threads.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -12,7 +12,7 @@
 
 namespace troupe::actors {
 
-/// Each actor with the default handlers runs it.
+/// A message whose receiver calls `run`. The default handlers of every actor accept it.
 struct continuation {
   std::function<void()> run;
 };

@@ -40,7 +40,7 @@ struct tree_node {
   bool operator==(const tree_node&) const = default;
 };
 
-/// Tells an actor whose `claim_room` was refused to try again.
+/// Tells an actor to retry a refused `claim_room` (a reservation in a link's send queue).
 struct room_came {};
 
 } // namespace troupe::actors

@@ -39,19 +39,19 @@ public:
 
   [[nodiscard]] virtual time_point now() const = 0;
 
-  /// Returns what `now` returned at the first call in this run of an actor, or of another
-  /// function on a loop. Outside of loops, this is `now`. A message of the same run may have
-  /// arrived later, so never judge a lease by it.
+  /// Returns a cached `now()`, read at the first call in the current run of an actor or task on an
+  /// event loop. Outside of loops, it equals `now()`. The value may be older than the message being
+  /// handled, so never check a lease with it.
   [[nodiscard]] time_point recent() const;
 
-  /// For loops: the calling thread begins another run.
+  /// Clears this thread's cache for `recent`. Event loops call it when a new run begins.
   static void forget_recent();
 
   /// Returns the wall-clock time, for timestamps and expiry dates only. It can jump, so
   /// never use it for time-outs or to order events.
   [[nodiscard]] virtual wall_point wall_time() const = 0;
 
-  /// Call it before the `wall_time` that it is about.
+  /// Returns how far the wall clock can be trusted. Call it before reading `wall_time`.
   [[nodiscard]] virtual wall_trust trust() const { return wall_trust::trusted; }
 
   /// Sends `content` to `receiver` when `delay` has passed on this clock. The message has

@@ -1,7 +1,7 @@
 /// Decides when a supervisor starts, stops and restarts its children.
 ///
-/// Pure: the caller reports events and performs the output. One instance per supervisor.
-/// Not thread-safe.
+/// Does no I/O: the caller reports events and performs the output. One instance per supervisor. Not
+/// thread-safe.
 ///
 /// Children start one at a time, in order, and stop one at a time, in reverse order, so a
 /// child can rely on those before it. A child is not restarted before its previous
@@ -11,10 +11,9 @@
 /// within a time window, the supervisor stops all children and ends with an error, which
 /// its own supervisor handles.
 ///
-/// Invariants: at most one child is being started, and at most one is being stopped.
-/// After `output::ended` there is no further output. Cost: O(children^2) per event; a
-/// supervisor has tens of children. Source: Erlang/OTP supervisors, which restart without
-/// a back-off.
+/// Invariants: at most one child is being started, and at most one is being stopped. After
+/// `output::ended` there is no further output. Cost: O(children^2) per event; a supervisor has tens
+/// of children. Source: Erlang/OTP supervisors, which restart without a back-off.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -39,9 +38,8 @@ enum class restart_kind {
   temporary, ///< Never. It is removed from the supervisor when it ends.
 };
 
-/// Which children are restarted when one of them fails. Transient children that have
-/// ended normally are not restarted. Temporary children that are stopped along with a
-/// failed child are removed.
+/// Which children are restarted when one of them fails. Transient children that have ended normally
+/// are not restarted. Temporary children that are stopped along with a failed child are removed.
 enum class restart_strategy {
   one_for_one,  ///< Only the failed child.
   one_for_all,  ///< All children.
@@ -59,11 +57,10 @@ struct child_rule {
   /// supervisor needs the sum of its children's deadlines, or `no_deadline`.
   duration shutdown_deadline = std::chrono::seconds{5};
 
-  /// The interval at which the supervisor pings the child. If a ping is not answered
-  /// within an interval, the child is reported as stuck. It is not restarted, because an
-  /// actor that is stuck in a handler cannot be terminated, and two instances must not
-  /// run at once. 0 disables the watchdog. Shorter values find stuck actors sooner and
-  /// cost more messages.
+  /// The interval at which the supervisor pings the child. If a ping is not answered within an
+  /// interval, the child is reported as stuck. It is not restarted, because an actor that is stuck
+  /// in a handler cannot be terminated, and two instances must not run at once. 0 disables the
+  /// watchdog. Shorter values find stuck actors sooner and cost more messages.
   duration watchdog{};
 };
 
@@ -85,7 +82,7 @@ struct supervisor_config {
   /// If a child has run for this long, its next restart delay is `backoff_min` again.
   duration healthy_after = std::chrono::seconds{30};
 
-  /// If set, a supervisor that gives up calls this and stays, with all its children ended.
+  /// If set, a supervisor that gives up calls this instead of ending. Its children stay stopped.
   std::function<void(const error& why)> gave_up{};
 
   /// Returns ec::invalid_config for the first invalid value, or none.
@@ -157,8 +154,7 @@ public:
   /// name is taken, and with ec::stopping if the supervisor is shutting down.
   [[nodiscard]] expected<output> add(child_rule rule, time_point now);
 
-  /// Stops a child and removes it when it has ended. Fails with ec::not_found for an
-  /// unknown name.
+  /// Stops a child and removes it when it has ended. Fails with ec::not_found for an unknown name.
   [[nodiscard]] expected<output> remove(std::string_view name, time_point now);
 
   /// Handles back-offs and deadlines that are due. Call it at `next_due`; earlier calls

@@ -1,4 +1,4 @@
-/// Lets an actor collect the work of a turn of its loop, and do it in one step.
+/// Lets an actor batch its work, by deferring a message to the end of an event loop's iteration.
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,4 +1,4 @@
-/// Threads for work whose size a user chooses, and that therefore must not run on a loop.
+/// Thread pools for work whose size depends on user input, and which would block an event loop.
 ///
 /// Source: docs/internals/decisions/0011-one-loop.md.
 #pragma once
@@ -14,8 +14,8 @@ namespace troupe::actors {
 /// Each kind has threads of its own, so that it cannot delay the others.
 enum class work_kind : std::uint8_t {
   rows,       ///< Redis commands and scripts.
-  viewers,    ///< Checks of documents that viewers ask for.
-  documents,  ///< All other work on documents. It ends in its order.
+  viewers,    ///< Checks of config documents for read-only users.
+  documents,  ///< All other work on config documents. Completes in FIFO order.
   statements, ///< SQL.
   cold_reads, ///< Commands that read a slave's disk.
 };
@@ -30,7 +30,7 @@ public:
   workers();
   ~workers();
 
-  /// Returns false, and drops `task`, after `stop` or if too many of its kind wait.
+  /// Queues `task`. Returns false, and drops it, after `stop` or if the queue of `kind` is full.
   /// @pre `task` throws nothing.
   [[nodiscard]] bool run(work_kind kind, std::function<void()> task);
 

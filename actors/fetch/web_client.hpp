@@ -17,7 +17,7 @@
 
 namespace troupe::actors {
 
-/// Asked by the thread that waits, at least once a second. Empty: never cancelled.
+/// Returns true to cancel a request. `send` polls it at least once a second. May be empty.
 using cancellation = std::function<bool()>;
 
 /// For Signature Version 4 of AWS.
@@ -33,12 +33,12 @@ struct web_request {
   std::string url{}; ///< With http or https. It is sent as it is, so it must be escaped.
   std::vector<std::string> headers{}; ///< Each is "name: value".
   std::string_view body{};
-  std::string ca_file{}; ///< Empty: the authorities of the system.
+  std::string ca_file{}; ///< Empty: the system's CA certificates.
   std::optional<aws_signer> signer{};
 
-  std::chrono::milliseconds deadline{30'000}; ///< For all of it.
+  std::chrono::milliseconds deadline{30'000}; ///< For the whole request.
 
-  /// For the connection, and for a transfer that makes no progress.
+  /// The time limit for connecting, and for a transfer that makes no progress.
   std::chrono::milliseconds silence_max{10'000};
 
   std::size_t response_bytes_max = std::size_t{1} << 20;
@@ -49,7 +49,7 @@ struct web_response {
   int status = 0;
   std::string body{};
 
-  /// By name in lower case. A repeated field has its last value.
+  /// The HTTP headers, by lower-case name. A repeated header has its last value.
   std::map<std::string, std::string> fields{};
 };
 
@@ -58,10 +58,10 @@ class web_client : public noncopyable {
 public:
   virtual ~web_client() = default;
 
-  /// Blocks, so no loop may call it. Each status is a response: it follows no redirection.
-  /// ec::unreachable, ec::link_lost and ec::deadline_exceeded may pass. ec::unauthorized means
-  /// that the server's certificate is not trusted. Others: ec::too_large, ec::cancelled and
-  /// ec::invalid_argument. The text of an error does not have the URL.
+  /// Sends the request and blocks, so never call it on an event loop. Any HTTP status is a success;
+  /// redirects are not followed. Transient errors: ec::unreachable, ec::link_lost and
+  /// ec::deadline_exceeded. Others: ec::unauthorized (untrusted server certificate), ec::too_large,
+  /// ec::cancelled and ec::invalid_argument. Error texts omit the URL.
   [[nodiscard]] virtual expected<web_response> send(const web_request& request) = 0;
 };
 

@@ -1,11 +1,11 @@
-/// The part of a node that this folder has.
+/// The part (module) of a node that has the settings of all resource budgets.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::actors {
 
-/// Has the settings of all budgets. Watches the `port_budget*` in the locator, if there is one.
+/// Describes the part. It also monitors the node's `port_budget`, if one is published.
 [[nodiscard]] parts::part limits_part();
 
 } // namespace troupe::actors

@@ -15,7 +15,8 @@ using periodic_task = std::function<duration()>;
 
 enum class task_kind : std::uint8_t { quick, blocking };
 
-/// Returns a child that calls `task` when it starts, and then as `task` says.
+/// Describes a supervised actor that calls `task` at its start, and again after each returned
+/// delay. A `blocking` task gets its own thread.
 /// @pre `in` outlives the child.
 [[nodiscard]] child_spec
 ticker(parts::environment& in, std::string name, task_kind kind, periodic_task task);

@@ -6,12 +6,13 @@
 
 namespace troupe::actors {
 
-/// Call it before the first port opens, and with an empty function after the last has closed.
+/// Sets the process-wide function that reports such exceptions. Call it before the first port
+/// opens, and with an empty function after the last has closed.
 void on_connection_failure(std::function<void(const char* why)> report);
 
 void report_connection_failure(const std::exception& why);
 
-/// Returns false if `work` has thrown, which is reported.
+/// Runs `work`. If it throws, reports the exception and returns false.
 template <class Work>
 [[nodiscard]] bool survives(const Work& work) {
   try {

@@ -74,7 +74,8 @@ public:
       : budget_{budget}, close_{std::move(close)} {}
   ~memory_holder() { set(0, 0); }
 
-  /// `expected` is an estimate of the replies to come. It makes memory tight, never full.
+  /// Reports the bytes in use, and an estimate of the replies to come. `expected` can make memory
+  /// tight, but never full.
   void set(std::size_t held, std::size_t expected) {
     held -= held % grain_bytes;
     expected -= expected % grain_bytes;

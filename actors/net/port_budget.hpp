@@ -1,8 +1,8 @@
 /// The file descriptors and the memory that the clients of all ports of a node share.
 ///
-/// Clients get the descriptors that storage and links leave. Each open port is guaranteed a
-/// sixteenth of them, so that the clients of one port cannot lock out those of another. The
-/// rest goes to whoever comes first.
+/// Clients get the descriptors that storage and links between nodes do not need. Each open port is
+/// guaranteed a sixteenth of them, so that the clients of one port cannot lock out those of
+/// another. The rest is first come, first served.
 ///
 /// Thread-safe.
 #pragma once
@@ -49,8 +49,7 @@ public:
   /// Whether the port may take one more client.
   [[nodiscard]] bool has_room() const;
 
-  /// Whether the port may open one more connection to a server for a client that
-  /// it has. Counts a refusal if not.
+  /// Whether a proxy port may open one more backend connection. Counts a refusal if not.
   [[nodiscard]] bool admits_server();
 
   /// Whether the port would be within its share without `count` of its descriptors.
@@ -72,14 +71,14 @@ private:
 
   [[nodiscard]] bool may_use(std::size_t count) const;
 
-  /// Idle clients must leave descriptors for the servers of the others.
+  /// The descriptors in use, plus a reserve for backend connections that idle clients cannot take.
   [[nodiscard]] std::size_t claimed() const {
     return used() + (has_servers_ ? used() / 4 : 0);
   }
 
   port_budget* budget_ = nullptr;
   const client_quota* quota_ = nullptr; // Set for the account of one address.
-  port_account* whole_ = nullptr;       // All leases count there, too.
+  port_account* whole_ = nullptr; // The parent account, which counts all leases too.
   bool has_servers_ = false;
   std::atomic<bool> is_open_ = false;
   std::atomic<std::size_t> used_ = 0;
@@ -111,7 +110,7 @@ private:
   port_account* account_ = nullptr;
 };
 
-/// Limits the number of clients of a port that has several addresses and several loops.
+/// Limits the number of clients of a port that has several listen addresses and event loops.
 ///
 /// A new client can replace only an idle one of its own address. So each address is guaranteed
 /// a part of the clients, and a few descriptors.
@@ -161,7 +160,7 @@ private:
   memory_budget memory_;
 };
 
-/// Returns null if `budget` is null: the port has no limits beside its own then.
+/// Calls `budget->open`. Returns null if `budget` is null; then only the port's own limits apply.
 [[nodiscard]] inline port_account* open_account(port_budget* budget, port_kind kind) {
   return budget != nullptr ? &budget->open(kind) : nullptr;
 }

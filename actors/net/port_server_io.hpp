@@ -68,8 +68,8 @@ public:
   /// whose connections can still finish their work may leave them to `close`.
   virtual void close_connections() = 0;
 
-  /// Closes all connections and cancels all timers. Once the loop has settled, no handler
-  /// may refer to this object.
+  /// Closes all connections and cancels all timers. Once the loop has settled (run all cancelled
+  /// and posted handlers), no handler may refer to this object.
   virtual void close() = 0;
 
 protected:
@@ -114,7 +114,7 @@ public:
   /// without connections does not sweep. Call it after `add_loop` and before `listen`.
   void accept_on_each_loop() { each_accepts_ = true; }
 
-  /// [::] takes no clients of IPv4. Call it before `listen`.
+  /// Makes a listener at [::] accept only IPv6. Call it before `listen`.
   void leave_ipv4_to_others() { is_ipv6_only_ = true; }
 
   /// Listens at one more address, whose host must be an IP address. `setting` names it in
@@ -129,12 +129,12 @@ public:
 
   /// Starts the protocols, and accepts connections. Call it once.
   ///
-  /// Serves nobody until `is_held`, if there is one, has returned false on the accepting loop.
-  /// Connections wait in the system's queue for the first 10 s, and are closed afterwards.
+  /// If `is_held` is given, serving begins only after it has returned false on the accepting loop.
+  /// Until then connections wait in the listen backlog, and after the first 10 s they are closed.
   void start(std::function<bool()> is_held = {});
 
-  /// Lets the system ignore further attempts to connect, so clients repeat them. Handshakes
-  /// that have begun are completed and served. Call it after `start`, on any thread.
+  /// Makes the kernel drop new connection attempts, so clients retry them. Handshakes that have
+  /// begun are completed and served. Call it after `start`, on any thread.
   void ignore_new_clients();
 
   /// Refuses new connections, lets the others finish their work, and calls

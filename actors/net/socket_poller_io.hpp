@@ -1,9 +1,9 @@
 /// Tells the owners of sockets when their sockets are ready.
 ///
-/// Asio needs a system call for each time that somebody waits. Here a socket is registered
-/// once. Input comes straight from the epoll instance in which the loop sleeps. That one does
-/// not say whether the input is the last. So the rare events, an end and room for output, come
-/// from a second instance, which Asio watches like a socket.
+/// Asio needs a system call for each wait. Here a socket is registered once. Input events come
+/// straight from the event loop's epoll instance, which does not report the end of the input. So
+/// the rare events (end of input, writable again) come from a second epoll instance, which Asio
+/// watches like a socket.
 ///
 /// Runs on the loop of the context.
 #pragma once
@@ -31,11 +31,11 @@ public:
   /// input may be reported twice, first without `ended`.
   virtual void input_arrived(bool ended) = 0;
 
-  /// After the socket has refused output: it accepts some again.
+  /// The socket is writable again after its send buffer was full.
   virtual void output_possible() = 0;
 
-  /// One of the above has thrown. Call it in the `catch`: the default throws on, and so ends the
-  /// process.
+  /// Called inside the `catch` when a function above has thrown. The default rethrows, which ends
+  /// the process.
   virtual void failed() { throw; }
 
 protected:
@@ -56,7 +56,7 @@ public:
   /// Reports events of `descriptor` until `remove`. Returns false if the system refuses.
   [[nodiscard]] bool add(int descriptor, socket_owner& owner);
 
-  /// Reports once more that input has arrived, but not before this returns.
+  /// Schedules another `input_arrived` for the socket. It runs after this call has returned.
   void report_soon(int descriptor);
 
   /// Call it before the descriptor is closed. No event follows, not even one that has been
@@ -73,7 +73,7 @@ private:
     std::unique_ptr<input_watch> input{};
   };
 
-  /// Tells an event of a former socket with the same number.
+  /// Identifies a socket. `generation` exposes stale events after a descriptor was reused.
   struct ticket {
     std::uint32_t descriptor = 0;
     std::uint32_t generation = 0;

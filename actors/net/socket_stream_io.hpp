@@ -46,8 +46,7 @@ protected:
   ~socket_stream_owner() = default;
 };
 
-/// For work of a connection that no event of its socket has begun. If it throws, the connection
-/// is broken.
+/// Runs `work`, and calls `connection.broken()` if it throws. For work outside of socket events.
 template <class Work>
 void contain(socket_stream_owner& connection, const Work& work) {
   if (!actors::survives(work))
@@ -105,7 +104,7 @@ public:
   /// Bytes that the socket has not accepted yet.
   [[nodiscard]] std::size_t unsent_bytes() const { return unsent_.size() - sent_; }
 
-  /// Forgets these bytes.
+  /// Discards the unsent bytes.
   void drop_output();
 
   /// Reports the memory that the owner holds for this connection, and the size of the replies
@@ -153,7 +152,7 @@ private:
   descriptor_lease lease_;
   std::size_t owner_bytes_ = 0;
   std::size_t expected_bytes_ = 0;
-  // Null until the connection needs much memory. What is posted for it refers to it weakly.
+  // Null until the connection needs much memory. Posted tasks hold only weak pointers to it.
   struct memory_share;
   std::shared_ptr<memory_share> holder_;
 };

@@ -11,8 +11,8 @@ namespace troupe::actors {
 
 class fiber : public noncopyable {
 public:
-  /// `body` begins at the first `resume`. Only the used pages of the stack take memory, and a
-  /// protected one ends it.
+  /// `body` begins at the first `resume`. Only the used pages of the stack take memory. A guard
+  /// page catches stack overflows.
   /// @pre `body` throws nothing.
   fiber(std::size_t stack_bytes, std::function<void()> body);
 

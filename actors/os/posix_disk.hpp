@@ -31,7 +31,7 @@ public:
   [[nodiscard]] error sync_directory(const std::string& path) override;
   [[nodiscard]] expected<disk_space> space() override;
 
-  /// Without it, a change fails if the disk is full. Call it before any file is opened.
+  /// Sets the handler for a full disk; without one, changes fail. Call it before opening a file.
   void when_full(room_maker x) { when_full_ = std::move(x); }
 
   /// Returns the full path, for libraries that open files themselves.

@@ -24,15 +24,15 @@ struct program_start {
   int output = -1;
   int errors = -1;
 
-  bool is_independent
-    = false; ///< It goes on when this process ends, and is not its child.
+  /// Detaches the program: it outlives this process, and is not its child.
+  bool is_independent = false;
 };
 
-/// Returns the process id, 0 for an independent program. Fails with ec::system.
+/// Starts a program. Returns its process id, or 0 if it is independent. Fails with ec::system.
 [[nodiscard]] expected<int> launch(const program_start& x);
 
-/// Waits for the end of a child. Kills it at the deadline. Fails unless it has succeeded;
-/// the text is `errors`, the content of that descriptor.
+/// Waits until the child `process` exits, and kills it at the deadline. Fails unless the exit code
+/// is 0. The error text is read from the descriptor `errors`, the child's stderr.
 [[nodiscard]] error await_program(int process, int errors, duration deadline);
 
 /// Runs a program to its end, and returns its output.

@@ -1,4 +1,4 @@
-/// Performs durable writes through io_uring, for somebody who must not block.
+/// Performs durable writes asynchronously through io_uring, one at a time.
 ///
 /// A write is one request, with O_DIRECT and RWF_DSYNC. No thread waits for the disk, and the
 /// caller makes one system call. One thread at a time may call the functions.
@@ -35,10 +35,10 @@ public:
   /// Blocks until a write that is under way has ended.
   ~write_ring();
 
-  /// Reports the end of each write to an edge-triggered epoll.
+  /// Returns a descriptor for edge-triggered epoll. When it fires, call `take_result`.
   [[nodiscard]] int descriptor() const;
 
-  /// Returns false, and does nothing, if the ring cannot perform this write.
+  /// Submits a write. Returns false, and does nothing, if the ring cannot perform it.
   /// @pre the result of the last write was taken.
   [[nodiscard]] bool start(const block_write& x);
 

@@ -1,4 +1,4 @@
-/// A thread that performs durable writes for somebody who must not block.
+/// A thread that performs durable writes, one at a time, for a caller that must not block.
 ///
 /// A write costs one wake-up each way. One thread at a time may call the functions.
 #pragma once
@@ -22,7 +22,7 @@ public:
   /// Blocks until a write that is under way has ended.
   ~write_thread();
 
-  /// Reports the end of each write to an edge-triggered epoll.
+  /// Returns a descriptor for edge-triggered epoll. When it fires, call `take_result`.
   [[nodiscard]] int descriptor() const { return ended_; }
 
   /// @pre the result of the last write was taken. File and bytes outlive the write.

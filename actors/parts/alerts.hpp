@@ -1,7 +1,7 @@
-/// The alert conditions that the parts of this node report.
+/// The alert conditions that the parts (modules) of this node report.
 ///
-/// The monitor raises each reported alert, and `status` shows it, until the part ends it. So a
-/// part can alert without knowing the monitor, which is above it.
+/// The monitor raises each reported alert, and the command `status` shows it, until the part ends
+/// it. So a part can alert without depending on the monitor, which is in a higher layer.
 #pragma once
 
 #include "actors/parts/locator.hpp"

@@ -1,7 +1,8 @@
-/// A document is a text in the catalog that applies to all nodes, such as the rules for calls.
+/// A document is a versioned configuration text for all nodes, such as the rules for calls. It is
+/// stored in the catalog, the cluster's metadata shard.
 ///
-/// The part that uses a document describes it in `part::documents`. The part `documents`
-/// stores its versions, tells the journal who has changed it, and passes each version on.
+/// The part (module) that uses a document describes it in `part::documents`. The part `documents`
+/// stores the versions, records their authors in the journal (audit log), and delivers them.
 #pragma once
 
 #include "actors/parts/locator.hpp"
@@ -25,8 +26,8 @@ struct document_text {
   std::string text; ///< As it is stored: its first line may be a comment with the author.
   std::uint64_t version = 0;
 
-  /// Without an error: this node uses the version. With one: it cannot, which is logged. As
-  /// long as it is not called, the former version counts as used. Safe from any thread.
+  /// The receiver calls this without an error once it uses the version, or with the reason why it
+  /// cannot, which is logged. Until then the previous version counts as in use. Thread-safe.
   std::function<void(const error&)> done;
 };
 
@@ -39,30 +40,29 @@ using document_check = std::function<void(
 /// Receives the versions of a document, oldest first. Must not block.
 using document_apply = std::function<void(document_text)>;
 
-/// Calls `done` with sentences about a text that has passed its check. Runs in the admin actor.
+/// Calls `done` with warnings about a text that has passed its check. Runs in the admin actor.
 using document_warnings = std::function<void(
   const rpc_context&, const std::string& text,
   const std::function<void(std::vector<std::string>)>& done)>;
 
-/// For a document that the catalog has in another form than people write it. A rollback stores
-/// a former version as it is, so it has the meaning that it had then.
+/// Converts between the text that people write and a different stored form. A rollback restores the
+/// stored form unchanged, so an old version keeps its original meaning.
 struct document_form {
   expected<std::string> (*to_store)(const std::string& text) = nullptr;
   std::string (*as_written)(const std::string& stored) = nullptr;
-  error (*check_stored)(const std::string& stored)
-    = nullptr; ///< Replaces `check` in a rollback.
+  /// Replaces `document::check` in a rollback.
+  error (*check_stored)(const std::string& stored) = nullptr;
 };
 
 struct document {
-  std::string_view name; ///< The key of its entry in the catalog.
-  std::string_view
-    journal_kind; ///< A change is journaled as this kind; see `journal_note`.
+  std::string_view name;         ///< The key of its entry in the catalog.
+  std::string_view journal_kind; ///< The `journal_note::kind` of a change.
 
   /// Empty: people cannot set the text, because its part writes it.
   document_check check{};
 
-  /// Called when the actors of the part have started. Returns an empty function if this node
-  /// does not use the document. Null: no node does, or the part reads the registry itself.
+  /// Returns the receiver of new versions, or an empty function if this node needs none. Called
+  /// when the part's actors have started. Null: no node needs one, or the part reads the registry.
   document_apply (*apply)(const locator&) = nullptr;
 
   /// Whether the history of the document says which version this node uses.

@@ -18,7 +18,7 @@ struct admin_request {
   std::string method;
   std::string body;
   duration deadline{};
-  /// The person or program that asks. None: a node does. The link sets it; not sent.
+  /// The authenticated caller; none for a node. Not sent: the receiving link sets it.
   std::optional<actors::peer_proof> who{};
 };
 
@@ -34,8 +34,8 @@ using admin_actor = caf::typed_actor<
 /// The name under which other nodes find a node's admin actor.
 inline constexpr auto admin_name = "admin";
 
-/// At the end of `admin_request::method`: the node answers only what it would answer to a viewer,
-/// also in the rpcs that follow from this one. It hides nothing that the key may see.
+/// A suffix for `admin_request::method`. It restricts the request, and its nested rpcs, to the rpcs
+/// that a read-only user may call. Replies still show all that the caller's key may see.
 inline constexpr auto read_only_mark = std::string_view{"?read-only"};
 
 } // namespace troupe::parts

@@ -20,8 +20,8 @@ struct data_path {
   std::string folder;
 };
 
-/// Tells the ports whether a node that returns still waits for the current rights, revoked keys and
-/// rules for calls. They may have changed while it was down. Published in the locator. Thread-safe.
+/// Returns true while a restarted node still waits for the current rights, revoked keys and call
+/// rules, which may have changed while it was down. Client ports check it. Thread-safe.
 struct awaited_rules {
   [[nodiscard]] bool operator()() const { return have_arrived && !*have_arrived; }
 

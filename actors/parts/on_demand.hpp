@@ -1,4 +1,4 @@
-/// Lets a part that only answers rpcs start its actors with the first one.
+/// Lazy start: a part (module) that only answers rpcs can start its actors at the first rpc.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -9,19 +9,20 @@
 
 namespace troupe::parts {
 
-/// The parts that have not started yet. It is used only on the node's loop. The node adds the functions.
+/// The parts that have not started yet, by name. The node fills in the start functions. Use it only
+/// on the node's event loop.
 struct unused_parts {
   std::map<std::string, std::function<void()>> starts;
 };
 
-/// For `part::children`: these start only with `demand`.
+/// Defers the start of the actors of `part` until `demand`. Call it in `part::children`.
 inline void start_on_demand(locator& of, const std::string& part) {
   auto all = of.get<unused_parts>();
   all.starts.try_emplace(part);
   of.put(all);
 }
 
-/// Afterwards the actors of the part are in the locator, if the node is ready.
+/// Starts the deferred actors of `part`, if the node is ready. Their handles are then in `of`.
 inline void demand(locator& of, const std::string& part) {
   auto all = of.get<unused_parts>();
   if (const auto found = all.starts.extract(part); found && of.get<health>().ready) {

@@ -32,8 +32,7 @@
 
 namespace troupe::parts {
 
-/// What a part can use on its node. Each part has its own object, which outlives its
-/// actors.
+/// What a part can use on its node. Each part has its own object, which outlives its actors.
 struct environment {
   caf::actor_system* engine = nullptr;
   actors::actor_context context;      ///< Its log lines contain the part's name.
@@ -44,9 +43,8 @@ struct environment {
   /// The threads of the process. Null in simulations, where no actor has its own thread.
   actors::event_loops* loops = nullptr;
 
-  /// Keeps `object` until all actors of the node have ended. Calls `release` before that,
-  /// which must drop the actor handles in the object: they must not outlive the actor
-  /// system.
+  /// Keeps `object` until all actors of the node have ended. Calls `release` before that, which
+  /// must drop the actor handles in the object: they must not outlive the actor system.
   std::function<void(std::shared_ptr<void> object, std::function<void()> release)> keep;
 
   /// How often an actor of this part has started again. For ids that must not repeat.
@@ -143,8 +141,8 @@ struct part {
   /// Names of parts whose actors must start before those of this part.
   std::vector<std::string_view> needs{};
 
-  /// Parts outside of the core whose actors this one keeps handles of, or subscribes at. Its
-  /// actors start anew when theirs have.
+  /// Names of parts whose restart also restarts this part, because it holds handles of their actors
+  /// or subscribes to them. Lists only parts outside of the node's core.
   std::vector<std::string_view> restarts_with{};
 
   std::vector<config_schema> config{};
@@ -155,8 +153,8 @@ struct part {
   /// Publishes values for other parts. Called before any actor starts.
   void (*prepare)(environment&) = nullptr;
 
-  /// Returns the part's actors in start order. Called when the part starts. When an actor ends,
-  /// it starts again with those behind it (apps/node/supervision.hpp).
+  /// Returns the part's actors in start order. Called when the part starts. An actor that ends is
+  /// restarted together with those after it in this list (apps/node/supervision.hpp).
   std::vector<actors::child_spec> (*children)(environment&) = nullptr;
 
   /// Opens the part's port, or returns null if this node has none. Called in real
@@ -168,11 +166,12 @@ struct part {
   std::vector<name_source> names{};
   std::vector<document> documents{};
 
-  /// Whether the part passes documents on, and so starts after all parts that have some.
+  /// Whether the part delivers `documents` (cluster-wide config texts), and so starts after all
+  /// parts that have some.
   bool serves_documents = false;
 
   /// Returns the key of the setting that has switched the part's port on, or an empty text.
-  /// A node with such a port needs the role access.
+  /// A node with such a port needs the role `access`.
   std::string_view (*port_setting)(const config_set&) = nullptr;
 
   /// Reads and checks the files that the part's settings name, and changes nothing. Called in

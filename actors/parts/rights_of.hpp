@@ -9,8 +9,9 @@
 
 namespace troupe::parts {
 
-/// @param name As its key or token proves it; empty: it needs no key, or has the cluster key.
-/// @param on May be null.
+/// Looks up a client in the `rights_store` of `on`, which may be null. A null result means all
+/// rights of the client's role. `name` is the authenticated name; it is empty if the client needs
+/// no key or has the cluster key.
 [[nodiscard]] inline actors::rights_ptr
 rights_of(std::string_view name, const locator* on) {
   const auto book

@@ -79,7 +79,7 @@ struct rpc_context {
   duration deadline{};                 ///< How long the caller waits for the answer.
   rpc_router others;                   ///< Answers other rpcs of this node.
   std::string who{}; ///< The name in the asker's key. Empty: the key is that of a node.
-  bool is_viewer = false; ///< A viewer must see no tokens, and learn nothing about files.
+  bool is_viewer = false; ///< A read-only user: reveal no tokens, nothing about files.
 
   /// Returns the `T` that a part has published, or `T{}`. Needs part.hpp.
   template <class T>
@@ -145,7 +145,7 @@ struct rpc {
   bool for_tokens = false; ///< Only keys with the role `join` may ask it, and no other.
 };
 
-/// Keeps an rpc from operators, and its content from the log.
+/// Lets only nodes call an rpc, and omits its request from the log.
 [[nodiscard]] inline rpc among_nodes(rpc x) {
   x.for_nodes_only = true;
   x.print = [](const std::string&) { return std::string{}; };

@@ -35,8 +35,8 @@ find_parameter(const v1::Command& what, std::size_t argument);
 /// Returns ec::invalid_argument if there are too many arguments or too few.
 [[nodiscard]] error check_arguments(const v1::Command& what, const invocation& given);
 
-/// How long to wait for the answer of a command, if most answers get `usual`. A write may
-/// wait for an election, and the end of a node for its running calls.
+/// Returns the timeout for a command, given the default `usual`. Some commands need longer: a write
+/// may wait for an election, and a node's shutdown for its running calls.
 [[nodiscard]] duration deadline_of(const v1::Command& what, duration usual);
 
 } // namespace troupe::parts

@@ -43,6 +43,7 @@ struct table_field {
   table_cell cell;
 };
 
+/// Build a table row by row:
 ///     auto text = empty_table("no services");
 ///     for (const auto& x : services)
 ///       text.add({{"SERVICE", x.name()}, {"READY", x.ready(), tone::good}});

@@ -1,4 +1,4 @@
-/// Reads the JSON of a Protobuf message that comes from outside.
+/// Parses untrusted JSON into a Protobuf message.
 #pragma once
 
 #include "actors/base/text_gate.hpp"
@@ -11,12 +11,12 @@ class Message;
 
 namespace troupe::actors {
 
-/// For what a loop of the node reads.
+/// Tight limits for JSON that is parsed on an event loop, which must not be kept busy.
 inline constexpr auto few_json_values
   = text_limits{.depth_max = 16, .values_max = 10'000};
 
-/// Fails as `check_json` does, or with ec::malformed and the words of Protobuf. Skips a byte order
-/// mark.
+/// Parses `text` into `result`, skipping a byte order mark. Fails with ec::invalid_argument if
+/// `text` exceeds the limits `most`, or with ec::malformed and Protobuf's error message.
 [[nodiscard]] error read_json(
   std::string_view text, google::protobuf::Message& result, const text_limits& most = {},
   bool skips_unknown_fields = false);

@@ -3,10 +3,9 @@
 /// Code can send to, request from and monitor a remote reference like any local actor. It
 /// must not link to one, because then one node could terminate actors of another.
 ///
-/// A reference is bound to one incarnation of the remote node. Messages sent through it
-/// are never delivered to a later incarnation. When the remote actor ends or its node is
-/// gone, the reference ends, and actors that monitor it get a DOWN message
-/// (docs/internals/decisions/0001).
+/// A reference is bound to one incarnation (process run) of the remote node. Its messages never
+/// reach a later one. When the remote actor ends or its node is gone, the reference ends, and
+/// actors that monitor it get a DOWN message (docs/internals/decisions/0001).
 ///
 /// Messages to a slow peer wait in a bounded queue. When the queue is full, requests fail
 /// with ec::busy, and other messages are dropped. A sender that produces large amounts of
@@ -45,8 +44,8 @@ struct outgoing {
   caf::message_id mid;
   encoded_message content;
   std::size_t claimed_bytes = 0; ///< Queue space reserved for it by `claim_room`.
-  /// Whether its reference has ended since. Then its sender may know already that nothing
-  /// will arrive, so the message must not be sent any more. May be null.
+  /// Becomes true when the reference ends. The message must then be dropped, because its sender may
+  /// already assume that it will never arrive. May be null.
   std::shared_ptr<const std::atomic<bool>> has_ended{};
 };
 
@@ -85,9 +84,9 @@ inline constexpr std::uint32_t batch_link_version = 3;
 /// What `link_version_of` returns for an actor of this process.
 inline constexpr auto local_link_version = std::numeric_limits<std::uint32_t>::max();
 
-/// Returns the version of the link protocol that the process of `actor` uses with this one, or
-/// 0 if that is not known yet. A message that is chosen by a known version reaches that very
-/// process or nobody, because a reference ends with the incarnation of its node.
+/// Returns the link protocol version in use with the process of `actor`, or 0 if not known yet.
+/// Callers can safely choose a message format by it, because a reference ends when its node
+/// restarts.
 [[nodiscard]] std::uint32_t link_version_of(const caf::strong_actor_ptr& actor);
 
 /// Creates a reference to `target` that sends through `carrier`.
@@ -108,9 +107,8 @@ void end_reference(const caf::strong_actor_ptr& reference, error why);
 /// - `refused`: `waiter` receives `room_came` when the caller should try again, or when
 ///   the link ends.
 ///
-/// Claims on a local actor are always granted. Claims on a reference that has ended are
-/// always refused, and `waiter` receives nothing. To learn of the end, monitor the
-/// reference.
+/// Claims on a local actor are always granted. Claims on a reference that has ended are always
+/// refused, and `waiter` receives nothing. To learn of the end, monitor the reference.
 [[nodiscard]] claim claim_room(
   const caf::strong_actor_ptr& reference, std::size_t bytes,
   const caf::strong_actor_ptr& waiter);

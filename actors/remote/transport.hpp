@@ -1,5 +1,4 @@
-/// The interface of the network: listeners, dials, and connections that carry ordered
-/// bytes.
+/// The interface of the network: listeners, dials, and connections that carry ordered bytes.
 ///
 /// Links (docs/internals/decisions/0001) use this interface, so frames, lanes and
 /// heartbeats work the same over TCP (`cluster/tcp/asio_transport.hpp`) and in the simulator
@@ -94,9 +93,8 @@ public:
   /// Requests the next bytes. `owner` gets exactly one `received` or `disconnected`, or
   /// nothing if this end is closed first.
   ///
-  /// Between reads the transport buffers incoming bytes. The buffer is bounded; when it
-  /// is full, the peer can send no more. A connection can be passed to another actor
-  /// between reads.
+  /// Between reads the transport buffers incoming bytes. The buffer is bounded; when it is full,
+  /// the peer can send no more. A connection can be passed to another actor between reads.
   /// @pre no read is pending.
   virtual void read(connection_owner owner) = 0;
 
@@ -108,9 +106,9 @@ public:
   /// Returns the size of the send queue in bytes.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
 
-  /// Says that the peer is a client and no node, and how many bytes its link holds beside the
-  /// send queue. Call it periodically. The transport may end such a connection when the node
-  /// runs out of descriptors or memory.
+  /// Marks the peer as a client rather than a node, and reports the bytes buffered for it outside
+  /// of the send queue. Call it periodically. The transport may close such a connection when the
+  /// node runs out of descriptors or memory.
   virtual void serves_client(std::size_t /*held_bytes*/) {}
 
   /// Sends the queued bytes, then closes the connection. Bytes that cannot be sent within
@@ -124,8 +122,7 @@ class listener : public noncopyable {
 public:
   virtual ~listener() = default;
 
-  /// The address it listens on. If port 0 was requested, this is the port that was
-  /// chosen.
+  /// The address it listens on. If port 0 was requested, this is the port that was chosen.
   [[nodiscard]] virtual const address& where() const = 0;
 };
 

@@ -1,5 +1,4 @@
-/// A disk in memory for tests. It loses unsynced data in a power failure, like a real
-/// disk.
+/// A disk in memory for tests. It loses unsynced data in a power failure, like a real disk.
 ///
 /// Its content survives the simulated process that uses it. After `power_loss`:
 ///
@@ -10,7 +9,7 @@
 /// - Of the names changed since the last sync of their directory, only some of the
 ///   earliest changes are kept, because file systems journal them in order.
 ///
-/// What is kept is drawn, or chosen by a test (`survivors`).
+/// What is kept is random, or chosen by a test (`survivors`).
 ///
 /// `fail_after` simulates a process that dies in the middle of a sequence of writes.
 /// `fail_next_sync` simulates an I/O error, and `flip_bit` simulates bit rot.
@@ -69,8 +68,7 @@ public:
   [[nodiscard]] error sync_directory(const std::string& path) override;
   [[nodiscard]] expected<disk_space> space() override;
 
-  /// Loses unsynced data, as described above. Files that are open must not be used
-  /// afterwards.
+  /// Loses unsynced data, as described above. Files that are open must not be used afterwards.
   void power_loss(random_source& random);
   void power_loss(survivors& kept);
 
@@ -102,15 +100,13 @@ public:
   /// Ends `leave_free`.
   void make_room() { files_max_.reset(); }
 
-  /// Replaces all files by those of `earlier`. Files that are open must not be used
-  /// afterwards.
+  /// Replaces all files by those of `earlier`. Files that are open must not be used afterwards.
   void roll_back(const memory_disk& earlier);
 
   /// Removes all files, as if the disk had been replaced.
   void wipe();
 
-  /// Returns the number of file syncs so far. Tests use it to check that writes are
-  /// grouped.
+  /// Returns the number of file syncs so far. Tests use it to check that writes are grouped.
   [[nodiscard]] std::uint64_t sync_count() const { return sync_count_; }
 
   /// Called for each change. Returns an error if `fail_after` makes it fail.

@@ -64,12 +64,12 @@ public:
   /// Where the value begins.
   [[nodiscard]] toml_place place() const;
 
-  /// Where the content of a text begins, after its quotes. For texts in another language,
-  /// whose parser counts on from there. Cost: O(size of the file).
+  /// Where the content of a string begins, after the opening quotes. Lets the parser of an embedded
+  /// language report positions in the file. Cost: O(size of the file).
   /// @pre The value is a text.
   [[nodiscard]] toml_place content_place() const;
 
-  /// The part of the file that has a text, with its quotes.
+  /// Returns a string value as it is written in the file, with its quotes.
   [[nodiscard]] std::string_view source() const;
 
   /// The place of the key, as messages name it: "a.toml:4".
@@ -88,7 +88,7 @@ public:
   /// The value in the form that `config_key::read` parses; nothing if it is not of `kind`.
   [[nodiscard]] std::optional<std::string> as_setting(key_kind kind) const;
 
-  /// This form rejects a value of another kind, and calls it `name`.
+  /// Like `as_setting`, but rejects a value of another kind. The error calls the setting `name`.
   [[nodiscard]] std::string setting(key_kind kind, std::string_view name) const;
 
   /// Unwraps what a parser has made of the value, or rejects it with the parser's error.
@@ -132,7 +132,7 @@ public:
   /// The first entry of a table whose key is not `known`.
   [[nodiscard]] std::optional<toml_entry> find_unknown(const names& known) const;
 
-  /// Rejects that entry with `unknown_key`.
+  /// Rejects the first entry whose key is not `known`, with the message of `unknown_key`.
   void allow_only(const names& known) const;
 
   // -- Mistakes --
@@ -174,8 +174,7 @@ private:
 /// `text` without a byte order mark, and with LF for each CRLF.
 [[nodiscard]] std::string normalised_text(std::string_view text);
 
-/// Prepares a file that is parsed elsewhere. Refuses the encodings that `read_toml`
-/// refuses, with the same words.
+/// Prepares a file for another parser. Refuses encodings as `read_toml` does, with the same errors.
 [[nodiscard]] expected<std::string>
 checked_text(std::string_view text, const toml_report& report);
 

@@ -13,7 +13,7 @@ namespace troupe::apps::backup {
 
 using storage::sha256_of;
 
-/// Reads the file, and adds its size to `shown`.
+/// Returns the SHA-256 of a file, and adds its size to the progress display `shown`.
 [[nodiscard]] expected<std::string>
 sha256_of_file(const std::string& path, progress& shown);
 
@@ -32,7 +32,7 @@ sha256_of_file(const std::string& path, progress& shown);
 [[nodiscard]] error with_scratch_directory(
   const std::function<error(const std::string&)>& use, const std::string& place = {});
 
-/// Returns the path from the root, for the journal and for alerts.
+/// Returns the absolute path, for the journal and for alerts.
 [[nodiscard]] std::string full_path(const std::string& path);
 
 /// Completes a backup: lists the files of its shards in `x`, and makes them private and durable.

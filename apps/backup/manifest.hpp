@@ -23,7 +23,7 @@ struct listed_file {
 
 struct listed_shard {
   shard_id shard;
-  storage::position at;
+  storage::position at; ///< The log position of the shard's snapshot.
   std::vector<listed_file> files{};
 
   friend bool operator==(const listed_shard&, const listed_shard&) = default;
@@ -35,8 +35,8 @@ struct manifest {
   std::string cluster_name{};
   std::string cluster_id{};
   std::string version{}; ///< The version of the program that wrote the backup.
-  bool one_cut = false;
-  bool partial = false; ///< It may lack the catalog, and lacks `missing_slots`.
+  bool one_cut = false;  ///< All shards are snapshots of the same moment.
+  bool partial = false;  ///< Lacks `missing_slots`, and perhaps shard 0 (metadata).
   std::vector<storage::slot_range> missing_slots{};
   std::vector<listed_shard> shards{}; ///< Ascending.
   std::string cluster_key{};          ///< The key's id. Empty: none, or not known.

@@ -17,7 +17,7 @@ struct repository;
 
 namespace troupe::apps::backup {
 
-/// The flags that concern only repositories. An empty text was not given.
+/// The flags for a repository: an encrypted store of backups, in S3 or a folder. Empty: not given.
 struct repository_options {
   std::string config_file{};
   std::string key_file{};
@@ -28,11 +28,11 @@ struct repository_options {
   std::string ca_file{};
   std::optional<std::chrono::milliseconds> retry_for{};
 
-  std::string name{};
+  std::string name{}; ///< Selects a backup.
   std::string cluster{};
-  std::optional<std::uint32_t> keep{};
-  bool full = false;
-  bool all = false;
+  std::optional<std::uint32_t> keep{}; ///< Afterwards remove all but this many backups.
+  bool full = false;                   ///< Upload all rows, not only the changed ones.
+  bool all = false;                    ///< Verify each backup.
   bool json = false;
 
   friend bool operator==(const repository_options&, const repository_options&) = default;
@@ -40,21 +40,23 @@ struct repository_options {
 
 inline constexpr auto pause_flag_max = std::chrono::seconds{5};
 
+/// The parsed command line.
 struct order {
   std::optional<actors::address> node;
   std::string directory; ///< The backup's folder, or the location of a repository.
   std::chrono::milliseconds deadline{60'000};
 
-  /// Half of the 100 ms that a write may take longer. The rest is for those that have waited.
+  /// How long requests may be paused for the cut, a snapshot of all shards at one moment. A write
+  /// may be delayed by 100 ms in total; the other half is for working off the paused requests.
   std::chrono::milliseconds pause_max{50};
 
-  std::vector<std::string> data_directories;
-  bool other_cluster_key = false;
-  bool partial = false;
-  bool force = false;
-  bool abandon = false;
-  bool drill = false;
-  bool release = false;
+  std::vector<std::string> data_directories; ///< Of stopped nodes, for an offline backup.
+  bool other_cluster_key = false; ///< Accept losing certificates of another cluster key.
+  bool partial = false;           ///< Accept that `data_directories` lack shards.
+  bool force = false;             ///< Restore to a cluster that has data.
+  bool abandon = false;           ///< Give up an interrupted restore, and admit clients.
+  bool drill = false;   ///< Restore, but suspend jobs, ACME, SQL and gRPC backends.
+  bool release = false; ///< Start what `drill` has suspended.
 
   repository_options repository;
   const storage::repository* upload_to = nullptr; ///< If set, `directory` is temporary.
@@ -64,7 +66,7 @@ struct order {
   }
 };
 
-/// Fill `x.directory`, which exists and is empty, and finish the backup.
+/// Back up a running cluster, or `x.data_directories`, into the existing, empty `x.directory`.
 [[nodiscard]] error back_up_cluster(const order& x);
 [[nodiscard]] error back_up_directories(const order& x);
 

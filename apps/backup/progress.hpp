@@ -10,7 +10,7 @@
 
 namespace troupe::apps::backup {
 
-/// Print a line at once: the first to the standard output, the second to the standard error.
+/// Print a line at once: `say` to stdout, `warn` to stderr.
 void say(const std::string& line);
 void warn(const std::string& line);
 

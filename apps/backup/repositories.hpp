@@ -16,7 +16,7 @@ namespace troupe::apps::backup {
 /// Whether the flags name a repository, and not the directory of one backup.
 [[nodiscard]] bool names_repository(const order& x);
 
-/// Takes what the flags do not say from the config file, if there is one.
+/// Returns the repository that the flags name. The config file, if any, supplies missing values.
 [[nodiscard]] expected<storage::repository> repository_of(const order& x);
 
 /// Returns the backups that `x.name` and `x.cluster` select: with `x.all` each of them, else the
@@ -25,8 +25,8 @@ namespace troupe::apps::backup {
   std::vector<storage::found_backup> found, const repository_options& x,
   const std::string& location);
 
-/// Lets the nodes make the backup, if `to` is their repository, and waits for it. Returns nothing if
-/// this process must make it.
+/// If `to` is the cluster's own repository, asks the nodes to make the backup, and waits for it.
+/// Returns nothing if this process must make the backup itself.
 [[nodiscard]] expected<std::optional<storage::backup_list>>
 let_cluster_back_up(const order& x, const storage::repository& to);
 

@@ -77,8 +77,8 @@ public:
       : client_{&client}, deadline_{deadline} {}
   ~shard_copies() { give_back(); }
 
-  /// Lets the masters copy these shards as of one cut, and returns its time in milliseconds since
-  /// 1970. Gives earlier copies back.
+  /// Releases earlier snapshots, and takes a cut of `shards`, which pauses requests for at most
+  /// `pause_max`. Returns its time in milliseconds since 1970. Then `fetch` each copy of `made()`.
   [[nodiscard]] expected<std::uint64_t> cut(
     const shard_places& cluster, const std::vector<shard_id>& shards, duration pause_max);
 
@@ -89,8 +89,8 @@ public:
   /// The copies that were made last, ascending.
   [[nodiscard]] const std::vector<remote_copy>& made() const { return made_; }
 
-  /// Fetches a copy to the directory `path`. Files of an earlier copy stay if they are part of
-  /// this one. `meanwhile` is called with the size of each piece; its error ends the transfer.
+  /// Downloads a copy to the directory `path`, reusing matching files of an earlier copy. Calls
+  /// `meanwhile` with the size of each chunk; an error from it aborts the transfer.
   [[nodiscard]] error fetch(
     const remote_copy& what, const std::string& path,
     const std::function<error(std::uint64_t)>& meanwhile);
@@ -116,8 +116,8 @@ private:
   std::map<std::string, std::unique_ptr<admin_client>> nodes_; // By address.
   std::vector<remote_copy> made_;
   std::map<shard_id, std::uint64_t> fetched_; // The number of the last copy.
-  std::map<std::string, std::string>
-    databases_; // The database that each path has files of.
+  // For each path, the database that its files belong to.
+  std::map<std::string, std::string> databases_;
   std::chrono::steady_clock::time_point kept_at_;
 };
 

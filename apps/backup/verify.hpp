@@ -1,4 +1,4 @@
-/// Checks a backup without a cluster, and finds out which of its shards has which slot.
+/// Checks a backup without a cluster, and finds out which of its shards has which hash slot.
 #pragma once
 
 #include "apps/backup/manifest.hpp"
@@ -11,11 +11,12 @@
 
 namespace troupe::apps::backup {
 
-/// For each slot, the shard whose rows count. None: no shard has the slot.
+/// For each slot, the shard to restore its rows from. None: no shard has the slot.
 using slot_sources = std::vector<std::optional<shard_id>>;
 
-/// At the end of a move, two shards own a slot. The target has the higher versions then, and all
-/// rows. Before that, the source has all rows, also if it has frozen the slot.
+/// Chooses the shard for each slot. At the end of a slot migration two shards own the slot, and the
+/// target wins: it has the higher versions and all rows. Before that, the source has all rows, even
+/// if it has frozen the slot.
 [[nodiscard]] slot_sources
 sources_of(const std::map<shard_id, storage::slot_ownership>& ownerships);
 
@@ -27,7 +28,8 @@ struct shard_contents {
   bool is_half_restored = false; ///< A restore to the cluster had not ended.
 };
 
-/// Reads all databases, and compares their own checksums, and their positions with `listed`.
+/// Reads the database of each shard, verifies its checksums, and compares its log position with
+/// `listed`.
 [[nodiscard]] expected<shard_contents>
 check_shards(const std::string& directory, const std::vector<listed_shard>& listed);
 
@@ -35,8 +37,8 @@ struct verified_backup {
   manifest listed;
   std::string id; ///< The SHA-256 of the manifest, or of the list in a repository.
   slot_sources sources;
-  std::string directory; ///< Has its databases.
-  std::string origin;    ///< For the journal and for alerts.
+  std::string directory; ///< Contains the databases of the shards.
+  std::string origin;    ///< Names the backup in the journal and in alerts.
 };
 
 /// Reads all files, and changes none. An error names the file that is wrong.

@@ -1,4 +1,4 @@
-/// `troupe front`: moves the sites of an nginx to the load balancer.
+/// `troupe front`: tools for migrating from nginx to troupe's HTTP load balancer.
 #pragma once
 
 #include "apps/base/app_command.hpp"
@@ -17,25 +17,27 @@ namespace troupe::apps {
 namespace troupe::apps::front {
 
 struct import_options {
-  std::string file; ///< "-" is the standard input.
-  std::string prefix = "/usr/share/nginx";
-  bool is_partial = false;
+  std::string file; ///< The nginx configuration. "-" is the standard input.
+  std::string prefix = "/usr/share/nginx"; ///< The base of nginx's relative paths.
+  bool is_partial = false; ///< Print routes even if some locations cannot be converted.
 };
 
+/// Prints the routes for an nginx configuration. Returns the exit code.
 [[nodiscard]] expected<int> import_file(const import_options& x);
 
 struct compare_options {
-  std::string nginx;
+  std::string nginx; ///< The addresses of the two proxies.
   std::string troupe;
-  std::string log;
-  std::string host;
-  std::vector<std::string> ignored_fields;
+  std::string log;                         ///< The path of the access log.
+  std::string host;                        ///< The Host header of the requests.
+  std::vector<std::string> ignored_fields; ///< HTTP headers that may differ.
   std::uint32_t requests_max = 1'000;
   std::chrono::milliseconds deadline{10'000};
   bool compares_bodies = false;
-  bool is_insecure = false;
+  bool is_insecure = false; ///< Do not verify TLS certificates.
 };
 
+/// Replays an access log through both proxies. Returns the exit code: 1 if responses differ.
 [[nodiscard]] expected<int> compare_proxies(const compare_options& x);
 
 } // namespace troupe::apps::front

@@ -24,9 +24,9 @@ struct logged_request {
 [[nodiscard]] std::optional<logged_request> request_in_line(std::string_view line);
 
 struct seen_response {
-  std::string failure{}; ///< Why there is none.
+  std::string failure{}; ///< Why no response arrived, or empty.
   long status = 0;
-  std::vector<std::pair<std::string, std::string>> fields{}; ///< Names are in lower case.
+  std::vector<std::pair<std::string, std::string>> fields{}; ///< Lower-case header names.
   std::uint64_t body_bytes = 0;
   std::uint64_t body_hash = 0;
   std::uint16_t port = 0; ///< The proxy's port.

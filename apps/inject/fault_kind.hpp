@@ -13,7 +13,7 @@
 
 namespace troupe::apps {
 
-/// Add new kinds at the end: nodes and shells exchange the numbers.
+/// `describe` explains each kind. Add new kinds at the end: nodes and shells exchange the numbers.
 enum class fault_kind : std::uint8_t {
   reset = 1,
   delay,
@@ -87,9 +87,8 @@ struct fault_description {
 
 [[nodiscard]] std::string_view to_string(fault_kind x);
 
-/// Finds the fault called `name` among those that a tool supports, also by a former name.
-/// Fails with ec::invalid_argument. The message lists the supported faults, and names a
-/// similar one.
+/// Finds the fault called `name` among those that a tool supports, also by a former name. Fails
+/// with ec::invalid_argument. The message lists the supported faults, and names a similar one.
 [[nodiscard]] expected<fault_kind>
 find_fault(std::string_view name, std::span<const fault_kind> supported);
 

@@ -1,7 +1,7 @@
 /// The injected faults that are active on a node, and their effect on each link and the disk.
 ///
-/// Pure. A node may have several faults. Cuts add up; of delays and probabilities the largest
-/// counts. Every fault ends by itself after the longest allowed length.
+/// Does no I/O. With several faults, a direction of a link is cut if any fault cuts it, and the
+/// largest delay and probability apply. Every fault expires after the longest allowed length.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -41,8 +41,8 @@ public:
   /// No fault lasts longer than `longest`.
   explicit fault_table(duration longest) : longest_{longest} {}
 
-  /// Fails as `check` does. A pause is checked and numbered, but not kept: it is over when
-  /// the process continues.
+  /// Activates a fault. Fails with ec::invalid_argument for a value out of range. A pause gets an
+  /// id but is not stored, because it is over when the process continues.
   [[nodiscard]] expected<injection_id> add(injected_fault x, time_point now);
 
   /// Ends all faults, and returns them.
@@ -57,10 +57,10 @@ public:
   [[nodiscard]] link_conditions over(const node_name& peer) const;
   [[nodiscard]] disk_conditions disk() const;
 
-  /// The sum of all jumps.
+  /// Returns the offset of the wall clock: the sum of all active `wall_jump` faults.
   [[nodiscard]] duration wall_error() const;
 
-  /// In the order in which they were added.
+  /// Returns the active faults, oldest first.
   [[nodiscard]] std::vector<standing_fault> standing(time_point now) const;
 
   [[nodiscard]] bool empty() const { return faults_.empty(); }

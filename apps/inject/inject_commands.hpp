@@ -13,7 +13,7 @@
 
 namespace troupe::apps {
 
-/// Their descriptions; `run` is empty.
+/// Describes both commands. Their member `run` is empty: use `run_inject`.
 [[nodiscard]] std::vector<parts::command> inject_commands();
 
 [[nodiscard]] bool is_inject_command(std::string_view name);

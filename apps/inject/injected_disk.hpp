@@ -24,7 +24,7 @@ public:
   /// Applies from now on, also to the syncs that wait.
   void set(const disk_conditions& conditions);
 
-  /// Waits as long as a sync must.
+  /// Blocks for the injected delay or stall of one sync.
   void pass();
 
   /// Fails with ec::system while the disk is full.
@@ -44,7 +44,7 @@ private:
 
 class injected_disk final : public disk {
 public:
-  /// @pre both outlive it, and the files that it opens.
+  /// @pre `inner` and `gate` outlive this disk and the files that it opens.
   injected_disk(disk& inner, stall_gate& gate) : inner_{&inner}, gate_{&gate} {}
 
   [[nodiscard]] expected<std::unique_ptr<disk_file>>

@@ -37,7 +37,7 @@ using injection_id = strong<struct injection_id_tag, std::uint64_t>;
 
 struct injected_fault {
   fault_kind kind = fault_kind::partition;
-  std::vector<node_name> peers; ///< The links that it disturbs; empty: all to nodes.
+  std::vector<node_name> peers; ///< Whose links it disturbs. Empty: all other nodes.
   double ratio = 0;             ///< The probability of `reset` or `loss`, in (0, 1].
   duration delay{};             ///< `delay` adds it in each direction.
   duration jitter{};            ///< `delay` adds a random time up to this.
@@ -67,8 +67,8 @@ inline constexpr auto injected_jump_max = std::chrono::hours{365 * 24};
 /// Whether the fault disturbs links, and so may have `peers`.
 [[nodiscard]] bool disturbs_links(fault_kind x);
 
-/// None, or ec::invalid_argument naming the value and its range. `longest` bounds the
-/// length. A pause must have a length.
+/// Validates `x`. Fails with ec::invalid_argument, naming the value and its range. `longest` bounds
+/// the length. A pause must have a length.
 [[nodiscard]] error check(const injected_fault& x, duration longest);
 
 /// Its values for people: "50 ms, up to 10 ms more"; empty when it has none.

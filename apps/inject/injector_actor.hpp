@@ -1,9 +1,9 @@
 /// Causes injected faults. It sits between the links and the transport of a node.
 ///
-/// Only nodes that allow faults have this actor. All their connections pass through it.
-/// The first frame of a handshake names the peer. Only connections to nodes are
-/// disturbed. When a connection is closed during a partition, the peer must not notice:
-/// so it stays open below until the partition ends.
+/// Only nodes that allow faults have this actor. All their connections pass through it, but only
+/// those to nodes are disturbed; the first handshake frame names the peer. A connection that is
+/// closed during a partition stays open in the real transport ("below") until the partition ends,
+/// because the peer must not notice.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -38,7 +38,7 @@
 
 namespace troupe::apps {
 
-/// A queue in which the fault injector delays the bytes of one direction of a connection. Pure.
+/// A queue in which the fault injector delays the bytes of one direction of a connection.
 ///
 /// Bytes keep their order, because they belong to a stream.
 class held_bytes {
@@ -148,9 +148,9 @@ using injector_actor = caf::typed_actor<
   caf::reacts_to<actors::accepted>, caf::reacts_to<actors::connected>,
   caf::reacts_to<actors::dial_failed>, caf::reacts_to<actors::received>,
   caf::reacts_to<actors::disconnected>,
-  // Private: stop the process.
+  // Private: pause the process for this long.
   caf::reacts_to<duration>,
-  // Private: the actor's own timer, with the number of its plan.
+  // Private: the actor's own timer, with a number that identifies stale ticks.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 /// The parts of the node that faults disturb.
@@ -159,7 +159,7 @@ struct injector_config {
   stall_gate* disk = nullptr;
   /// Stops the process for this time.
   std::function<error(duration)> pause;
-  duration longest{};              ///< Length of a fault.
+  duration longest{};              ///< The maximum length of a fault.
   injected_clock* clock = nullptr; ///< May be null.
 };
 

@@ -1,4 +1,4 @@
-/// The part of a node that injects faults.
+/// The part (module) of a node that injects faults.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -23,7 +23,7 @@ struct inject_config {
 /// Where injected faults take effect, in a node that accepts them.
 struct fault_seams {
   injected_transport* transport = nullptr; ///< Also the node's transport.
-  stall_gate* disk = nullptr;              ///< The node's disk passes it.
+  stall_gate* disk = nullptr;              ///< Delays or fails the node's disk writes.
   std::function<error(duration)> pause;    ///< Stops the process for so long.
   injected_clock* clock = nullptr;         ///< Also the node's clock.
 };
@@ -31,7 +31,7 @@ struct fault_seams {
 /// Needs `std::optional<fault_seams>` in the locator; publishes `injector_actor`.
 [[nodiscard]] parts::part inject_part();
 
-/// Ends all injected faults of a node: one that ends must not wait for them.
+/// Ends all injected faults of a node, so that they cannot delay its shutdown.
 void end_faults(const parts::locator& locator);
 
 } // namespace troupe::apps

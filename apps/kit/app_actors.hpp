@@ -1,7 +1,7 @@
 /// The actors of an app on one node: finds them by class and name, starts and stops them.
 ///
-/// Each has a supervisor of its own below the supervisor "actors", so one that fails again and
-/// again ends alone.
+/// Each actor has its own supervisor below the supervisor "actors", so a crash loop ends only that
+/// actor.
 #pragma once
 
 #include "actors/base/line_limit.hpp"
@@ -30,8 +30,7 @@
 namespace troupe::apps {
 
 /// The bounded queue of messages for one `troupe::actor` of an app. It outlasts the actor's
-/// restarts.
-/// Thread-safe.
+/// restarts. Thread-safe.
 class mailbox {
 public:
   struct message {
@@ -58,7 +57,7 @@ public:
   void attach(std::function<void()> wake);
   void detach();
 
-  /// The message takes room until `finished`.
+  /// Returns the next message, if any. It counts towards `count_max` until `finished` is called.
   [[nodiscard]] std::optional<message> take();
   void finished();
 
@@ -95,7 +94,7 @@ public:
   send(const detail::actor_address& to, mailbox::message what);
   [[nodiscard]] outcome<void> stop(const detail::actor_address& which);
 
-  /// See `parts::environment::keep`.
+  /// Drops the actor handles, which must not outlive the actor system.
   void release();
 
 private:

@@ -1,4 +1,6 @@
-/// One entity of an app in memory: an object of the app's class, and what it has changed.
+/// One entity in memory: an object of the app's class, and its unsaved changes. An entity is a
+/// virtual actor with a key and durable state. Its methods may run twice, so they pass calls that
+/// are not idempotent to `later`, which stores them with the changes for delivery afterwards.
 #pragma once
 
 #include "apps/kit/entity_timers.hpp"
@@ -32,10 +34,10 @@ public:
   std::uint64_t add(detail::outgoing_call what, detail::caller::reply done);
   void cancel(std::uint64_t call);
 
-  /// Returns a call that will not be sent now; none if it was sent already.
+  /// Removes and returns the call with this number from `add`. None if it was sent already.
   [[nodiscard]] std::optional<detail::outgoing_call> take(std::uint64_t call);
 
-  /// For a method that has ended: the mistake, if it has left a call that needs `later`.
+  /// Call it after a method. Returns an error text if a non-idempotent call was left unstored.
   [[nodiscard]] std::optional<std::string> forgotten() const;
 
   /// Sends the calls. Call it when the app's code has returned.
@@ -63,8 +65,8 @@ private:
   std::function<void()> after_;
   std::uint64_t last_ = 0;
   std::map<std::uint64_t, made_call> made_; // Not sent yet.
-  std::map<std::uint64_t, std::uint64_t>
-    sent_; // The numbers that the host has given them.
+  // Maps the number of each sent call to the number that the host has given it.
+  std::map<std::uint64_t, std::uint64_t> sent_;
 };
 
 class entity_object final : public detail::host,
@@ -79,11 +81,11 @@ public:
     detail::host& host;  ///< The actor in which all entities live.
     std::string service; ///< Its full name.
     std::string mark;    ///< Attached to the entity's calls, to detect calls back to it.
-    /// Returns a row as earlier calls have left it if it is not stored yet; else null.
+    /// Returns an earlier call's change to `row` that is not stored yet, or null.
     std::function<const std::optional<std::string>*(const std::string& row)> unsaved;
     row_reader read;             ///< Reads a stored row.
     std::function<void()> after; ///< Called after each callback into the app's code.
-    /// Lists rows as the running method sees them, which has made the changes `own`.
+    /// Lists rows, with the running method's changes `own` applied.
     std::function<void(
       const std::string& name, const detail::page_request& which, unsaved_rows own,
       detail::page_receiver done)>
@@ -100,14 +102,14 @@ public:
 
   [[nodiscard]] service& object() { return *object_; }
 
-  /// The code of the object has returned.
+  /// Sends the buffered calls. Call it whenever the app's code has returned.
   void returned() { calls_->send(); }
 
-  /// Returns what was changed since the last call. `by` is the call that has ended.
-  /// Fails as `entity_timers::take`, and if the method has forgotten a `later`.
+  /// Returns and clears the changes of the finished call `by`. Fails if there are too many timers,
+  /// or if the method has made a non-idempotent call without `later`.
   [[nodiscard]] expected<router::entity_changes> take_changes(const router::call_id& by);
 
-  // For the object.
+  // The interfaces that the app's object calls.
   void keep(detail::entity_state& x) override;
   void get(
     const std::string& row,
@@ -193,7 +195,7 @@ private:
     const entity_object& of_;
   };
 
-  /// Adds what a message takes from the call that is being answered.
+  /// Adds the sender, and the attachments and trace of the current call, to `x`.
   [[nodiscard]] router::outgoing_message message_of(router::outgoing_message x) const;
 
   tools with_;

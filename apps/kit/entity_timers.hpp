@@ -1,4 +1,5 @@
-/// Collects what a method of an entity does to its timers and to jobs.
+/// Collects the changes that a method of an entity (a virtual actor with durable state) makes to
+/// the entity's own timers, and to jobs (cluster-wide scheduled calls).
 ///
 /// The row of a job is in another shard, so it cannot be part of the entity's write. A change of a
 /// job is stored as a timer that is due at once and has the job's name. So a later change replaces
@@ -42,14 +43,14 @@ public:
   void set_expiry(const std::optional<detail::job_time>& when);
   void cancel(const std::string& name);
 
-  /// As `troupe::schedule` and `troupe::unschedule`. The change counts even if nobody waits.
+  /// Like `troupe::schedule` and `troupe::unschedule`. The change applies even if not awaited.
   void schedule(
     const std::string& name, const detail::job_time& when, detail::outgoing_call what,
     answered done);
   void unschedule(const std::string& name, answered done);
 
-  /// Returns the changes of the method, which `call` has run. Fails if they exceed
-  /// `entity.timers_max`.
+  /// Returns the changes made during `call`. `erases`: the method has erased the entity. Fails if
+  /// the timers exceed the setting `entity.timers_max`.
   [[nodiscard]] expected<router::timer_changes>
   take(const router::call_id& call, bool erases) {
     return plan_.take(call, stored_(), erases);
@@ -58,7 +59,7 @@ public:
 private:
   [[nodiscard]] wall_point now() const;
   [[nodiscard]] std::uint64_t due_ms_of(const detail::job_time& when) const;
-  /// Whether a change that is not performed yet leaves the job; none if there is no such change.
+  /// Whether `job` will exist after its pending change. None if no change is pending.
   [[nodiscard]] std::optional<bool> will_exist(const std::string& job) const;
   void read_job(
     const std::string& name, std::function<bool(std::optional<jobs::job>)> judge,

@@ -1,7 +1,7 @@
-/// Finds the free functions of an app that members of services hide without a compiler error.
+/// A lint: finds free functions of an app that a service's member of the same name silently hides.
 ///
-/// It reads the text of the sources. C++ cannot look up a hidden function without arguments, and
-/// object files lack inline and static functions that nobody calls any more. It expands no macros.
+/// It scans the source text, without expanding macros. Other ways fail: C++ cannot look up a hidden
+/// function that has no arguments, and object files omit unused inline and static functions.
 #pragma once
 
 #include <iosfwd>
@@ -10,10 +10,10 @@
 
 namespace troupe::apps {
 
-/// Writes a message in the form of a compiler for each such function, and returns their number.
-/// @param words `--root=DIR` of the project, and for each target `--in=DIR`, its `-IDIR` and its
-/// sources. Targets that cannot include troupe are left out. Headers are read if they are in the
-/// project or included with quotes.
+/// Writes a compiler-style diagnostic with `severity` for each such function. Returns their number.
+/// `words` is the command line: `--root=DIR` of the project, then for each build target `--in=DIR`,
+/// its `-IDIR` and its sources. Skips targets that cannot include troupe. Reads the headers that
+/// are in the project or included with quotes.
 [[nodiscard]] int report_hidden_names(
   const std::string& severity, const std::vector<std::string>& words, std::ostream& out);
 

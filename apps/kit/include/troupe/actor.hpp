@@ -136,12 +136,13 @@ method_facts<C, true, R, Ps...> facts_for(R (C::*)(Ps...) const);
 template <class Method>
 using facts_of = decltype(facts_for(std::declval<Method>()));
 
-/// Fails if `from` may not use actors. An entity may only read, because its methods can run twice.
+/// Returns access to the node's actors, or fails if `from` may not use them. An entity (a durable
+/// virtual actor) may only read, because its methods can run twice.
 [[nodiscard]] outcome<actor_access*> actors_for(host& from, bool reads_only);
 
 } // namespace detail
 
-/// Has all that a service has: clients, tables, `after`, `sleep`, `now`, `log` and the others.
+/// The base class of actors. Like a service, it has clients, tables, `after`, `sleep`, `log`, etc.
 class actor : public service {
 protected:
   actor() = default;
@@ -198,14 +199,14 @@ public:
       actor_options{}, std::forward<First>(first), std::forward<Arguments>(arguments)...);
   }
 
-  /// The actor ends when it has handled the messages that it has. Its name is free at once.
+  /// Stops the actor after it has handled its queued messages. Its name is free at once.
   outcome<void> stop() const { // NOLINT(modernize-use-nodiscard)
     const auto actors = detail::actors_for(from_, false);
     return actors ? (*actors)->stop({&typeid(Actor), name_}) : actors.why();
   }
 
-  /// Lets the actor run a method, with copies of the arguments. Returns whether its mailbox has
-  /// taken the message. The node logs and counts those that it has not.
+  /// Queues a call of a method, with copies of the arguments, and does not wait. Fails if the
+  /// mailbox rejects the message. The node logs and counts rejected messages.
   template <class Method, class... Arguments>
   outcome<void> tell(Method what, Arguments&&... arguments) const {
     if constexpr (fits<Method, Arguments...>())
@@ -263,7 +264,7 @@ private:
             ended(x ? nullptr : &x.why());
             if (to && x)
               to->deliver(std::move(x));
-            else if (to) // The one who asks has not thrown.
+            else if (to) // Clears `thrown`: the caller itself has not thrown.
               to->deliver(fail(x.why().code, x.why().why));
           });
       }};

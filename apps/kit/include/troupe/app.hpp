@@ -37,7 +37,8 @@ struct serve_options {
   /// Gives each object a thread, so that its methods may block. In tests it has none.
   bool own_thread = false;
 
-  /// Only clients that name both reach this provider (troupe/version.hpp). `serve` copies them.
+  /// Only clients that ask for this group and version reach the service (troupe/version.hpp).
+  /// `serve` copies both strings.
   std::string_view group{};
   std::string_view version{};
 };
@@ -105,25 +106,25 @@ public:
     return *this;
   }
 
-  /// Lets the setting `balancer` of services use `pick` by this name. A node can have 16.
+  /// Registers a load balancer, which the service setting `balancer` selects by name. At most 16.
   app& balancer(std::string name, pick_provider pick) {
     balancers_.emplace_back(std::move(name), std::move(pick));
     return *this;
   }
 
-  /// Lets the setting `filters` of services use `check` by this name.
+  /// Registers a check of incoming calls, which the service setting `filters` selects by name.
   app& filter(std::string name, check_call check) {
     filters_.emplace_back(std::move(name), std::move(check));
     return *this;
   }
 
-  /// Lets the setting `cluster` of services use `decide` by this name.
+  /// Registers a policy for failed calls, which the service setting `cluster` selects by name.
   app& cluster(std::string name, after_failure decide) {
     modes_.emplace_back(std::move(name), std::move(decide));
     return *this;
   }
 
-  /// Lets rules use `keep` as their `type`.
+  /// Registers a predicate on providers, which routing rules select by name as their `type`.
   app& rule(std::string name, keep_provider keep) {
     rules_.emplace_back(std::move(name), std::move(keep));
     return *this;

@@ -1,8 +1,8 @@
-/// Members for structs of options that own memory. Apps use them as `std::string` and `std::map`.
+/// Wrappers of `std::string` and `std::map` for option structs. They avoid a double free in g++ 12.
 ///
 /// For a struct in braces inside a `co_await` expression, g++ 12.2 constructs each member as a
 /// temporary, copies its bytes into the struct, and destroys both at the end of the expression.
-/// These members know the address at which they were constructed, and only that one is an owner.
+/// A wrapper remembers where it was constructed, and only the object at that address frees memory.
 #pragma once
 
 #include <concepts>
@@ -88,7 +88,7 @@ public:
     return *this;
   }
 
-  // The end of a map is inside of it, so a loop over a copy of its bytes would never get there.
+  // A map's end node is inside the map object, so a bytewise copy must use the original's `end()`.
   [[nodiscard]] iterator end() { return text_map::end(); }
   [[nodiscard]] const_iterator end() const { return original().end(); }
   [[nodiscard]] const_iterator cend() const { return original().end(); }

@@ -1,5 +1,4 @@
-/// Services whose objects survive a crash: one object for each key, with a state in the
-/// shards.
+/// Entities are virtual actors: one object of a service for each key, with replicated state.
 ///
 /// The .proto file says which field of the requests is the key:
 ///
@@ -27,13 +26,13 @@
 ///   called for a while. So only its state lasts, and other members are a cache.
 /// - Its methods run one at a time, from the first line to the end. While one waits in a
 ///   `co_await`, no other one begins.
-/// - All changes of a method are stored together or not at all. They do not count if it fails.
-/// - Each call counts once, even if its caller repeats it, on any node, within
+/// - All changes of a method are stored atomically. They are discarded if the method fails.
+/// - Each call takes effect once, even if its caller repeats it, on any node, within
 ///   `entity.retention`.
 /// - A method may run again from its beginning, because another node has changed the state. So
 ///   it must have no effects outside of the entity, except through methods with an
 ///   `idempotency_level`. Calls of other methods fail, and so do changes of tables.
-/// - `later(mail_.Send(request))` makes a call after the method, of any other method.
+/// - `later(mail_.Send(request))` defers a call, idempotent or not, until the method has ended.
 ///   `publish(event)` sends a message to all services that subscribe to it. Both are stored
 ///   with the changes. So they happen if and only if the changes do, even if the node dies.
 /// - `later(self_.Expire(request), troupe::in(10min), "hold")` sets a timer. It is stored with the

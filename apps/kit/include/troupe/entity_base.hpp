@@ -1,4 +1,4 @@
-/// The members that only entities have. troupe/entity.hpp describes entities.
+/// The members that only entities have: virtual actors with durable state (troupe/entity.hpp).
 #pragma once
 
 #include <string>
@@ -15,8 +15,8 @@ protected:
   /// The key of this entity. The constructor can use it, too.
   [[nodiscard]] const std::string& key() const { return entity_access_.key(); }
 
-  /// Deletes the state, the rows and the timers when the method ends, including those that it
-  /// has changed. Its messages and its changes of jobs count. A later call begins anew.
+  /// Deletes the state, rows and timers when the method ends, even those that it has just changed.
+  /// The method's messages and job changes still take effect. A later call starts with empty state.
   void erase() { entity_access_.erase(); }
 
   /// Does nothing if the entity has no timer with this name.
@@ -26,6 +26,8 @@ protected:
   void set_expiry(const job_time& when) { entity_access_.set_expiry(when); }
   void cancel_expiry() { entity_access_.set_expiry(std::nullopt); }
 
+  /// The members `key` and `erase` hide the app's free functions of those names. These overloads
+  /// forward calls with arguments to the free functions.
   template <class First, class... Rest, class File = troupe_this_file>
   static decltype(auto) key(First&& x, Rest&&... rest) {
     if constexpr (hidden::has_key<File, First, Rest...>)

@@ -14,7 +14,7 @@
 
 namespace troupe {
 
-/// Texts that follow a request through all the calls that it causes.
+/// Key-value metadata that follows a request through all the calls that it causes.
 using attachments = std::map<std::string, std::string, std::less<>>;
 
 namespace detail {
@@ -47,7 +47,7 @@ std::string text_of(const T& x) {
   return std::move(out).str();
 }
 
-/// Each throws std::invalid_argument if `text` is something else.
+/// Parse `text`, the value of the setting `name`. Throw std::invalid_argument for a wrong type.
 void read_setting(const std::string& name, const std::string& text, bool& result);
 void read_setting(const std::string& name, const std::string& text, std::int64_t& result);
 void read_setting(const std::string& name, const std::string& text, double& result);

@@ -1,5 +1,5 @@
-/// Balancers, cluster modes, filters and types of rules that an app can add. Settings and rules
-/// name them, for all nodes at once:
+/// Hooks with which an app customises calls: balancers, cluster modes (retry policies), filters and
+/// types of routing rules. Register a hook under a name, then select it for all nodes in the shell:
 ///
 ///     troupe::app{"hello"}.serve<greeter>().filter("tenants", check_tenant)
 ///
@@ -19,7 +19,7 @@
 
 namespace troupe {
 
-/// A provider that can get a call.
+/// A provider (a node that offers the service) that can get a call.
 struct provider_facts {
   std::string name; ///< The name of its node.
   std::uint32_t weight = 0;
@@ -36,7 +36,7 @@ using pick_provider = std::function<std::size_t(
 
 struct failed_attempt {
   std::string code;           ///< Why it has failed; see `troupe::code`.
-  std::uint32_t attempts = 0; ///< With this one.
+  std::uint32_t attempts = 0; ///< Including this one.
   bool may_have_run = false;  ///< The provider may have executed the call.
   bool idempotent = false;
 };
@@ -61,8 +61,8 @@ struct call_end {
 
 struct routed_call {
   std::string method;
-  std::map<std::string, std::string, std::less<>>
-    fields;        ///< Routable ones of the request.
+  /// The fields of the request that are marked as routable.
+  std::map<std::string, std::string, std::less<>> fields;
   call_end caller; ///< Its service is empty if the call comes from outside.
 };
 

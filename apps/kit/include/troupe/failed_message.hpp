@@ -1,4 +1,5 @@
-/// Lets an entity undo its steps when a message of it fails.
+/// Lets an entity (a durable virtual actor) compensate when a message fails. A message is a call
+/// that `later` stores and delivers asynchronously.
 ///
 ///     later(bank_.Charge(charge), troupe::on_failure(self_.Cancel(order)));
 ///
@@ -23,8 +24,8 @@ namespace troupe {
 
 class service;
 
-/// An option of `later`: `call` is made if the message fails, as another message. So an entity
-/// executes it exactly once. It may be a call of any client, and must be made just now.
+/// An option of `later`: if the message fails, `call` is sent as another message, so an entity
+/// executes it exactly once. `call` may use any client, and must be written in place, as above.
 template <class Reply>
 [[nodiscard]] detail::failure_option on_failure(result<Reply> call) {
   static_cast<void>(&detail::is_stored<Reply>);

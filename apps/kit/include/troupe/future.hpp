@@ -92,7 +92,7 @@ public:
   explicit future(service& owner, std::optional<std::chrono::milliseconds> within = {})
       : future{owner, within, std::make_shared<detail::delivery<T>>()} {}
 
-  /// Throws std::logic_error the second time.
+  /// Returns the promise that completes this future. A second call throws std::logic_error.
   [[nodiscard]] troupe::promise<T> promise() {
     if (!from_)
       throw std::logic_error{"a future has one promise; copy that"};

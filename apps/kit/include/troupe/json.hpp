@@ -10,7 +10,7 @@ class Message;
 
 namespace troupe {
 
-/// Fills `result`. Returns an empty text, or what is wrong.
+/// Parses `text` into `result`. Returns an error message, or an empty string on success.
 ///
 /// Use it instead of Protobuf's own parser, which takes seconds for 40 kB of nested lists. This one
 /// refuses more than 100 levels at once.

@@ -1,4 +1,5 @@
-/// Times for timers and jobs, and the options of `later` (troupe/entity.hpp).
+/// Due times for timers and jobs, and the options of `later`, which stores a call for deferred
+/// delivery (troupe/entity.hpp).
 #pragma once
 
 #include <chrono>
@@ -14,14 +15,14 @@ namespace detail {
 
 /// When a job or a timer is due.
 struct job_time {
-  std::string text;
+  std::string text; ///< The schedule, such as "in 500 ms".
   std::string zone; ///< Empty: UTC.
   bool repeats = false;
-  std::optional<std::chrono::milliseconds> delay{};            ///< What `text` says.
+  std::optional<std::chrono::milliseconds> delay{};            ///< The delay in `text`.
   std::optional<std::chrono::system_clock::time_point> time{}; ///< Instead of `text`.
 };
 
-/// See troupe/failed_message.hpp.
+/// The number of the call to make if the deferred call fails (troupe/failed_message.hpp).
 struct failure_option {
   std::uint64_t call = 0;
 };
@@ -36,13 +37,13 @@ inline void add_option(later_options& to, job_time when) { to.when = std::move(w
 inline void add_option(later_options& to, std::string_view name) { to.name = name; }
 inline void add_option(later_options& to, failure_option x) { to.on_failure = x.call; }
 
-/// Whether any `later` of the program takes a call with this reply. The argument of `later` is a
-/// call that has been made, so a service that is no entity holds such calls back until its code
-/// returns. All other calls leave at once.
+/// Whether the program passes any call with this reply type to `later`. In `later(client.F(x))`,
+/// the call is made before `later` sees it. So a service that is not an entity buffers calls of
+/// such types until its code returns. All other calls are sent at once.
 template <class Reply>
 inline bool may_be_stored = false;
 
-/// Each instance sets `may_be_stored` when the program starts.
+/// Instantiating this template sets `may_be_stored<Reply>` at program start.
 template <class Reply>
 inline const bool is_stored = (may_be_stored<Reply> = true);
 

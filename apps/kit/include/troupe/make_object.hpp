@@ -14,7 +14,7 @@ namespace troupe::detail {
 
 using object_maker = std::function<std::unique_ptr<service>()>;
 
-/// The first argument for a constructor, where options may come before it.
+/// Tells overloads whether their first argument is a constructor argument rather than `Options`.
 template <class T, class Options>
 concept other_than = !std::same_as<std::remove_cvref_t<T>, Options>;
 

@@ -99,8 +99,8 @@ protected:
   ~canceller() = default;
 };
 
-/// An outcome that one side delivers and another waits for, in any order. If the first
-/// side disappears, the second is dropped without a call.
+/// The shared state of a result. `deliver` and `receive` may be called in either order. If the
+/// producer disappears without delivering, the receiver is destroyed without being called.
 template <class T>
 class delivery {
 public:
@@ -213,8 +213,8 @@ public:
     std::exchange(from_, nullptr)->receive(std::move(done));
   }
 
-  /// Ends the call with `code::cancelled`, if it is under way. Its provider is told, and so are
-  /// those that it has called for this. The method may have been executed.
+  /// Ends the call with `code::cancelled`, if it is in progress. The cancellation propagates to the
+  /// called service and to its nested calls. The method may have been executed.
   /// @pre nothing waits for this result yet, and the client still exists.
   void cancel() {
     if (from_)
@@ -229,7 +229,7 @@ public:
     return from_->what() ? &*from_->what() : nullptr;
   }
 
-  /// Moves this result out. The second time, that is a failure.
+  /// Moves this result out. A second call returns a failed result.
   [[nodiscard]] result once() {
     if (from_)
       return result{std::move(from_)};
