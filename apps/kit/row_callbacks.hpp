@@ -14,7 +14,7 @@
 
 namespace troupe::apps {
 
-/// Declare it behind the object that the callbacks use.
+/// Declare this member after the object that the callbacks use, so that it is destroyed first.
 class row_callbacks {
 public:
   /// Returns a function that calls `done`, unless this object has ended before.

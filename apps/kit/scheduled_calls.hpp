@@ -20,18 +20,19 @@ namespace troupe::apps {
 [[nodiscard]] jobs::job_spec
 order_of(const detail::job_time& when, detail::outgoing_call what);
 
-/// Fails as `jobs::read_time`.
+/// Sets the time of the job `to` from `when`. Fails as `jobs::read_time`.
 [[nodiscard]] error read_job_time(
   const detail::job_time& when, wall_point now, jobs::time_zones& zones,
   jobs::job_spec& to);
 
-/// Also writes to the log, because the service may not wait for the result.
+/// Fails `done` with `why`, and logs the error, because the service may ignore the result.
 void refuse_job(
   detail::host& host, const std::string& name, const error& why,
   const std::function<void(outcome<bool>)>& done);
 
 class scheduled_calls : public noncopyable {
 public:
+  /// Receives whether a job was added, changed or removed.
   using answered = std::function<void(outcome<bool>)>;
 
   /// @pre all arguments outlive this object.

@@ -16,8 +16,8 @@
 
 namespace troupe::apps {
 
-/// Declare it behind the object that the callbacks use. Each callback runs once, in a later turn
-/// of the actor, unless this object ends before.
+/// Declare this member after the object that the callbacks use. Each callback runs once, in a later
+/// turn of the actor, unless this object is destroyed first.
 class service_waits : public noncopyable {
 public:
   struct wait {
@@ -29,14 +29,14 @@ public:
   service_waits(router::service_runtime& runtime, bool simulated);
   ~service_waits();
 
-  /// Succeeds after `length`, or fails when the time is over.
+  /// Completes the wait after `length`, or fails it when `what.time_left` runs out.
   void pause(duration length, wait what);
 
   /// Returns a function that lets the wait succeed. Any thread may call it, at any time.
   /// @param from_thread It may be called by a thread that a simulation does not control.
   [[nodiscard]] std::function<void()> expect(wait what, bool from_thread);
 
-  /// Lets all fail that a cancelled call waits for.
+  /// Fails all waits of the cancelled call `x`.
   void give_up(const router::call_id& x);
 
 private:
@@ -58,7 +58,7 @@ private:
   router::service_runtime& runtime_;
   std::shared_ptr<waker> waker_;
   std::uint64_t last_ = 0;
-  // Timers cannot be cancelled, so one for each wait would outlive it by far.
+  // The waits share a timer: timers cannot be cancelled, and would long outlive their waits.
   time_point armed_ = time_point::max();
   std::set<std::pair<time_point, std::uint64_t>> by_time_;
   std::map<std::uint64_t, entry> waits_;

@@ -8,8 +8,8 @@
 
 namespace troupe::apps {
 
-/// Holds the service until the types are checked that its objects declare while the host
-/// starts. `create_sample` may create one more object for that, and may be empty.
+/// Makes `service` wait at its start until the stored types that its constructors declare are
+/// checked. The optional `create_sample` creates an extra object, only to declare its types.
 void check_stored_types(
   router::service_definition& service, const parts::locator& node,
   std::function<void()> create_sample = {});

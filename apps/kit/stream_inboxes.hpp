@@ -1,6 +1,5 @@
-/// The readers' ends of the streams that one caller has open. Each keeps what has arrived until
-/// the app takes it, and reports that, so it holds at most one window
-/// (router/calls/stream_window.hpp).
+/// The receive buffers of one caller's open streams. Each grants the sender credit as the app takes
+/// messages, so it holds at most one flow-control window (router/calls/stream_window.hpp).
 ///
 /// Not thread-safe. Streams may outlive this object; then they fail.
 #pragma once
@@ -20,7 +19,7 @@ namespace troupe::apps {
 
 class stream_inboxes : public noncopyable {
 public:
-  /// How a reader reaches the provider of its stream.
+  /// Sends credit or a cancellation to the sender of a stream.
   struct way_back {
     std::function<void(std::uint64_t consumed)> credit;
     std::function<void()> cancel;

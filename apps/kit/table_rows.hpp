@@ -16,7 +16,7 @@
 
 namespace troupe::apps {
 
-/// Rows of an entity by their names, which the shard may lack. None: the row is deleted.
+/// An entity's changed rows, by name, which may not be stored yet. None: the row is deleted.
 using unsaved_rows = std::map<std::string, std::optional<std::string>>;
 
 /// Reads the pages of `troupe::rows` and `troupe::table`. Calls `done` on behalf of the call that

@@ -1,4 +1,4 @@
-/// The path by which apps include what a workload is written with.
+/// Forwarding header: apps include it for the interfaces `lab::workload` and `lab::stage`.
 #pragma once
 
 #include "apps/lab/plan/workload.hpp"

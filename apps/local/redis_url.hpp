@@ -20,7 +20,8 @@ struct local_redis_url {
   std::vector<std::string> notes; ///< One for each node without its port.
 };
 
-/// @param is_new waits a moment until the shards can store the databases of that port
+/// Asks `nodes` for the URL. If the cluster `is_new`, waits briefly until its shards can store the
+/// databases of that port.
 [[nodiscard]] local_redis_url
 find_redis_url(const std::vector<local_node>& nodes, bool is_new);
 

@@ -16,10 +16,8 @@
 
 namespace troupe::apps {
 
-// Checks whether the nodes of a cluster on this machine form one cluster.
-//
-// Every function returns none, or an error that says what is missing. If that concerns
-// one node, the node's name is the subject of the error.
+// The `missing_*` and `foreign_among` checks return none, or an error that says what is wrong. If
+// that concerns one node, the node's name is the subject of the error.
 
 /// The replies of one node. `status` is empty when the node did not answer.
 struct node_view {
@@ -59,8 +57,7 @@ struct started_node {
 /// - ec::deadline_exceeded after `timeout`, naming what is missing and the warnings in
 ///   the nodes' logs.
 ///
-/// The first and the last error include the end of the node's log, if the node is one of
-/// `started`.
+/// The first and the last error include the end of the node's log, if the node is one of `started`.
 [[nodiscard]] error wait_ready(
   const std::vector<local_node>& nodes, const std::vector<started_node>& started,
   std::uint32_t shard_count, duration timeout);

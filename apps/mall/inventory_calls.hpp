@@ -18,7 +18,7 @@ class inventory_calls : public noncopyable {
 public:
   virtual ~inventory_calls() = default;
 
-  // Each calls `done` once.
+  // Each calls `done` once. `initial` puts the item on sale; `name` identifies an order.
 
   void stock(
     const std::string& item, std::optional<std::uint64_t> initial,
@@ -38,20 +38,18 @@ private:
     = 0;
 };
 
-/// Calls the mall's inventory from outside of the cluster, through whatever node lives.
+/// Calls the inventory from outside of the cluster, through any live node.
 ///
 /// Answers come on threads of the client's own; everything else is called by one thread.
 class mall_client final : public inventory_calls {
 public:
-  /// Connects to the node at `address`, and learns of the others. Fails as
-  /// `connection::connect`.
+  /// Connects to the node at `address`, and learns of the others. Fails as `connection::connect`.
   [[nodiscard]] error connect(const std::string& address);
 
   /// The node that is connected to.
   [[nodiscard]] std::string node_name() const;
 
-  /// Link addresses of the nodes that live, the one connected to last, as they were when
-  /// this was connected.
+  /// The addresses of the nodes that were alive at `connect`. The connected node comes last.
   [[nodiscard]] const std::vector<std::string>& nodes() const { return nodes_; }
 
 private:

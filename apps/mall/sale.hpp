@@ -14,7 +14,7 @@ struct sale_options {
   std::uint32_t buyer_count = 64;
   std::uint32_t item_count = 8;
 
-  /// Pieces of every other item, which may sell out; the rest has a thousand times more.
+  /// The stock of every second item, which may sell out. The others have a thousand times more.
   std::uint64_t scarce_count = 500;
 
   std::uint32_t length_seconds = 20; ///< How long orders are made; at least 1.
@@ -23,13 +23,12 @@ struct sale_options {
   /// seed. 0 draws one.
   std::uint64_t seed = 0;
 
-  /// Where what was asked for is written; empty: `mall-sale-<seed>.journal` in the
-  /// directory for temporary files.
+  /// The file that records all orders. Empty: `mall-sale-<seed>.journal` in the temp directory.
   std::string journal;
 };
 
-/// Holds a sale, prints what came of it, and lets a fresh process check it through
-/// another node. Returns 0 when nothing is lost or oversold, else 1.
+/// Runs a sale, prints the results, and lets a fresh process check them through another node.
+/// Returns 0 when nothing is lost or oversold, else 1.
 [[nodiscard]] expected<int> run_sale(const sale_options& options);
 
 struct check_options {

@@ -55,13 +55,11 @@ struct findings {
   friend bool operator==(const findings&, const findings&) = default;
 };
 
-/// Calls `read` until the books are at rest: while an order without an answer can still
-/// be carried out, one reading may see its stock before it and the order itself after it.
-/// Orders only come, never go, so two equal readings in a row saw one state. Without such
-/// orders, one reading does.
+/// Calls `read` until it gets a consistent state. An unanswered order may still execute between the
+/// read of the stock and the read of that order. Orders are never deleted, so two equal readings in
+/// a row are consistent. Without unanswered orders, one reading suffices.
 ///
-/// A reading that failed tells nothing (a shard may have been between two masters) and is
-/// made again.
+/// A failed reading is retried, because a shard may have been in a failover.
 /// @returns the last reading; the last failure, or ec::busy, after `reading_count_max`
 /// calls.
 [[nodiscard]] expected<findings>

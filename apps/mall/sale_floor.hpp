@@ -1,7 +1,7 @@
 /// The buyers of `mall sale`: their next orders, the replies and their latencies.
 ///
-/// Pure: the caller sends the orders and reports the answers. A buyer has one order under way. An
-/// order with an unknown outcome is retried under the same name until there is an answer.
+/// Does no I/O: the caller sends the orders and reports the answers. A buyer has one order under
+/// way. An order with an unknown outcome is retried under the same name until there is an answer.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -40,10 +40,10 @@ public:
     std::map<std::string, std::uint64_t> stocked, std::uint32_t buyer_count,
     random_source random, time_point now);
 
-  /// What the buyers ask for who have nothing under way. None when all is sold out.
+  /// Returns the next order of each idle buyer. Empty when everything is sold out.
   [[nodiscard]] std::vector<ask> next_asks(time_point now);
 
-  /// The order of buyer `who` was answered. An error leaves it to be asked for again.
+  /// Records the answer for the buyer `who`. After an error, `next_asks` repeats the order.
   void answered(std::size_t who, const expected<reservation>& result, time_point now);
 
   /// Ends the sale. Orders without an answer go into the journal as unknown.

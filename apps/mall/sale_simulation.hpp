@@ -23,8 +23,7 @@ struct sale_simulation_config {
   std::uint64_t scarce_count = 40;      ///< Pieces of every other item.
   std::uint64_t plenty_count = 100'000; ///< Pieces of the remaining items.
   duration retry_max = std::chrono::milliseconds{200};
-  /// Up to so long after a call has failed, what it asked for may still be done: the
-  /// inventory goes on trying when its caller has given up.
+  /// How long a failed call may still take effect: the inventory retries after its caller gives up.
   duration late_max = std::chrono::seconds{15};
 };
 
@@ -56,7 +55,7 @@ private:
   void read_next();
   void read_stock(const std::string& item);
   void read_order(std::size_t attempt);
-  /// What was to be read is read, or must be asked for again.
+  /// Completes a read, or retries it with `again` if it was not `answered`.
   void was_read(bool answered, const std::function<void()>& again);
 
   lab::stage* on_;

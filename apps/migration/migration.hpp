@@ -44,8 +44,8 @@ inline constexpr auto old_list_name = "REPLICAS.7d9aa6a";
 /// Whether the directory is of 7d9aa6a, or its migration was interrupted. Changes nothing.
 [[nodiscard]] expected<bool> needs_migration(disk& files);
 
-/// Fails with `ec::too_large` if the disk has too little room. The files of 7d9aa6a are
-/// unchanged then. After any error, another call continues.
+/// Runs the steps above. Fails with `ec::too_large` if disk space is short, and leaves the old
+/// files unchanged. After any error, another call continues.
 /// @pre `needs_migration`, and the directory is locked.
 [[nodiscard]] error migrate(const migration_tools& tools);
 

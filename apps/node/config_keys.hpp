@@ -1,4 +1,4 @@
-/// All settings of a node: the settings of its parts, grouped by section.
+/// The table of all settings of a node, collected from its components (parts), by section.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -35,15 +35,13 @@ namespace troupe::apps {
 /// @pre `complete` has set the derived settings.
 [[nodiscard]] error validate(const config_set& config);
 
-// Settings of release 0.1 (7d9aa6a) that have no effect any more. A node accepts them, and says
-// so in its log.
-
-/// The retired keys that were set.
+// The *retired* keys that were set: settings of release 0.1 (7d9aa6a) that no longer have an
+// effect. A node accepts them, and says so in its log.
 struct retired_settings {
   std::vector<std::string> keys; ///< section.name
 };
 
-/// Reading one checks that the value is a number, and notes it in `retired_settings`.
+/// All retired keys. Their parsers accept a number, and note the key in `retired_settings`.
 [[nodiscard]] const std::vector<config_key>& retired_keys();
 
 [[nodiscard]] bool is_retired(const config_key& key);

@@ -1,5 +1,5 @@
-/// Shows the numbers of loops and the sizes of caches that a node really has. By default they
-/// follow from the machine, so the settings do not tell them.
+/// Reports a node's actual number of event loops and its cache sizes. By default they depend on the
+/// machine, so the settings do not show them.
 #pragma once
 
 #include "actors/engine/engine_config.hpp"

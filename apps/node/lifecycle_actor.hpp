@@ -1,8 +1,8 @@
 /// Controls the phases of a node: founding, joining, ready, leaving.
 ///
-/// The actor opens the link port, waits for the charter, starts membership, the registry
-/// and the parts that need them, and reports when the node is ready. A new node ends if a
-/// live member has the same name.
+/// The actor opens the link (node-to-node) port, waits for the charter (the cluster's founding
+/// record), starts membership, the service registry and the components that need them, and reports
+/// when the node is ready. A new node ends if a live member has the same name.
 ///
 /// A node leaves in these steps, so that no call fails because of it:
 /// 1. It announces the leave to all peers, and marks its services as draining in the
@@ -40,9 +40,8 @@
 
 namespace troupe::apps {
 
-/// Closes the ports for outside clients: refuses new connections and finishes the
-/// requests in progress. Calls `done` when all connections are closed, after `within` at
-/// the latest.
+/// Closes the ports for outside clients: refuses new connections and finishes the requests in
+/// progress. Calls `done` when all connections are closed, after `within` at the latest.
 using port_closer = std::function<void(duration within, std::function<void()> done)>;
 
 struct lifecycle_config {
@@ -55,8 +54,8 @@ struct lifecycle_config {
   duration finish_calls{}; ///< node.finish_calls
   duration hand_over{};    ///< node.hand_over
   duration leave_max{};    ///< node.leave_max
-  const actors::directory* directory
-    = nullptr;               ///< Contains the hosts of the node's services.
+  /// Contains the actors that host the node's services.
+  const actors::directory* directory = nullptr;
   port_closer close_ports{}; ///< Null: the node has no ports for outside clients.
   /// Returns the children to start once the cluster is known, in this order:
   /// membership, the registry, and the parts that need them.
@@ -65,8 +64,7 @@ struct lifecycle_config {
   std::function<void()> listening;
   /// Called at each change of the phase, in the lifecycle actor.
   std::function<void(node_phase)> entered;
-  /// Called once: with none when the node has left, with the reason when it cannot
-  /// continue.
+  /// Called once: with none when the node has left, with the reason when it cannot continue.
   std::function<void(const error&)> ended;
 };
 
@@ -84,6 +82,7 @@ public:
   caf::result<caf::ok_atom> leave();
   void on(const cluster::member_news& x);
   void on(const cluster::link_news& x);
+  /// Timer tick during a leave: checks again who still uses this node.
   void look();
 
 private:
@@ -104,7 +103,7 @@ private:
   void met(const cluster::peer_identity& peer);
   [[nodiscard]] bool has_just_joined() const;
 
-  // Other processes with the identity of this node.
+  // These detect a copied data directory: another process with this node's identity.
   void seek_original();
   void settle_here();
   void meet_copy(const cluster::member_news& x);

@@ -1,4 +1,4 @@
-/// A node: all parts under one supervisor.
+/// A node: all its components (parts) under one supervisor.
 ///
 /// The same code runs in production (`run_node.hpp`) and in the simulator; only the
 /// environment differs. `supervision.hpp` says what happens when an actor ends.
@@ -72,9 +72,8 @@ void register_all_codecs(actors::message_codecs& codecs);
 
 class node : public noncopyable {
 public:
-  /// `services` creates the node's services after it has joined; empty: no services.
-  /// `ended` is called once, on any thread: without an error after a leave, otherwise
-  /// with the reason.
+  /// `services` creates the node's services after it has joined; empty: no services. `ended` is
+  /// called once, on any thread: without an error after a leave, otherwise with the reason.
   /// @pre `validate(config)` returns none.
   node(
     node_environment environment, config_set config, cluster::stored_identity identity,
@@ -93,15 +92,14 @@ public:
   /// `on_stopped` when the supervisor has ended.
   void stop(std::function<void()> on_stopped);
 
-  /// Releases the handles of the node's actors, which must not outlive the engine. Call
-  /// it after `stop` and before the engine is destroyed. The node must outlive the
-  /// engine's actors.
+  /// Releases the handles of the node's actors, which must not outlive the engine. Call it after
+  /// `stop` and before the engine is destroyed. The node must outlive the engine's actors.
   void forget();
 
   /// The current phase. Safe from any thread.
   [[nodiscard]] node_phase phase() const { return phase_; }
 
-  /// Whether the link port is open, which is the last one. Safe from any thread.
+  /// Whether the node-to-node port, which opens last, is open. Safe from any thread.
   [[nodiscard]] bool is_listening() const { return is_listening_; }
 
   [[nodiscard]] metrics_registry& metrics() { return metrics_; }

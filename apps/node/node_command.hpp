@@ -11,7 +11,7 @@
 namespace troupe::apps {
 
 /// A command that runs a node with the services that `services` creates.
-/// @param own_config_file Finds the file of this machine, which a check without a file names.
+/// @param own_config_file Finds this machine's config file, which `--check` names if given none.
 /// @param with_settings Whether each setting is a flag. Collecting them takes most of the start
 ///        of a program.
 [[nodiscard]] app_command node_command(

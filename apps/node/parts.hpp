@@ -1,4 +1,5 @@
-/// The parts of a node. A new feature adds one line to `node_parts`.
+/// Lists the parts of a node: components that each describe their settings, actors and commands. A
+/// new feature adds one line to `node_parts`.
 #pragma once
 
 #include "actors/parts/part.hpp"

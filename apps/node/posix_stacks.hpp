@@ -9,7 +9,7 @@ namespace troupe::apps {
 /// the handlers alone that the app or a sanitizer has set.
 void print_stack_at_fatal_signals();
 
-/// Interrupts all other threads, so the process must end afterwards.
+/// Prints the stack of every thread. Interrupts the threads, so the process must end afterwards.
 void print_all_stacks();
 
 } // namespace troupe::apps

@@ -1,4 +1,4 @@
-/// Checks what the settings of a node name: its key, its data directory and other files.
+/// Checks the files that a node's settings refer to: keys, the data directory and others.
 #pragma once
 
 #include "actors/base/config_set.hpp"
@@ -9,9 +9,9 @@
 
 namespace troupe::apps {
 
-/// Returns the keys of `cluster.key_file` or the environment; null if there are none. Changes no
-/// file, takes no lock and opens no socket, so the node may be running. `exit_code_of` tells a
-/// mistake from a disk that fails.
+/// Runs the checks, and returns the keys of `cluster.key_file` or the environment, or null. Changes
+/// no file, takes no lock and opens no socket, so the node may be running. `exit_code_of`
+/// distinguishes configuration errors from disk failures.
 /// @pre `validate(config)` returns none.
 [[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>>
 check_start(const config_set& config);

@@ -1,9 +1,8 @@
-/// Arranges the actors of a part beneath the node's supervisor.
+/// Arranges the actors of a part (a component of the node) beneath the node's supervisor.
 ///
-/// The actors of the core are children of that supervisor, and the node ends with each of them:
-/// other nodes rely on their state for a whole incarnation. All other actors of a part share a
-/// supervisor, which starts them again after a growing pause. If they keep ending, it leaves the
-/// part off and raises an alert.
+/// Core actors are direct children, and the node ends if one of them ends: other nodes rely on
+/// their state for the life of the process. All other actors of a part share a supervisor, which
+/// restarts them with back-off. If they keep failing, it leaves the part off and raises an alert.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -14,7 +13,7 @@
 
 namespace troupe::apps {
 
-/// For the few parts that must not stay off.
+/// A restart policy without a limit, for the few parts that must not stay off.
 [[nodiscard]] actors::supervisor_config restarts_for_ever();
 
 [[nodiscard]] bool is_of_core(std::string_view actor);

@@ -19,22 +19,22 @@ namespace troupe::apps::redis {
 
 class batch_writer {
 public:
-  /// @param before_round its error keeps the round from being sent
+  /// `run` numbers the import. `before_round` runs before each round; its error cancels the round.
   batch_writer(call_sender send, std::uint64_t run, std::function<error()> before_round)
       : send_{std::move(send)}, run_{run}, before_round_{std::move(before_round)} {}
 
-  /// Sends a round first if the step would make it far too large.
-  /// @param continues see `router::redis::import_step`
+  /// Queues `x` as step number `position`. Flushes first if the round would get far too large.
+  /// @param continues whether the step belongs to the transaction of the previous step
   /// @pre positions ascend.
   [[nodiscard]] error add(
     const target_database& into, slot_command x, std::uint64_t position,
     bool continues = false);
 
-  /// Whether a round has its best size.
+  /// Whether enough steps are queued that the caller should `flush`.
   [[nodiscard]] bool is_full() const;
 
-  /// Sends what it has. Fails as the sender does, or with ec::unexpected_answer if a master
-  /// refuses a step, or with ec::cancelled if a later run has begun. Do not use it afterwards.
+  /// Sends the queued steps. Fails as the sender does, with ec::unexpected_answer if a master
+  /// refuses a step, or with ec::cancelled if a later run has begun. Discard a failed writer.
   [[nodiscard]] error flush();
 
   /// All steps up to this one are done.

@@ -15,12 +15,13 @@ namespace troupe::apps::redis {
 struct source_value {
   std::string key;
   std::uint64_t expire_at_ms = 0;
-  bool has_exact_expiry = true; ///< Else it only counts whether there is one.
-  router::redis::value_type type
-    = router::redis::value_type::unknown; ///< Unknown: there is no such key.
+  /// False: compare only whether the key expires, not when.
+  bool has_exact_expiry = true;
+  /// `unknown` if there is no such key.
+  router::redis::value_type type = router::redis::value_type::unknown;
   router::redis::value_digest digest{};
 
-  /// A `router::redis::item_sink`.
+  /// Adds an element of the value to `digest`. Serves as a `router::redis::item_sink`.
   bool add(const router::redis::value_item& x);
 };
 
@@ -29,7 +30,7 @@ struct comparison_result {
   std::string_view difference{}; ///< Empty if there is none.
 };
 
-/// A key that the cluster lacks is no difference if it expires at about `now_ms` or before.
+/// Returns a result for each value. A missing key is no difference if it expires by about `now_ms`.
 [[nodiscard]] expected<std::vector<comparison_result>> compare_values(
   const call_sender& send, const target_database& in,
   std::span<const source_value> values, std::int64_t now_ms);
@@ -46,7 +47,7 @@ public:
   [[nodiscard]] std::uint64_t count() const { return count_; }
   [[nodiscard]] std::uint64_t compared_count() const { return compared_count_; }
 
-  /// None if there are none; else ec::corrupt, with the first ones.
+  /// Returns ec::corrupt, listing the first differences, or no error if all keys were equal.
   [[nodiscard]] error verdict() const;
 
 private:

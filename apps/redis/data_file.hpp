@@ -14,16 +14,16 @@ class data_file : public noncopyable {
 public:
   ~data_file() { close(); }
 
-  /// Accepts only a regular file.
+  /// Opens an existing file, which must be a regular one.
   [[nodiscard]] error open(const std::string& path);
 
-  /// Begins an empty file without a name, which ends with the process. Only its user can read it.
-  /// @param directory empty: that for temporary files
+  /// Creates an unnamed, owner-only file in `directory` (empty: the temp directory). The file
+  /// disappears with the process.
   [[nodiscard]] error create_spool(const std::string& directory);
 
-  /// Begins a new file that only its user can read.
+  /// Creates a file that only its owner can read.
   [[nodiscard]] error create(const std::string& path);
-  /// Makes the content of that file durable, and renames it within its file system.
+  /// Syncs the file made by `create`, and renames it within its file system.
   [[nodiscard]] error save_as(const std::string& path);
 
   void close();
@@ -37,7 +37,7 @@ public:
   [[nodiscard]] error write_at(std::uint64_t offset, std::string_view bytes);
   void drop_last(std::uint64_t count) { size_ -= count; }
 
-  /// Gives the room of these bytes back, if the file system can do that.
+  /// Frees the disk space of the bytes before `offset`, if the file system can do that.
   void forget_before(std::uint64_t offset);
 
 private:

@@ -1,4 +1,4 @@
-/// Says into which database of the cluster each database of a Redis goes.
+/// Maps the databases of a source Redis to those of the cluster, which are grouped in named sets.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -25,10 +25,10 @@ struct database_name {
 /// A database that no flag names keeps its number, in the set that database 0 goes to.
 class database_map {
 public:
-  /// Fails with ec::invalid_argument.
+  /// Parses the flags --into, --map and --set. Fails with ec::invalid_argument.
   /// @param into the target of database 0, or empty
   /// @param pairs "1=4", "2=shop/0" or "3=skip"
-  /// @param set that of all targets that name none; empty or "-" is the common one
+  /// @param set the set of targets that name none; empty or "-" is the common set
   [[nodiscard]] static expected<database_map> parse(
     std::string_view into, const std::vector<std::string>& pairs,
     const std::string& set = {});
@@ -43,10 +43,10 @@ public:
   /// Database 0 and those that flags name, unless they are skipped. Never empty.
   [[nodiscard]] std::vector<std::uint32_t> named_sources() const;
 
-  /// The target of the first of these. The cluster keeps the record of an import under it.
+  /// The target of the first of `named_sources()`. The import's progress is stored under it.
   [[nodiscard]] database_name anchor() const;
 
-  /// Equal for equal maps.
+  /// A canonical text, for comparing maps.
   [[nodiscard]] std::string text() const;
 
 private:

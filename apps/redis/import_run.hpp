@@ -27,15 +27,15 @@ using database_finder = std::function<expected<const target_database*>(std::uint
 
 class import_run {
 public:
-  /// Both must outlive this object.
+  /// Both arguments must outlive this object. Call `load`, `take_over`, then `begin` for a new run.
   import_run(target& cluster, const options& what)
       : cluster_{&cluster}, options_{&what} {}
 
-  /// Reads the record. Call it first.
+  /// Reads the record from the cluster.
   [[nodiscard]] error load();
   [[nodiscard]] const ImportRecord& record() const { return record_; }
 
-  /// Whether a follower has claimed the databases, and has not released them.
+  /// Whether a follower (an import that replicates a live Redis) still holds the databases.
   [[nodiscard]] bool is_following() const;
 
   /// Changes the record, whoever owns it. `apply` may be called several times.
@@ -44,13 +44,14 @@ public:
   /// Like `change`, but fails with ec::cancelled if another process has taken the run over.
   [[nodiscard]] error save(const std::function<void(ImportRecord&)>& apply);
 
-  /// Shows that this process is alive, and reads the record, if a second has passed.
+  /// Heartbeat: calls `save`, which also rereads the record, at most once a second.
   [[nodiscard]] error pulse(const std::function<void(ImportRecord&)>& apply = {});
 
   /// Makes this process the owner of the run.
   [[nodiscard]] error take_over();
 
-  /// Begins a new run. What an earlier follower has written is flushed.
+  /// Begins a run, and empties the databases of an unfinished follower. `identity` is the
+  /// fingerprint of the file, or, if the run `follows` a Redis, the text of the database map.
   [[nodiscard]] error begin(bool follows, const std::string& identity);
 
   /// Fails with ec::already_exists unless the import may write to the target of this database.
@@ -59,8 +60,8 @@ public:
   /// From now on, a database that the run has not claimed must be empty, even with --replace.
   void stop_replacing() { may_replace_ = false; }
 
-  /// A `database_finder`. At the first use in a run, it checks, closes and flushes the target, as
-  /// the options say.
+  /// A `database_finder`. At the first use in a run, checks the target, blocks client writes if the
+  /// run follows a Redis, and empties the target with --replace.
   [[nodiscard]] expected<const target_database*> claim(std::uint32_t source);
 
   [[nodiscard]] expected<bool> has_keys(const database_name& x);

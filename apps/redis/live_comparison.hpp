@@ -14,8 +14,8 @@ namespace troupe::apps::redis {
 
 struct comparison_hooks {
   std::function<error()> after_page{};
-  std::function<error()>
-    settle{}; ///< Lets the cluster catch up, before keys are read again.
+  /// Lets the cluster catch up, before keys are read again.
+  std::function<error()> settle{};
 };
 
 /// @pre `source` is open.

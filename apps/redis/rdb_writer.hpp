@@ -14,14 +14,14 @@
 
 namespace troupe::apps::redis {
 
-/// The share of one slot in a database.
+/// The keys of one database that lie in one hash slot.
 struct stored_database {
   const storage::row_view* stored = nullptr;
   slot in;
   std::uint32_t id = 0;
   std::uint64_t time_ms = 0; ///< Keys that have expired by then are absent.
 
-  /// The result keeps all that it has read, so take a new one for each part of a value.
+  /// Returns a reader. It caches all that it reads, so take a new one for each part of a value.
   [[nodiscard]] router::redis::live_rows rows() const {
     return {*stored, in, time_ms, {}, {.id = id}};
   }
@@ -37,12 +37,12 @@ public:
   /// `file` is empty, and must outlive this object.
   explicit rdb_writer(data_file& file) : file_{&file} {}
 
-  /// @param number of the database in the file
+  /// Appends a key and its value to the database `number` of the file.
   [[nodiscard]] error add(
     std::uint32_t number, const stored_database& from, std::string_view key,
     const storage::row_ref& value);
 
-  /// Reads the file once more, for its checksum.
+  /// Completes the file after the last `add`. Rereads it to compute the checksum.
   [[nodiscard]] error finish();
 
 private:

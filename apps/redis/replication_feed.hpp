@@ -1,4 +1,4 @@
-/// Acts as a replica of a Redis: gets its copy, and then its commands.
+/// Acts as a replica of a Redis: receives its RDB snapshot (the copy), then its command stream.
 ///
 /// A Redis drops a replica that does not read. So both go to spools on disk first, also while the
 /// copy is imported or the cluster has a failover.
@@ -36,17 +36,17 @@ public:
   [[nodiscard]] expected<sync_answer> start(
     const std::string& id, std::uint64_t offset, const std::function<error()>& waiting);
 
-  /// @pre the answer `needs_copy`.
+  /// Downloads the snapshot. @pre `start` has returned `needs_copy`.
   [[nodiscard]] error
   receive_copy(data_file& into, const std::function<error()>& waiting);
 
-  /// Takes what the Redis has sent, and tells it how far the cluster is. Call it every second.
+  /// Spools what the Redis has sent, and acknowledges the confirmed offset. Call it every second.
   void pump(duration wait = {});
 
   /// All commands up to `offset` are durable. WAIT on the Redis relies on that.
   void confirm(std::uint64_t offset);
 
-  /// Returns false if no whole command is there. `words` are valid until the next call.
+  /// Parses a command into `words`, valid until the next call. Returns false if none is complete.
   [[nodiscard]] expected<bool> next_command(std::vector<std::string_view>& words);
 
   /// Whether `next_command` has not seen all that has arrived.
@@ -61,7 +61,7 @@ public:
   /// The replication offset of the end of the last command.
   [[nodiscard]] std::uint64_t offset() const { return offset_; }
 
-  /// Why no more will arrive. Commands may be left.
+  /// Why the stream has ended, if it has. The spool may still hold commands.
   [[nodiscard]] const error& end() const { return end_; }
 
   [[nodiscard]] std::uint64_t lag_bytes() const { return received() - confirmed_; }

@@ -27,11 +27,11 @@ public:
       : file_{&file}, name_{std::move(name)}, options_{&what}, meanwhile_{
                                                                  std::move(meanwhile)} {}
 
-  /// Tells a wrong kind of file at once, and needs no cluster.
+  /// Checks only the start of the file, to reject other formats early. Needs no cluster.
   [[nodiscard]] error check_beginning();
 
-  /// Reads all of it. Fails if it is damaged, if a database has no target, or if troupe cannot
-  /// store a key and the options do not skip that. The rest needs this first.
+  /// Validates the whole file; call it before the methods below. Fails if the file is damaged, a
+  /// database has no target, or troupe cannot store a key and the options do not skip such keys.
   [[nodiscard]] error check(std::size_t value_bytes_max);
 
   /// How many keys each database has that is not skipped.
@@ -41,10 +41,10 @@ public:
   [[nodiscard]] std::uint64_t key_count() const;
   [[nodiscard]] std::uint32_t stream_database() const { return stream_database_; }
 
-  /// Equal for two files that give the same steps.
+  /// A fingerprint, equal for files that give the same steps (the numbered writes of an import).
   [[nodiscard]] std::string identity() const;
 
-  /// Sends all steps behind the position `done`, and flushes the writer.
+  /// Sends the steps after number `done`, and flushes `to`. `holds_expiry` suspends key expiry.
   [[nodiscard]] error load(
     const database_finder& find, batch_writer& to, std::uint64_t done, bool holds_expiry);
 

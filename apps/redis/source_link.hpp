@@ -1,7 +1,7 @@
 /// A blocking connection to the Redis that `troupe redis` copies from.
 ///
-/// Each wait ends with the `deadline` option. A connection that cannot be made, breaks or is
-/// silent fails with ec::link_lost, and so does a Redis that is not ready. Other errors last.
+/// The `deadline` option limits each wait. A failed, broken or silent connection gives
+/// ec::link_lost, and so does a Redis that is not ready. All other errors are permanent.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -50,7 +50,7 @@ public:
   /// Returns the text of a section of INFO.
   [[nodiscard]] expected<std::string> info(std::string_view section);
 
-  /// For a reply that no Redis would send.
+  /// Makes the error for a reply that no Redis would send.
   [[nodiscard]] error unexpected(std::string_view reply) const;
   [[nodiscard]] error lost(std::string_view why) const;
 

@@ -29,7 +29,7 @@ struct target_database {
   }
 };
 
-/// A step before it has a position.
+/// A step that has no sequence number yet.
 struct slot_command {
   slot in;
   storage::command what;
@@ -38,9 +38,11 @@ struct slot_command {
 
 using command_sink = std::function<error(slot_command)>;
 
-/// Returns the expiry that a followed database stores for a time of the source.
+/// Returns the expiry plus a huge offset: while a database follows (replicates) a Redis, only that
+/// Redis may expire keys.
 [[nodiscard]] std::uint64_t held(std::int64_t expire_at_ms);
 
+/// Splits one value into steps. Call `add` for each element, then `finish`.
 class value_cutter {
 public:
   /// `key` and `to` must outlive this object.
@@ -69,20 +71,18 @@ private:
 
 // -- replicated commands
 
-// Turns a command that a Redis sends to its replicas into commands for slots.
-//
-// Expiries become absolute and are held (`router::redis::held_expiry`). Commands whose keys are
-// independent are split by slots, and those with very many elements into several.
-// Pure. The same command always gives the same number of steps, which is below its size in bytes.
-// Source: the propagation of commands in Redis 5.0 to 7.4.
-
 struct translation_terms {
   const target_database* into = nullptr;
   std::int64_t now_ms = 0; ///< For the relative times of Redis 5 and 6.
   std::size_t value_bytes_max = 0;
 };
 
-/// Fails with the error of `to`, or with ec::unexpected_answer and why troupe cannot apply it.
+/// Turns a command that a Redis sends to its replicas into steps, and passes them to `to`. Expiries
+/// become absolute and `held`. Commands with independent keys are split by hash slot, and very
+/// large ones into several. A command always gives the same number of steps, which is below its
+/// size in bytes. Does no I/O. Fails with the error of `to`, or with ec::unexpected_answer if
+/// troupe cannot apply the command.
+/// Source: the propagation of commands in Redis 5.0 to 7.4.
 /// @pre `words` is not empty, and no command that concerns the stream itself, such as SELECT.
 [[nodiscard]] error translate(
   router::redis::request_arguments words, const translation_terms& terms,

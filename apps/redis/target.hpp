@@ -34,15 +34,17 @@ public:
   [[nodiscard]] error connect(const std::string& address);
   [[nodiscard]] std::size_t value_bytes_max() const { return value_bytes_max_; }
 
-  /// Is called before each rpc. It must not send one itself.
+  /// Sets a callback that runs before each rpc. The callback must not send an rpc.
   void call_meanwhile(std::function<void()> x) { meanwhile_ = std::move(x); }
 
-  /// Call it before keys go to `x`. Creates the set of the URL that troupe prints, as its first
-  /// client would, or warns if `x` is in the common set, which that URL does not show.
+  /// Call before writing keys. Creates the standalone port's set (group of databases) if that is a
+  /// target. Warns if keys go to the common set, which the printed URL of that port does not show.
   [[nodiscard]] error prepare(const database_map& databases);
 
   [[nodiscard]] expected<target_database> open(const database_name& x);
+  /// Marks `x` as replicating a Redis, which blocks client writes, or removes the mark.
   [[nodiscard]] error set_followed(const database_name& x, bool is_followed);
+  /// Deletes all keys of `x`.
   [[nodiscard]] error flush(const database_name& x);
 
   /// Passes the keys to `each` in pages, which may be empty, until it returns an error.
@@ -56,7 +58,8 @@ public:
     return [this](std::span<const slot_call> calls) { return send(calls); };
   }
 
-  /// Stores `next` if the record of the database is `present`. Returns the record as it is then.
+  /// Compare-and-swap of the import's progress record, from `present` to `next` (none: only read).
+  /// Returns the record as stored afterwards.
   [[nodiscard]] expected<std::string> exchange_record(
     std::uint32_t database, const std::string& present,
     const std::optional<std::string>& next);

@@ -15,13 +15,13 @@ using report_clock = std::chrono::steady_clock;
 
 struct cluster_info {
   document nodes = document::array();
-  std::vector<std::string>
-    gaps;              ///< A sentence for each node that is missing or incomplete.
+  /// A sentence for each node that is missing or incomplete.
+  std::vector<std::string> gaps;
   error why_unreached; ///< None if the first node has answered.
 };
 
-/// Asks the node at `address`, and all members that it knows. Blocks until `end`, or for the
-/// time that closing a connection takes longer.
+/// Queries the node at `address`, and all members that it knows. Blocks at most until `end`, plus
+/// the time to close a connection.
 [[nodiscard]] cluster_info
 ask_cluster(const std::string& address, report_clock::time_point end);
 

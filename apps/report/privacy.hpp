@@ -14,11 +14,11 @@ namespace troupe::apps::report {
 
 using document = nlohmann::ordered_json;
 
-/// `answer` is the JSON of the shell's command `command`.
+/// Returns `answer`, the JSON output of the shell command `command`, redacted.
 [[nodiscard]] document harmless_answer(std::string_view command, document answer);
 
-/// A line of a log in either format, as key=value. Of other lines, returns only those about a
-/// crash or a failed start.
+/// Redacts a log line of either format, and returns it as key=value pairs. Returns none for other
+/// lines, unless they report a crash or a failed start.
 [[nodiscard]] std::optional<std::string> harmless_line(std::string_view line);
 
 } // namespace troupe::apps::report

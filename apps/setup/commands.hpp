@@ -1,4 +1,4 @@
-/// `init` and `join`, which make a node of a machine with one command, and `protos`.
+/// The commands `init` and `join`, which set this machine up as a node, and `protos`.
 #pragma once
 
 #include "apps/base/app_command.hpp"
@@ -13,7 +13,7 @@ struct program_names {
   std::string typed; ///< As on the command line, for commands that it prints.
 };
 
-/// Creates a cluster, and prints the line for each further machine.
+/// Creates a cluster, and prints the `join` command to run on further machines.
 [[nodiscard]] app_command init_command(program_names program);
 
 /// Fetches the cluster key with a token, and joins.
@@ -30,7 +30,7 @@ void use_own_node_by_default(
 /// The config file of `init`, `join` or the package on this machine. Empty if there is none.
 [[nodiscard]] std::string own_config_file(const std::string& program);
 
-/// The files to which the node of that config file writes its log and its last words.
+/// The files to which this machine's node writes its log and its crash output.
 [[nodiscard]] std::vector<std::string> own_log_files(const std::string& program);
 
 } // namespace troupe::apps

@@ -34,22 +34,20 @@ struct node_places {
   /// Proves that a join is repeated by the same machine.
   [[nodiscard]] std::string claim_file() const { return config_dir + "/join-claim"; }
 
-  /// Has what the node needs to return without its data. The node writes there, too.
+  /// Holds what the node needs to rejoin after losing its data. The node writes there, too.
   [[nodiscard]] std::string cluster_dir() const { return config_dir + "/cluster"; }
   [[nodiscard]] std::string cluster_key() const { return cluster_dir() + "/cluster.key"; }
 };
 
-/// Returns `dir` if it is not empty; else the folders of the package, if this is root, systemd
-/// runs and the package is installed; else those of the user. Fails with ec::invalid_argument if
-/// the user has no home.
+/// Chooses the folders: `dir` if given; else the package's, if the user is root, systemd runs and
+/// the package is installed; else the user's own. Fails with ec::invalid_argument without a home.
 [[nodiscard]] expected<node_places>
 find_places(const std::string& program, const std::string& dir);
 
 /// Also true for a link that leads nowhere.
 [[nodiscard]] bool path_exists(const std::string& path);
 
-/// Creates a folder that only its owner can enter, and its parents. One that exists stays as it
-/// is.
+/// Creates an owner-only folder, and its parents. Leaves an existing folder unchanged.
 [[nodiscard]] error
 make_private_folder(const std::string& path, const std::optional<file_owner>& owner = {});
 

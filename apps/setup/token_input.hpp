@@ -11,12 +11,12 @@ namespace troupe::apps {
 
 inline constexpr auto token_variable = "TROUPE_TOKEN";
 
-/// Returns the variable, or else the standard input. Asks for it on a terminal.
-/// @param is_needed Otherwise it does not ask, and hardly waits.
+/// Returns $TROUPE_TOKEN, or else reads the standard input. Prompts on a terminal.
+/// @param is_needed If false, does not prompt, waits at most a second, and may return "".
 [[nodiscard]] expected<std::string> read_token_text(bool is_needed, duration deadline);
 
-/// Ignores blanks, line breaks, quotes and a byte order mark. Fails with ec::invalid_argument,
-/// and never quotes the text.
+/// Parses a token, ignoring blanks, line breaks, quotes and a byte order mark. Fails with
+/// ec::invalid_argument, and never quotes the text.
 [[nodiscard]] expected<cluster::key_ring> parse_join_token(std::string_view text);
 
 } // namespace troupe::apps

@@ -18,7 +18,7 @@
 
 namespace troupe::cluster {
 
-/// A certificate is valid for this long before it is made, for clients whose clock is behind.
+/// Certificates are backdated by this time, for clients whose clock is behind.
 inline constexpr auto certificate_lead = std::chrono::seconds{std::chrono::days{1}};
 
 /// What the certificate of a node says.

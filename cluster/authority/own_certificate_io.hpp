@@ -30,8 +30,8 @@ struct own_certificate_settings {
 
   /// Returns further hosts, which can change. Runs at the start, and then on another thread.
   std::function<std::vector<std::string>()> find_hosts;
-  std::chrono::seconds
-    find_interval{}; ///< At most so often, and only while clients connect.
+  /// The minimum time between calls of `find_hosts`, which runs only while clients connect.
+  std::chrono::seconds find_interval{};
 };
 
 /// Thread-safe.
@@ -45,7 +45,7 @@ public:
   own_certificate(const tls_keys& keys, own_certificate_settings settings, logger log);
   ~own_certificate();
 
-  /// For a new connection. A renewal takes about as long as two handshakes.
+  /// Returns the certificate for a new connection, renewed if due. That costs about two handshakes.
   [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current();
 
 private:

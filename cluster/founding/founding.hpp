@@ -1,5 +1,4 @@
-/// Creates a new cluster: all founders agree on one *charter*, which contains the cluster
-/// id.
+/// Creates a new cluster: all founders agree on one *charter*, which contains the cluster id.
 ///
 /// The configuration of every founder has the same list of founders. The first founder in
 /// the list waits until it has met all others and none of them has a charter. Then it
@@ -15,7 +14,7 @@
 /// member that the charter does not list. There is one limit: if all founders with a
 /// charter lose their disks, they cannot be distinguished from founders of a new cluster.
 ///
-/// Pure. One instance per node and incarnation. Not thread-safe.
+/// Does no I/O. One instance per run (incarnation) of a node. Not thread-safe.
 /// Source: docs/internals/decisions/0004.
 #pragma once
 

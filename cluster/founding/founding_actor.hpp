@@ -1,5 +1,5 @@
-/// The actor around `founding`. It dials founders and seeds, stores the charter, and
-/// sends it to new nodes for as long as this node runs.
+/// Does the I/O for `founding`: dials founders and seeds, stores the charter (the founders'
+/// agreement on the cluster id), and sends the charter to new nodes while this node runs.
 ///
 /// It blocks once, to store the charter. Spawn it detached in production.
 #pragma once
@@ -31,8 +31,7 @@ using founding_actor = caf::typed_actor<
   caf::reacts_to<peer_identity, founding_message>,
   // From the links.
   caf::reacts_to<link_news>,
-  // Starts the founding if it has not started, and returns the charter when it is
-  // durable.
+  // Starts the founding if it has not started, and returns the charter when it is durable.
   caf::replies_to<atom::await_charter>::with<charter>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom>>;

@@ -1,8 +1,7 @@
-/// Stores the identity of a node: its id, name, incarnation and cluster.
+/// Stores a node's id, name, incarnation (count of starts) and charter (cluster founding record).
 ///
-/// The identity is kept in two files at the root of the node's disk, with a checksum.
-/// They are replaced atomically. docs/internals/formats/node.md describes the format. All
-/// functions block.
+/// The identity is kept in two files at the root of the node's disk, with a checksum. They are
+/// replaced atomically. docs/internals/formats/node.md describes the format. All functions block.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -51,13 +50,13 @@ check_owner(disk& disk, const node_name& name, const std::string& cluster_name);
 /// file is damaged.
 [[nodiscard]] std::string read_address(disk& disk);
 
-/// Stores the link address durably. A copy of the data directory finds its original there.
+/// Stores the link address durably, so that a node on a copied directory can detect the original.
 [[nodiscard]] error store_address(disk& disk, const std::string& address);
 
-/// While the data directory has this file, none of its replicas may be believed.
+/// This file marks a data directory as a stale copy, whose replicas must not be trusted.
 inline constexpr auto old_copy_name = "OLD_COPY";
 
-/// Creates that file, durably.
+/// Creates the file `old_copy_name`, durably.
 [[nodiscard]] error mark_old_copy(disk& disk);
 
 } // namespace troupe::cluster

@@ -22,8 +22,7 @@
 
 namespace troupe::lab {
 
-/// The stage of an app's workload on a cluster of processes: real time, and calls over
-/// links.
+/// The `stage` (clock, timers and calls) of a workload on real processes, in real time.
 ///
 /// The functions of the workload run one at a time: on the thread of the stage, or on a
 /// thread that holds a `turn`.
@@ -37,11 +36,11 @@ public:
     const run_clock& clock, const std::string& notes_file);
   ~live_stage() override;
 
-  /// Returns when no function of the workload runs, and none will.
+  /// Stops the stage. On return, no function of the workload runs, and none will.
   void end();
 
-  /// While it is held, only its holder can run functions of the workload.
-  /// It is not held if a function of the workload has not returned within `timeout`.
+  /// Locks the workload for the calling thread. The returned lock is not held if a function of the
+  /// workload has not returned within `timeout`.
   [[nodiscard]] turn take_turn(duration timeout) { return turn{turn_, timeout}; }
 
   [[nodiscard]] duration now() override { return clock_.now(); }
@@ -77,7 +76,7 @@ private:
   std::jthread thread_;                          // Last: it uses the others.
 };
 
-/// Used by one thread. Apart from the constructor, the functions are those of `workload`.
+/// Wraps a `workload` for one thread. Call `start`, `stop`, poll `idle`, `check`, poll `checked`.
 ///
 /// A workload that does not return within `timeout` is blocked. It then counts as idle and
 /// checked, with a violation, and its thread runs until the process ends.
@@ -98,7 +97,7 @@ public:
   [[nodiscard]] std::uint64_t acked_count();
   [[nodiscard]] duration extra_time();
 
-  /// Each text of the workload begins with the name of a property and a colon.
+  /// Returns the workload's violations, whose texts begin with a property's name and a colon.
   [[nodiscard]] violations found();
 
 private:

@@ -14,7 +14,7 @@
 
 namespace troupe::lab {
 
-/// Used by one thread. A node is named by its place in `nodes`.
+/// Used by one thread. Each `node` parameter is an index into `nodes()`.
 class chaos_world : public noncopyable {
 public:
   virtual ~chaos_world() = default;
@@ -42,7 +42,7 @@ public:
   virtual void starve(std::size_t node) = 0;
   virtual void feed(std::size_t node) = 0;
 
-  /// Takes the end of the node's log away. @pre it does not run.
+  /// Truncates the node's write-ahead log. @pre the node does not run.
   [[nodiscard]] virtual error cut_log(std::size_t node, random_source& random) = 0;
 
   /// Copies the data directory of the node, which stands still meanwhile.

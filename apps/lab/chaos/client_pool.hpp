@@ -1,5 +1,4 @@
-/// The clients of a chaos run: threads that send operations to all nodes, and record what
-/// they see.
+/// The clients of a chaos run: threads that send operations to all nodes, and record what they see.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -26,9 +25,9 @@ namespace troupe::lab {
 
 /// Chooses the keys that the clients of a run use: a few at a time, each for a while.
 ///
-/// A register with many operations, or with many unknown ones, takes too long to check.
-/// So each place gets a new key after some use: "reg3.7" is the seventh key of place 3.
-/// Thread-safe.
+/// A register with many operations, or many unknown outcomes, takes too long to check. So each
+/// place (index among the active keys) gets a new key after some use: "reg3.7" is the seventh key
+/// of place 3. Thread-safe.
 class key_supply {
 public:
   /// The limits for one key.
@@ -41,7 +40,7 @@ public:
   /// The key at `place` of `kind`, for one operation.
   [[nodiscard]] std::string take(key_kind kind, std::size_t place);
 
-  /// Counts an operation that may have changed `key`.
+  /// Counts an operation on `key` whose outcome is unknown.
   void unknown(const std::string& key);
 
   /// All keys that were ever taken.

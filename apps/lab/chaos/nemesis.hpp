@@ -21,8 +21,8 @@ namespace troupe::lab {
 /// The faults that a nemesis can cause.
 [[nodiscard]] const fault_kinds& chaos_faults();
 
-/// A fault of a process, or of a full disk, has its node for itself: meanwhile, no other
-/// fault can choose that node. Faults of links add up. Used by one thread.
+/// Process faults and full disks are exclusive: while one lasts, no other fault can choose its
+/// node. Network faults can overlap. Used by one thread.
 class nemesis {
 public:
   /// Gets a line for people when a fault begins or ends.
@@ -34,14 +34,13 @@ public:
   /// The time of the next thing to do; none when nothing is left.
   [[nodiscard]] std::optional<duration> next() const;
 
-  /// Does what is due. Fails when the world does.
+  /// Begins and ends the faults that are due. Returns the errors of `world`.
   [[nodiscard]] error act();
 
   /// Ends all faults, drops the rest of the plan, and starts all nodes.
   [[nodiscard]] error heal();
 
-  /// Nodes that have ended although no fault explains it, as sentences. Each end is
-  /// reported once.
+  /// Nodes that have ended although no fault explains it, as sentences. Each end is reported once.
   [[nodiscard]] std::vector<std::string> deaths();
 
   [[nodiscard]] const std::vector<strike>& strikes() const { return strikes_; }

@@ -33,8 +33,7 @@ public:
   node_client();
   ~node_client();
 
-  /// Connects to `node`, and leaves the node before. Fails with ec::unreachable. All
-  /// other functions need a connection.
+  /// Connects to `node` instead of the previous one. Call it first. Fails with ec::unreachable.
   [[nodiscard]] error connect(const apps::local_node& node);
 
   /// founding, joining, ready or leaving.

@@ -21,7 +21,7 @@ namespace troupe::lab {
 /// for 90 of each 100 ms.
 class starvation : public noncopyable {
 public:
-  /// Begins. The destructor lets the process continue.
+  /// Starts throttling `whom`. The destructor lets the process run freely again.
   explicit starvation(actors::process whom)
       : whom_{std::move(whom)}, thread_{[this](const std::stop_token& x) { run(x); }} {}
   ~starvation();
@@ -33,7 +33,7 @@ private:
   std::jthread thread_; // Last: it uses the other.
 };
 
-/// Used by the thread that started the nodes. They end with it, however it ends.
+/// Used by the thread that started the nodes. The nodes die when that thread ends, for any reason.
 class node_processes final : public chaos_world {
 public:
   /// Prepares the cluster in `directory`, and starts nothing. Without `fixed_ports` it

@@ -1,7 +1,7 @@
 /// The operations of all clients of a run, as the clients saw them.
 ///
-/// An operation without an answer in time is unknown, not failed. It may happen later. So
-/// its client continues with another number, as if it were another client.
+/// An operation that times out is unknown, not failed: it may still take effect. So its client
+/// continues under a new client number.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -47,7 +47,7 @@ struct recorded_operation {
   [[nodiscard]] bool done() const { return outcome == operation_outcome::done; }
   [[nodiscard]] bool writes() const { return call != operation_call::read; }
 
-  /// The allowed age of its answer, when that is `lag_max` for reads from slaves.
+  /// How stale the answer may be: `lag_max` for a read that a slave may answer, else zero.
   [[nodiscard]] duration lag(duration lag_max) const {
     return readonly && call == operation_call::read ? lag_max : duration::zero();
   }
@@ -59,7 +59,7 @@ using history = std::vector<recorded_operation>;
 
 enum class key_kind : std::uint8_t { reg, list, counter };
 
-/// The calls tell the kind. A key that was only read counts as a register.
+/// Infers the kind of a key from its operations. A key that was only read counts as a register.
 [[nodiscard]] key_kind kind_of(const history& operations_of_key);
 
 /// The operations of each key, in the order of `all`.
@@ -92,8 +92,7 @@ using violations = std::vector<violation>;
 /// "PROPERTY: SENTENCE", and the operations on lines of their own.
 [[nodiscard]] std::string to_string(const violation& x);
 
-/// The properties of histories, as scenarios and reports name them
-/// (docs/internals/testing.md).
+/// The properties of histories, as scenarios and reports name them (docs/internals/testing.md).
 namespace property {
 inline constexpr auto linearizable = "linearizable";
 inline constexpr auto nothing_lost = "nothing_lost";

@@ -50,6 +50,7 @@ public:
   /// `name` begins the keys of all queues. It must have a hash tag for the spread database.
   explicit queue_histories(std::string name) : name_{std::move(name)} {}
 
+  /// Draws a random operation, invoked at `now`. Pass it to `add` when it has ended.
   [[nodiscard]] queue_operation begin(std::int64_t now, random_source& random);
 
   /// Adds an operation that was answered, or whose result is unknown; no refused one.

@@ -1,9 +1,8 @@
-/// Checks the properties of a shard group over all its replicas after each event.
+/// Checks the invariants of a shard group (the replicas of one shard) after each simulated event.
 ///
-/// docs/internals/architecture.md lists I1 to I14. The histories of clients prove
-/// I10 (`replication_clients.hpp`). The checker sees the output and the state of each
-/// replica. It keeps a copy of each log as a chain of hashes, so that one comparison
-/// compares whole prefixes.
+/// The simulator reports events through the methods below, which throw `property_violated`.
+/// docs/internals/architecture.md lists the invariants; replication_clients.hpp checks I10,
+/// linearizability. Each log is mirrored as a hash chain, so one comparison covers a whole prefix.
 #pragma once
 
 #include "storage/replica/replica.hpp"
@@ -28,7 +27,7 @@ public:
 
 class replication_checker {
 public:
-  /// An incarnation of a replica begins. `log` is its log on disk, behind `base`.
+  /// A replica starts an incarnation (one run of its process). `log` has its records after `base`.
   void started(
     replica_id who, storage::position base, const std::vector<storage::record_ptr>& log,
     const storage::hard_state& hard);
@@ -62,7 +61,7 @@ public:
   /// A client got an answer that is based on this record: it must be committed.
   void acknowledged(storage::position at) const;
 
-  /// The answer was for this write, and names its record.
+  /// Like the above, and the record at `at` must be the write `request`.
   void acknowledged(const storage::request_id& request, storage::position at) const;
 
   /// A replica has received a request of a client. It must answer once, unless it ends.
@@ -72,13 +71,12 @@ public:
   /// Returns a sentence that names a request without an answer, or none.
   [[nodiscard]] std::optional<std::string> unanswered() const;
 
-  /// The records `cut` were cut off from a log, and its replica has saved the records
-  /// `lost` so far.
+  /// Checks that each record `cut` from a log is among those saved in lost+found, `lost`.
   static void cut_off(
     const std::vector<storage::record_ptr>& cut,
     const std::vector<storage::record_ptr>& lost);
 
-  /// At one true time, this many replicas believe that they have a lease.
+  /// Checks that at most one replica believes that it holds the lease at this instant.
   static void leases(std::size_t holders);
 
   /// The number of committed records so far.
@@ -124,9 +122,8 @@ private:
   std::size_t truncation_count_ = 0;
 };
 
-/// Checks that a master holds no record back for longer than its settings allow, neither in a group
-/// of writes nor from a spare slave.
-/// For one replica. It keeps its own times, and does not trust those of the replica.
+/// Checks that one master delays no record for longer than its settings allow, neither for a group
+/// commit nor towards a spare slave. Measures the times itself, and does not trust the replica's.
 class delay_checker {
 public:
   /// Call it after each event, with the replica's clock and the tick that it has asked for.

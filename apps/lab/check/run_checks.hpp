@@ -1,4 +1,4 @@
-/// Runs all checkers on the histories and masterships of a run.
+/// Runs all checkers on what a chaos run recorded: client operations, and the terms of masters.
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,5 +1,6 @@
-/// Checks the slots of all shards together: no slot is served by two shards (I12), the
-/// versions of its rows grow wherever it moves, and no shard gets what its format level forbids.
+/// Checks the hash slots of all shards: no slot is served by two shards (invariant I12), row
+/// versions keep growing when a slot moves, and no log gets a record format that its shard has not
+/// enabled yet (its format level).
 ///
 /// It sees each committed record of a shard once, when the first replica applies it.
 #pragma once

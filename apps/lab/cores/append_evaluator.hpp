@@ -34,7 +34,7 @@ public:
     const storage::command& what, slot in, const storage::row_view& rows,
     std::uint64_t wall_ms) const override;
 
-  /// The writes of each client have a lane.
+  /// Returns the command's lane, within which commands keep their order: one per writing client.
   [[nodiscard]] std::uint64_t lane_of(const storage::command& what) const override;
 
   /// Some of the single rows expire by a command.

@@ -73,7 +73,6 @@ public:
 
   replication_clients(environment in, const replication_options& options);
 
-  /// Starts all clients.
   void start();
 
   /// From now on, clients do not begin another operation.
@@ -84,8 +83,7 @@ public:
   /// The number of acknowledged operations.
   [[nodiscard]] std::uint64_t done_count() const { return done_count_; }
 
-  /// The time of the first acknowledgement of a quorum write that began at or after
-  /// `since`.
+  /// The time of the first acknowledgement of a quorum write that began at or after `since`.
   [[nodiscard]] std::optional<time_point> first_done_since(time_point since) const;
 
   /// Checks the history of every key. Throws `property_violated`.
@@ -103,8 +101,8 @@ private:
     std::set<storage::ticket> open; ///< Attempts without an answer.
     storage::ticket newest;         ///< Only its answer leads to another attempt.
     time_point deadline;
-    std::optional<queue_operation>
-      on_queue; ///< Then `seen` only says that it is a write.
+    /// Set for an operation on a queue. Then `seen` only marks it as a write.
+    std::optional<queue_operation> on_queue;
 
     [[nodiscard]] bool reads() const { return seen.call == register_call::read; }
     [[nodiscard]] bool may_have_happened() const {
@@ -157,7 +155,7 @@ private:
   static void check_repeated(const repeated_write& first, const storage::answer& x);
   void give_up(client& c, std::uint64_t number);
   void end_session(client& c);
-  /// Tells a replica which sessions have ended, again and again: it may not hear of it.
+  /// Tells a replica which sessions have ended. Repeats, because the message may be lost.
   void state_sessions(client& c);
 
   environment in_;

@@ -1,5 +1,5 @@
-/// A simulated machine with the core of one replica and a disk. It performs the output
-/// of the core as `replica_output` demands.
+/// A simulated machine with a disk and one replica's core, the replication state machine without
+/// I/O. The host performs the I/O that the core asks for. Call `create`, then `start`.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -49,7 +49,7 @@ public:
     environment in, storage::identity who, node_id node,
     const replication_options& options);
 
-  /// Creates the files of the replica, and syncs them. Without a founding, it joins.
+  /// Creates and syncs the replica's files. If `with` is none, the replica joins an existing group.
   void create(std::optional<storage::founding> with);
   void start();
 
@@ -101,7 +101,7 @@ public:
   [[nodiscard]] bool read_now(const storage::read_request& x);
 
   [[nodiscard]] replica_id id() const { return self_.who.replica; }
-  /// "n1"
+  /// The name of the node, such as "n1".
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] std::uint64_t crash_count() const { return crash_count_; }
   [[nodiscard]] bool up() const { return core_ != nullptr; }

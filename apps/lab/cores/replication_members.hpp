@@ -1,6 +1,6 @@
-/// Plays the catalog for a simulated shard group. It decides which members the group should
-/// have, tells all replicas, and deletes those that were removed. Each change is drawn from
-/// the seed of its fault.
+/// Stands in for the catalog (the cluster's metadata) in the simulation of one shard. Chooses the
+/// shard's members, tells all replicas, and deletes removed ones. Each change is drawn from the
+/// seed of its fault.
 ///
 /// The group always keeps so many members that it survives the loss of one, and a member
 /// whose data is lost is replaced in the end.

@@ -30,8 +30,7 @@ public:
   /// The faults that it supports.
   [[nodiscard]] static fault_kinds kinds();
 
-  /// Whether a fault of this kind can last for the whole phase with faults. One that is
-  /// planned for time zero does.
+  /// Whether a fault of this kind lasts for the whole fault phase if it is planned for time zero.
   [[nodiscard]] static bool may_last(fault_kind kind);
 
   /// Whether the fault destroys data of a replica.
@@ -39,7 +38,7 @@ public:
 
   explicit replication_nemesis(environment in) : in_{std::move(in)} {}
 
-  /// Plans the faults of `plan`.
+  /// Schedules the faults of `plan` on the event queue.
   void begin(const fault_plan& plan);
 
   /// Ends all disturbances, and drops the rest of the plan.

@@ -77,14 +77,13 @@ public:
 
   void send(const storage::message& m);
 
-  /// Returns the number for `end`.
+  /// Starts a disturbance, and returns the number to pass to `end`.
   std::uint64_t begin(disturbance what);
   void end(std::uint64_t number) { disturbances_.erase(number); }
   void end_cuts();
   void heal() { disturbances_.clear(); }
 
-  /// The delay of a message of a client. Disturbances that hold back messages concern
-  /// it, too.
+  /// Draws the delay of a client's message, including that of `hold` disturbances.
   [[nodiscard]] duration client_delay();
 
 private:

@@ -1,12 +1,11 @@
 /// Clients that read from all replicas of a shard group, and check what such reads promise.
 ///
-/// One client writes the numbers 1, 2, 3 and so on, each to the next of a few keys, and each
-/// only when the one before is acknowledged. So every state of the shard is known by its
-/// newest number: each other key has the last number before it that belongs there. The
-/// readers then check that
+/// One client writes the numbers 1, 2, 3 and so on, each to the next of a few keys, and each only
+/// when the one before is acknowledged. So every state of the shard is known by its newest number:
+/// each other key has the last number before it that belongs there. The readers then check that
 ///
-/// - a session sees all that it has seen before, and that of the writer its own writes,
-/// - a read with a limit shows every number that was acknowledged longer ago, in true time.
+/// - a session never sees an older state than before, and the writer's session sees its writes,
+/// - a read with a staleness limit shows every number acknowledged before that limit, in true time.
 #pragma once
 
 #include "actors/base/random.hpp"

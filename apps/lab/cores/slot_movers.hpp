@@ -1,8 +1,8 @@
-/// Plays the catalog and the nodes that move slots between the simulated shard and its partner.
+/// Simulates moving hash slots between two shards, and the catalog (metadata) that records moves.
 ///
-/// There are two movers, and the catalog's mastership passes from one to the other at random
-/// moments. Writes to the catalog may be executed although they are reported as failed. The
-/// movers' requests to shards may arrive twice, and seconds late.
+/// Two movers take turns at random moments, as when the catalog's master changes. Writes to the
+/// catalog may be executed although they are reported as failed. The movers' requests to shards may
+/// arrive twice, and seconds late.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -71,7 +71,7 @@ public:
 
   explicit slot_movers(environment in);
 
-  /// Wants the slots of the clients at the shard that does not have them now.
+  /// Requests a move of the clients' slots to the other shard.
   void change(random_source& random);
 
   /// The catalog no longer fails.
@@ -106,8 +106,8 @@ private:
   storage::slot_entries catalog_;
   std::array<mover, 2> movers_;
   std::size_t active_ = 0;
-  std::map<storage::ticket, std::pair<mover*, std::uint64_t>>
-    tickets_; // With the request.
+  /// The mover and the request number of each ticket.
+  std::map<storage::ticket, std::pair<mover*, std::uint64_t>> tickets_;
   std::uint64_t last_ticket_ = first_ticket;
   bool is_healed_ = false;
 };

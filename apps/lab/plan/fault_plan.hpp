@@ -1,10 +1,9 @@
 /// The faults of a run as data: drawn from a seed or written in a scenario, printed, and
 /// reduced when a run has failed.
 ///
-/// A planned fault has a time and a kind. Its target and length may be fixed.
-/// Everything else is drawn when the fault begins, from the fault's own seed and the
-/// state at that moment ("the master of shard 2"). So removing one fault does not
-/// change what the others draw.
+/// A planned fault has a time and a kind. Its target and length may be fixed. Everything else is
+/// drawn when the fault begins, from the fault's own seed and the state at that moment ("the master
+/// of shard 2"). So removing one fault does not change what the others draw.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -53,7 +52,7 @@ struct fault_mix {
 /// Faults of the kinds of `mix`, one after the other; none when there are no kinds.
 [[nodiscard]] fault_plan draw_plan(const fault_mix& mix, random_source& random);
 
-/// Those whose numbers are in `kept`, in order, with their numbers.
+/// Returns the faults whose numbers are in `kept`, in order and without renumbering.
 [[nodiscard]] fault_plan keep(const fault_plan& plan, const std::set<std::size_t>& kept);
 
 /// One line for people: "#3 at 1.250 s: kill of master:1 for 2.000 s".

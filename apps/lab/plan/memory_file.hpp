@@ -14,12 +14,12 @@ public:
   /// Fails with ec::system.
   [[nodiscard]] static expected<memory_file> make();
 
-  /// Opens the same file for other processes and streams.
+  /// Returns a path by which other processes and streams can open this file.
   [[nodiscard]] std::string path() const;
 
   [[nodiscard]] int descriptor() const { return ::fileno(file_.get()); }
 
-  /// All of it, from its beginning.
+  /// Returns the whole content.
   [[nodiscard]] std::string text() const;
 
 private:

@@ -75,10 +75,10 @@ struct scenario_clients {
   std::uint32_t count = 8;
   /// How many of the clients read from slaves, too (`READONLY`).
   std::uint32_t readonly_count = 0;
-  /// The keys of each kind in use at a time. Fewer make more operations meet, and a longer check.
+  /// Keys of each kind in use at a time. Fewer keys mean more contention, and a longer check.
   std::uint32_t key_count = 4;
   operation_mix mix;
-  /// After that a client calls an operation's fate unknown.
+  /// After this time without an answer, the outcome of an operation is unknown.
   duration timeout = std::chrono::seconds{2};
 };
 
@@ -103,7 +103,7 @@ struct scenario {
   duration lag_max{};   ///< How old a read of the readonly clients may be.
 };
 
-/// What a scenario may name: it depends on who runs it.
+/// The faults and properties that a scenario may name. They depend on the command that runs it.
 struct scenario_words {
   fault_kinds faults;
   std::vector<std::string> properties;

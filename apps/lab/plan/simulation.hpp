@@ -17,7 +17,7 @@
 
 namespace troupe::lab {
 
-/// One run. The simulator chooses the sizes that are none, mostly from the seed.
+/// The parameters of one run. The simulator chooses unset sizes, mostly from the seed.
 struct sim_request {
   std::uint64_t seed = 1;
   std::optional<std::size_t> node_count{};

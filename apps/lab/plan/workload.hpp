@@ -1,10 +1,9 @@
 /// The interface for an app that tests itself under faults: its load, and its properties.
 ///
-/// `troupe::apps::app::workload` makes a workload. The commands `sim` and `chaos` of
-/// the app's program run it beside troupe's own clients, on nodes with the app's
-/// services: `sim` in one thread and in virtual time, `chaos` on real processes. One
-/// function of a workload runs at a time. It must take all random numbers from
-/// `stage::random`.
+/// `troupe::apps::app::workload` makes a workload. The commands `sim` and `chaos` of the app's
+/// program run it beside troupe's own clients, on nodes with the app's services: `sim` in one
+/// thread and in virtual time, `chaos` on real processes. One function of a workload runs at a
+/// time. It must take all random numbers from `stage::random`.
 ///
 /// `troupe::workload` (troupe/workload.hpp) is built on this interface, and is what apps use.
 #pragma once
@@ -22,7 +21,7 @@
 
 namespace troupe::lab {
 
-/// What a workload can use.
+/// The environment of a workload: clock, timers, random numbers and service calls.
 class stage : public noncopyable {
 public:
   virtual ~stage() = default;

@@ -81,8 +81,8 @@ run_seed(const simulator& what, const sim_request& request);
 /// The beginning of the violation that two runs of a seed differ.
 inline constexpr auto determinism_prefix = std::string_view{"determinism: "};
 
-/// Runs `request` again, whose result was `first`. If runs differ, a violation of `first` then
-/// has their first different event and the usual causes. Fails as `run_seed`.
+/// Runs `request` again, and compares with its earlier result `first`. If they differ, reports the
+/// first different event and the usual causes as a violation in `first`. Fails as `run_seed`.
 [[nodiscard]] error
 examine_determinism(const simulator& what, const sim_request& request, sim_result& first);
 

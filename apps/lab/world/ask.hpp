@@ -49,7 +49,7 @@ void ask(
 
 /// Calls a service through a node, as a client outside of the cluster does. Fails as
 /// `service_client` does, and with ec::link_lost when the node ends.
-/// @param key See `external_call::key`.
+/// @param key The idempotency key; see `external_call::key`.
 /// @pre `takes_calls(through)`.
 void call_service(
   caf::actor_system& system, const machine& through, const std::string& service,

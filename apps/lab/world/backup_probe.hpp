@@ -1,8 +1,9 @@
-/// Takes a backup during faults, sets the catalog back to it, and restores it when the run is over.
+/// Simulation check: takes a backup during faults, rolls the catalog (the cluster's metadata) back
+/// to the backup, and restores the backup when the run is over.
 ///
 /// Nodes answer the requests of `troupe backup` and `troupe restore`. During the backup, the probe
-/// writes a chain of rows to all shards, each after the acknowledgement of the one before. So one
-/// cut has a beginning of the chain, without a gap.
+/// writes a chain of rows to all shards, each after the previous one is acknowledged. So a cut (a
+/// consistent snapshot of all shards) must contain a prefix of the chain, without a gap.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -51,7 +52,7 @@ private:
 
     [[nodiscard]] const storage::row_view& rows_of(slot in) const;
     [[nodiscard]] router::backup_entries entries() const;
-    /// The number of rows up to the first gap, and that of all its rows.
+    /// Counts the chain's rows in this cut: those before the first gap, and all.
     [[nodiscard]] std::pair<std::size_t, std::size_t> chain() const;
   };
 

@@ -1,10 +1,10 @@
-/// Calls services on the simulated nodes, and checks that a call that is not idempotent is
-/// executed at most once, that a provider executes a call with a key at most once, and that
-/// each call gets the answer of one of its own executions. While nothing disturbs the
-/// caller and the others, the first attempt must succeed, also while a node leaves.
+/// Calls services on the simulated nodes. Checks that a non-idempotent call runs at most once, that
+/// each provider (node with the service) runs a call with an idempotency key at most once, and that
+/// each call gets the answer of one of its own executions. Without faults, the first attempt must
+/// succeed, even while a node leaves.
 ///
-/// One service runs on all nodes, so that a call can be repeated elsewhere. Each pair of
-/// neighbours has another one. When a call loses both, it returns to the first.
+/// One service runs on all nodes, so that a call can be retried elsewhere. Each pair of
+/// neighbouring nodes shares a further service; a call that fails on both retries the first node.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -36,7 +36,7 @@ public:
 
   call_probe(environment in, std::size_t caller_count, random_source random);
 
-  /// The services of the `index`-th machine for its next life.
+  /// The services that the `index`-th machine provides after its next start.
   [[nodiscard]] std::vector<router::service_definition> services_of(std::size_t index);
 
   void start();

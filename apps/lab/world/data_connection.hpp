@@ -1,12 +1,10 @@
 /// A client's connection to a simulated node: several requests of one session may be under
 /// way at a time, as on a connection of the RESP port.
 ///
-/// Some writes to other nodes are sent again long after they were answered, as a slow
-/// network would do. Their second answer must be equal to the first, or say that the write
-/// is not executed again.
+/// Some writes to other nodes are sent again long after they were answered, as a slow network would
+/// do. Their second answer must be equal to the first, or say that the write is not executed again.
 ///
-/// Half of the connections are like those of Redis clients, and the others like those of an
-/// actor.
+/// Half of the connections send Redis commands; the others send requests as an actor does.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -39,8 +37,8 @@ public:
     duration deadline{};              ///< Applies to each request.
     double lease_read_ratio = 0.5;    ///< The part of the reads that use leases.
     std::uint64_t connection = 1;
-    router::redis::port_feature* scripts
-      = nullptr;                              ///< Null: it sends only plain commands.
+    /// Null: the client sends only plain commands.
+    router::redis::port_feature* scripts = nullptr;
     router::redis::pubsub_hub* hub = nullptr; ///< Null: no command blocks.
   };
 

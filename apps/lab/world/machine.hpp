@@ -1,5 +1,4 @@
-/// A simulated machine: a disk, a clock, and a node. Each start of the node is a new
-/// life.
+/// A simulated machine: a disk, a clock, and a node. A *life* is one run of the node's process.
 ///
 /// The node can be killed or paused, and the machine can lose power or damage its disk.
 /// The actors of a killed node may still run for a while, but have no effect outside.
@@ -91,23 +90,23 @@ public:
   bool cut_log(log_cut how);
   void roll_back(const disk_copy& earlier);
 
-  /// Also of a node that runs, like a snapshot of a virtual machine's disk.
+  /// Copies the disk, even while the node runs, like a snapshot of a virtual machine.
   [[nodiscard]] std::shared_ptr<const disk_copy> copy_disk() const;
 
-  /// See `sim::memory_disk`.
+  /// Fills the disk until only `bytes` are free. `make_room` undoes that.
   void leave_free(std::uint64_t bytes) { disk_.leave_free(bytes); }
   void make_room() { disk_.make_room(); }
 
   /// Ends the process in the middle of a change to the disk, after `changes` other ones.
   void fail_disk_after(std::uint64_t changes) { disk_.fail_after(changes); }
-  /// Calls that off. If the disk has failed already, the process ends nevertheless.
+  /// Cancels `fail_disk_after`. If the disk has failed already, the process still ends.
   void mend_disk() {
     if (!disk_.has_failed())
       disk_.recover();
   }
   /// Whether the disk has failed in this life. The node is still up while its actors end.
   [[nodiscard]] bool disk_failed() const { return disk_.has_failed(); }
-  /// Whether that was the reason for the end of the last life.
+  /// Whether a disk failure ended the last life.
   [[nodiscard]] bool ended_of_its_disk() const { return disk_had_failed_; }
   [[nodiscard]] disk_pace& pace() { return pace_; }
   [[nodiscard]] sim::virtual_clock& clock() { return clock_; }
@@ -130,7 +129,7 @@ public:
     return identity_;
   }
 
-  /// The charter on the disk.
+  /// The charter (the cluster's founding record) on the disk.
   [[nodiscard]] std::optional<cluster::charter> charter();
 
   /// Ends an actor of its node, as an exception would. @pre `up()`.

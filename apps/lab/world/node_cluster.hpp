@@ -21,7 +21,7 @@ namespace troupe::lab {
 struct node_cluster_options {
   std::uint64_t seed = 1;
   std::size_t node_count = 3;
-  /// What the node provides; called in each of its lives.
+  /// Returns the services of the node `index`. Called at each start of that node.
   std::function<std::vector<router::service_definition>(
     std::size_t index, const apps::service_environment& node)>
     services{};

@@ -42,8 +42,7 @@ public:
   [[nodiscard]] std::size_t truncation_count() const;
   [[nodiscard]] const slot_checker& slots() const { return slots_; }
 
-  /// The watch of the node that is master of `shard` in the newest epoch; null while
-  /// there is none.
+  /// The watch of the node that is master of `shard` in the newest epoch; null while there is none.
   [[nodiscard]] const replica_watch* master_of(shard_id shard) const;
 
   /// The newest epoch of `shard` that has a master.
@@ -77,7 +76,7 @@ private:
   std::vector<const replica_watch*> watches_; // In order of their lives.
 };
 
-/// Observes the replicas of a node for one life.
+/// Observes the replicas of a node for one life, which is one run of its process.
 class replica_watch final : public storage::replica_observer {
 public:
   /// Called for each event, for the trace.

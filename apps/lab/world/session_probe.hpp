@@ -23,7 +23,7 @@ public:
   void start() { act_later(); }
   void stop() { stopped_ = true; }
 
-  /// By level.
+  /// The number of reads, by consistency level.
   [[nodiscard]] const std::map<std::string, std::uint64_t>& read_counts() const {
     return read_counts_;
   }

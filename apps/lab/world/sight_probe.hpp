@@ -1,9 +1,8 @@
-/// Asks each simulated node during a run which members and services it sees. A node
-/// that runs and can be reached must not stay dead to another node, or its services
-/// unknown. The entries of a node that is down must not stay in use.
+/// Checks each simulated node's view of members and services. A running, reachable node must not
+/// stay marked dead, nor its services unknown. The entries of a stopped node must not stay in use.
 ///
-/// Only faults of the two nodes and of the links between them are an excuse, and only
-/// until `timeout` after their end.
+/// A wrong view is tolerated only during faults of the two nodes or of the links between them, and
+/// for `timeout` afterwards.
 #pragma once
 
 #include "apps/lab/world/machine.hpp"
@@ -36,7 +35,7 @@ public:
   void start() { look_around(); }
   void stop() { stopped_ = true; }
 
-  /// The number of comparisons of pairs without an excuse.
+  /// How often a pair of nodes was compared while no wrong view was tolerated.
   [[nodiscard]] std::uint64_t judged_count() const { return judged_count_; }
 
 private:

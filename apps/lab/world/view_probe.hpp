@@ -1,6 +1,5 @@
-/// Subscribes to the registry of each simulated node. Compares the content that it
-/// rebuilds from the pushes with the registry itself, after each push and twice a
-/// second.
+/// Subscribes to the registry of each simulated node. Compares the content that it rebuilds from
+/// the pushes with the registry itself, after each push and twice a second.
 #pragma once
 
 #include "apps/lab/world/machine.hpp"
@@ -23,9 +22,9 @@ namespace troupe::lab {
 /// Rebuilds the content of a registry from the pushes to a subscriber, and compares it
 /// with the registry itself.
 ///
-/// A registry with too many unacknowledged pushes skips changes, and sends a snapshot
-/// later. So a difference is only a doubt at first. The next push must then be a
-/// snapshot, and an idle registry must leave no doubt. Not thread-safe.
+/// A registry with too many unacknowledged pushes skips changes, and sends a snapshot later. So a
+/// difference is at first only a *doubt*, a suspected error. The next push must then be a snapshot,
+/// and no doubt may remain once the registry is idle. Not thread-safe.
 class rebuilt_view {
 public:
   /// Applies the next push. Returns an error in words, if there is one.

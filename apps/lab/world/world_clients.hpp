@@ -49,7 +49,6 @@ public:
   world_clients(
     const environment& in, const world_clients_config& config, random_source random);
 
-  /// Starts all clients.
   void start();
 
   /// From now on, clients do not begin another operation.
@@ -83,6 +82,7 @@ public:
     std::size_t judged = 0;
     std::size_t undecided = 0;
   };
+  /// Checks the history of each key for linearizability.
   [[nodiscard]] judgement judge() const;
 
 private:

@@ -41,8 +41,7 @@ public:
   /// The faults that it supports.
   [[nodiscard]] static fault_kinds kinds();
 
-  /// Plans the faults of `plan`.
-  /// @pre it supports them.
+  /// Schedules the faults of `plan`. @pre all are of `kinds()`.
   void begin(const fault_plan& plan);
 
   /// Ends all faults, drops the rest of the plan, and starts all nodes.
@@ -54,12 +53,12 @@ public:
   /// such fault has struck.
   duration cause_hidden_damage();
 
-  /// Whether a node may have used a wrong wall clock because nobody could tell it the time: it
-  /// is the only node, or it has started with that clock, and either has shards for itself or
-  /// may have met only nodes that have started, too.
+  /// Whether a node may have used a wrong wall clock for lack of peers to compare with. That holds
+  /// for a single node, and for a node that booted with the wrong clock and either is the only
+  /// replica of a shard or may have met only nodes that had just booted, too.
   [[nodiscard]] bool were_clocks_unchecked() const;
 
-  /// The time of the outages so far. It has passed on all clocks, but not in the engine.
+  /// The total length of simulated outages. The nodes' clocks include it; the engine's does not.
   [[nodiscard]] const duration& skipped_time() const { return skipped_; }
 
   /// Causes no more faults, and starts no node.
@@ -76,8 +75,7 @@ public:
   [[nodiscard]] const fault_counts& counts() const { return counts_; }
   [[nodiscard]] std::uint64_t crash_count() const { return crash_count_; }
 
-  /// For each pair of nodes, the time since which it has had no faults except crashes and
-  /// pauses.
+  /// For each pair of nodes, the time since which it has had no faults except crashes and pauses.
   [[nodiscard]] const quiet_periods& calm() const { return calm_; }
 
 private:

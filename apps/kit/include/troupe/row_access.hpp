@@ -1,4 +1,5 @@
-/// What troupe/table.hpp and troupe/entity.hpp use of the node. Not for apps.
+/// The storage interfaces that a node implements for troupe/table.hpp and for entities (persistent
+/// service objects, one per key; troupe/entity.hpp). Not for apps.
 #pragma once
 
 #include <chrono>
@@ -25,7 +26,8 @@ using found_row = outcome<std::optional<row_bytes>>;
 struct row_change {
   std::optional<std::string> bytes; ///< None: the row is deleted.
   bool always = true;
-  std::optional<std::uint64_t> version; ///< Unless `always`. None: it must not exist.
+  /// Unless `always`, the version that the row must have. None: the row must not exist.
+  std::optional<std::uint64_t> version;
 };
 
 /// How recent the answer to a read must be.
@@ -58,6 +60,7 @@ protected:
 /// The state of an entity in memory.
 class entity_state {
 public:
+  /// Parses the stored state. Returns false if the bytes are invalid.
   [[nodiscard]] virtual bool read(const std::string& bytes) = 0;
   /// Returns the state if it was changed since the last call.
   [[nodiscard]] virtual std::optional<std::string> take_change() = 0;
@@ -78,7 +81,7 @@ public:
     done(fail(code::internal, "the rows '" + name + "' cannot be listed here"));
   }
 
-  /// Stores a call that was made just now, so that it is made when the changes are stored.
+  /// Defers the call with the number `call` until the entity's changes are stored.
   virtual void later(std::uint64_t call, const later_options& options) = 0;
 
   /// See troupe/entity_base.hpp.

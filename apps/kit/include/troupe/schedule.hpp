@@ -1,4 +1,4 @@
-/// Calls at a later time, or again and again.
+/// Schedules service calls for a later time, once or repeatedly.
 ///
 ///     using shop::Order, shop::Report;
 ///     troupe::schedule(*this, "close-17", troupe::in(30min), &Order::client::Close, request);
@@ -7,17 +7,16 @@
 ///       &Report::client::Send, request);
 ///     troupe::unschedule(*this, "close-17");
 ///
-/// The call is stored in the cluster as a job, and made by one node. So it does not
-/// matter which nodes end until then, or how many of them schedule the same name: a job
-/// with a name exists once. Scheduling it again replaces it. A job that repeats and is
-/// the same as before goes on as it was, so a service can schedule it in its constructor.
+/// The call is stored in the cluster as a job, and made by one node, so it survives node failures.
+/// Job names are unique in the cluster: scheduling a name again replaces the job. An unchanged
+/// repeating job keeps its schedule, so a service can schedule it in its constructor.
 ///
-/// A call at a single time is repeated until the service has accepted it, like those of
-/// `later`. One that repeats is given up after some attempts, and made again at its next
-/// time. `jobs` in the shell lists all jobs.
+/// A one-time call is retried until the service accepts it, as with `service::later`. A repeating
+/// call is given up after some attempts, and made again at its next time. `jobs` in the shell lists
+/// all jobs.
 ///
-/// In a method of an entity, both functions are part of the method's changes: they count if and
-/// only if those do, and change the job shortly after the reply.
+/// In a method of an entity (a persistent service object), both functions commit atomically with
+/// the method's changes, and change the job shortly after the reply.
 ///
 /// Elsewhere, wait for the result if the method must not succeed without the job.
 #pragma once
@@ -46,7 +45,7 @@ cron(std::string expression, std::string zone = {}) {
 
 namespace detail {
 
-/// Takes a call instead of making it.
+/// Records a call instead of sending it.
 class call_recorder final : public caller {
 public:
   std::uint64_t call(outgoing_call what, reply /*done*/) override {

@@ -54,15 +54,16 @@ struct method {
 
   /// Replaces `run` in a method that returns a stream.
   std::function<stream<std::string>(service&, const Message&)> open{};
-  bool is_view
-    = false; ///< In an entity, each new reply of `run` is a message of a stream.
+  /// In an entity, each new reply of `run` is a message of a stream.
+  bool is_view = false;
 };
 
 struct method_table {
   std::string service; ///< Its full name, "hello.Greeter".
   std::vector<method> methods;
 
-  /// The field of each request that has the key of an entity. Empty: one object has all.
+  /// The request field that holds the key of an entity, a persistent object per key. Empty: one
+  /// object answers all requests.
   std::string entity_key{};
 };
 
@@ -131,7 +132,7 @@ public:
   caller(const caller&) = delete;
   caller& operator=(const caller&) = delete;
 
-  /// Returns the number of the call. `done` may run before.
+  /// Starts a call, and returns its number for `cancel`. `done` may run before this returns.
   virtual std::uint64_t call(outgoing_call what, reply done) = 0;
 
   /// Calls a method that returns a stream.
@@ -158,12 +159,12 @@ struct session_access;
 /// What a service uses of the actor that it lives in.
 class host : public caller, public node_access, public timing {
 public:
-  /// Returns a function that any thread may call at any time. Then `done` runs in the actor,
-  /// unless it has run with a failure before.
+  /// Starts a wait, and returns a function that completes it from any thread, at any time. `done`
+  /// runs once in the actor: after that completion, or earlier with a failure.
   [[nodiscard]] virtual std::function<void()>
   expect(const expectation& terms, std::function<void(outcome<void>)> done) = 0;
 
-  /// See troupe/actor.hpp. Null if there are none.
+  /// Gives access to the app's actors (troupe/actor.hpp). Null if there are none.
   [[nodiscard]] virtual actor_access* actors() { return nullptr; }
 
   /// See troupe/sessions.hpp. Null in an entity.
@@ -222,8 +223,8 @@ protected:
   /// The name of the node.
   [[nodiscard]] const std::string& node() const { return host_.node(); }
 
-  /// Runs `what` in this service after `delay`, unless the service ends before. An entity has
-  /// `later` instead: there it throws std::logic_error.
+  /// Runs `what` in this service after `delay`, unless the service ends first. Throws
+  /// std::logic_error in an entity, which must use `later`.
   void after(std::chrono::milliseconds delay, std::function<void()> what) {
     host_.after(delay, std::move(what));
   }
@@ -236,11 +237,10 @@ protected:
   /// calls that the method makes get them, too.
   [[nodiscard]] const attachments& attached() const { return host_.attached(); }
 
-  /// Makes a call after this method, if its changes are stored, and repeats it until it
-  /// succeeds: `later(mail_.Send(request))`. With a time, and then perhaps a name, it sets a
-  /// timer. `troupe::on_failure` names a call that is made if this one is refused.
-  /// Only for entities; see troupe/entity.hpp. In other services it throws
-  /// std::logic_error, and the call is not made.
+  /// Makes a call once this method's changes are stored, and retries until it succeeds:
+  /// `later(mail_.Send(request))`. `options` may be a time, which sets a timer, the timer's name,
+  /// and `troupe::on_failure`, a call to make if this one is refused. Only for entities
+  /// (troupe/entity.hpp): in other services it throws std::logic_error, and makes no call.
   template <class Reply, class... Options>
   void later(result<Reply> call, Options&&... options) {
     static_cast<void>(&detail::is_stored<Reply>);
@@ -281,7 +281,7 @@ struct call_options {
   /// rest of the time of the call that is being answered if that is shorter.
   std::optional<std::chrono::milliseconds> deadline{};
 
-  /// Added to those of the call that is being answered. It is a `troupe::attachments`.
+  /// A `troupe::attachments`, added to the attachments of the call that is being answered.
   detail::braced_map attachments{};
 
   /// Replaces the group and the version of the client.
@@ -296,8 +296,8 @@ struct call_options {
 /// through a node of a `troupe::test_cluster` (troupe/test.hpp).
 class client {
 public:
-  /// Calls the providers without a group and a version. If the owner calls its own interface,
-  /// it calls its own group and version.
+  /// Calls the instances of the service that have no group and no version. If `owner` calls its own
+  /// interface, the client uses the owner's group and version.
   explicit client(service& owner) : client{owner.host_, owner.served_name_} {}
   explicit client(detail::caller& from) : from_{from} {}
 
@@ -352,7 +352,7 @@ protected:
        options.deadline, options.attachments.original()}));
   }
 
-  /// `keys` of the clients of entities.
+  /// Lists a page of entity keys. Implements `keys` of the generated clients.
   [[nodiscard]] result<page<std::string>> list_keys(
     const detail::method_table& of, std::string_view cursor, std::size_t count_max,
     const call_options& options);

@@ -6,7 +6,7 @@
 ///     const auto found = co_await sessions_.find(id);       // None, or the attributes.
 ///     co_await sessions_.end(id);
 ///
-/// They are those of docs/redis/sessions.md. The shell lists and ends them by the attribute `user`.
+/// See docs/redis/sessions.md. The shell lists and ends sessions by their attribute `user`.
 /// Everything here fails with `code::busy` or `code::deadline_exceeded` if the shard does not
 /// answer in time, and in an entity with `code::invalid_argument`.
 #pragma once
@@ -25,8 +25,8 @@ using session_attributes = std::map<std::string, std::string, std::less<>>;
 
 class sessions {
 public:
-  /// @param idle A session that this object begins ends when it is not found for so long, or up to
-  /// a tenth later. Throws std::invalid_argument unless it is from a second to ten years.
+  /// @param idle New sessions expire after this time without a `find`, or up to a tenth later.
+  /// Throws std::invalid_argument unless it is from a second to ten years.
   explicit sessions(service& owner, std::chrono::seconds idle = std::chrono::minutes{30});
 
   /// Returns the id of a new session: 32 hexadecimal digits that nobody can guess. In a

@@ -1,6 +1,6 @@
-/// The messages of a method that `returns (stream Reply)`, for both its provider and its reader.
+/// A server-streaming reply, as seen by the method that produces it (the provider) and its reader.
 ///
-/// The provider is a coroutine. `co_yield` waits until the reader has room for more:
+/// The provider is a coroutine. `co_yield` waits until the reader can accept more messages:
 ///
 ///     troupe::stream<Tick> Count(const Request& request) override {
 ///       for (auto i = 0; i < request.count(); ++i)
@@ -8,8 +8,8 @@
 ///     }
 ///
 /// `co_yield troupe::fail(...)` ends the stream with a failure, and so does a failed `co_await`.
-/// When the reader goes, the coroutine is destroyed. A method may also return a failure, or a
-/// stream that it got elsewhere.
+/// When the reader closes the stream, the coroutine is destroyed. A method may also return a
+/// failure, or a stream that it got elsewhere.
 ///
 ///     auto ticks = counter_.Count(request);
 ///     while (const auto tick = co_await ticks.next())
@@ -31,7 +31,7 @@ namespace troupe {
 
 namespace detail {
 
-/// Its destruction cancels the stream.
+/// Produces the messages of a stream. Destroying the source cancels the stream.
 template <class T>
 class stream_source {
 public:
@@ -208,7 +208,7 @@ public:
   /// waits fails with `code::cancelled`.
   void close() { from_.reset(); }
 
-  /// Not for apps.
+  /// Keeps `x` alive while code of the stream may run. Not for apps.
   void keep(const std::shared_ptr<const void>& x) {
     if (from_)
       from_->keep(x);

@@ -1,4 +1,4 @@
-/// Rows in the shards of the cluster, for all services.
+/// A replicated key-value table of Protobuf messages, which all services of a cluster share.
 ///
 ///     troupe::table<shop::Visitor> visitors_{*this, "visitor"}; // A member of the service.
 ///
@@ -41,7 +41,7 @@ struct stored {
 /// A condition of a write.
 class write_condition {
 public:
-  constexpr write_condition() = default; ///< None.
+  constexpr write_condition() = default; ///< Always holds.
   constexpr explicit write_condition(std::optional<std::uint64_t> version)
       : holds_always_{false}, version_{version} {}
 
@@ -127,7 +127,7 @@ public:
       rows_, name_, {std::string{prefix}, std::string{cursor}, count_max});
   }
 
-  /// Returns whether `when` has held. Otherwise nothing is changed.
+  /// Writes the row if `when` holds. Returns false, and changes nothing, otherwise.
   result<bool> put(const std::string& key, const Row& row, write_condition when = {}) {
     return write(key, detail::as_message(row).SerializeAsString(), when);
   }
@@ -135,9 +135,8 @@ public:
     return write(key, std::nullopt, when);
   }
 
-  /// Reads the row, changes it, and writes it if nobody else has changed it meanwhile. Else
-  /// begins again. A missing row is changed from its default. Returns what `change` has
-  /// returned, which may be called several times.
+  /// Reads the row, applies `change`, and writes it back. Retries after a concurrent write, so
+  /// `change` may run several times. A missing row starts as `Row{}`. Returns `change`'s result.
   template <std::invocable<Row&> Change>
   result<std::invoke_result_t<Change&, Row&>> update(std::string key, Change change) {
     for (;;) {

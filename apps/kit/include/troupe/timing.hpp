@@ -44,7 +44,7 @@ random_between(timing& from, Low low, High high) {
 
 void block_thread(std::chrono::milliseconds length);
 
-/// The argument of `sleep`. It is a temporary, and so it ends with the statement of the call.
+/// The argument of `sleep`. This temporary lives until the end of the calling statement.
 class pause_length {
 public:
   template <class Count, class Unit>
@@ -58,8 +58,8 @@ private:
   std::shared_ptr<const std::chrono::milliseconds> value_;
 };
 
-/// The result of `sleep`. If the statement of the call drops it, the thread blocks instead: such
-/// a call may be meant for an app's own `sleep`, which the member hides.
+/// The result of `sleep`. If the caller discards it, the destructor blocks the thread for the
+/// pause: the caller may have meant the app's own blocking `sleep`, which the member hides.
 class pause_result final : public result<void> {
 public:
   pause_result(std::shared_ptr<delivery<void>> from, const pause_length& length)
