@@ -30,8 +30,7 @@ struct service_name {
   friend bool operator==(const service_name&, const service_name&) = default;
 };
 
-/// `group/interface:version`, without the parts that are empty. `parse_service_name` reads
-/// it.
+/// `group/interface:version`, without the parts that are empty. `parse_service_name` reads it.
 [[nodiscard]] std::string to_string(const service_name& x);
 
 /// Reads `group/interface:version`; the group with its slash and the version with its colon
@@ -67,10 +66,10 @@ struct provider_entry {
   std::chrono::milliseconds warm_up{0};
   /// Its node is leaving. Callers use it only when there is no other provider.
   bool draining = false;
-  /// The number of the field that has the key of an entity, in all requests of the service.
-  /// 0: the service has no entities.
+  /// The number of the request field with the key of an entity (a virtual actor), in all requests
+  /// of the service. 0: the service has no entities.
   std::uint32_t entity_field = 0;
-  /// Its entities know `invocation::answered_below`. Those of 0c2b9207 do not.
+  /// The provider drops stored replies by `invocation::answered_below`. Commit 0c2b9207 does not.
   bool trims_replies = false;
   std::vector<routable_field> routable{};
 
@@ -79,7 +78,7 @@ struct provider_entry {
   std::string host{};
   std::map<std::string, std::string, std::less<>> tags{};
 
-  /// Names a server that the node has adopted; else empty. Entries of several nodes with the same
+  /// The name of an external server that the node stands in for, or empty. Entries with the same
   /// name are one provider. `host` and `tags` are then those of the server.
   std::string server_name{};
   std::string server_address{};
@@ -90,7 +89,7 @@ struct provider_entry {
   std::vector<std::string> stream_methods{};
   /// Those of `stream_methods` that take a stream of requests.
   std::vector<std::string> upload_methods{};
-  /// It knows `invocation::metadata` and uploads. Release 0.3 does not.
+  /// The provider supports gRPC metadata and request streams. Release 0.3 does not.
   bool takes_metadata = false;
 
   friend bool operator==(const provider_entry&, const provider_entry&) = default;

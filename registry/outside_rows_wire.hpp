@@ -1,4 +1,4 @@
-/// Lets a higher folder list providers and consumers that have no entries in the registry.
+/// A hook that adds providers and consumers from outside the registry to the list of services.
 #pragma once
 
 #include "actors/parts/rpc.hpp"
@@ -6,7 +6,7 @@
 
 namespace troupe::registry {
 
-/// The registry of Dubbo publishes it in the locator.
+/// The Dubbo registry publishes this hook in the node's service locator.
 struct outside_rows {
   /// Adds its rows to the reply, and answers with it. May be null.
   void (*add)(

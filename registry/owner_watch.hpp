@@ -7,7 +7,7 @@
 /// unconfirmed; their entries are still served, and they are probed directly. Only evidence
 /// ends this state (a probe, membership, a deregistration), never time.
 ///
-/// Pure. Not thread-safe. Cost: O(log owners); O(providers) for a death.
+/// Does no I/O. Not thread-safe. Cost: O(log owners); O(providers) for a death.
 /// Source: Eureka's self-preservation.
 #pragma once
 
@@ -44,8 +44,8 @@ public:
     troupe::incarnation incarnation;
     owner_state state = owner_state::unknown;
     time_point since; ///< When it entered this state.
-    std::optional<time_point>
-      vanished; ///< When it was reported dead, until that is verified.
+    /// When the owner was reported dead, until that is verified.
+    std::optional<time_point> vanished;
     time_point probe_due;
 
     [[nodiscard]] bool served() const {

@@ -1,12 +1,12 @@
-/// The part of a node that this folder has.
+/// The service registry as a part (module) of a node.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::registry {
 
-/// What each node offers. Needs `cluster::stored_identity` in the locator; publishes
-/// `registry_actor`.
+/// Tracks the services that each node offers. Needs `cluster::stored_identity` in the node's
+/// service locator, and publishes `registry_actor` there.
 [[nodiscard]] parts::part registry_part();
 
 } // namespace troupe::registry

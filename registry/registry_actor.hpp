@@ -44,7 +44,7 @@ using registry_actor = caf::typed_actor<
   caf::replies_to<subscribe_entries>::with<caf::ok_atom>,
   // Unknown subscriptions are ignored. A push may still be on its way.
   caf::reacts_to<unsubscribe_entries>,
-  // Answers how many of those nodes have not confirmed yet. Ask again until it is 0.
+  // Resends this node's entries. Returns how many consumers have not confirmed; repeat until 0.
   caf::replies_to<remind_consumers>::with<std::size_t>,
   // Removes all entries of this node, because it leaves.
   caf::replies_to<atom::withdraw>::with<caf::ok_atom>,

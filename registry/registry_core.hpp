@@ -22,7 +22,7 @@
 /// - Before a node leaves, it writes that its providers drain, and calls `remind` until
 ///   `behind` is empty. At the end it calls `deregister_all`.
 ///
-/// Pure. Not thread-safe. Invariants: registry_invariants.cpp. Cost: O(log entries +
+/// Does no I/O. Not thread-safe. Invariants: registry_invariants.cpp. Cost: O(log entries +
 /// consumers) for a write, O(owners) for a digest, O(providers) for an owner's death.
 /// Source: Scuttlebutt (van Renesse et al., 2008).
 #pragma once

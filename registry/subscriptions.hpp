@@ -1,4 +1,4 @@
-/// The registry's subscribers on this node: what each one wants, and which pushes it has acknowledged.
+/// Tracks the registry's local subscribers: what each wants, and which pushes it has acknowledged.
 ///
 /// A subscriber receives a snapshot, then changes. Its pushes are numbered from 1 without
 /// gaps. A subscriber with `unacked_max` unacknowledged pushes receives nothing more until it
@@ -22,8 +22,7 @@ namespace troupe::registry {
 /// Identifies a local subscriber; chosen by the caller.
 using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 
-/// What a subscriber wants: the entries of one name, or of the whole kind if `name` is
-/// empty.
+/// What a subscriber wants: the entries of one name, or of the whole kind if `name` is empty.
 struct pattern {
   entry_kind kind{};
   std::string name;
@@ -60,7 +59,7 @@ public:
   /// are ignored.
   std::optional<pattern> remove(subscriber_id id);
 
-  /// Sends `changes`, after which the view is as it is now, to those who want them.
+  /// Appends pushes of `changes` to `out` for their subscribers. Update the view first.
   void publish(const std::vector<view_change>& changes, std::vector<push>& out);
 
   /// The subscriber has processed all pushes up to `number`. If it had missed changes and is

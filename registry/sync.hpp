@@ -57,8 +57,7 @@ struct digest {
   friend bool operator==(const digest&, const digest&) = default;
 };
 
-/// The only message between registries. The receiver merges the deltas, then answers the
-/// digest.
+/// The only message between registries. The receiver merges the deltas, then answers the digest.
 struct sync_message {
   std::vector<owner_delta> deltas;
   std::optional<digest> have;
@@ -72,7 +71,7 @@ struct sync_message {
 
 /// An upper bound of an entry's size on the wire. All byte limits of the registry use it.
 [[nodiscard]] std::size_t wire_bytes(const entry_key& key, std::size_t value_bytes);
-/// Returns the size of an `owner_delta` without its entries.
+/// The size of an `owner_delta` without its entries.
 inline constexpr std::size_t owner_delta_bytes = 128;
 [[nodiscard]] std::size_t wire_bytes(const owner_delta& delta);
 

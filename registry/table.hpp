@@ -1,4 +1,4 @@
-/// This node's copy of the service registry: the entries of all owners, within the configured limits.
+/// This node's copy of the service registry: the entries of all owners (writers), within limits.
 ///
 /// Merging is commutative, associative and idempotent, and the version of an owner never
 /// decreases. Liveness and subscribers are handled elsewhere. Not thread-safe.

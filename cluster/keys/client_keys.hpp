@@ -29,21 +29,21 @@ public:
     const tls_keys& keys, const actors::actor_context& context, token_config tokens)
       : keys_{keys}, context_{context}, tokens_{std::move(tokens)} {}
 
-  /// Returns whose key or token `text` is. `is_private`: nobody else can read what the client
-  /// sends; otherwise keys that can change the cluster are refused. Fails with
-  /// ec::unauthorized if the key is wrong or not valid any more, and logs it.
+  /// Authenticates a client: returns the owner of the key or token `text`. Keys that can change the
+  /// cluster need `is_private`: a connection that nobody else can read. If the key is wrong or no
+  /// longer valid, logs the client `peer` and fails with ec::unauthorized.
   [[nodiscard]] expected<actors::peer_proof>
   admit(std::string_view text, bool is_private, std::string_view peer);
 
-  /// Identifies a client of a port that serves everybody. Returns an empty name if `text` is no token of
-  /// a known issuer.
+  /// Returns the user name in the token `text`, for ports that also serve anonymous clients. The
+  /// name is empty if `text` is no token of a known issuer. Fails if the token is invalid.
   [[nodiscard]] expected<std::string>
   user_of(std::string_view text, std::string_view peer);
 
   /// Accepts the tokens of these issuers, and no others.
   void issuers_are(std::vector<token_issuer> x);
 
-  /// The part that fetches the keys of issuers uses this.
+  /// For the component that fetches the issuers' public keys.
   [[nodiscard]] issuer_registry& issuers() { return issuers_; }
 
   struct login {
@@ -52,14 +52,13 @@ public:
     std::chrono::seconds life{};
   };
 
-  /// Returns a key with the same rights that is valid for `life` at most, and is revoked
-  /// with the original. So a browser does not have to keep the original. Fails as `admit`
-  /// does.
+  /// Returns a key with the same rights that is valid for `life` at most, and is revoked with the
+  /// original. So a browser does not have to keep the original. Fails as `admit` does.
   [[nodiscard]] expected<login> log_in(
     std::string_view text, bool is_private, std::string_view peer,
     std::chrono::seconds life);
 
-  /// Changes when a key may have become invalid. Then check it again.
+  /// Changes when a key may have become invalid. Callers must then `admit` their clients again.
   [[nodiscard]] std::uint64_t version() const;
 
 private:

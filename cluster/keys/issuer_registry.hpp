@@ -18,7 +18,7 @@ namespace troupe::cluster {
 /// Thread-safe.
 class issuer_registry {
 public:
-  /// Who fetches the keys. Its functions are called under the lock of the registry, so they must
+  /// Callbacks of the component that fetches keys. They run under the registry's lock, so they must
   /// neither block nor use the registry.
   struct listener {
     std::function<void(const std::vector<token_issuer>&)> issuers_changed{};
@@ -29,7 +29,7 @@ public:
   /// Replaces the listener, and tells it the present issuers.
   void listen(listener x);
 
-  /// Accepts the tokens of these issuers, and no others. The keys of a URL stay.
+  /// Replaces the accepted issuers. Keeps the keys already fetched from their URLs.
   void replace(std::vector<token_issuer> issuers);
 
   /// Replaces the keys of all issuers with this URL.
@@ -37,7 +37,7 @@ public:
 
   [[nodiscard]] std::shared_ptr<const std::vector<token_issuer>> issuers() const;
 
-  /// As `check_token`.
+  /// Verifies `token` and returns its user (see `check_token`). `now` is in seconds since 1970.
   [[nodiscard]] expected<token_user> check(
     std::string_view token, std::int64_t now, std::chrono::milliseconds clock_skew) const;
 

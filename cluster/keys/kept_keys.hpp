@@ -1,8 +1,8 @@
-/// The cluster keys that a node keeps in its data directory, once they have replaced those of its
-/// configuration. So the configured key file may be read-only.
+/// Stores rotated cluster keys in a node's data directory, where they override the configured keys.
+/// So the configured key file may be read-only.
 ///
-/// The file also says which keys it replaces, and applies only if the configuration has one of
-/// these. Any other key there was put there on purpose, for example after a leak.
+/// The stored file lists the keys that it replaces, and applies only if one of them is configured.
+/// Any other configured key was set on purpose, for example after a leak.
 /// docs/internals/formats/join.md describes the file. All functions block.
 #pragma once
 
@@ -15,7 +15,7 @@ namespace troupe::cluster {
 
 [[nodiscard]] std::string kept_keys_file(const std::string& data_dir);
 
-/// Puts the kept keys in the place of `configured`, if they replace these. Changes no file.
+/// Loads the stored keys into `configured`, if they succeed the configured ones. Changes no file.
 /// Fails with ec::corrupt if the file is damaged, and with ec::system.
 [[nodiscard]] error use_kept_keys(tls_keys& configured, const std::string& data_dir);
 

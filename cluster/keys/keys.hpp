@@ -59,7 +59,7 @@ using actors::key_role;
 /// Whether a key can have this name: up to 64 letters, digits, '.', '_' and '-'.
 [[nodiscard]] bool is_key_name(std::string_view text);
 
-/// Who has a key. A peer proves it when it connects.
+/// The owner of a key. A peer proves this identity when it connects.
 struct key_owner {
   key_role role = key_role::node;
   std::string name{}; ///< Empty for nodes.
@@ -93,8 +93,8 @@ public:
   /// The ids of the cluster keys. The first one is in use.
   [[nodiscard]] std::vector<std::string> cluster_keys() const;
 
-  /// The secret of the cluster's certificate authority: 32 bytes. It follows from the first
-  /// cluster key. Later key files have a line with it, so that clients keep their root.
+  /// The 32-byte secret of the cluster's certificate authority, derived from the original cluster
+  /// key. Key files carry it through rotations, so that clients keep their root certificate.
   /// @pre `is_of_node()`.
   [[nodiscard]] const secret& authority() const { return authority_; }
 
@@ -105,14 +105,14 @@ public:
   /// Returns the content of a key file with the cluster keys.
   [[nodiscard]] std::string file() const;
 
-  /// Returns the next key file in the replacement of the cluster key. There are three: the next
-  /// key is accepted; it is in use; the former one is gone. All nodes need a file before any of
-  /// them gets the next one. `random` are 32 bytes for the new key.
+  /// Returns the key file for the next of the three steps of a key rotation: accept the new key,
+  /// use it, drop the old key. All nodes must finish a step before any begins the next. `random`
+  /// holds 32 bytes for the new key.
   /// @pre `is_of_node()`.
   [[nodiscard]] std::string next_file(std::string_view random) const;
 
-  /// Returns the next key file on the way back to the key that was replaced. `next_file` ends
-  /// this, too.
+  /// Returns the key file that rolls a rotation back. If the new key was already in use, it stays
+  /// accepted until a further `next_file` drops it.
   /// @pre `cluster_keys()` has two elements.
   [[nodiscard]] std::string undo_file() const;
 
@@ -147,11 +147,11 @@ private:
   secret authority_;
 };
 
-/// Returns an id that only the owner of this key can have, and only by claiming `claimed`. So
-/// nobody can take the place of a node, or of somebody else.
+/// Derives a client's link id from its key's `owner` and the id that it has `claimed`, so that no
+/// client can impersonate a node or another owner.
 [[nodiscard]] node_id client_id_for(const std::string& owner, const node_id& claimed);
 
-/// Returns 64 hexadecimal digits by which a secret can be recognised, but not found out.
+/// Returns a one-way hash of the secret `text`, as 64 hexadecimal digits.
 [[nodiscard]] std::string fingerprint_of(std::string_view text);
 
 /// Returns the line of a new cluster key. `random` are 32 bytes.

@@ -11,18 +11,17 @@
 
 namespace troupe::cluster {
 
-/// Names the file. It is the variable of the setting `cluster.key_file`, so nodes that this
-/// process starts use the same one.
+/// The environment variable with the path of the key file. It also sets `cluster.key_file`, so
+/// nodes that this process starts use the same file.
 inline constexpr auto key_file_variable = "TROUPE_CLUSTER_KEY_FILE";
 
-/// Has the key itself.
+/// The environment variable that holds the key itself.
 inline constexpr auto key_variable = "TROUPE_KEY";
 
-/// The file with the keys of a node. Published in the locator.
+/// Where a node's keys are stored. Published in the node's service locator.
 struct key_file_path {
-  std::string path; ///< Empty: the key is in the environment, or there is none.
-  std::string
-    data_dir{}; ///< Where it keeps the keys that have replaced these (kept_keys.hpp).
+  std::string path;       ///< Empty: the key is in the environment, or there is none.
+  std::string data_dir{}; ///< Holds the rotated keys (kept_keys.hpp).
 };
 
 /// Reads the keys from `file`, or else from the variable TROUPE_KEY. Returns null if there are
@@ -30,7 +29,7 @@ struct key_file_path {
 /// read it. A file of root may be readable by its group, as secrets in containers are.
 [[nodiscard]] expected<std::shared_ptr<tls_keys>> load_keys(const std::string& file);
 
-/// This form is for a program that has no setting for the file.
+/// As `load_keys`, but takes the path from `key_file_variable`.
 [[nodiscard]] expected<std::shared_ptr<tls_keys>> keys_of_environment();
 
 /// The random bytes of a new cluster key.
@@ -42,8 +41,8 @@ struct key_file_path {
 /// Says why this process could not replace a key file; none if nothing is in the way.
 [[nodiscard]] error check_key_file_replaceable(const std::string& path);
 
-/// Replaces a key file, so that it has either the old or the new content after a crash.
-/// Its owner, group and mode stay. `path` may be a link; for root, only one of its own.
+/// Replaces a key file atomically, even across a crash. Keeps its owner, group and mode. `path` may
+/// be a symbolic link; root follows only links that root owns.
 [[nodiscard]] error replace_key_file(const std::string& path, const std::string& text);
 
 /// Writes a key file that need not exist. Afterwards only this user can read it.

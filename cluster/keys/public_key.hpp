@@ -1,4 +1,4 @@
-/// A key with which an issuer of tokens signs.
+/// A public key that verifies the signatures of JSON Web Tokens.
 ///
 /// The key, and never the token, decides which algorithms are valid (RFC 8725, 3.1): RS256 to
 /// RS512 and PS256 to PS512 for RSA, the one of its curve for ECDSA, and EdDSA for Ed25519.
@@ -34,7 +34,7 @@ public:
   /// As `kid` in tokens, or empty.
   [[nodiscard]] const std::string& id() const { return id_; }
 
-  /// @param algorithm as `alg` in tokens
+  /// Whether this key permits `algorithm`, the `alg` of a token.
   [[nodiscard]] bool signs_with(std::string_view algorithm) const;
 
   /// Whether `signature`, in the form that tokens have, belongs to `content`.

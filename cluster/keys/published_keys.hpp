@@ -19,12 +19,12 @@ inline constexpr auto issuer_keys_max = std::size_t{100};
 /// without the lines of PEM. Returns one key at least, or fails with ec::invalid_argument.
 [[nodiscard]] expected<std::vector<public_key>> read_public_keys(std::string_view text);
 
-/// The answer of a provider.
+/// An identity provider's response: a JSON Web Key Set or an OpenID discovery document.
 struct key_document {
   std::vector<public_key> keys{}; ///< Those that can sign tokens.
-  std::string why_none{};         ///< If a set has no such key.
+  std::string why_none{};         ///< Why `keys` is empty, if it is.
 
-  /// The provider's configuration states it. Empty in a set of keys.
+  /// These two are set only in a discovery document.
   std::string jwks_uri{};
   std::string issuer{};
 };
@@ -32,8 +32,8 @@ struct key_document {
 /// Reads a set of keys, or the configuration of a provider. Fails with ec::invalid_argument.
 [[nodiscard]] expected<key_document> read_key_document(std::string_view text);
 
-/// Fails with ec::invalid_argument unless nobody can change what this URL gives on its way: it
-/// has https, or http and a loopback address.
+/// Checks that `url` is safe from tampering in transit: it must use https, or http with a loopback
+/// address. Fails with ec::invalid_argument.
 [[nodiscard]] error check_key_url(std::string_view url);
 
 /// Where an issuer publishes its configuration.

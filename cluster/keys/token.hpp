@@ -15,7 +15,7 @@
 namespace troupe::cluster {
 
 struct token_config {
-  /// Larger accepts tokens for longer after their end.
+  /// Tolerance for clock differences: a token is accepted this long after it expires.
   std::chrono::milliseconds clock_skew{30'000};
   std::chrono::milliseconds keys_interval{300'000};
   std::chrono::milliseconds keys_pause{5'000};
@@ -33,8 +33,8 @@ struct token_issuer {
   std::string audience; ///< Must be in `aud`.
   std::vector<public_key> keys{};
   std::string jwks_uri{}; ///< Where the keys come from. Empty: they never change.
-  std::string
-    groups_claim{}; ///< Its name, or a path with dots. Empty: there are no groups.
+  /// The claim that lists a user's groups: a name or a dotted path. Empty: no groups.
+  std::string groups_claim{};
 };
 
 struct token_user {
@@ -50,8 +50,8 @@ struct token_user {
 [[nodiscard]] bool
 claims_issuer(std::string_view token, const std::vector<token_issuer>& known);
 
-/// Returns who may use the token now. Fails with ec::unauthorized. If no known key has signed
-/// it, the subject of the error is the name of its issuer. An issuer can have several elements.
+/// Verifies `token` and returns its user. Fails with ec::unauthorized; if no known key has signed
+/// the token, the error's subject is the issuer's name. `known` may repeat an issuer.
 /// @param now in seconds since 1970, as `expires`
 [[nodiscard]] expected<token_user> check_token(
   std::string_view token, const std::vector<token_issuer>& known, std::int64_t now,

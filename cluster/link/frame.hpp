@@ -1,5 +1,5 @@
-/// The frames of the link protocol as structs. docs/internals/formats/link.md describes the
-/// protocol and its format.
+/// The frames that two processes exchange over a link (docs/internals/formats/link.md). A link has
+/// two *lanes*, control and bulk, each with its own connection and flow-control credit.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -35,7 +35,7 @@ struct hello {
   association_id association;
   actors::lane lane = actors::lane::control;
   std::uint64_t window_bytes = 0; ///< The acceptor's initial credit on this lane.
-  std::uint64_t process = 0;      ///< See `local_identity`.
+  std::uint64_t process = 0;      ///< Random for each start of the sender.
   friend bool operator==(const hello&, const hello&) = default;
 };
 
@@ -118,8 +118,8 @@ struct goodbye {
   bool leaving = false;
   /// Only with `leaving`: the sender has answered all calls that it had started.
   bool settled = false;
-  bool renewing
-    = false; ///< Agree even if the link is needed, unless calls are unanswered.
+  /// For a new key: the peer agrees even if it needs the link, unless calls are unanswered.
+  bool renewing = false;
   friend bool operator==(const goodbye&, const goodbye&) = default;
 };
 

@@ -5,10 +5,10 @@
 /// connection to the link with that peer. Otherwise, or after a time-out, it sends a
 /// refusal that says how to fix the problem and closes the connection.
 ///
-/// A peer with link version 1 may be of either of two releases. The greeter finds out which
-/// one before it offers the connection (handshake.hpp).
+/// Two old releases use link version 1, and one of them (commit 7d9aa6a) is unsupported. To tell
+/// them apart, the greeter dials such a peer back (a *probe*) before it offers the connection.
 ///
-/// Pure. One instance per process. Not thread-safe.
+/// Does no I/O. One instance per process. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -26,15 +26,15 @@ namespace troupe::cluster {
 
 using actors::connection_id;
 
-/// A dial for a lane of an association.
+/// A request to dial one of the two connections (lanes) that form an association with a peer.
 struct greeting_dial {
   association_id association;
   actors::lane lane = actors::lane::control;
   std::optional<node_id> expected; ///< None if the peer is unknown, as for seeds.
   std::string where{};
-  bool falls_back = false; ///< The peer has refused version 2, and is not of 7d9aa6a.
+  bool falls_back = false; ///< Offer version 1: a supported peer has refused 2.
 
-  /// Not for a link: it finds out the release of this node, whose hello waits.
+  /// Set if the dial only probes the release of this peer, whose own hello waits meanwhile.
   std::optional<peer_identity> probes{};
 };
 
@@ -55,8 +55,7 @@ public:
     error why;
   };
 
-  /// A handshake that failed, on a dialled or accepted connection. Either end may have
-  /// refused.
+  /// A handshake that failed, on a dialled or accepted connection. Either end may have refused.
   struct ended_greeting {
     connection_id connection;
     error why;

@@ -1,5 +1,4 @@
-/// Decides whether two processes may communicate, from the hello and the welcome of the
-/// handshake.
+/// Decides whether two processes may communicate, from the hello and the welcome of the handshake.
 ///
 /// They need the same cluster name, the same cluster id if both have one, and a common
 /// protocol version. Sources: docs/internals/decisions/0001 and 0004.
@@ -27,8 +26,7 @@ struct local_identity {
   std::uint64_t process = 0;
 };
 
-/// A connection that passed these checks. The link with `peer` then decides whether to
-/// use it.
+/// A connection that passed these checks. The link with `peer` then decides whether to use it.
 struct link_offer {
   actors::lane lane = actors::lane::control;
   association_id association;
@@ -84,7 +82,7 @@ struct process_mark {
   std::uint64_t process = 0;
 };
 
-/// `detail` is appended to the sentence.
+/// Returns the error that refuses `who` as a copy. `detail` is appended to its message.
 [[nodiscard]] error
 refuse_copy(const peer_identity& who, copy_sign sign, const std::string& detail);
 
@@ -94,10 +92,10 @@ copy_sign_in(const error& why, const peer_identity& self);
 
 // -- Tells the two releases apart that have link version 1.
 //
-// This program works with nodes and shells of 0c2b9207, and not with those of 7d9aa6a.
-// Their hellos and welcomes are equal, byte for byte. Only the words differ with which they
-// refuse a version. So the greeter provokes such a refusal, by not offering version 1.
-// docs/internals/formats/link.md has the exchange.
+// This program works with nodes and shells built from commit 0c2b9207, but not from 7d9aa6a. Both
+// send identical hellos and welcomes, and differ only in the text with which they refuse a version.
+// So the greeter provokes such a refusal, by not offering version 1. docs/internals/formats/link.md
+// has the exchange.
 
 /// The first version that names its release without doubt.
 inline constexpr std::uint32_t distinct_link_version = 2;
@@ -108,9 +106,9 @@ inline constexpr std::uint32_t distinct_link_version = 2;
 /// Why there is no link with a node of 7d9aa6a. Both ends show it.
 [[nodiscard]] error node_of_7d9aa6a();
 
-/// A shell does not listen, so it cannot be asked in the handshake. Its first request shows
-/// its release. Returns the answer to a client's message of a `type` that has no codec:
-/// `unknown`, unless the client is of 7d9aa6a.
+/// Returns the error for a client's message of a `type` that has no codec: `unknown`, unless the
+/// type shows that the client is of 7d9aa6a. A shell does not listen and cannot be probed, so only
+/// its first request shows its release.
 [[nodiscard]] error explain_unknown_type(std::string_view type, error unknown);
 
 } // namespace troupe::cluster

@@ -1,10 +1,9 @@
 /// The state machine of the link between this process and one peer.
 ///
-/// A link communicates over an *association*: a pair of connections, one per lane, that
-/// the same end has dialled. An association is up when the handshake is complete on both
-/// connections, and ends when either connection breaks. A link has at most one
-/// association at a time, and creates another when it needs one. Meanwhile messages wait
-/// in bounded queues.
+/// A link communicates over an *association*: two connections that the same end has dialled, one
+/// per *lane* (control and bulk traffic). An association is up when both handshakes are complete,
+/// and ends when either connection breaks. A link has at most one association at a time, and
+/// creates another when it needs one. Meanwhile messages wait in bounded queues.
 ///
 /// Messages:
 ///
@@ -34,9 +33,8 @@
 /// - If both ends dial at the same time, both keep the association that the process with
 ///   the smaller node id has dialled.
 ///
-/// Pure. One instance per peer. Not thread-safe. Cost: O(log calls) per message.
-/// Source: docs/internals/decisions/0001. docs/internals/formats/link.md describes the
-/// protocol.
+/// Does no I/O. One instance per peer. Not thread-safe. Cost: O(log calls) per message. Source:
+/// docs/internals/decisions/0001. docs/internals/formats/link.md describes the protocol.
 #pragma once
 
 #include "actors/base/backoff.hpp"
@@ -117,23 +115,20 @@ public:
     const link_config& config, local_identity self, node_id peer, std::string address,
     random_source random);
 
-  /// Sends `x` on `lane`, or queues it. `claimed_bytes` is the queue space that the
-  /// sender has reserved for it, or 0. It is released when the message was sent or has
-  /// failed.
+  /// Sends `x` on `lane`, or queues it. `claimed_bytes` is the queue space that the sender has
+  /// reserved for it, or 0. It is released when the message was sent or has failed.
   /// @pre no other request with the same (from, call) is unanswered.
   [[nodiscard]] output
   send(payload x, actors::lane lane, time_point now, std::size_t claimed_bytes = 0);
 
-  /// Tells the peer that a local actor it watches has ended or does not exist. Does
-  /// nothing without an association, because the peer repeats its watches in the next
-  /// one.
+  /// Tells the peer that a local actor it watches has ended or does not exist. Does nothing without
+  /// an association, because the peer repeats its watches in the next one.
   [[nodiscard]] output tell_ended(ended x, time_point now);
 
   /// Watches the peer's actor `target`. Its end is reported in `output::ended_actors`.
   [[nodiscard]] output watch(link_target target, time_point now);
 
-  /// Offers a connection whose handshake has reached `offer`. The link accepts or refuses
-  /// it.
+  /// Offers a connection whose handshake has reached `offer`. The link accepts or refuses it.
   [[nodiscard]] output
   offered(connection_id connection, const link_offer& offer, time_point now);
 

@@ -1,7 +1,7 @@
-/// The actor around `link`. It reads and writes frames, delivers messages to local
-/// actors, and owns the remote references to the peer's actors.
+/// The actor that runs `link`, the state machine for one peer. It reads and writes frames, delivers
+/// messages to local actors, and owns the remote references (proxies) to the peer's actors.
 ///
-/// The links actor spawns it and passes it its connections, and gets its reports.
+/// Its owner, `links_actor`, spawns it, hands it connections, and receives its reports.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -104,21 +104,13 @@ using link_actor = caf::typed_actor<
   // From the transport: bytes on a connection of this link.
   caf::reacts_to<actors::received>,
   // From the transport: a connection of this link broke.
-  caf::reacts_to<actors::disconnected>,
-  // Offers a connection.
-  caf::reacts_to<link_offered>,
-  // Reports a failed dial.
+  caf::reacts_to<actors::disconnected>, caf::reacts_to<link_offered>,
   caf::reacts_to<link_dial_failed>,
   // Sends the messages from remote references.
   caf::reacts_to<link_carry>,
   // Registers an actor that waits for queue space.
-  caf::reacts_to<link_room_wanted>,
-  // Reports that an actor monitors a remote reference.
-  caf::reacts_to<link_watch>,
-  // Reports that receivers have processed messages.
-  caf::reacts_to<link_consumed>,
-  // Sends a note to a named actor of the peer.
-  caf::reacts_to<link_post>,
+  caf::reacts_to<link_room_wanted>, caf::reacts_to<link_watch>,
+  caf::reacts_to<link_consumed>, caf::reacts_to<link_post>,
   // Returns a reference to a named actor of the peer.
   caf::replies_to<refer>::with<caf::strong_actor_ptr>,
   // Information about the peer and about this node.

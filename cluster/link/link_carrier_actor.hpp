@@ -30,7 +30,7 @@ public:
 
   // For the link actor:
 
-  /// Moves the waiting messages to `result`, whose memory the next ones use.
+  /// Moves the waiting messages to `result`, and reuses the old buffer of `result`.
   /// @pre `result` is empty.
   void take(std::vector<actors::outgoing>& result);
 
@@ -50,11 +50,11 @@ private:
   bool is_closed_ = false;
 };
 
-/// Sends `actors::room_came` to an actor whose claim was refused.
+/// Tells `who`, whose `claim_room` was refused, that the send queue has free space again.
 void tell_room_came(const caf::strong_actor_ptr& who);
 
-/// Returns false if the reference of the message has ended since. If the message had a
-/// reservation, an empty one to nobody replaces it, which returns the reservation.
+/// Returns false if the remote reference of `x` has ended meanwhile. If `x` has reserved queue
+/// space, it becomes an empty message without a receiver, which only releases that space.
 [[nodiscard]] bool may_be_sent(actors::outgoing& x);
 
 } // namespace troupe::cluster

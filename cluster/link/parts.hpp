@@ -1,4 +1,4 @@
-/// The parts of a node that connect it with its cluster.
+/// The parts (modules) that connect a node with its cluster. They share objects through a locator.
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -10,7 +10,7 @@
 /// most `per_minute_max` lines are logged per minute; a refusal that is suppressed by
 /// that limit is logged later if it happens again.
 ///
-/// Pure. One instance per process. Not thread-safe.
+/// Does no I/O. One instance per process. Not thread-safe.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,4 @@
-/// Asks the admin actors of other nodes, from a handler of this node's.
+/// Lets the handler of an admin RPC send queries to other nodes.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -18,8 +18,8 @@
 
 namespace troupe::cluster {
 
-/// `done` is called with the answer of `peer`, which may be this node itself. The rpc is
-/// that of a node, so the rights of a person must have been checked before.
+/// Sends `query` to `peer`, which may be this node, and passes the reply to `done`. The query runs
+/// with a node's rights, so check the user's rights first.
 template <class Query>
 void ask_peer(
   const parts::rpc_context& in, const node_id& peer, const Query& query,
@@ -77,8 +77,8 @@ void ask_all(
       done);
 }
 
-/// Answers with what the member called `name` answers. Fails with ec::not_found if there is
-/// no such member.
+/// Forwards `query` to the member called `name`, and its reply to `to`. Fails with ec::not_found if
+/// there is no such member.
 template <class Query>
 void ask_member(
   const parts::rpc_context& in, const std::string& name, const Query& query,

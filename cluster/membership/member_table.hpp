@@ -1,8 +1,8 @@
-/// The table of all members that a node knows, including itself. Reports what each claim
-/// changes.
+/// The table of all members that a node knows, including itself. It applies *claims* (gossiped
+/// statements of a member's state) and reports what each one changes.
 ///
 /// Members that died or left stay in the table until they are reclaimed.
-/// Pure. Not thread-safe. Cost: O(log n) per claim.
+/// Does no I/O. Not thread-safe. Cost: O(log n) per claim.
 #pragma once
 
 #include "cluster/model/member.hpp"
@@ -33,8 +33,7 @@ enum class member_event : std::uint8_t {
   /// Was removed from the table, `reclaim_after` after it died or left. If it returns, it
   /// is reported as `joined`.
   reclaimed,
-  /// Two present members, `about` and `rival`, have the same name. Both stay in the
-  /// table.
+  /// Two present members, `about` and `rival`, have the same name. Both stay in the table.
   name_conflict,
 
   // Events about this node itself:
@@ -44,8 +43,7 @@ enum class member_event : std::uint8_t {
   /// The cluster knows a later incarnation of this node (`about`), so its data directory
   /// is an old copy. Other nodes ignore it.
   outlived,
-  /// Another process uses this node's identity (`about`), because its data directory was
-  /// copied.
+  /// Another process uses this node's identity (`about`), because its data directory was copied.
   cloned,
   /// `membership::leave` is complete: enough members know, or `leave_timeout` has passed.
   departed,

@@ -1,6 +1,6 @@
 /// Cluster membership: discovers nodes, detects failures, and spreads both by gossip.
 ///
-/// Implements SWIM with Lifeguard's extensions. Pure: the caller supplies messages and
+/// Implements SWIM with Lifeguard's extensions. Does no I/O: the caller supplies messages and
 /// time and performs the output. One instance per node and incarnation. Not thread-safe.
 ///
 /// Usage: call `start` once, `tick` at `output::next_wake` or earlier, and the other

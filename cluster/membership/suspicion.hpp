@@ -1,5 +1,4 @@
-/// The time that a suspected member has to refute. It is shorter if several nodes suspect
-/// it.
+/// The time that a suspected member has to refute. It is shorter if several nodes suspect it.
 ///
 /// Source: Lifeguard (Dadgar, Phillips, Currey 2017) section IV-B, "Local Health Aware
 /// Suspicion": SuspicionTimeout = max(Min, Max - (Max - Min) * log(C + 1) / log(K + 1)).
@@ -38,7 +37,7 @@ public:
   /// Extends the time-out by `lost`, during which this node did not run.
   void defer(duration lost);
 
-  /// With all expected accusers, the time-out is half of `min`, and counts from `silent_since`.
+  /// Shortens the time-out to `min` / 2 after `silent_since`, once all expected accusers agree.
   void hasten(time_point silent_since);
 
   /// Undoes `hasten`.

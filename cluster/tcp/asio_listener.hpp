@@ -59,14 +59,14 @@ class tcp_acceptor final : public io_resident,
 public:
   tcp_acceptor(tcp_listener_setup setup, actors::listener_owner owner);
 
-  /// Binds and listens, at once. Before `start`; on any thread.
+  /// Binds and listens, and returns the bound address. Call it before `start`, on any thread.
   [[nodiscard]] expected<actors::address> open(const actors::address& where);
 
   /// Begins to accept. On the loop's thread.
   void start();
   void stop() override;
 
-  /// Refuses from now on. Any thread.
+  /// Stops accepting connections. Any thread may call it.
   void close();
 
 private:

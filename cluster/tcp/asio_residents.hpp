@@ -1,8 +1,7 @@
 /// Tracks the connections, dials and listeners that the TCP transport has on one event loop.
 ///
-/// They are touched by the loop's thread alone, so handlers need no strands. When the
-/// transport ends, all of them stop, while the loop continues to serve others.
-/// Only `cluster/asio_*.cpp` use this.
+/// Only the loop's thread touches these *residents*, so handlers need no strands. When the
+/// transport ends, all residents stop, while the loop keeps running. Internal to cluster/tcp.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"

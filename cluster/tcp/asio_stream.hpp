@@ -1,4 +1,4 @@
-/// One TCP connection on a loop: what stands behind a `connection` handle.
+/// One TCP connection on an event loop: the implementation behind an `actors::connection` handle.
 ///
 /// `read`, `write`, `unsent_bytes` and `close` are for any thread; the socket is used by
 /// the loop's thread only. What is written in one turn of the loop leaves in one system
@@ -34,11 +34,11 @@ struct tcp_stream_config {
   std::shared_ptr<const tls_keys> keys; ///< Null: the connection is not encrypted.
 };
 
-/// What is known of the peer of an accepted connection, the least needed first.
+/// The state of an accepted connection. When descriptors run out, lower values are closed first.
 enum class tcp_standing : std::uint8_t {
   closing,  ///< This side has closed the connection, which only lingers.
-  silent,   ///< It has sent nothing.
-  greeting, ///< It has not been answered.
+  silent,   ///< The peer has sent nothing.
+  greeting, ///< The peer has had no answer yet.
   client,
   node,
   gone, ///< The descriptor is closed.
@@ -66,6 +66,7 @@ public:
   void read(actors::connection_owner owner);
   void write(byte_buffer bytes);
   [[nodiscard]] std::size_t unsent_bytes();
+  /// Marks the peer as a client. Charges `held_bytes` and unsent output to the client memory limit.
   void serves_client(std::size_t held_bytes);
   void close();
 
@@ -146,7 +147,7 @@ private:
   error why_;                      // Set when the connection has ended otherwise.
 };
 
-/// The handle that users hold; the last one closes.
+/// The shared handle of a stream. Its destructor closes the stream.
 class tcp_connection final : public actors::connection {
 public:
   explicit tcp_connection(std::shared_ptr<tcp_stream> stream)

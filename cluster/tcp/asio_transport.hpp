@@ -4,8 +4,8 @@
 /// is in `asio_stream.hpp`, `asio_dial.hpp` and `asio_listener.hpp`. Names are looked up
 /// asynchronously for dials, and on the spot for listeners. Thread-safe.
 ///
-/// While a read, a dial or a listener is outstanding, the transport keeps its owner
-/// alive: an owner ends by quitting, not by being forgotten.
+/// A pending read, dial or listener holds a strong reference to its owning actor. So that actor
+/// must quit explicitly; dropping its handles does not end it.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -31,9 +31,8 @@ struct asio_transport_config {
   /// How long a closed connection may take to send what is queued.
   std::chrono::milliseconds linger{1'000};
 
-  /// Bytes read before anybody asks for them, per connection; one chunk of at most 256
-  /// KiB may come on top. Larger saves wake-ups when the owner is slow, smaller saves
-  /// memory.
+  /// Bytes read before anybody asks for them, per connection; one chunk of at most 256 KiB may come
+  /// on top. Larger saves wake-ups when the owner is slow, smaller saves memory.
   std::size_t read_ahead_bytes = 256U << 10;
 
   /// Pause after an accept that failed, as it does when descriptors run out.
@@ -43,7 +42,7 @@ struct asio_transport_config {
   /// is encrypted.
   std::shared_ptr<const tls_keys> keys{};
 
-  /// Accepted connections count towards it. Null: no limit. It must outlive all handles.
+  /// Limits the accepted connections. Null: no limit. Must outlive all connection handles.
   actors::port_account* account = nullptr;
 
   /// None, or ec::invalid_config naming key, value and range.
@@ -60,8 +59,8 @@ public:
     actors::event_loop& loop, asio_transport_config config = {},
     accept_failure_handler accept_failed = {});
 
-  /// Closes every connection without an event; of what is queued, only that leaves which
-  /// the system takes at once. Handles that outlive the transport do nothing more.
+  /// Closes all connections without notifying their owners. Sends queued bytes only if that does
+  /// not block. Handles that outlive the transport do nothing.
   /// @pre not called on the loop's thread.
   ~asio_transport() override;
 

@@ -25,15 +25,15 @@ enum class alert_condition : std::uint8_t {
   slaves_behind = 7,
   job_failed = 8,
   peers_unreachable = 9,
-  /// What a part of a node reports (actors/parts/alerts.hpp). The subject begins with the name of the
-  /// condition and a space: a master of an earlier version would drop a further field.
+  /// A condition that a module of a node reports (actors/parts/alerts.hpp). The subject begins with
+  /// the condition's name and a space, because older versions would drop an extra field.
   reported = 10,
   reported_critical = 11,
 };
 
 [[nodiscard]] std::string_view to_string(alert_condition x);
 
-/// Others are warnings.
+/// Whether `x` is critical. All other conditions are warnings.
 [[nodiscard]] constexpr bool is_critical(alert_condition x) {
   return x == alert_condition::shard_without_master || x == alert_condition::disk_full
          || x == alert_condition::node_dead || x == alert_condition::reported_critical;
@@ -44,7 +44,7 @@ struct finding {
   alert_condition condition{};
   std::string subject; ///< A shard, service, node, file or job.
   std::string text;    ///< What is wrong, and what to do.
-  /// The id with which a node has raised and posted it by itself. 0: none has. Not stored.
+  /// The alert's id if a node has already raised and posted it locally, else 0. Not stored.
   std::uint64_t raised_as = 0;
 
   friend bool operator==(const finding&, const finding&) = default;
@@ -52,7 +52,7 @@ struct finding {
 
 [[nodiscard]] finding finding_of(const parts::alert& x);
 
-/// As people and programs see them.
+/// These three return the display texts. They split the subject of a reported condition.
 [[nodiscard]] std::string condition_of(const finding& x);
 [[nodiscard]] std::string subject_of(const finding& x);
 [[nodiscard]] std::string_view severity_of(alert_condition x);
@@ -63,7 +63,7 @@ struct finding {
 }
 
 struct alert {
-  std::uint64_t id = 0; ///< Never used for another one, except by `own_alerts`.
+  std::uint64_t id = 0; ///< Never reused, except by `own_alerts`.
   finding what;
   wall_point since{};            ///< When the condition was first met.
   std::string acknowledged_by{}; ///< Empty: nobody.
@@ -71,7 +71,7 @@ struct alert {
   friend bool operator==(const alert&, const alert&) = default;
 };
 
-/// Others still have to be told that an alert was raised or has ended.
+/// A pending notification that an alert was raised or has ended.
 struct notice {
   alert about;
   bool has_ended = false;
@@ -80,7 +80,7 @@ struct notice {
   friend bool operator==(const notice&, const notice&) = default;
 };
 
-/// What the cluster stores. Each master of the catalog continues with it.
+/// The alerts as stored in the catalog (the metadata shard). They survive a change of its master.
 struct alert_state {
   std::uint64_t last_id = 0;
   std::vector<alert> alerts;

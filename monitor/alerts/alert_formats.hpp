@@ -1,4 +1,4 @@
-/// Writes alerts as other programs expect them. Pure. `json_of` has troupe's own format.
+/// Writes alerts as other programs expect them. Does no I/O. `json_of` has troupe's own format.
 #pragma once
 
 #include "actors/base/time.hpp"

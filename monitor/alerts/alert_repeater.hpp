@@ -1,11 +1,11 @@
-/// Decides which alerts a node posts to Alertmanager again, which ends those that are not repeated.
+/// Decides which alerts a node resends to Alertmanager, which expires alerts that are not resent.
 ///
-/// The master of the catalog repeats the stored alerts, and each node its own. While the catalog
-/// has no master, all nodes repeat the stored alerts that they have read last: an outage must not
-/// look like the end of the alerts before it. These may be outdated, so a node also ends what it
-/// has repeated, when it learns that it is over.
+/// The master of the catalog (the metadata shard) resends the stored alerts, and each node those
+/// that it has raised itself. Without a master, all nodes resend the stored alerts that they read
+/// last, so that an outage does not resolve them. That copy may be stale, so a node also posts the
+/// end of any alert that it has resent.
 ///
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -34,7 +34,7 @@ public:
   /// Returns what to post now, or nothing. Until `accepted`, a further call returns it again.
   [[nodiscard]] std::vector<notice> due(const input& in, time_point now, wall_point wall);
 
-  /// The result of the last call of `due` has arrived.
+  /// Reports that Alertmanager has accepted the notices from the last call of `due`.
   void accepted(time_point now);
 
 private:
@@ -43,7 +43,7 @@ private:
     time_point at;
     bool has_ended = false;
   };
-  using key = std::pair<alert_condition, std::string>; // Its subject.
+  using key = std::pair<alert_condition, std::string>; // Condition, subject.
 
   duration interval_;
   time_point again_at_{};

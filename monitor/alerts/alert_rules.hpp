@@ -26,7 +26,7 @@ struct disk_info {
   std::uint64_t free_bytes = 0;
 };
 
-/// The gauge from which they come. Its label is `file`.
+/// The gauge with the expiry time of each certificate. Its label is `file`.
 inline constexpr auto certificate_end_metric
   = "troupe_tls_certificate_end_timestamp_seconds";
 
@@ -56,13 +56,13 @@ struct node_info {
   job_info failing_jobs{};
   std::vector<database_info> databases{};
   std::vector<finding> troubles{};
-  /// They are alive and share a shard with it, but it has no link to them.
+  /// Live nodes that share a shard with this node, but to which it has no link.
   std::vector<std::string> unreachable_peers{};
 };
 
 struct cluster_info {
   std::vector<shard_info> shards;
-  std::vector<std::string> dead_nodes; ///< Those that have not left.
+  std::vector<std::string> dead_nodes; ///< Excludes nodes that left on purpose.
   std::vector<node_info> nodes;
   /// Slaves with older data do not answer reads. 0: slaves never do.
   std::chrono::milliseconds read_lag_max{};

@@ -1,10 +1,9 @@
 /// Decides when conditions raise alerts, and when these end.
 ///
-/// A condition must be met for some time before it raises an alert, and the alert ends
-/// when the condition has not been met for some time. So a condition that comes and goes
-/// raises one alert.
+/// A condition must be met for some time before it raises an alert, and the alert ends when the
+/// condition has not been met for some time. So a condition that comes and goes raises one alert.
 ///
-/// Pure. Not thread-safe. It remembers only for how long conditions have been met. The
+/// Does no I/O. Not thread-safe. It remembers only for how long conditions have been met. The
 /// alerts are in a state that the caller stores; if it cannot store the new one, it
 /// passes the former one again.
 #pragma once
@@ -28,13 +27,13 @@ public:
 
   explicit alert_tracker(alerts_config config) : config_{std::move(config)} {}
 
-  /// Returns the state after the conditions in `met` were found. `wall` is the time of
-  /// day.
+  /// Raises and ends alerts, given the conditions that are `met` now, and returns the new state.
+  /// `wall` is the time of day.
   [[nodiscard]] alert_state checked(
     alert_state before, const std::vector<finding>& met, time_point now, wall_point wall);
 
 private:
-  using key = std::pair<alert_condition, std::string>; // Its subject.
+  using key = std::pair<alert_condition, std::string>; // Condition, subject.
 
   struct beginning {
     time_point at;

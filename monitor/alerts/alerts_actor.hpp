@@ -1,9 +1,9 @@
 /// Watches the cluster: writes the journal's events about nodes and shards, raises
 /// alerts, and posts them to the webhook.
 ///
-/// Each node has one, and that of the catalog's master does the work. It stores what it
-/// knows in the shard of the catalog, so that the next master continues where it has
-/// stopped. The others raise only what no master can: see own_alerts.hpp.
+/// Each node runs this actor, but the master of the catalog (the metadata shard) does the work. It
+/// stores its state in that shard, so that the next master can continue. Other nodes raise only the
+/// alerts that no master can (own_alerts.hpp).
 #pragma once
 
 #include "actors/base/backoff.hpp"
@@ -47,10 +47,10 @@ struct alert_list {
 
 struct list_reports {};
 struct report_list {
-  std::vector<finding> troubles; ///< As `own_alerts::troubles`.
+  std::vector<finding> troubles; ///< The problems that this node's modules report.
 };
 
-/// A node has a new reported condition.
+/// Asks the master to check early, because a node has a new problem to report.
 struct check_soon {};
 
 struct acknowledge_alert {
@@ -73,20 +73,20 @@ enum class post_kind : std::uint8_t {
 
 struct webhook_answer {
   post_kind kind{};
-  notice to;     ///< The first one of the post.
-  error failure; ///< None: it has accepted the post.
+  notice to;     ///< The first notice in the post.
+  error failure; ///< None: the webhook has accepted the post.
 };
 
 using alerts_actor = caf::typed_actor<
   // From the membership, the data router and the registry.
   caf::reacts_to<cluster::member_news>, caf::reacts_to<router::data_changed>,
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // If the catalog cannot be read, the list says so.
+  // Lists the active alerts. If the catalog cannot be read, the list says so.
   caf::replies_to<list_alerts>::with<alert_list>,
   caf::replies_to<list_reports>::with<report_list>, caf::reacts_to<check_soon>,
-  // Fails with ec::not_found, and as writes to the catalog do.
+  // Marks an alert as acknowledged. Fails with ec::not_found, or if the catalog write fails.
   caf::replies_to<acknowledge_alert>::with<alert>,
-  // Fails with the reason why the webhook has not accepted it.
+  // Posts a test alert. Fails with the webhook's error.
   caf::replies_to<test_webhook>::with<caf::ok_atom>,
   // Private: what the webhook has answered, and the actor's own timer.
   caf::reacts_to<webhook_answer>, caf::reacts_to<caf::tick_atom>>;
@@ -110,8 +110,8 @@ struct alerts_environment {
   std::function<void(pointer self, const node_id& master)> prompt;
   std::shared_ptr<parts::alerts> troubles;
   node_id self;
-  std::string node;    ///< Its name.
-  std::string cluster; ///< Its name.
+  std::string node;    ///< The name of this node.
+  std::string cluster; ///< The name of the cluster.
   router::data_client_actor data;
   journal_actor journal;
   alerts_config config;

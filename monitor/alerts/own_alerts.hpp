@@ -1,12 +1,11 @@
-/// Decides which alerts a node raises by itself, because no master of the catalog does.
+/// Decides which alerts a node raises itself. Normally the catalog (metadata shard) master does.
 ///
-/// - That the catalog has no master. The id follows from the epoch of the last master, so all
-///   nodes use the same.
-/// - A reported condition of this node that the stored alerts lack, while there is no master, or after
-///   some checks: a master of an earlier version does not know reported conditions. A master that hears of
-///   such an alert stores it with its id, and is then the one that ends it.
+/// - The catalog has no master. All nodes derive the same alert id from the last master's epoch.
+/// - A module of this node reports a problem (a *trouble*) that the stored alerts lack, either
+///   without a master or after several checks, as older masters ignore troubles. A master that
+///   learns of such an alert stores it under the same id, and later ends it.
 ///
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -24,15 +23,15 @@ namespace troupe::monitor {
 
 class own_alerts {
 public:
-  /// The ids of these alerts are larger, and those that a master counts are smaller.
+  /// Locally raised alerts have ids from here on. A master assigns smaller ids.
   static constexpr auto first_id = std::uint64_t{1'000'000'000};
 
   struct input {
     bool has_master = true;
-    std::uint64_t epoch
-      = 0; ///< The epoch of the catalog's last master. 0: there has been none.
+    /// The election number of the catalog's last master. 0: there has been none.
+    std::uint64_t epoch = 0;
     std::vector<finding> troubles{};
-    std::vector<alert> stored{}; ///< As they were read last.
+    std::vector<alert> stored{}; ///< The catalog's alerts, as last read.
   };
 
   struct output {
@@ -43,16 +42,17 @@ public:
   own_alerts(alerts_config config, std::string node)
       : config_{std::move(config)}, node_{std::move(node)} {}
 
+  /// Raises and ends this node's alerts according to `in`. Call it periodically.
   [[nodiscard]] output look(const input& in, time_point now, wall_point wall);
 
-  /// Returns what the master must know. A reported condition that has ended stays in the list until it has raised an alert.
+  /// Returns the troubles for the master. An ended trouble stays until it has raised an alert.
   [[nodiscard]] std::vector<finding> troubles() const;
 
-  /// The alerts to show: critical ones first, then the oldest. If `stored` may be outdated, only
-  /// those of it that this node knows to be true.
+  /// Merges this node's alerts with `stored`: critical ones first, then the oldest. Unless
+  /// `is_recent`, keeps only the stored alerts that this node can confirm.
   [[nodiscard]] std::vector<alert> with(std::vector<alert> stored, bool is_recent) const;
 
-  /// Returns none if this node has no such alert.
+  /// Marks a local alert as acknowledged and returns it, or none if `id` is unknown.
   std::optional<alert> acknowledge(std::uint64_t id, const std::string& author);
 
   [[nodiscard]] bool tells_of_outage() const { return outage_.raised.has_value(); }
@@ -67,7 +67,7 @@ private:
     std::optional<alert> raised{};
     bool is_stored = false;
   };
-  using key = std::pair<alert_condition, std::string>; // Its subject.
+  using key = std::pair<alert_condition, std::string>; // Condition, subject.
 
   void look_at_catalog(const input& in, time_point now, wall_point wall, output& out);
   /// Returns whether the reported condition must be remembered.

@@ -15,7 +15,7 @@ namespace troupe::monitor {
 /// Why a replica does not take part.
 enum class replica_loss : std::uint8_t {
   none,
-  node_silent, ///< It counts as a member, but has not reported the replica.
+  node_silent, ///< Its node is a member, but has not reported the replica.
   node_down,
   disk_lost, ///< Its node has come back with an empty data directory.
   damaged,
@@ -43,15 +43,15 @@ struct shard_info {
 /// "a, b and 3 more"
 [[nodiscard]] std::string short_list(const std::vector<std::string>& all);
 
-/// Says how those of `shards` that have no master get one. Names the last resort if one of them
-/// has lost its majority.
+/// Returns advice on how to get a master for the `shards` that lack one. Includes the last resort
+/// if a shard has lost its majority.
 [[nodiscard]] std::string remedy_for(const std::vector<shard_info>& shards);
 
 /// A sentence for each node whose replicas are missing in shards that have a master.
 [[nodiscard]] std::vector<std::string>
 missing_replicas(const std::vector<shard_info>& shards);
 
-/// Finds replicas that do not catch up, however few records they lack. Pure.
+/// Finds replicas that do not catch up, however few records they lack. Does no I/O.
 class replica_progress {
 public:
   /// Sets `is_behind` where a replica still lacks a record that its master had committed at an
@@ -59,8 +59,8 @@ public:
   void mark(std::vector<shard_info>& shards);
 
 private:
-  std::map<std::pair<std::uint32_t, std::string>, std::uint64_t>
-    goals_; // By shard, node.
+  // By shard and node.
+  std::map<std::pair<std::uint32_t, std::string>, std::uint64_t> goals_;
 };
 
 } // namespace troupe::monitor

@@ -1,7 +1,7 @@
-/// Runs `capacity_probe`: raises the weight of a provider, and measures.
+/// Measures a service's capacity by raising the load-balancing weight of one provider (instance).
 ///
-/// Each node has one. That of the node that was asked runs the probe. All others tell it
-/// how long the provider takes to answer their calls.
+/// Each node has this actor. The one that receives `probe_capacity` runs the `capacity_probe`; the
+/// others report how long the provider takes to answer their calls.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -37,16 +37,16 @@ struct probe_step {
   double share = 0; ///< The instance's share of the service's calls.
   std::uint64_t calls = 0;
   duration length{};
-  duration response_time{}; ///< The last one.
+  duration response_time{}; ///< The latest measurement.
 };
 
 struct probe_status {
   std::string service;
-  std::string node; ///< Whose weight is raised. Empty: none yet.
+  std::string node; ///< The probed provider's node. Empty: not chosen yet.
   std::uint32_t instances = 0;
   std::vector<probe_step> steps;
   error failed;
-  std::optional<capacity_estimate> found; ///< Without both, it is running.
+  std::optional<capacity_estimate> found; ///< Running until this or `failed` is set.
 };
 
 /// Asks for the result of a probe. Answered when it has ended, or after `timeout`.
@@ -66,7 +66,7 @@ struct response_time_query {
   std::string provider; ///< The name of its node.
 };
 struct response_time_reply {
-  std::optional<duration> average; ///< The time of the last calls. None: there were none.
+  std::optional<duration> average; ///< Over recent calls. None: there were none.
 };
 
 using capacity_actor = caf::typed_actor<
@@ -87,8 +87,8 @@ struct service_instance {
 };
 
 struct service_info {
-  std::vector<service_instance> instances; ///< That take calls.
-  std::vector<std::string> consumers;      ///< The ids of their nodes.
+  std::vector<service_instance> instances; ///< Only those that accept calls.
+  std::vector<std::string> consumers;      ///< The ids of the calling nodes.
 };
 
 struct instance_load {
@@ -145,7 +145,7 @@ private:
     std::optional<std::uint64_t> executed; ///< When it was measured last.
     time_point measured_at{};
     time_point announced_at{};
-    int failures = 0; ///< Measurements in a row.
+    int failures = 0; ///< Consecutive failed measurements.
   };
 
   struct waiting_person {

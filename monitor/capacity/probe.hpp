@@ -1,10 +1,9 @@
 /// Finds out how many calls per second a service can execute.
 ///
-/// Gives one instance an ever larger share of the service's calls, until its response
-/// time reaches a threshold. What it executes while its callers have to wait that long,
-/// times the number of instances, is the capacity. Nobody has to generate calls.
+/// Gives one instance a growing share of the real calls, until its response time reaches a
+/// threshold. Its throughput at that point, scaled to all instances, is the capacity.
 ///
-/// Pure: the caller changes the weight, and measures in short intervals. Not thread-safe.
+/// Does no I/O. Check `obstacle`, then call `measured` at short intervals. Not thread-safe.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -28,19 +27,19 @@ struct capacity_probe_config {
   /// instance less.
   double growth = 1.15;
 
-  duration usual_for
-    = std::chrono::seconds{5}; ///< For measuring the usual response time.
+  /// How long the baseline response time is measured.
+  duration usual_for = std::chrono::seconds{5};
   duration step = std::chrono::milliseconds{1'500};
   /// For so long, callers may still use the former weight.
   duration settling = std::chrono::milliseconds{500};
 
-  /// Ends when it has seen so many calls that took too long, or for so long. If the
-  /// callers stop using the instance, the smaller number is enough.
+  /// The probe ends after `slow_calls_wanted` calls above the threshold, or after `slow_max` there.
+  /// If callers stop using the instance, `slow_calls_min` calls are enough.
   std::uint64_t slow_calls_wanted = 1'000;
   std::uint64_t slow_calls_min = 100;
   duration slow_max = std::chrono::seconds{5};
 
-  /// Then it ends with what it has found.
+  /// The time limit, after which the probe ends with its estimate so far.
   duration length_max = std::chrono::minutes{2};
 };
 
@@ -51,13 +50,13 @@ struct probed_service {
 };
 
 struct capacity_estimate {
-  bool reached
-    = false; ///< Whether the threshold was. Otherwise the capacity may be larger.
+  /// Whether the response time reached the threshold. If not, the capacity may be larger.
+  bool reached = false;
   double instance_per_second = 0;
   double per_second = 0; ///< The capacity of all instances together.
   double low_per_second = 0;
   double high_per_second = 0;
-  duration usual{}; ///< Response time.
+  duration usual{}; ///< The baseline response time.
   duration threshold{};
 };
 
@@ -65,16 +64,16 @@ class capacity_probe {
 public:
   /// What happened since the measurement before.
   struct measurement {
-    std::uint64_t calls = 0; ///< That the instance has executed.
+    std::uint64_t calls = 0; ///< Calls that the instance has executed.
     duration length{};
     std::optional<duration> response_time; ///< As its callers see it. None: no calls.
   };
 
-  /// The first of these that is set.
+  /// The caller acts on the first member that is set.
   struct output {
     error failed{};                           ///< The probe has ended. The text says why.
-    std::optional<capacity_estimate> found{}; ///< The same.
-    std::optional<double> weight{};           ///< Use it, and go on measuring.
+    std::optional<capacity_estimate> found{}; ///< The probe has ended with this result.
+    std::optional<double> weight{};           ///< Give the instance this weight; go on.
   };
 
   capacity_probe(const capacity_probe_config& config, const probed_service& service);

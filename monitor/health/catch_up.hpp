@@ -1,7 +1,7 @@
 /// Decides when the replicas of a node have caught up after its start, so that the next node may
 /// be restarted.
 ///
-/// A shard that was done once stays done, so load never takes the answer back. Pure.
+/// A shard that has caught up once stays so, even if it lags under load later. Does no I/O.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -17,10 +17,10 @@ namespace troupe::monitor {
 struct seen_shard {
   std::uint32_t shard = 0;
   std::optional<std::uint64_t> master_commit{}; ///< None: no master has answered.
-  bool has_silent_replica
-    = false;            ///< On a live node that has not answered. It may be the master.
+  /// A replica on a live node has not answered. It may be the master.
+  bool has_silent_replica = false;
   bool is_here = false; ///< This node has a replica, or is getting one.
-  /// That replica has the committed log on its disk up to here. None: it cannot vote, or has not
+  /// The last committed log position on this node's disk. None: its replica cannot vote, or has not
   /// answered.
   std::optional<std::uint64_t> own_commit{};
   /// A replica was on this node before it lost its disk, and is not replaced yet.
@@ -29,8 +29,8 @@ struct seen_shard {
 
 class catch_up {
 public:
-  /// A shard needs no catching up when it had no master for `election_max`. Without this wait,
-  /// the election after a crash of this node would count.
+  /// A shard without a master for `election_max` needs no catching up. The wait keeps the election
+  /// after this node's own crash from exempting a shard.
   explicit catch_up(duration election_max) : election_max_{election_max} {}
 
   /// Takes in a look at all shards, and returns those that the node still waits for.

@@ -24,7 +24,7 @@ struct api_command {
 
 using api_actor = caf::typed_actor<caf::reacts_to<api_command>>;
 
-/// Sends an order. If the actor ends before it has answered, `done` gets an error.
+/// Sends the command `x`. If the actor ends before it has answered, `x.done` gets an error.
 void send_order(const api_actor& to, api_command x);
 
 struct api_config {

@@ -34,12 +34,12 @@ admin_request_of(const Query& x, duration deadline, actors::peer_proof who) {
 [[nodiscard]] expected<const parts::v1::Command*>
 find_command(const command_descriptions& commands, const api_request& x);
 
-/// Returns the order to run `what`. Fails with ec::invalid_argument, and says how to
-/// write it.
+/// Builds the RPC that runs the command `what` with the arguments of `x`. Fails with
+/// ec::invalid_argument and a usage hint.
 [[nodiscard]] expected<parts::v1::RunCommand>
 order_of(const parts::v1::Command& what, const api_request& x);
 
-/// Reads the answer to such an order.
+/// Converts the reply to a `RunCommand` into the HTTP answer.
 [[nodiscard]] api_answer
 read_answer(const parts::v1::Command& what, const std::string& body);
 

@@ -1,7 +1,6 @@
 /// The paths of the node's HTTP port.
 ///
-/// What a client may do is checked when the head of its request has arrived, before its
-/// body.
+/// What a client may do is checked when the head of its request has arrived, before its body.
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -36,8 +35,7 @@ struct port_request {
 };
 
 struct port_path {
-  std::string_view
-    path; ///< A path that ends with a slash stands for all that begin with it.
+  std::string_view path; ///< With a trailing slash, matches as a prefix.
   port_access access{};
   std::function<std::unique_ptr<router::http_exchange>(const port_request&)> answer;
 };

@@ -4,7 +4,7 @@
 /// while there are any. A listener first gets a snapshot, and then the changes. One that
 /// has missed a change gets a snapshot again, so nothing queues up for slow clients.
 ///
-/// Pure: the caller supplies results and time, and sends the events. Not thread-safe.
+/// Does no I/O: the caller supplies results and time, and sends the events. Not thread-safe.
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -24,8 +24,8 @@ namespace troupe::monitor {
 struct watch {
   actors::key_role role{};
   std::string path; ///< As after /api/ in a URL, decoded once: "traffic?minutes=5"
-  std::string
-    name{}; ///< Names a listener with rights of its own. Others share the result.
+  /// The name of a listener with individual rights. Empty: all of the role share the result.
+  std::string name{};
 
   friend auto operator<=>(const watch&, const watch&) = default;
 };
@@ -37,8 +37,8 @@ public:
   watch_registry(duration interval, std::size_t watches_max)
       : interval_{interval}, watches_max_{watches_max} {}
 
-  /// Returns false if there are too many different watches. The listener then has none of
-  /// them.
+  /// Subscribes `who` to `what`. Returns false, and subscribes to nothing, if there would be more
+  /// than `watches_max` distinct watches.
   [[nodiscard]] bool add(listener who, const std::vector<watch>& what);
   void remove(listener who);
 

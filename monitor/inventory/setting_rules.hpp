@@ -1,4 +1,4 @@
-/// Hides the secrets in settings, and compares the settings of nodes. Pure.
+/// Hides the secrets in settings, and compares the settings of nodes. Does no I/O.
 ///
 /// The rules go by the names of settings, so that they also cover those of other versions.
 #pragma once

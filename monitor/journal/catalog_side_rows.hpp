@@ -1,8 +1,7 @@
-/// Rows in the shard of the catalog that are no entries of the catalog.
+/// Reads and writes *side rows*: rows in the catalog (metadata) shard that are not catalog entries.
 ///
-/// They survive as long as the catalog does, and every node can use them, but no node is
-/// told of their changes. Their keys must not begin like those in
-/// storage/catalog/rows.hpp.
+/// They survive as long as the catalog does, and every node can use them, but no node is told of
+/// their changes. Their keys must not begin like those in storage/catalog/rows.hpp.
 #pragma once
 
 #include "router/data/messages.hpp"
@@ -25,7 +24,7 @@ struct side_row {
   std::string bytes;
 };
 
-/// The reply is for `side_rows_of`.
+/// Builds the request that reads `keys`. Pass its reply to `side_rows_of`.
 [[nodiscard]] router::data_read_request
 read_side_rows(std::vector<std::string> keys, duration time_left);
 
@@ -33,7 +32,7 @@ read_side_rows(std::vector<std::string> keys, duration time_left);
 [[nodiscard]] expected<std::vector<std::optional<storage::row>>>
 side_rows_of(const expected<router::data_reply>& x);
 
-/// Writes all rows if the first one still has this version; 0: if it does not exist.
+/// Builds a compare-and-set: writes all rows if the first has `version` (0: does not exist).
 [[nodiscard]] router::data_write_request
 write_side_rows(std::vector<side_row> rows, std::uint64_t version, duration time_left);
 

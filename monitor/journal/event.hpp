@@ -1,5 +1,4 @@
-/// An entry of the journal: something that happened in the cluster, or that somebody has
-/// changed.
+/// An entry of the journal: something that happened in the cluster, or that somebody has changed.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -15,16 +14,16 @@ namespace troupe::monitor {
 
 /// The numbers are stored.
 enum class event_kind : std::uint8_t {
-  joined = 1, ///< A node, for the first time.
+  joined = 1, ///< A node has joined for the first time.
   suspect = 2,
   dead = 3,
-  alive = 4,   ///< Again, in the same process.
-  started = 5, ///< Again, in a new process.
+  alive = 4,   ///< A node is back, in the same process.
+  started = 5, ///< A node has restarted.
   leaving = 6,
   left = 7,
-  master = 8, ///< A shard has a new one.
-  front
-  = 9, ///< Somebody has changed the rules of the load balancer. The next ones alike.
+  master = 8, ///< A shard has a new master.
+  /// From here to `fault`: an operator has changed that item. `front` is the load balancer.
+  front = 9,
   rules = 10,
   service = 11,
   provider = 12,
@@ -47,20 +46,19 @@ enum class event_kind : std::uint8_t {
 
 struct journal_event {
   event_kind kind{};
-  std::string node{}; ///< To which it happened. Empty: it concerns the whole cluster.
+  std::string node{}; ///< The affected node. Empty: the whole cluster.
   std::string subject{};
   std::string text{};
   std::string author{}; ///< Empty: nobody, or unknown.
   /// Nodes that report the same event must use the same id. Empty: only this node knows
   /// of the event.
   std::string id{};
-  wall_point time{}; ///< The epoch: now.
+  wall_point time{}; ///< If left at zero, the journal fills in the current time.
 
   friend bool operator==(const journal_event&, const journal_event&) = default;
 };
 
-/// The journal is stored in pages. When there are `pages_max`, each new one replaces the
-/// oldest.
+/// The journal is stored in pages. When there are `pages_max`, each new one replaces the oldest.
 struct journal_page {
   std::uint64_t number = 0;
   std::vector<journal_event> events; ///< In the order in which they were stored.
@@ -71,9 +69,8 @@ struct journal_page {
   friend bool operator==(const journal_page&, const journal_page&) = default;
 };
 
-/// Adds `events` behind those of `current`. Leaves out events that the two newest pages
-/// have already. Returns `current` and the pages that follow it; nothing if nothing
-/// changes.
+/// Adds `events` behind those of `current`. Leaves out events that the two newest pages have
+/// already. Returns `current` and the pages that follow it; nothing if nothing changes.
 [[nodiscard]] std::vector<journal_page> with_events(
   const journal_page& previous, journal_page current,
   const std::vector<journal_event>& events);

@@ -3,7 +3,7 @@
 /// Combines events of one kind when there are many at a time: if 100 nodes die at once,
 /// the journal has one event that names them.
 ///
-/// Pure. Not thread-safe. Its memory is bounded: further events are only counted.
+/// Does no I/O. Not thread-safe. Its memory is bounded: further events are only counted.
 #pragma once
 
 #include "monitor/journal/event.hpp"

@@ -1,4 +1,4 @@
-/// The actor around `live_history`. There is one per node.
+/// Records a node's request counts and latencies per second in a `live_history`. One per node.
 ///
 /// While there are requests, it reads their metrics at the end of each second of the wall clock.
 /// After a second without any, it sets no timer, and the next request wakes it.
@@ -36,7 +36,7 @@ struct foreign_seconds {
 struct requests_began {};
 
 using live_actor = caf::typed_actor<
-  // Returns the seconds of this node, and those that it keeps for others.
+  // Returns the per-second figures of this node, and the copies that it keeps for others.
   caf::replies_to<seconds_query>::with<known_seconds>,
   // Keeps a copy for another node.
   caf::replies_to<foreign_seconds>::with<caf::ok_atom>,

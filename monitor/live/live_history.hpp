@@ -3,7 +3,7 @@
 /// A node passes its seconds to one other node, its *backup node*, so they outlast its crash. A new
 /// backup node gets all of them again, the newest first. After a failure the next member is tried.
 ///
-/// Pure: the caller supplies figures and time, and sends the copies. Not thread-safe.
+/// Does no I/O: the caller supplies figures and time, and sends the copies. Not thread-safe.
 ///
 /// Invariants: it has at most `kept_max` other sources, and of each source at most
 /// `stored_seconds_max` seconds. At most one copy is under way.
@@ -31,8 +31,8 @@ public:
 
   live_history(std::string source, unix_second now) : own_{std::move(source), now} {}
 
-  /// `x` was counted in the `length` seconds up to and including `last`. If these are several,
-  /// as on an overloaded node, each gets an equal share, and the last one the times.
+  /// Records `x`, counted in the `length` seconds up to and including `last`. Several seconds, as
+  /// on an overloaded node, share the counts equally; the last one gets all latencies.
   void counted(const second_figures& x, unix_second last, std::uint32_t length);
 
   struct copy {
@@ -40,7 +40,7 @@ public:
     std::uint32_t skip = 0; ///< So many candidates for the backup node are passed over.
   };
 
-  /// Returns what to send to the backup node now. Report the result to `copied`.
+  /// Returns what to send to the backup node now. Pass that node's name or the error to `copied`.
   [[nodiscard]] std::optional<copy> next_copy();
   void copied(const expected<std::string>& keeper);
 

@@ -25,8 +25,8 @@ using unix_second = std::int64_t;
 /// How many seconds the charts cover.
 inline constexpr auto live_seconds_max = std::uint32_t{300};
 
-/// The distribution of response times. A bucket is two of `histogram_layout`, and only those
-/// that are used take memory: 2.5 KiB at most, and a tenth of that for a usual second.
+/// A sparse histogram of response times. Each bucket merges two of `histogram_layout`. It takes 2.5
+/// KiB at most, and a tenth of that for a usual second.
 struct time_spread {
   static constexpr auto bucket_count = histogram_layout::bucket_count / 2;
 
@@ -66,7 +66,7 @@ struct second_figures {
   friend bool operator==(const second_figures&, const second_figures&) = default;
 };
 
-/// Seconds of one run of one node.
+/// The per-second figures of one node, from one start of its process.
 struct node_seconds {
   std::string source; ///< Names the run.
   unix_second since = 0;
@@ -75,10 +75,10 @@ struct node_seconds {
   friend bool operator==(const node_seconds&, const node_seconds&) = default;
 };
 
-/// Adds up the seconds of all nodes. A second that arrives both from its node and from a backup node
-/// counts once.
+/// Adds up the figures of all nodes. A second that arrives both from its node and from the node
+/// that keeps a copy counts once.
 ///
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 class cluster_seconds {
 public:
   /// Covers `count` seconds up to and including `last`.
@@ -98,8 +98,8 @@ private:
   unix_second first_;
   unix_second last_;
   std::map<unix_second, second_figures> sums_;
-  std::map<std::string, std::bitset<live_seconds_max>>
-    seen_; // By source, from `first_` on.
+  /// The seconds already added, by source. Bit 0 is `first_`.
+  std::map<std::string, std::bitset<live_seconds_max>> seen_;
 };
 
 } // namespace troupe::monitor

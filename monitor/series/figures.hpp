@@ -14,13 +14,13 @@
 
 namespace troupe::monitor {
 
-/// The numbers are on disk, and are never used for something else.
+/// What a figure measures. The numbers are stored on disk: never reuse one.
 enum class measure : std::uint8_t {
-  caller_time
-  = 1, ///< The time of calls. Subject: the method, or the service in the row of the node.
+  /// The latency of calls. Subject: the method, or the service in the row of the node.
+  caller_time = 1,
   caller_failures = 2,
   caller_refusals = 3,
-  caller_errors = 4, ///< By code, of both kinds.
+  caller_errors = 4, ///< Failures and refusals, by error code.
   provider_time = 5,
   provider_failures = 6,
   provider_refusals = 7,
@@ -49,8 +49,7 @@ struct figure_key {
 /// A number of events, or a distribution.
 struct figure {
   std::uint64_t sum = 0; ///< The number of events, or the sum of the values.
-  /// A distribution counts how many values are in the buckets of `histogram_layout` that are not
-  /// empty, by the number of the bucket.
+  /// For a distribution: the number of values in each non-empty bucket of `histogram_layout`.
   std::map<std::uint32_t, std::uint64_t> buckets{};
 
   void add(const figure& x);

@@ -24,10 +24,10 @@ struct series_definition {
   std::string_view name;
   std::string_view unit;
   series_scope scope{};
-  measure what{}; ///< That of the caller, if there are two sides.
+  measure what{}; ///< For calls, the caller's measure; see `of_provider`.
   kind how{};
   double factor = 1;
-  std::string_view code{}; ///< Only this one. Empty: all.
+  std::string_view code{}; ///< Counts only this error code or status. Empty: all.
 };
 
 [[nodiscard]] const std::vector<series_definition>& series_definitions();

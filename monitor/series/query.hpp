@@ -4,7 +4,7 @@
 ///    `directories_read` takes them.
 /// 2. `next` returns one request after the other, and `rows_read` takes their rows.
 ///
-/// Pure: the caller sends the requests, in any order and several at a time.
+/// Does no I/O: the caller sends the requests, in any order and several at a time.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -27,8 +27,8 @@ struct series_request {
   std::uint32_t first = 0; ///< The number of the first minute or hour.
   std::uint32_t count = 0;
   bool summed = false;   ///< The table has one cell, with the sum of the whole time.
-  std::string service{}; ///< Its methods. Empty: the totals of the nodes.
-  std::string node{};    ///< The name of the only one. Empty: all.
+  std::string service{}; ///< Selects this service's methods. Empty: node totals.
+  std::string node{};    ///< Selects the node with this name. Empty: all.
   series_selection what;
 };
 
@@ -45,7 +45,7 @@ public:
 
   explicit series_query(series_request x);
 
-  /// The keys are in the slot `directory_slot()`.
+  /// Returns the keys of the rows that list each day's nodes, in the hash slot `directory_slot()`.
   [[nodiscard]] std::vector<std::string> directories() const;
   void directories_read(const std::vector<std::optional<storage::row>>& rows);
 
@@ -78,13 +78,13 @@ struct series_window {
 
 /// Returns the last complete `minutes` or `hours`; without both, the last 60 minutes. Fails
 /// with ec::invalid_argument if they are not stored any more, or if both are given.
-/// @param running Whether the running hour is one of the hours.
+/// @param running Whether to include the current, incomplete hour.
 [[nodiscard]] expected<series_window> window_of(
   const series_config& config, wall_point now, std::uint32_t minutes, std::uint32_t hours,
   bool running);
 
-/// Returns whether `side` is that of the provider. Empty is the caller's. Fails with
-/// ec::invalid_argument.
+/// Parses `side`: true for the provider (server) side of calls, false for the caller's side or an
+/// empty text. Fails with ec::invalid_argument.
 [[nodiscard]] expected<bool> is_provider(std::string_view side);
 
 } // namespace troupe::monitor

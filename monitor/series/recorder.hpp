@@ -5,7 +5,7 @@
 /// is never recorded twice, and no event is lost. But if the clock was more than an hour
 /// ahead when the node started, the minutes continue with the right time.
 ///
-/// Pure. Not thread-safe. Cost: a minute is O(metrics). The memory is that of one snapshot
+/// Does no I/O. Not thread-safe. Cost: a minute is O(metrics). The memory is that of one snapshot
 /// and of the figures of one hour.
 #pragma once
 
@@ -65,7 +65,7 @@ public:
   [[nodiscard]] recorded_minute end_minute(
     const metrics_snapshot& all, const node_load& load, time_point now, wall_point wall);
 
-  /// Returns the running minute before its end. It is the last one.
+  /// Returns the current, incomplete minute at shutdown. Record nothing afterwards.
   [[nodiscard]] recorded_minute
   finish(const metrics_snapshot& all, const node_load& load, time_point now);
 

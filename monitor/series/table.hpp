@@ -1,7 +1,7 @@
 /// Adds up the rows of many nodes: a column for each node, service or method, and a cell for
 /// each minute or hour.
 ///
-/// Pure. Not thread-safe. Rows may arrive in any order.
+/// Does no I/O. Not thread-safe. Rows may arrive in any order.
 #pragma once
 
 #include "monitor/series/figures.hpp"

@@ -4,7 +4,7 @@
 /// written before. So a write can be repeated when its answer is lost. Before the first
 /// minute of a day, the writer adds the node to the directory of the day.
 ///
-/// Pure: the caller sends the requests, one at a time, and repeats `next` after a failure.
+/// Does no I/O: the caller sends the requests, one at a time, and repeats `next` after a failure.
 /// Not thread-safe.
 #pragma once
 
@@ -37,8 +37,7 @@ public:
   series_writer(node_id self, std::string name, const series_config& config)
       : self_{self}, name_{std::move(name)}, config_{config} {}
 
-  /// Adds a minute to those that are to be written. Returns how many it has dropped to stay
-  /// within the limit.
+  /// Queues a minute. Returns how many minutes were dropped to stay within `unwritten_max`.
   std::size_t add(unwritten_minute x);
 
   /// Returns the request to send now; none if everything is written.
@@ -74,8 +73,8 @@ private:
   std::set<day_of_run> listed_; // In their directories.
   std::optional<directory> directory_;
   doing doing_{};
-  std::vector<std::string>
-    written_; // The groups of the first minute in the last request.
+  /// The groups of the first minute in the last request.
+  std::vector<std::string> written_;
 };
 
 } // namespace troupe::monitor

@@ -4,7 +4,7 @@
 /// The caller supplies a snapshot of all metrics every minute. Gauges are ignored,
 /// because they have no rate.
 ///
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 ///
 /// Invariants: the stored minutes have no gaps. There are at most `minutes_max`, and they
 /// take at most `bytes_max`. Cost: a metric takes memory only for the minutes in which it

@@ -1,4 +1,4 @@
-/// The parts of a node that monitor it and its cluster: metrics, journal, alerts and health.
+/// The parts (modules) of a node that monitor it and its cluster: metrics, journal, alerts, health.
 #pragma once
 
 #include "actors/parts/part.hpp"

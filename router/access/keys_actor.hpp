@@ -1,6 +1,6 @@
-/// Keeps the keys of this node: the cluster key in its data directory and its key file, and what the
-/// catalog says about clients: revoked keys, rights, and issuers of tokens. The node stores the
-/// latter, too: it must apply them from its next start on, before it has reached the others.
+/// Maintains a node's cluster key, in its data directory and key file, and applies what the catalog
+/// (the cluster's metadata) says about clients: revoked keys, rights and token issuers. Stores
+/// those on disk too, because they must apply after a restart, before other nodes are reached.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -29,7 +29,7 @@ inline constexpr auto issuers_document = catalog_document{
 /// The name of the entry in the catalog, and of the file in the node's data directory.
 inline constexpr auto revoked_keys = std::string_view{"revoked-keys"};
 
-/// Reads the file of an earlier start. Fails with ec::system if it cannot be read.
+/// Loads the revoked keys stored on disk. Fails with ec::system if they cannot be read.
 [[nodiscard]] error load_revocations(disk& files, cluster::revocations& to);
 
 /// What this node checks clients with.
@@ -55,8 +55,8 @@ struct keys_files {
 };
 
 /// Spawn function. The actor blocks on the disk.
-/// @param is_founder Its catalog was empty at first. Any other node without a file of rights gives
-/// nobody rights until it gets the document.
+/// @param is_founder The node founded the cluster, so its catalog began empty. Any other node
+/// without stored rights grants none until it gets them from the catalog.
 /// @pre `context`, `files.data` and `keys` outlive the actor.
 keys_actor::behavior_type make_keys(
   keys_actor::pointer self, const actors::actor_context* context, const keys_files& files,

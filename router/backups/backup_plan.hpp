@@ -35,10 +35,10 @@ struct backup_plan {
   [[nodiscard]] std::optional<wall_point>
   next_run(const schedule_state& x, wall_point now) const;
 
-  /// Returns from when on the last backup is too old, or the first one is missing.
+  /// Returns the time from which the next backup counts as overdue; none if it never does.
   [[nodiscard]] std::optional<wall_point> old_from(const schedule_state& x) const;
 
-  /// `master` is the name of the node that should coordinate; empty if there is none.
+  /// Returns the alerts that apply now. `master` names the node that should coordinate, if any.
   [[nodiscard]] std::vector<parts::alert>
   alerts(const schedule_state& x, const std::string& master, wall_point now) const;
 };

@@ -20,13 +20,13 @@ namespace troupe::router {
 /// A restore that runs writes its entry more often than this.
 inline constexpr auto restore_silence_max = duration{std::chrono::seconds{10}};
 
-/// Every node exports it. Those with a schedule set it.
+/// The gauge of failed backups. Every node exports it; only nodes with a schedule set it.
 [[nodiscard]] gauge& backup_failures_gauge(metrics_registry& metrics);
 
 using backups_actor = caf::typed_actor<
   // From the registry.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // Private: the entry of the restore has had this many changes, a while ago.
+  // Private: a timer that detects a stalled restore. Carries the change count when it was set.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 class backups_state {

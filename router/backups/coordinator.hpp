@@ -1,16 +1,15 @@
-/// Runs the scheduled backups of a cluster, on the node that has the master of the catalog.
+/// Runs the scheduled backups of a cluster, on the master of the catalog (the metadata shard).
 ///
 /// A run has these steps: claim, check, begin, cut, upload, verify, commit, prune. The *cut* is a
-/// consistent snapshot of all shards. The claim writes the catalog's entry, and so does a step
-/// before the cut, before the commit and before the pruning. Each write names the version that it
-/// replaces. So a coordinator that was replaced stops at its next write, also if it has not heard
-/// of its successor. The successor counts the run as failed.
+/// consistent snapshot of all shards. The coordinator writes the schedule's catalog entry by
+/// compare-and-set: to claim the run, and before the cut, the commit and the pruning. So a replaced
+/// coordinator stops at its next write. Its successor counts the run as failed.
 ///
-/// A coordinator that is replaced between a write and the following step still takes that step.
-/// storage/repository allows it: the list is whole, and the pruning spares a running backup.
+/// A coordinator that is replaced just after a write still takes the following step. That is safe
+/// (storage/repository): a committed backup is complete, and pruning spares a running backup.
 ///
-/// Pure: the caller performs the output, and reports the result of each step with its `ticket`.
-/// Steps that use the catalog or other nodes must end by their own deadlines.
+/// Does no I/O: the caller performs the output, and reports the result of each step with its
+/// `ticket`. Steps that use the catalog or other nodes must end by their own deadlines.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -58,7 +57,7 @@ struct pruned_store {
 
 class backup_coordinator {
 public:
-  // The steps, each with the event that ends it.
+  // The steps for the caller to perform. Each comment names the method that takes the result.
   struct read_entry {};                       ///< `was_read`
   struct write_entry : versioned_schedule {}; ///< `was_written`
   struct check_cluster {                      ///< `was_checked`
@@ -111,10 +110,10 @@ public:
   /// `name` is that of this node.
   backup_coordinator(backup_plan plan, std::string name, random_source random);
 
-  /// Whether this node has the master of the catalog, as far as it knows.
+  /// Starts or stops coordinating. `is_leading`: this node believes it is the catalog's master.
   [[nodiscard]] output lead(bool is_leading, backup_moment at);
 
-  /// Call `obstacle` first.
+  /// Requests a backup now. First check `obstacle`, which fails if not leading or during a run.
   [[nodiscard]] output wanted(backup_request x, backup_moment at);
   [[nodiscard]] error obstacle() const;
 

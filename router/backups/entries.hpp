@@ -1,4 +1,5 @@
-/// The catalog entries that record backups, their schedule and restores, and their encodings.
+/// The entries in the catalog (the metadata shard) that record backups, their schedule and
+/// restores, and their encodings. Times are milliseconds since 1970.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -11,11 +12,10 @@
 
 namespace troupe::router {
 
-/// What the catalog remembers of scheduled backups. Only a coordinator writes it, and only if it has
-/// read the version that it replaces. Times are milliseconds since 1970.
+/// A complete backup in the store.
 struct kept_backup {
   std::string id{};
-  std::uint64_t time_ms = 0; ///< Time of its cut.
+  std::uint64_t time_ms = 0; ///< When its snapshot was taken.
   std::uint64_t bytes = 0;
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t duration_ms = 0; ///< 0: unknown.
@@ -24,7 +24,7 @@ struct kept_backup {
 };
 
 struct running_backup {
-  std::string id{}; ///< Empty until the store has a mark of it.
+  std::string id{}; ///< Empty until the run is registered in the store.
   std::string node{};
   std::uint64_t started_ms = 0;
   std::string author{};   ///< Empty: the schedule.
@@ -37,11 +37,12 @@ struct backup_failure {
   std::uint64_t time_ms = 0;
   std::string why{};
   std::uint32_t count = 0; ///< Number of failed runs since the last complete one.
-  std::string id{};        ///< Id of the last run that has left a mark in the store.
+  std::string id{};        ///< The last run that was registered in the store.
 
   friend bool operator==(const backup_failure&, const backup_failure&) = default;
 };
 
+/// The state of scheduled backups. Only their coordinator writes it, by compare-and-set.
 struct schedule_state {
   std::uint64_t since_ms = 0;  ///< When the cluster first had the settings.
   std::uint64_t served_ms = 0; ///< Due times up to here need no run.
@@ -70,7 +71,7 @@ inline constexpr auto backup_entry_key = "backup";
 inline constexpr auto restore_entry_key = "restore";
 inline constexpr auto schedule_entry_key = "backup-schedule";
 
-/// Returns the last backup of the command line, without an id. Its time is 0 if there is none.
+/// Decodes the last manual backup, which has no id. Its time is 0 if there is none.
 [[nodiscard]] kept_backup backup_of_entry(std::string_view entry);
 
 [[nodiscard]] std::string entry_of(const schedule_state& x);

@@ -1,9 +1,9 @@
 /// Decides what a restore changes in the catalog, by the rules of router/data/entry_kinds.hpp.
 ///
-/// Entries that the backup lacks stay. In a drill, those that make a node use servers outside are
-/// stored below `drill/`, where no part reads them, and the release restores them from there.
+/// Catalog (metadata) entries that the backup lacks stay. A *drill* is a trial restore: entries
+/// that make nodes use external servers are parked below `drill/`, unused until `plan_release`.
 ///
-/// Pure. After an interruption, the plan for the entries as they are then has the same result.
+/// Does no I/O. After an interruption, planning again leads to the same result.
 #pragma once
 
 #include "storage/catalog/catalog.hpp"
@@ -36,18 +36,18 @@ struct entry_plan {
 /// Fails with ec::version_mismatch if an entry is of no known kind.
 [[nodiscard]] error check_kinds(const backup_entries& backup);
 
-/// @param present all entries of the cluster
+/// Plans the writes that restore `backup`. `present` holds all current entries of the cluster.
 /// @pre `check_kinds` finds nothing.
 [[nodiscard]] entry_plan plan_restore(
   const backup_entries& backup, const std::vector<storage::catalog_entry>& present);
 
-/// Ends a drill.
+/// Plans the writes that end a drill, by restoring the parked entries.
 [[nodiscard]] entry_plan plan_release(const std::vector<storage::catalog_entry>& present);
 
-/// Names what these entries make a cluster do outside.
+/// Describes what the restored cluster would do to external systems, such as order certificates.
 [[nodiscard]] std::vector<std::string> outside_actions(const backup_entries& backup);
 
-/// Whether the change would make SQL tables get ids again that they have had.
+/// Whether the change `x` would make SQL tables reuse ids.
 [[nodiscard]] bool
 sets_ids_back(const storage::effect& x, slot in, const storage::row_view& present);
 

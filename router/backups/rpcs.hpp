@@ -11,9 +11,8 @@
 
 namespace troupe::router {
 
-/// The data client of restores, in the locator. The node's common data client holds all requests to
-/// a shard that has refused one, and a closed shard refuses all but those of the restore. So
-/// restores have their own.
+/// A separate data client for restores. The node's shared client delays all requests to a shard
+/// that has refused one, and a shard that is closed for a restore refuses all other requests.
 struct restore_client {
   data_client_actor actor;
 };

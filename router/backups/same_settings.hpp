@@ -12,8 +12,8 @@ namespace troupe::router {
 /// ec::not_found: it runs an earlier version. ec::invalid_config: it cannot read its files.
 using told_settings = expected<std::map<std::string, std::string>>;
 
-/// Compares the settings of `nodes`, by name, with those of the node `own`. Other nodes that have not
-/// answered do not count: their shards get other masters.
+/// Fails if the settings of `nodes` (by node name) differ from those of the node `own`. Ignores
+/// other nodes that have not answered, because their shards get other masters.
 [[nodiscard]] error compare_settings(
   const std::string& own, const std::map<std::string, told_settings>& nodes);
 

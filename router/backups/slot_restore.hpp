@@ -3,19 +3,19 @@
 /// A value of the backup replaces the cluster's value of the same name as a whole, and all other
 /// values stay. These values have several rows:
 ///
-/// - A hash gets a family that the slot has never had. The family that it replaces ends. A small
-///   hash stays one row, if the format level of the shard allows that.
-///   The same goes for the other values that own a family.
+/// - A Redis hash gets a new *family* (the id that groups its rows), and the old family ends. So do
+///   other values with a family. A small hash stays one row if the shard's format level (storage
+///   format version) allows that.
 /// - A database that lives in this slot loses the keys that the backup does not have, because its
 ///   index and its counts are those of the backup.
-/// - An entity loses the rows, replies and unsent messages that the backup does not have.
+/// - An entity (virtual actor) loses the rows, replies and unsent messages that the backup lacks.
 /// - The ZooKeeper tree gets only persistent znodes, and each such write empties its head.
 /// - A job loses the unsent messages that the backup does not have.
 ///
 /// Each row is changed once at most, so the changes may be executed in any order and repeated.
 /// After an interruption, the plan for the rows as they are then leads to the same values.
 ///
-/// Pure. Memory: 16 bytes for each hash of the slot.
+/// Does no I/O. Memory: 16 bytes for each hash of the slot.
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -49,7 +49,7 @@ struct slot_restore {
 [[nodiscard]] error
 check_restorable(storage::space in, const storage::row& x, std::uint32_t format);
 
-/// Returns how many rows of the backup it has passed to `write`.
+/// Computes the changes and passes them to `write`. Returns the number of backup rows passed.
 [[nodiscard]] expected<std::size_t>
 restore_slot(const slot_restore& what, const restore_writer& write);
 

@@ -12,14 +12,14 @@
 
 namespace troupe::router {
 
-/// Reads the time zone.
+/// Builds the schedule and time limits from the settings. Reads the time zone from disk.
 [[nodiscard]] expected<backup_plan> plan_of(const backup_config& x);
 
-/// Reads the files that the settings name. Sends no request to S3, so that a node starts during its
-/// outage.
+/// Checks that the files named in the settings can be read. Sends no request to S3, so that a node
+/// can start during an S3 outage.
 [[nodiscard]] error check_backup_files(const backup_config& x);
 
-/// A cut must not lack a shard that was added a moment before it. `path` has its copy of the catalog.
+/// Fails if the snapshot `cut` lacks a shard, such as a new one, of its catalog copy at `path`.
 [[nodiscard]] error
 check_cut_has_all_shards(const std::string& path, const std::vector<shard_id>& cut);
 
@@ -43,7 +43,7 @@ struct store_work {
   [[nodiscard]] expected<storage::series_damage>
   verify(const backup_coordinator::verify_run& x) const;
 
-  /// `list` lacks the time and the shards.
+  /// Completes the backup: adds the time and the shards to its manifest `list`, and stores that.
   [[nodiscard]] expected<kept_backup>
   commit(const backup_coordinator::commit_run& x, storage::backup_list list) const;
 

@@ -22,15 +22,15 @@ namespace troupe::router {
 inline constexpr auto order_lease = duration{std::chrono::seconds{30}};
 
 struct order_number {
-  std::uint64_t run = 0;     ///< The version of the catalog's entry that has begun it.
-  std::uint32_t attempt = 0; ///< Counts the cuts of a run, from 1.
+  std::uint64_t run = 0;     ///< The version of the catalog entry that began the run.
+  std::uint32_t attempt = 0; ///< Counts the run's cuts (cluster snapshots), from 1.
 
   friend auto operator<=>(const order_number&, const order_number&) = default;
 };
 
 struct upload_order {
   order_number number{};
-  std::uint64_t cut = 0; ///< The number of the copies.
+  std::uint64_t cut = 0; ///< Identifies the cut that made the copies.
   storage::backup_run backup{};
   std::vector<shard_id> shards{};     ///< Those whose copies this node has.
   std::vector<shard_id> all_shards{}; ///< All shards of the cut.
@@ -41,8 +41,8 @@ struct upload_report {
   bool has_ended = false;
   std::vector<std::string> stored{}; ///< The text of each `stored_shard`, after the end.
   std::string failure{};             ///< Empty: none.
-  bool needs_new_cut = false;        ///< Another cut may not have this failure.
-  bool is_copy_damaged = false;      ///< Only for this node.
+  bool needs_new_cut = false;        ///< A retry with a new cut may succeed.
+  bool is_copy_damaged = false;      ///< Local; not sent to the coordinator.
 };
 
 class upload_queue {
@@ -63,12 +63,13 @@ public:
     upload_report report{};              ///< The answer to `ordered`.
   };
 
+  /// Handles a new, repeated or withdrawn order, and reports its progress.
   [[nodiscard]] output ordered(const upload_order& x, time_point now);
 
   /// A run has begun, so earlier ones are over.
   [[nodiscard]] output run_began(std::uint64_t run);
 
-  /// `result` is about the one shard.
+  /// Reports that the upload of the copy `of` has ended. `result` covers only that shard.
   [[nodiscard]] output ended(const copy& of, upload_report result);
 
   [[nodiscard]] output tick(time_point now);

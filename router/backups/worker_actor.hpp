@@ -44,14 +44,14 @@ backup_worker_actor::behavior_type make_backup_worker(
 
 /// The handle of the worker, in the locator.
 struct backup_worker {
-  /// A folder on a server that is gone can block the thread for ever.
+  /// Limits the queued tasks, because a dead network file system can block the thread for ever.
   static constexpr auto waiting_max = 16;
 
   backup_worker_actor actor{};
   std::shared_ptr<std::atomic<int>> waiting = std::make_shared<std::atomic<int>>(0);
 
-  /// Calls `work` on the thread, and later `done` in `self`. There is no deadline: the caller has one
-  /// for its whole task.
+  /// Calls `work` on the worker's thread, and later `done` in the actor `self`. There is no
+  /// deadline: the caller has one for its whole task.
   template <class T, class Self>
   void run(
     Self* self, std::function<expected<T>()> work,
@@ -82,7 +82,7 @@ public:
     return [flag = is_cancelled_] { return flag->load(); };
   }
 
-  /// Later tokens are not cancelled.
+  /// Cancels the tokens handed out so far, but not later ones.
   void cancel() {
     *std::exchange(is_cancelled_, std::make_shared<std::atomic<bool>>(false)) = true;
   }

@@ -1,4 +1,4 @@
-/// Balancers of apps, which settings name like all others.
+/// Lets apps add load-balancing algorithms, which settings select by name like the built-in ones.
 #pragma once
 
 #include "actors/base/time.hpp"

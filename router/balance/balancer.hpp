@@ -54,8 +54,8 @@ struct pick_request {
 /// @pre The set is not empty.
 using balancer = std::optional<std::size_t> (*)(const target_set& from, pick_request& x);
 
-/// Also knows the balancers of apps, and the names that `name_in_routes` returns. Fails with
-/// ec::invalid_config for an unknown name.
+/// Returns the built-in or app-defined balancer with this name or alias (`name_in_routes`). Fails
+/// with ec::invalid_config for an unknown name.
 [[nodiscard]] expected<balancer> find_balancer(std::string_view name);
 
 /// The other name of a balancer, which the load balancer shows: "two_choices" for "p2c".

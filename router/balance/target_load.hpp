@@ -82,10 +82,9 @@ public:
   /// The caller must then send a request, as a trial.
   [[nodiscard]] bool begin_trial(time_point now);
 
-  // These are for an owner with its own health checks. Its group must eject none: its setting
-  // `ejected_max` is 0.
+  // The next two are for owners with their own health checks. They need `ejected_max` = 0.
 
-  /// Whether balancers may use the target.
+  /// Sets whether balancers may use the target.
   void usable_is(bool x) {
     ejected_.store(
       x ? ejection_reason::none : ejection_reason::dead, std::memory_order_relaxed);
@@ -141,8 +140,8 @@ private:
   std::array<kind_time, 32> kinds_; // A hash table. Further kinds are not compared.
 };
 
-/// A request under way. It counts as active until it has ended or is destroyed. To destroy
-/// it says nothing about the target: the caller has given up.
+/// Counts a request as active until `end` or destruction. Destruction without `end` means that the
+/// caller has given up, and does not affect the target's health.
 class active_request {
 public:
   active_request() = default;

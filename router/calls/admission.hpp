@@ -6,8 +6,9 @@
 /// each method has kept the provider's thread lately. An idle provider accepts every call, so a
 /// wrong estimate is corrected.
 ///
-/// `arrive` is thread-safe, and a `place` may end on any thread. Only the provider calls the other
-/// functions. Cost: O(1).
+/// For each call: `arrive`, `take` at its turn, then `begins` and `returned`. `arrive` and the
+/// destructor of `place` are thread-safe; only the provider (the serving actor) calls the rest.
+/// `method` is an index into the constructor's `methods`. Cost: O(1).
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -80,15 +81,15 @@ public:
   /// @param calls_max Limits the waiting and running calls of all methods together.
   admission(std::size_t calls_max, const std::vector<std::string>& methods);
 
-  /// @param calls_max 0: there is no limit.
+  /// Limits the concurrent calls of one method. 0: no limit.
   void limit_is(std::size_t method, std::uint32_t calls_max);
 
-  /// Lets `x` wait, and notes that in `x.arrived`. Fails with ec::busy or ec::provider_limit. A
-  /// call with a key may wait although a limit is reached, because it may only repeat one that is
-  /// counted already.
+  /// Admits `x` to the queue, and notes that in `x.arrived`. Fails with ec::busy or
+  /// ec::provider_limit. A call with an idempotency key may wait uncounted beyond a limit, because
+  /// it may be a retry of a counted call.
   [[nodiscard]] error arrive(std::size_t method, invocation& x, time_point now);
 
-  /// The wait of `x` is over. The place is false if the call is not counted yet.
+  /// Ends the wait of `x` and returns its place. If the place is empty, get one from `count`.
   [[nodiscard]] place take(std::size_t method, const invocation& x, time_point now);
 
   /// Counts a call that has no place. Fails as `arrive` does.
@@ -97,7 +98,7 @@ public:
   /// Whether a call with this time left would end too late, while others wait for the thread.
   [[nodiscard]] bool is_hopeless(std::size_t method, duration left) const;
 
-  /// The method keeps the thread between these two.
+  /// Call these before and after running the method, to measure how long it occupies the thread.
   void begins(std::size_t method, time_point now);
   void returned(std::size_t method, time_point now);
 
@@ -129,7 +130,7 @@ private:
 ///
 /// A node counts for a minute after its last call.
 ///
-/// Pure. Not thread-safe. Cost: O(log nodes), or O(nodes) for a node that is refused.
+/// Does no I/O. Not thread-safe. Cost: O(log nodes), or O(nodes) for a node that is refused.
 class consumer_nodes {
 public:
   static constexpr auto remembered = duration{std::chrono::minutes{1}};

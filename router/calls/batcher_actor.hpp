@@ -1,8 +1,8 @@
 /// Collects the calls and results that an actor sends in a turn, and sends one message to each
 /// receiver. What goes to one receiver stays in order.
 ///
-/// With the first thing that it holds, it sends `send_held` to its owner. So the owner first
-/// handles what is in its mailbox already, and then calls `flush`.
+/// When it buffers the first item, the batcher sends `send_held` to its owning actor. So the owner
+/// first handles the messages already in its mailbox (a *turn*), and then calls `end_turn`.
 ///
 /// Code of the app may block its actor while something is held. For such an owner, the batcher
 /// also sets a timer, whose message `held_too_long` must be handled when it is enqueued: on the
@@ -29,7 +29,7 @@ public:
   /// @pre `owner` outlives this object.
   explicit batcher(caf::actor_control_block* owner) : owner_{owner} {}
 
-  /// The owner may block. `clock` must outlive it.
+  /// Enables the timer for an owner that may block. `clock` must outlive the owner.
   void guard_with(actors::node_clock* clock) { clock_ = clock; }
 
   /// The owner begins to handle a message. Unless more work follows, the first few things that

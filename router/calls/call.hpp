@@ -1,8 +1,7 @@
-/// A call of a service method as it travels, as plain values.
+/// The messages between the caller of a service method and a provider (an instance of the service).
 ///
-/// A call keeps its id through all its attempts, so that a provider can tell a retry from
-/// a new call. Deadlines travel as the time that is left: clocks of two nodes are never
-/// compared.
+/// A call keeps its id through all its attempts, so that a provider can tell a retry from a new
+/// call. Deadlines travel as the time that is left: clocks of two nodes are never compared.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -36,8 +35,7 @@ struct call_id {
 /// it. Lines of the log about calls name it. Nil: none was given yet.
 using trace_id = strong<struct trace_id_tag, uuid>;
 
-/// Texts that follow a request through all the calls that it causes, such as the name of a
-/// tenant.
+/// Texts that follow a request through all the calls that it causes, such as the name of a tenant.
 using attachments = std::map<std::string, std::string, std::less<>>;
 
 /// The encoding of a request or a reply.
@@ -49,20 +47,20 @@ using stream_receiver = std::shared_ptr<const std::function<void(std::string)>>;
 /// Whether the caller reads a stream (stream_window.hpp), and what the deadline limits.
 enum class stream_kind : std::uint8_t {
   none = 0,
-  limited = 1,   ///< The whole stream.
-  unlimited = 2, ///< The time until it is open.
+  limited = 1,   ///< The deadline covers the whole stream.
+  unlimited = 2, ///< The deadline covers only its opening.
 };
 
 /// What a provider reports of a call that goes on.
 struct call_progress {
   std::uint32_t attempt = 1;
-  std::uint64_t uploaded = 0; ///< See `invocation_result`.
-  std::string metadata{}; ///< The head of the server's response. Empty: no news of it.
+  std::uint64_t uploaded = 0; ///< Request bytes passed on to the server.
+  std::string metadata{};     ///< The server's response headers. Empty: no news.
 };
 
 /// The additions of a call that passes from a gRPC client to a gRPC server.
 struct passed_call {
-  std::string metadata{}; ///< See `invocation`.
+  std::string metadata{}; ///< The client's gRPC headers.
   bool uploads = false;   ///< The requests are a stream.
   std::function<void(call_progress)> progressed{};
 };
@@ -114,18 +112,17 @@ struct invocation {
   /// The service that calls; empty: the call comes from outside of the cluster.
   std::string from{};
   std::string node{}; ///< The name of the calling node.
-  /// The id follows from a key, so that others can repeat the call. A repeat gets the result
-  /// of the first execution. All other calls arrive at a provider again only if they are
-  /// idempotent.
+  /// The id is derived from an idempotency key, so any caller can repeat the call and get the
+  /// result of the first execution. Other calls reach a provider twice only if idempotent.
   bool keyed = false;
   stream_kind stream = stream_kind::none;
-  /// For entities: the calls of `id.caller` with a smaller number need no stored reply any more.
-  /// Either all attempts of a call that may be executed have such a number, or all have 0.
+  /// For entities (virtual actors): stored replies to calls of `id.caller` below this number may be
+  /// dropped. Either all attempts of a call that may be executed set it, or all have 0.
   std::uint64_t answered_below = 0;
   /// The sender accepts a `result_batch`. This does not travel: all calls of a batch have it.
   bool takes_batches = false;
   arrival arrived{};
-  /// The fields of a gRPC client, as lines. They may have its secrets, so they are never stored or
+  /// The headers of a gRPC client, as lines. They may contain secrets, so they are never stored or
   /// logged, and go only to a provider that passes them on to a server.
   std::string metadata{};
   /// The requests are a stream, which follows as `upload_part` when the call is open.

@@ -13,17 +13,17 @@
 
 namespace troupe::router {
 
-/// The metadata of an error that a method has answered which must not run twice. Its code may
-/// still say "not executed", if the method has passed on the error of its own call.
+/// As an error's metadata, marks that a non-idempotent method ran and returned the error. The code
+/// may still say "not executed", if the method passed on the error of a nested call.
 inline constexpr auto executed_mark = std::string_view{"\r\n"};
 
-/// Moves the texts of a result that is no answer into an error.
+/// Converts a failed result into an error. Moves the strings out of `x`.
 [[nodiscard]] error take_error(invocation_result& x);
 
 /// The callee has too much to do, or a limit says so.
 [[nodiscard]] bool is_overload(const error& why);
 
-/// Such calls have surely had no effect, and so callers repeat them.
+/// Whether `why` guarantees that the call had no effect, so that a retry is safe.
 [[nodiscard]] bool says_not_executed(const error& why);
 
 /// What `why` says about the provider. `answered`: the error is the answer of the service.
@@ -38,7 +38,7 @@ inline constexpr auto temporary_codes = std::array{
   return has_element(temporary_codes, x);
 }
 
-/// Codes of troupe keep their number on the wire; all others are the app's.
+/// Makes an error from a code's name. A name that is no `ec` becomes ec::app_failed.
 [[nodiscard]] inline error error_named(std::string_view code, std::string why) {
   for (auto i = 1; i <= static_cast<int>(last_ec); ++i)
     if (const auto known = static_cast<ec>(i);

@@ -1,7 +1,7 @@
 /// Decides which calls are logged: those that failed and those that were slow, but only a
 /// bounded number per second, so that logging does not make an overload worse.
 ///
-/// Pure. Not thread-safe. Each service client and each service host has one.
+/// Does no I/O. Not thread-safe. Each service client and each service host has one.
 #pragma once
 
 #include "actors/base/line_limit.hpp"
@@ -22,8 +22,8 @@ public:
 
   struct line {
     call_lines::kind kind = kind::failed;
-    std::uint64_t suppressed
-      = 0; ///< Failed or slow calls not logged since the last line.
+    /// Failed or slow calls not logged since the last line.
+    std::uint64_t suppressed = 0;
   };
 
   /// Calls that take longer than `slow_after` are slow.

@@ -1,6 +1,6 @@
-/// Follows the call policy in the catalog (routing rules, settings of services and of single
-/// providers), and sends each change to the service router. Adds the weights that capacity probes have
-/// raised for a short time.
+/// Watches the call policy (routing rules, settings of services and of single providers) in the
+/// catalog, the cluster's metadata, and sends each change to the service router. Adds the weights
+/// that capacity probes have raised for a short time.
 ///
 /// It begins with the texts that the node has stored. A node without any refuses calls until it
 /// has read the catalog.

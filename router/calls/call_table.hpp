@@ -1,19 +1,16 @@
-/// The calls of one caller to one service: whom they go to, when they are tried again, when
-/// they end.
+/// Tracks the calls of one caller to one service: picks a provider (an instance of the service) for
+/// each, retries it, and enforces its deadline.
 ///
-/// Every call ends exactly once, by its deadline at the latest. Until then it waits for a
-/// provider, so that the restart of the only one delays calls and does not fail them. What
-/// may be tried again is decided here: an attempt that the provider surely did not run goes
-/// to another provider; one whose fate is unknown (the link broke, the provider died) only
-/// when the call is idempotent. Hence a call that is not idempotent runs on at most one
-/// provider. There are two exceptions: entities recognise a repeated call on every provider, and
-/// the modes `broadcast` and `mergeable` run a call on all providers.
-/// A stream is never repeated after its first message.
+/// Every call ends exactly once, by its deadline at the latest. Until then it waits for a provider,
+/// so that the restart of the only one delays calls and does not fail them. What may be tried again
+/// is decided here: an attempt that the provider surely did not run goes to another provider; one
+/// whose fate is unknown (the link broke, the provider died) only when the call is idempotent.
+/// Hence a call that is not idempotent runs on at most one provider. There are two exceptions:
+/// entities recognise a repeated call on every provider, and the modes `broadcast` and `mergeable`
+/// run a call on all providers. A stream is never repeated after its first message.
 ///
-/// Pure: the caller performs the output. Not thread-safe.
-/// Cost: a call and an answer O(1); losing a provider, and a deadline that has passed,
-/// O(calls).
-/// Source: Dubbo's cluster modes.
+/// Does no I/O: the caller performs the output. Not thread-safe. Cost: a call and an answer O(1);
+/// losing a provider, and a deadline that has passed, O(calls). Source: Dubbo's cluster modes.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -98,8 +95,8 @@ public:
     std::vector<withdrawal> withdrawals;
     std::vector<send> sends;
     std::vector<credit_report> credits;
-    /// Calls to store, with `cluster_mode::failback`. The result must come as `answered`, as
-    /// attempt 0 with `outcome::stored` or `outcome::failed`.
+    /// Failed calls to store for a later retry (`cluster_mode::failback`). Report each result to
+    /// `answered`, as attempt 0 with `outcome::stored` or `outcome::failed`.
     std::vector<invocation> stores;
     std::vector<progress_delivery> progress;
     std::vector<stream_delivery> messages;
@@ -112,7 +109,7 @@ public:
     call_config config, caller_id self, std::string service, call_side who,
     random_source random);
 
-  /// Returns the provider that has the state of an entity, as `pick_request::near`.
+  /// Returns the node that stores the entity (virtual actor) with this key.
   using entity_finder
     = std::function<std::string(std::string_view key, std::size_t provider_count)>;
   void find_entities_with(entity_finder x) { find_entity_ = std::move(x); }
@@ -129,7 +126,7 @@ public:
   /// The reader of a stream has consumed this many messages. Ignored if it is not open.
   void credit(std::uint64_t number, std::uint64_t consumed, output& out);
 
-  /// Null unless this attempt has a stream that is open.
+  /// Returns the provider that serves this attempt's stream, or null if no stream is open.
   [[nodiscard]] const target_load*
   provider_of_stream(std::uint64_t number, std::uint32_t attempt);
 
@@ -143,7 +140,7 @@ public:
   /// Ends what is past its deadline. Call it at `next_deadline`.
   void tick(time_point now, output& out);
 
-  /// May be too early. `time_point::max()` when nothing is under way.
+  /// When to call `tick`; may be early. `time_point::max()` when no call is under way.
   [[nodiscard]] time_point next_deadline() const { return next_deadline_; }
 
   /// How a provider would be chosen for a call that `who` made.

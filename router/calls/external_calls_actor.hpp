@@ -37,26 +37,25 @@ struct external_call {
   /// The call may be executed twice, even if the .proto file does not say so.
   bool idempotent = false;
 
-  /// Calls with the same key, service and method are one call, which is executed once by
-  /// each provider at most. Repeats go to the same provider for as long as the providers
-  /// do not change. Empty: the call is different from all others.
+  /// The idempotency key: each provider executes calls with the same key, service and method at
+  /// most once. Repeats go to the same provider while the providers do not change. May be empty.
   std::string key{};
 
   std::optional<duration> deadline{}; ///< Replaces the setting `call.deadline`.
   router::attachments attachments{};
   trace_id trace{}; ///< Nil: the call begins a trace.
 
-  actors::client_identity
-    who{}; ///< The call fails if its rights do not cover the service.
+  /// The client. The call fails if the client's rights do not cover the service.
+  actors::client_identity who{};
 
   uuid ticket{};               ///< For `cancel_external_call`; nil: nobody cancels it.
-  bool from_outbox = false;    ///< See `call_request`.
+  bool from_outbox = false;    ///< Exempts it from the limits for callers.
   std::optional<call_id> id{}; ///< Replaces the id that follows from `key`.
 
   /// `deadline` is the wish of a client, and the setting `call.deadline_max` applies to it.
   bool limits_deadline = false;
 
-  /// See `call_request`. Only for calls in Protobuf, with a ticket. It runs in the actor.
+  /// Receives each message of a reply stream, in the actor. Needs Protobuf form and a `ticket`.
   stream_receiver each{};
 
   std::optional<time_point> arrived{}; ///< Set by the mailbox of the actor.
@@ -83,17 +82,17 @@ struct external_answer {
   std::uint32_t attempts = 0;
   duration took{};
   trace_id trace;
-  bool stored = false;    ///< See `call_answer`.
-  std::string metadata{}; ///< See `call_answer`.
+  bool stored = false;    ///< The call has failed, and is stored for a retry.
+  std::string metadata{}; ///< The headers and trailers of a gRPC server.
 };
 
-/// A call of something that is no actor.
+/// A call with a callback, for senders that are not actors.
 struct external_request {
   external_call what;
   std::function<void(const external_answer&)> done; ///< Called once. Must not block.
 };
 
-/// Ignored if there is no such call.
+/// Cancels the call with this ticket, if there is one.
 struct cancel_external_call {
   uuid ticket;
 };
@@ -104,7 +103,7 @@ struct credit_external_stream {
   std::uint64_t consumed = 0;
 };
 
-/// Null if the service offers none.
+/// The methods and message types of a service. Null if the service offers no description.
 using description_ptr = std::shared_ptr<const service_description>;
 
 struct describe_service {
@@ -126,7 +125,7 @@ using external_calls_actor = caf::typed_actor<
   caf::replies_to<external_call>::with<external_answer>, caf::reacts_to<external_request>,
   // Only calls in Protobuf can be cancelled.
   caf::reacts_to<cancel_external_call>, caf::reacts_to<credit_external_stream>,
-  // Fails as a call does.
+  // Fetches the description from a provider. Fails as a call does.
   caf::replies_to<describe_service>::with<description_ptr>,
   // Says how a provider would be chosen.
   caf::replies_to<explain_call>::with<std::string>,

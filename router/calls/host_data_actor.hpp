@@ -18,7 +18,7 @@ public:
     random_source random, const data_client_parts& owner)
       : runtime_{runtime}, client_{environment, random, owner} {}
 
-  /// They fail as `data_client_actor` does. `done` runs after they have returned.
+  /// Both queue a request, and call `done` later, never inline. Errors: see `data_client_actor`.
   void read(data_read_request x, rows_answered done);
   void write(data_write_request x, rows_answered done);
 
