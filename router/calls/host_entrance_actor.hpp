@@ -1,10 +1,11 @@
-/// The part of a service host that sees each call when it arrives, on the thread of its sender.
+/// Admission control for a service host, the actor that executes the calls of one service. It sees
+/// each call before the mailbox does, on the sender's thread.
 ///
 /// So it works while the host is busy or blocked, and costs no further message. It notes the time
 /// of the arrival, refuses what the host cannot execute (admission.hpp), answers requests for the
 /// description, and raises the alert `provider_overloaded`.
 ///
-/// Thread-safe.
+/// Call `open`, `serve` and `close` in this order, and `arrives` for each message. Thread-safe.
 #pragma once
 
 #include "actors/base/line_limit.hpp"
@@ -43,18 +44,18 @@ public:
     const actors::actor_context* context, std::string service,
     std::shared_ptr<parts::alerts> alerts);
 
-  /// From now on, decides about calls. Call it once, after `open`.
+  /// From now on, admits or refuses calls. Call it once, after `open`.
   void serve(const std::vector<method_definition>& methods, std::size_t calls_max);
 
-  /// The host ends.
+  /// Call it when the host terminates.
   void close();
 
-  /// Returns false if `x` is answered already.
+  /// Returns true if `x` may enter the mailbox, and false if this function has answered it.
   /// @pre `x.arrived` is empty, or has only the present time.
   [[nodiscard]] bool arrives(invocation& x, const caf::strong_actor_ptr& from);
 
-  /// Removes the calls that are answered already, which may be all. A batch that would keep the
-  /// host's thread for long is split, because other actors get their turn only between
+  /// Admits a batch. Removes the calls that it answers itself, which may be all. A batch that would
+  /// keep the host's thread for long is split, because other actors get their turn only between
   /// messages. Returns the parts that go before the rest in `x`.
   [[nodiscard]] std::vector<call_batch>
   arrives(call_batch& x, const caf::strong_actor_ptr& from);

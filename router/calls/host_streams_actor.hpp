@@ -28,9 +28,9 @@ namespace troupe::router {
 class stream_sender : public std::enable_shared_from_this<stream_sender> {
 public:
   struct outlet {
-    /// Takes message `number`, from 1. False: the link has no room; call `go_on` when it has.
+    /// Sends message `number`, from 1. Returns false if the link is full; call `go_on` later.
     std::function<expected<bool>(std::uint64_t number, std::string& content)> send;
-    /// Called at most once, after the source is destroyed. None: the method has ended.
+    /// Called at most once, after the source is destroyed. `why` is empty on success.
     std::function<void(const error& why)> ended;
   };
 
@@ -81,7 +81,7 @@ struct reply_target {
 struct running_call {
   call_id id;
   reply_target first;
-  std::vector<reply_target> others; // They have repeated a keyed call.
+  std::vector<reply_target> others; // Repeats with the same idempotency key.
   time_point since;
   trace_id trace;
   const method_definition* method = nullptr;

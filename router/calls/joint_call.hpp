@@ -1,7 +1,7 @@
 /// A call that several providers execute at the same time, in parts. Decides what the caller
 /// gets, and when.
 ///
-/// Pure. Not thread-safe. `cluster_mode` says what each mode does.
+/// Does no I/O. Not thread-safe. `cluster_mode` says what each mode does.
 #pragma once
 
 #include "router/rules/call_settings.hpp"

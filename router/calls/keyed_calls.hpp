@@ -6,7 +6,7 @@
 ///
 /// A key that comes again with another request is refused: the first result would not answer it.
 ///
-/// Pure. Not thread-safe; each provider owns one. Cost: O(log calls).
+/// Does no I/O. Not thread-safe; each provider owns one. Cost: O(log calls).
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -26,16 +26,17 @@
 
 namespace troupe::router {
 
-/// Tells an entity which row repeats a call (router/entities/message_marks.hpp). It begins with
-/// the caller of the call's id. If that caller stores the call after a failure, '@' and the time
-/// of the attempt follow, in milliseconds since 1970.
+/// The attachment that tells an entity (a persistent actor) which outbox row retries a call
+/// (router/entities/message_marks.hpp). It begins with the caller of the call's id. If that caller
+/// stores the call after a failure, '@' and the time of the attempt follow, in milliseconds since
+/// 1970.
 inline constexpr auto sender_attachment = std::string_view{"entity sender"};
 
-/// A caller that was held up for longer beyond the deadline of such a call does not store it,
-/// because the entity no longer expects that.
+/// A caller may store a failed call for a retry at most this long after the call's deadline. Later,
+/// the entity no longer expects the retry.
 inline constexpr auto store_delay_max = duration{std::chrono::minutes{1}};
 
-/// All nodes derive the same id from a key.
+/// Derives the call id from an idempotency key. All nodes get the same id.
 [[nodiscard]] inline call_id
 id_for(const std::string& service, const std::string& method, const std::string& key) {
   auto random = random_source{hash_of(service + '\n' + method + '\n' + key)};
@@ -49,7 +50,7 @@ id_for(const std::string& service, const std::string& method, const std::string&
 /// A hash of what the client has sent for the server to check. It counts as a part of the request.
 inline constexpr auto credentials_attachment = std::string_view{"credentials hash"};
 
-/// Entities store it, so it must not change.
+/// Hashes a request. Entities store the result, so the algorithm must not change.
 [[nodiscard]] std::uint64_t request_hash(std::string_view content);
 
 /// The error for a key that comes with another request. HTTP clients get the status 422.
@@ -75,18 +76,18 @@ public:
 
   [[nodiscard]] known_call find(const call_id& x) const;
 
-  /// Also compares the request. If the first call had another one, the result is `key_reused`.
+  /// Looks up a call. If the first call had another request, the result is `key_reused`.
   [[nodiscard]] known_call find(const invocation& x) const;
 
   /// Whether no further call can be remembered.
   [[nodiscard]] bool full() const { return calls_.size() >= size_max_; }
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
 
-  /// @pre the call is unknown.
+  /// Records that a call is running. @pre the call is unknown.
   void started(const call_id& x);
   void started(const invocation& x);
 
-  /// @pre the call is running.
+  /// Stores the result for repeats. @pre the call is running.
   void finished(const invocation_result& x, time_point now);
 
   /// Instead of `finished`, if the service recognises repeats itself.
@@ -121,8 +122,8 @@ private:
   std::map<call_id, std::optional<invocation_result>> calls_; // None: it is running.
   std::map<call_id, first_request> requests_; // Has the calls with a client's key.
   std::deque<finished_call> finished_;        // The oldest first.
-  std::size_t deleted_count_
-    = 0; // Counts the oldest calls, which have no result any more.
+  // Counts the oldest calls, which have no result any more.
+  std::size_t deleted_count_ = 0;
   std::size_t bytes_ = 0;
 };
 

@@ -50,7 +50,7 @@ struct service_routes {
   std::vector<caf::strong_actor_ptr> references; ///< One for each provider in `choices`.
 };
 
-/// What people have decided about the calls of the cluster.
+/// The routing rules and call settings that operators have set for the cluster.
 struct call_policy {
   std::vector<routing_rule> rules;
   settings_changes settings;
@@ -66,14 +66,14 @@ struct routes_changed {
   std::shared_ptr<const service_routes> now;
 };
 
-/// What is under way at this provider has an unknown fate, unless `why` is ec::unreachable.
+/// A provider is gone. Its pending calls may have been executed, unless `why` is ec::unreachable.
 struct provider_lost {
   std::string service;
   std::shared_ptr<target_load> provider; ///< Identifies it in the former routes.
   error why;
 };
 
-/// Who calls services. It hears the present routes first, as soon as they are known.
+/// An actor that calls services. It gets the present routes first, as soon as they are known.
 using route_listener
   = caf::typed_actor<caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>>;
 

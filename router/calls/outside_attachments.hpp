@@ -47,14 +47,14 @@ parse_deadline_ms(std::string_view text, std::string_view what);
 inline constexpr auto caller_attachment = std::string_view{"caller"};
 
 /// Notes who begins a request. Removes what a client may have claimed.
-/// @param name Empty: nobody has proven anything.
+/// @param name Empty: the client is not authenticated.
 inline void set_caller(attachments& to, const std::string& name) {
   to.erase(std::string{caller_attachment});
   if (!name.empty())
     to.emplace(caller_attachment, name);
 }
 
-/// The key of a call, apart from the equal keys that other callers may choose.
+/// Prefixes an idempotency key with the caller's name, so that callers' keys cannot collide.
 [[nodiscard]] inline std::string
 key_of_caller(const std::string& key, const std::string& name) {
   return key.empty() || name.empty() ? key : name + '\n' + key;

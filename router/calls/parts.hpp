@@ -1,4 +1,4 @@
-/// The parts of a node that make service calls, and their shell commands.
+/// The parts (modules) of a node that make service calls, and their shell commands.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -15,7 +15,7 @@ namespace troupe::router {
 /// Explains how providers are chosen.
 [[nodiscard]] parts::part explain_part();
 
-/// Gives the service router what people have decided about calls.
+/// Gives the service router the routing rules and call settings that operators have set.
 [[nodiscard]] parts::part call_policy_part();
 
 /// Changes how the calls of a service or method are made.

@@ -53,7 +53,7 @@ public:
   /// "NAME VERSION BYTES", its text and a line break.
   [[nodiscard]] std::string encode() const;
 
-  /// The result is known. Fails with ec::malformed.
+  /// Parses the output of `encode`, and sets `are_known`. Fails with ec::malformed.
   [[nodiscard]] static expected<policy_texts> decode(std::string_view bytes);
 
 private:

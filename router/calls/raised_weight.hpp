@@ -1,7 +1,7 @@
-/// A weight that a provider has for a short time, because its capacity is being probed.
+/// A temporary load-balancing weight for a provider (service instance) whose capacity is probed.
 ///
-/// The probing node announces it in the registry. It says itself when it ends, so it ends
-/// in time even if that node has died.
+/// The probing node announces it in the registry. The entry has its own expiry time, so it ends in
+/// time even if that node has died.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -43,11 +43,11 @@ struct raised_weight {
 /// The raised weights that a node applies to its calls.
 class raised_weights {
 public:
-  /// Replaces that of the same service.
+  /// Applies `x`, replacing any raised weight of the same service.
   void set(const raised_weight& x, time_point now, wall_point wall);
   void erase(const std::string& service) { all_.erase(service); }
 
-  /// Adds them to what people have set.
+  /// Returns the operators' settings `x`, with the unexpired raised weights applied.
   [[nodiscard]] registry::provider_controls
   applied_to(registry::provider_controls x, time_point now) const;
 

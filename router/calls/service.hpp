@@ -23,10 +23,10 @@
 
 namespace troupe::router {
 
-/// What a handler that passes calls on to a server knows besides the result.
+/// Details besides the result, from a handler that forwards calls to an outside server.
 struct answer_notes {
-  outcome failure
-    = outcome::failed;    ///< An error may also be `not_executed` or `abandoned`.
+  /// An error may also be `not_executed` or `abandoned`.
+  outcome failure = outcome::failed;
   std::string metadata{}; ///< See `invocation_result`.
 };
 
@@ -85,7 +85,7 @@ public:
   /// @pre the previous call is answered, with a message.
   virtual void next(receiver done) = 0;
 
-  /// Complete when the stream has ended. Null: there are none.
+  /// Returns the notes, which are complete once the stream has ended, or null.
   [[nodiscard]] virtual std::shared_ptr<const answer_notes> notes() const { return {}; }
 
   /// Takes a part of an upload. Returns false if `x` is not the next part, or has no room.
@@ -136,8 +136,8 @@ public:
   virtual void read(data_read_request x, rows_answered done) = 0;
   virtual void write(data_write_request x, rows_answered done) = 0;
 
-  /// Until `resume`, the service is no provider, and its requests to other shards than the
-  /// catalog wait. Only `make_methods` may call `hold`.
+  /// Delays the start: until `resume`, the service is not registered, and its requests to other
+  /// shards than the catalog wait. Only `make_methods` may call `hold`.
   virtual void hold() {}
   virtual void resume() {}
 

@@ -1,8 +1,8 @@
 /// Calls services from within an actor: a member of its state.
 ///
-/// A call goes from the actor straight to a provider, which the client picks from the routes
-/// that the node's service router publishes. No other actor handles it. The calls of a turn
-/// to one provider share a message (batcher_actor.hpp).
+/// A call goes from the actor straight to a provider (an instance of the service), which the client
+/// picks from the routes that the node's service router publishes. No other actor handles it. The
+/// calls of a turn to one provider share a message (batcher_actor.hpp).
 ///
 /// The client subscribes to the routes of a service at the first call, and ends the
 /// subscription when it has not called the service for a minute.
@@ -50,7 +50,7 @@ struct service_client_environment {
   call_config calls;
   call_side here;                      ///< The node, as routing rules see it.
   const snapshot_cell* data = nullptr; ///< Tells where entities are. Null: nothing does.
-  /// Has the actor that stores failed calls, as `dispatcher_name`. Null: nothing stores them.
+  /// Has the actor `dispatcher_name`, which stores failed calls for a retry. May be null.
   const actors::directory* names = nullptr;
 };
 
@@ -62,7 +62,7 @@ public:
   static constexpr std::size_t services_max = 1'000;
 
   /// @param service Name of the calling service. Empty if the caller is no service.
-  /// @param sender The owner's, if it has one. It must outlive the client.
+  /// @param sender The owner's batcher, or null. It must outlive the client.
   /// @pre `owner` is the actor whose state this is in.
   service_client(
     const service_client_environment* environment, std::string service,
@@ -75,9 +75,10 @@ public:
   /// ec::provider_limit, ec::consumer_limit or ec::caller_limit.
   call_id call(const std::string& service, call_request x, call_ended done);
 
-  /// Like `call`, but all calls with the same key and method are one call: each provider executes
-  /// it at most once, even if another client repeats it. Repeats go to the same provider for as
-  /// long as the providers do not change. If `x` has an id, the calls with this id are one call.
+  /// Like `call`, but all calls with the same idempotency key and method are one call: each
+  /// provider executes it at most once, even if another client repeats it. Repeats go to the same
+  /// provider for as long as the providers do not change. If `x` has an id, the calls with this id
+  /// are one call.
   void call_once(
     const std::string& service, const std::string& key, call_request x, call_ended done);
 
@@ -88,7 +89,7 @@ public:
   [[nodiscard]] std::optional<duration>
   deadline_of(const std::string& service, const std::string& method) const;
 
-  /// Null if they are not known.
+  /// Returns the routes of `service`, or null if they are not known yet.
   [[nodiscard]] const choice_table* routes_of(const std::string& service) const;
 
   /// Subscribes to the routes of `service` as a call would. Returns false if the client calls too

@@ -1,4 +1,4 @@
-/// Serves one service on this node: executes its calls, and makes those of its methods.
+/// The actor that hosts one service: it executes incoming calls, and sends the outgoing ones.
 ///
 /// It registers itself as a provider when it starts. Before its node leaves, `drain` asks
 /// callers to use other providers, and `finish` ends its service.
@@ -33,7 +33,7 @@
 
 namespace troupe::router {
 
-/// A call of the node that the host lives on.
+/// Calls a method on behalf of the host's own node.
 struct ask_service {
   std::string method;
   std::string content;
@@ -93,10 +93,10 @@ struct service_host_environment {
   bool awaits_rules = false; ///< Hosts execute no calls until they know who may call.
   /// For the hosts of entities, which have a client of their own. Null: they use `data`, too.
   const data_client_environment* shards = nullptr;
-  /// For hosts on one thread that follow each other as one provider. Null: each has its own.
+  /// Lets successive hosts on one thread share idempotency keys. Null: each has its own.
   std::function<std::shared_ptr<keyed_calls>(const service_definition&)> keyed_calls_of{};
 
-  /// See `parts::environment::keep`.
+  /// Drops the actor handles at shutdown. See `parts::environment::keep`.
   void release() {
     registry = nullptr;
     data = nullptr;
@@ -213,7 +213,7 @@ private:
   bool finishing_ = false;
   // There may be two: the node can leave while the provider's server is withdrawn.
   std::vector<caf::typed_response_promise<caf::ok_atom>> finish_awaited_;
-  // Their callbacks belong to the methods. So they end before them.
+  // Destroyed before the methods, which own the callbacks of these clients.
   std::optional<service_client> calls_;
   std::optional<host_data> data_;
 };
@@ -239,7 +239,6 @@ private:
   batcher sender_{ctrl()};
 };
 
-/// Spawn function.
 /// @pre `environment` outlives the actor.
 service_host_actor::behavior_type make_service_host(
   service_host* self, const service_host_environment* environment,

@@ -2,9 +2,8 @@
 ///
 ///     POST /svc/hello.Greeter/Greet       {"name": "x"}
 ///
-/// The response has the reply as JSON. An error has a matching status and the body
-/// {"code": "...", "why": "...", "trace": "..."}; its trace is empty if nothing was
-/// called.
+/// The response has the reply as JSON. An error has a matching status and the body {"code": "...",
+/// "why": "...", "trace": "..."}; its trace is empty if nothing was called.
 #pragma once
 
 #include "router/calls/external_calls_actor.hpp"
@@ -20,7 +19,7 @@ namespace troupe::router {
 /// Paths that begin like this call services.
 inline constexpr auto service_path = std::string_view{"/svc/"};
 
-/// The field `Troupe-Attached-Tenant` is the attachment `tenant`.
+/// The HTTP header `Troupe-Attached-Tenant` is the attachment `tenant`.
 inline constexpr auto attached_field_prefix = std::string_view{"troupe-attached-"};
 
 struct service_request {
@@ -28,7 +27,7 @@ struct service_request {
   std::string body;
   std::string body_limit{}; ///< Set if the body was larger than this, and not read.
 
-  // Fields of the header, or empty.
+  // Values of HTTP headers, or empty.
   std::string idempotency_key{};
   std::string host{};
   std::string origin{};
@@ -52,9 +51,9 @@ struct called_method {
 /// The status of HTTP for an error.
 [[nodiscard]] unsigned status_of(ec code);
 
-/// Whether a page of another website sends a request with these fields. Otherwise any
-/// page could use its visitor's browser to call services in the visitor's network.
-/// Browsers send the page's site in the field Origin.
+/// Whether these headers show a cross-origin request. Without this check, any page could use its
+/// visitor's browser to call services in the visitor's network. Browsers send the page's site in
+/// the field Origin.
 [[nodiscard]] bool is_foreign(std::string_view origin, std::string_view host);
 
 struct service_response {

@@ -10,21 +10,21 @@
 
 namespace troupe::router {
 
-/// `body_limit` is the largest body, and the setting that says so.
+/// Converts an HTTP request. `body_limit` names the size limit and its setting, for errors.
 [[nodiscard]] service_request
 service_request_of(http_request&& x, const std::string& body_limit);
 
 /// Returns nil if `digits` are no trace id.
 [[nodiscard]] trace_id trace_in(std::string_view digits);
 
-/// `sender` becomes a part of the key of idempotency, if there is one.
+/// Calls `what` and responds with the result. `sender` becomes part of any idempotency key.
 void answer_with_call(
   const external_calls_actor& calls, service_request x,
   const expected<called_method>& what, actors::client_identity who,
   const std::string& sender, const http_responder& respond);
 
 /// Calls the method that the path of `x` names. `calls` may be null: the node is not ready.
-/// @param body_limit the largest body, and the setting that says so.
+/// @param body_limit Names the size limit and its setting, for error messages.
 void call_by_path(
   const external_calls_actor& calls, http_request x, actors::client_identity who,
   const std::string& body_limit, const http_responder& respond);

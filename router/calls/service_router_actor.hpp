@@ -1,10 +1,9 @@
-/// Watches the providers of services for the callers on this node, and publishes whom their
-/// calls can go to and how to reach them.
+/// Service discovery for the callers on this node: watches the providers (instances) of services in
+/// the registry, and publishes the routes to them.
 ///
-/// It is not on the path of a call: callers choose from the routes that it publishes. A
-/// provider is out at once when its link breaks or its actor ends; it is in again when its
-/// link is up and the registry still serves it. A service is watched as long as somebody on
-/// this node listens.
+/// It is not on the path of a call: callers choose from the routes that it publishes. A provider is
+/// removed at once when its link breaks or its actor ends; it is added again when its link is up
+/// and the registry still serves it. A service is watched as long as somebody on this node listens.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -29,8 +28,7 @@
 
 namespace troupe::router {
 
-/// Identifies an instance of a service.
-/// A named actor on one incarnation of a node.
+/// Identifies a provider: a named actor on one incarnation of a node.
 struct provider_key {
   node_id node;
   troupe::incarnation incarnation;
@@ -48,7 +46,7 @@ using service_router_actor = caf::typed_actor<
   caf::reacts_to<policy_changed>,
   // From callers.
   caf::reacts_to<watch_routes>, caf::reacts_to<unwatch_routes>,
-  // Private: time to look up again those that could not be found.
+  // Private: time to look up again the providers that could not be found.
   caf::reacts_to<caf::tick_atom>>;
 
 /// What the service router needs of its node. Outlives it.
@@ -126,7 +124,6 @@ private:
   std::map<caf::actor_addr, std::set<std::string>> listeners_; // What each one watches.
 };
 
-/// Spawn function.
 /// @pre `environment` outlives the actor.
 service_router_actor::behavior_type make_service_router(
   service_router_actor::stateful_pointer<service_router_state> self,

@@ -64,8 +64,7 @@ template <class Request, class Response>
   std::string method, bool idempotent, const google::protobuf::Message& x,
   trace_id trace = {});
 
-/// The reply that `answer` carries, or what the call failed with. Fails with
-/// ec::malformed.
+/// The reply that `answer` carries, or what the call failed with. Fails with ec::malformed.
 /// @pre the call was made by `make_request`.
 template <class Response>
 [[nodiscard]] expected<Response> read_reply(const expected<call_answer>& answer) {

@@ -1,5 +1,5 @@
-/// Buffers the reply streams of programs outside the cluster, which poll for them by rpc. It keeps at
-/// most one flow-control window of each stream (stream_window.hpp).
+/// Buffers the reply streams of programs outside the cluster, which poll for them by rpc. It keeps
+/// at most one flow-control window of each stream (stream_window.hpp).
 #pragma once
 
 #include "actors/engine/behavior.hpp"

@@ -20,7 +20,7 @@ namespace troupe::router {
 using data_call_id = strong<struct data_call_id_tag, std::uint64_t>;
 
 struct data_call {
-  /// None: the shard that owns the slot. The catalog's rows are in slots of its own.
+  /// None: the shard that owns the hash slot `in`. The catalog's rows have slots of their own.
   std::optional<shard_id> shard;
   slot in;
   std::variant<
@@ -29,7 +29,7 @@ struct data_call {
   time_point deadline;
 
   // Only for reads that slaves may answer:
-  std::optional<seen_record> seen{}; ///< The newest one of its shard; none: nothing.
+  std::optional<seen_record> seen{}; ///< The client's newest record of the shard.
   /// If no master can be reached, rows that are older than `lag_max` will do.
   bool older_without_master = false;
 
@@ -91,8 +91,8 @@ enum class data_refusal : std::uint8_t {
 [[nodiscard]] data_outcome
 outcome_of(data_refusal why, std::optional<shard_id> shard, slot in);
 
-/// Converts a failure: ec::unreachable for `no_quorum`, ec::busy (also for `disk_full`), ec::too_large,
-/// ec::wrong_state for `record_lost`, or ec::deadline_exceeded for `unknown`.
+/// Converts a failure: ec::unreachable for `no_quorum`, ec::busy (also for `disk_full`),
+/// ec::too_large, ec::wrong_state for `record_lost`, or ec::deadline_exceeded for `unknown`.
 /// @pre `x` is not done.
 [[nodiscard]] error error_of(const data_outcome& x);
 

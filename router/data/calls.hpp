@@ -1,5 +1,4 @@
-/// Sends the requests of one caller to the shards: chooses the node, resends, and ends
-/// each call.
+/// Routes one caller's reads and writes to the shards: picks the node, retries and times out.
 ///
 /// Every call ends exactly once, by its deadline at the latest. A write keeps its request
 /// id and content each time it is sent, so the shard executes it once. If the fate of a
@@ -10,8 +9,8 @@
 /// Reads that slaves may answer go to one of them. A replica that is too far behind refuses
 /// them; then others are asked, and the master last.
 ///
-/// Pure: the caller performs the output. Each thread of a port and each actor owns one.
-/// Not thread-safe.
+/// Does no I/O: the caller performs the output. Each thread of a port and each actor owns one. Not
+/// thread-safe.
 /// Order: calls to one shard leave in the order in which they were made, and held calls
 /// leave before later ones. When a slot moves, its calls go to the new owner in that
 /// order, too. Only a call that the shard refuses as busy may be overtaken.
@@ -109,17 +108,16 @@ public:
   /// One replica has ended: the fate of requests to it is unknown.
   void lost(shard_id shard, const node_id& node, time_point now, output& out);
 
-  /// The caller is on this node, so its replicas are asked first.
+  /// Sets the caller's own node, whose replicas are asked first.
   void home_is(const node_id& self) { choice_.home_is(self); }
 
-  /// Ignores maps that are not newer than the last one.
+  /// Sets the routing table. Ignores maps that are not newer than the last one.
   void map_is(data_map_ptr map, time_point now, output& out);
 
   /// Ends calls whose deadline has passed, and sends again what is due.
   void tick(time_point now, output& out);
 
-  /// When to call `tick`; `time_point::max()` if nothing is under way. It may be too
-  /// early.
+  /// When to call `tick`; `time_point::max()` if nothing is under way. It may be too early.
   [[nodiscard]] time_point wake_at() const;
 
   [[nodiscard]] std::size_t size() const { return calls_.size(); }

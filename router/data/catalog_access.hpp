@@ -40,7 +40,8 @@ public:
   /// Returns the new value of an entry, or an error that ends the update.
   using change = std::function<expected<std::string>(const storage::catalog_entry&)>;
 
-  /// `timeout` applies to each request. If `client` is null, requests fail with `unready`, if given.
+  /// `timeout` applies to each request. If `client` is null, requests fail with `unready`, if
+  /// given.
   template <class Self>
   catalog_access(
     Self* self, const data_client_actor& client, duration timeout, error unready = {})

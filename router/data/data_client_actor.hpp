@@ -1,5 +1,6 @@
-/// Writes and reads shards: `data_client` within an actor, `data_client_actor` from
-/// anywhere. `catalog_client` does the same for the catalog, through a `data_client`.
+/// Writes and reads shards: `data_client` within an actor, `data_client_actor` from anywhere.
+/// `catalog_client` does the same for the catalog (the cluster's settings), through a
+/// `data_client`.
 ///
 /// A request goes from the actor directly to the master's replica if that is on this
 /// node, and through the data router otherwise. Each write is executed once. `data_calls`
@@ -45,8 +46,7 @@ public:
   /// Called once with the outcome, in the actor that owns the client.
   using callback = std::function<void(data_outcome)>;
 
-  /// Limit for the sessions of one client. Each has up to `session_writes_max` writes
-  /// under way.
+  /// Limit for the sessions of one client. Each has up to `session_writes_max` writes under way.
   static constexpr std::size_t sessions_max = 32;
 
   /// @pre `owner` is the actor whose state this is in.
@@ -57,8 +57,8 @@ public:
   /// Closes the sessions. The callbacks of requests under way are not called.
   ~data_client();
 
-  /// `done` may run before these return. For which earlier writes a read sees, see
-  /// `data_read_request::level`.
+  /// Each sends one request; `done` may run before it returns. For which earlier writes a read
+  /// sees, see `data_read_request::level`.
   void write(data_write_request x, callback done);
   void read(data_read_request x, callback done);
   void
@@ -78,7 +78,7 @@ public:
   /// calls are under way.
   void tick();
 
-  /// May be too early. `time_point::max()` if nothing is under way.
+  /// When to call `tick`; may be early. `time_point::max()` if nothing is under way.
   [[nodiscard]] time_point wake_at() const { return calls_.wake_at(); }
 
   [[nodiscard]] std::size_t calls_count() const { return calls_.size(); }
@@ -133,8 +133,8 @@ public:
   /// @pre `calls` outlives it.
   explicit catalog_client(data_client* calls) : calls_{calls} {}
 
-  /// Waits for at most `time_left`. A refusal by the catalog (see `catalog_status`) is an
-  /// answer, not an error.
+  /// Sends `x` and waits for at most `time_left`. A refusal by the catalog (see `catalog_status`)
+  /// is an answer, not an error.
   void ask(const storage::catalog_command& x, duration time_left, callback done);
 
 private:
@@ -159,7 +159,6 @@ struct data_client_state {
   bool collecting = false; // Until the end of the turn.
 };
 
-/// Spawn function.
 /// @pre `environment` outlives the actor.
 data_client_actor::behavior_type make_data_client(
   data_client_actor::stateful_pointer<data_client_state> self,

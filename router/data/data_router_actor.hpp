@@ -1,11 +1,10 @@
 /// Knows where the shards are, and forwards requests to other nodes.
 ///
-/// Requests to replicas of this node do not pass through it. Ports and actors read the
-/// snapshot that it publishes (`snapshot_cell`, or `subscribe_data`), and send to the
-/// replica directly. For a replica on another node they send a `forward` to this actor,
-/// which passes the answers back to their sink. When the link to a node breaks, every
-/// sink with requests to that node is told `lost`. Requests that have surely not arrived
-/// are refused instead.
+/// Requests to replicas of this node do not pass through it. Ports and actors read the snapshot
+/// that it publishes (`snapshot_cell`, or `subscribe_data`), and send to the replica directly. For
+/// a replica on another node they send a `forward` to this actor, which passes the answers back to
+/// their sink. When the link to a node breaks, every sink with requests to that node is told
+/// `lost`. Requests that have surely not arrived are refused instead.
 ///
 /// It also tells masters which sessions of this node are closed, so that they can delete
 /// the replies kept for them.
@@ -142,7 +141,6 @@ private:
   std::optional<data_router_metrics> metrics_;
 };
 
-/// Spawn function.
 /// @pre `environment` outlives the actor.
 data_router_actor::behavior_type make_data_router(
   data_router_actor::stateful_pointer<data_router_state> self,

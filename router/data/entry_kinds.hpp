@@ -1,6 +1,6 @@
-/// The kinds of entries in the catalog, and what a restore and a restart do with each.
+/// The kinds of entries in the catalog (the cluster's settings), with restore and restart rules.
 ///
-/// Each write to the catalog takes a `declared_entry`, so a part whose entries have no row here
+/// Each write to the catalog takes a `declared_entry`, so a module whose entries have no row here
 /// does not compile. router/backups/entry_restore.hpp applies the rules.
 #pragma once
 
@@ -12,7 +12,7 @@ namespace troupe::router {
 
 enum class restore_rule : std::uint8_t {
   replace, ///< People or programs have set it, and the backup's value counts.
-  merge,   ///< The result has what must not be lost of both values.
+  merge,   ///< Combines the current value with the backup's.
   leave,   ///< It is about the cluster of the backup, and is not restored.
   /// It records the state of something outside, which has gone on since the backup. The cluster's
   /// record is the later one, so the backup's is used only if there is none.
@@ -41,8 +41,8 @@ struct entry_kind {
   restart_rule restart;
 };
 
-/// These exist from `restore --drill` to `restore --release`. The first holds jobs, and the
-/// second the orders of certificates.
+/// These entries exist from `restore --drill` to `restore --release`. The first suspends jobs, and
+/// the second suspends certificate orders.
 inline constexpr auto drill_entry_key = "drill";
 inline constexpr auto acme_drill_entry_key = "front/tls/drill";
 

@@ -1,14 +1,13 @@
 /// Tracks the requests to shards that this node has forwarded to other nodes, until they are
 /// answered.
 ///
-/// Callers choose their own request ids. `forwards` replaces them by unique ones on the
-/// way out, and restores them in the answers. A batch consists of the requests that one
-/// caller forwards at one time. It is *in transit* until the other node has accepted it.
-/// It ends when all requests in it are answered, or at its latest deadline, when the
-/// caller no longer waits.
+/// Callers choose their own request ids. `forwards` replaces them by unique ones on the way out,
+/// and restores them in the answers. A batch consists of the requests that one caller forwards at
+/// one time. It is *in transit* until the other node has accepted it. It ends when all requests in
+/// it are answered, or at its latest deadline, when the caller no longer waits.
 ///
-/// Bounds, for each node: unanswered requests, and bytes in transit.
-/// Pure. Not thread-safe. Cost: an answer O(log batches); a lost node O(batches).
+/// Bounds, for each node: unanswered requests, and bytes in transit. Does no I/O. Not thread-safe.
+/// Cost: an answer O(log batches); a lost node O(batches).
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -66,8 +65,7 @@ public:
   /// none if the batch has ended.
   [[nodiscard]] std::optional<reply> refused(batch_id batch, storage::answer_status why);
 
-  /// The fate of the batch is unknown. Removes it and returns its sink, or null if it has
-  /// ended.
+  /// The fate of the batch is unknown. Removes it and returns its sink, or null if it has ended.
   [[nodiscard]] std::shared_ptr<data_sink> lost(batch_id batch);
 
   /// Returns the answers with the callers' ids, grouped by caller. Ignores answers to

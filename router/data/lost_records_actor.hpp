@@ -1,9 +1,8 @@
 /// Lists and replays the *lost records* of this node's replicas: writes that a failover has cut
 /// from the log, and that were saved in `lost+found` (`storage/log/lost_records.hpp`).
 ///
-/// The actor reads from the disk, so production spawns it detached. It does one replay at a
-/// time. A record is deleted when its content was written, so a replay can be repeated after a
-/// failure.
+/// The actor reads from the disk, so production spawns it detached. It does one replay at a time. A
+/// record is deleted when its content was written, so a replay can be repeated after a failure.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -47,7 +46,7 @@ struct replay_lost {
 
 struct lost_replayed {
   std::uint64_t written = 0;
-  std::uint64_t changed = 0; ///< Somebody has changed their rows since.
+  std::uint64_t changed = 0; ///< Skipped, because their rows have changed since.
 };
 
 /// End the alert about the lost records of a shard, or of all shards.
@@ -83,9 +82,9 @@ private:
     caf::typed_response_promise<lost_replayed> promise;
     std::vector<storage::lost_range> left; // The next one is the last.
     lost_replay core{lsn{}};
-    std::vector<storage::record_ptr>
-      records; // Some of the range. The next one is the last.
-    lsn next;  // Behind them.
+    // Some of the range. The next one is the last.
+    std::vector<storage::record_ptr> records;
+    lsn next; // The first record after `records`.
     shard_id shard;
     lost_replayed result;
     std::vector<std::optional<storage::row>> rows; // The next record's present rows.
@@ -106,7 +105,6 @@ private:
   std::optional<replay> now_;
 };
 
-/// Spawn function.
 /// @pre the pointers outlive the actor.
 lost_records_actor::behavior_type make_lost_records(
   lost_records_actor::stateful_pointer<lost_records_state> self,

@@ -1,5 +1,4 @@
-/// Which shard owns a slot, and which node is the master of a shard, as far as this node
-/// knows.
+/// This node's routing table: which shard owns each hash slot, and which node is its master.
 ///
 /// Use it to find the master, never as proof: ownership and mastership are recorded in
 /// the logs of the shards, and a replica refuses requests that it must not serve.
@@ -35,7 +34,7 @@ struct data_node {
 };
 
 struct shard_route {
-  epoch at; ///< The highest known; 0: none yet.
+  epoch at; ///< The highest known epoch (election term); 0: none yet.
   /// None if the master of that epoch is gone: its node is dead, or it has stepped down.
   std::optional<node_id> master;
   /// The nodes of the members, including the master. Until a master has announced them, those
@@ -54,8 +53,7 @@ public:
     std::uint64_t version, storage::slot_map slots,
     std::map<shard_id, shard_route> shards, std::map<node_id, data_node> nodes);
 
-  /// Grows with every change; 0: the map is empty. Versions of different nodes cannot be
-  /// compared.
+  /// Grows with every change; 0: the map is empty. Versions of different nodes cannot be compared.
   [[nodiscard]] std::uint64_t version() const { return version_; }
 
   /// Returns none if the owner is unknown, or if there is none.

@@ -1,8 +1,8 @@
 /// Builds the `data_map`, the routing table from slots to shards and their masters, from events of
 /// the registry, of membership and of the node's own replicas.
 ///
-/// Pure; used by the data router only. Cost: an event O(log entries), a snapshot and
-/// `build` O(all).
+/// Does no I/O; used by the data router only. Cost: an event O(log entries), a snapshot and `build`
+/// O(all).
 #pragma once
 
 #include "cluster/membership/member_table.hpp"

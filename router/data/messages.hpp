@@ -37,7 +37,7 @@ struct data_snapshot {
   node_id self;
   data_map_ptr map = std::make_shared<data_map>();
   std::map<shard_id, storage::replica_actor> local; ///< The replicas of this node.
-  /// For the port on their loop.
+  /// Direct read access, for a port that runs on the same event loop as the replica.
   std::map<shard_id, std::shared_ptr<const storage::replica_reader>> readers;
 };
 
@@ -97,9 +97,8 @@ struct data_read_request {
   duration time_left{};
   duration lag_max{}; ///< For the level `slave`: how old the rows may be.
 
-  /// What somebody else has seen on whose behalf the client reads: that of an earlier reply,
-  /// perhaps from another node. A record that a failover has lost fails the read with
-  /// ec::wrong_state.
+  /// For a read on behalf of another client: `data_reply::seen` of an earlier reply, perhaps from
+  /// another node. A record that a failover has lost fails the read with ec::wrong_state.
   std::optional<seen_record> seen{};
 };
 

@@ -22,12 +22,12 @@ struct order_change {
 
 struct order_result {
   std::vector<std::string> nodes;        ///< Their names.
-  storage::v1::PlanQuery::Reply plan;    ///< What follows.
-  std::vector<std::string> hindrances{}; ///< What cannot follow, because of this order.
+  storage::v1::PlanQuery::Reply plan;    ///< What the placer will do.
+  std::vector<std::string> hindrances{}; ///< What this change prevents.
 };
 
-/// Finds out what the orders would lead to, and then writes them. Fails as `members_called`,
-/// with ec::wrong_state if there is no room, and as writes to the catalog do.
+/// Computes the plan that `x` leads to, and then writes the entry. Fails as `members_called`, with
+/// ec::wrong_state if there is no room, and as writes to the catalog do.
 void order_nodes(
   const parts::rpc_context& in, const order_change& x,
   const parts::receiver<order_result>& done);

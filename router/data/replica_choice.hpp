@@ -5,7 +5,7 @@
 /// slaves get fewer reads, and no slave gets all of them. A replica that was too far behind
 /// or did not answer gets no reads for a while.
 ///
-/// Pure; not thread-safe. Source: Mitzenmacher, "The power of two choices in randomized load
+/// Does no I/O; not thread-safe. Source: Mitzenmacher, "The power of two choices in randomized load
 /// balancing" (2001).
 #pragma once
 

@@ -26,7 +26,7 @@ namespace troupe::router {
 /// Below `dedup_limits::reply_count_max`, beyond which masters refuse writes as busy.
 inline constexpr std::size_t session_writes_max = 1'000;
 
-/// Numbers the writes of one session. Pure. Not thread-safe. Allocates nothing.
+/// Numbers the writes of one session. Does no I/O. Not thread-safe. Allocates nothing.
 class write_session {
 public:
   explicit write_session(const storage::client_id& client) : client_{client} {}
@@ -43,8 +43,7 @@ public:
   /// @pre not `full()`.
   [[nodiscard]] storage::request_id begin();
 
-  /// All writes with smaller numbers have ended. Read it after `begin`, for the same
-  /// request.
+  /// All writes with smaller numbers have ended. Read it after `begin`, for the same request.
   [[nodiscard]] std::uint64_t answered_below() const { return lowest_; }
 
   /// The write with this number will not be sent again. Repeated calls do nothing.
@@ -68,8 +67,7 @@ public:
   /// Returns an id that was never used before.
   [[nodiscard]] storage::client_id open();
 
-  /// Masters refuse further writes of the session once they know. Repeated calls do
-  /// nothing.
+  /// Closes a session. Once told, masters refuse its writes. Repeated calls do nothing.
   void close(const storage::client_id& client);
 
   [[nodiscard]] std::size_t open_count() const;
@@ -78,7 +76,7 @@ public:
   /// incarnations have ended.
   [[nodiscard]] std::uint64_t version() const;
 
-  /// What masters must be told. A statement covers all earlier ones.
+  /// Tells masters which sessions are closed. A statement covers all earlier ones.
   struct statement {
     std::uint64_t version = 0;
     storage::dedup_trim_record what;
@@ -98,9 +96,8 @@ private:
 
 /// Decides which masters must be told that sessions of this node are closed.
 ///
-/// A statement covers all earlier ones. A master may step down before it has logged the
-/// statement, so a new master is told again, and every master when another session
-/// closes. Pure.
+/// A statement covers all earlier ones. A master may step down before it has logged the statement,
+/// so a new master is told again, and every master when another session closes. Does no I/O.
 class session_closings {
 public:
   /// Returns the shards whose masters have not confirmed `version` of the `session_table`.

@@ -1,10 +1,11 @@
 /// This node's durable copy of the catalog entries that must apply at once after a restart, such as
 /// rights and routes (`restart_rule::last_applied`). It never goes back in time.
 ///
-/// The registry alone would: after a restart it is empty, and then has what a replica had flushed.
-/// Nor can it say that an entry does not exist. So the copy begins with the node's file or with a
-/// read of the catalog, and follows the registry only when that has passed it. Versions ascend
-/// over all keys, so the highest one shows how far a source is. A restore writes new versions.
+/// The registry, which pushes catalog changes to nodes, can go back: after a restart it is empty,
+/// and then has what a replica had flushed. Nor can it say that an entry does not exist. So the
+/// copy begins with the node's file or with a read of the catalog, and follows the registry only
+/// once the registry is newer. Versions ascend over all keys, so the highest one shows how far a
+/// source is. A restore writes new versions.
 ///
 /// Does no I/O and is not thread-safe. Cost: O(entries of the copy) for an event.
 #pragma once
@@ -44,17 +45,17 @@ public:
   /// Fails with ec::malformed.
   [[nodiscard]] static expected<catalog_copy> decode(std::string_view bytes);
 
-  /// The master of the catalog has listed all entries, when its log ended at `last` or before.
+  /// Takes a full listing from the catalog's master, whose log ended at `last` or before.
   void catalog_read(const std::vector<storage::catalog_entry>& all, std::uint64_t last);
 
   /// Takes a push of a subscription to all entries of the kind config.
   void pushed(const registry::push& x);
 
-  /// Whether it comes from a file or a read. Otherwise it has no entries.
+  /// Whether the copy was loaded from the file or the catalog. Otherwise it has no entries.
   [[nodiscard]] bool is_known() const { return is_known_; }
 
-  /// While a document lacks a piece, this has its former version. A restore writes the head and
-  /// the pieces one by one, and the node may start again in between.
+  /// The entries to use. A document that lacks a piece keeps its former version. A restore writes
+  /// the head and the pieces one by one, and the node may start again in between.
   [[nodiscard]] const copied_entries& entries() const { return usable_; }
   [[nodiscard]] bool lacks_piece() const { return usable_ != own_.entries; }
 

@@ -1,5 +1,5 @@
-/// Shell commands for texts in the catalog that apply to all nodes. The catalog keeps their
-/// former versions.
+/// Shell commands for *documents*: configuration texts that apply to all nodes. The catalog, the
+/// cluster's replicated settings, stores them with their former versions.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -15,8 +15,8 @@ namespace troupe::router {
 struct catalog_document {
   std::string_view name;    ///< Name of the command, and of the entry in the catalog.
   std::string_view content; ///< "rules of the load balancer"
-  std::string_view
-    remedy; ///< What to do when there is none: "'front set FILE' writes them"
+  /// What to do when there is none: "'front set FILE' writes them"
+  std::string_view remedy;
   /// Whether an empty text means the same as no entry in the catalog. It does not if nodes
   /// use a file of their own until the first `set`.
   bool starts_empty = false;
@@ -25,6 +25,7 @@ struct catalog_document {
   std::optional<std::string> (*own_text)(const parts::rpc_context&) = nullptr;
 };
 
+/// Fails with ec::too_large. `is_only_read`: the text will not be stored, so it may be larger.
 [[nodiscard]] error
 check_document_size(std::string_view name, std::string_view text, bool is_only_read);
 

@@ -1,5 +1,6 @@
 /// Applies *documents* on this node: configuration texts in the catalog, such as rules and rights.
-/// Passes each new version to the part that owns the document, and remembers which is in use.
+/// Passes each new version to the part (module) that owns the document, and remembers which is in
+/// use.
 ///
 /// Documents with `restart_rule::last_applied` come from the node's `catalog_copy`, except in
 /// simulations. For these:
@@ -34,11 +35,11 @@ namespace troupe::router {
 
 inline constexpr auto catalog_copy_path = "catalog-copy";
 
-/// Real nodes keep the copy in the locator, because it outlives the actor.
+/// Kept in the locator, the node's table of shared objects, so that it outlives the actor.
 struct node_copy {
   catalog_copy copy;
-  bool may_be_used
-    = false; ///< It is current, or the node has waited long enough for that.
+  /// The copy is current, or the node has waited long enough for that.
+  bool may_be_used = false;
 };
 
 /// See `parts::document_text::done`.
@@ -105,7 +106,6 @@ private:
   std::vector<caf::typed_response_promise<caf::ok_atom>> waiting_;
 };
 
-/// Spawn function.
 /// @pre `context` and `locator` outlive the actor. The locator has the registry, the
 /// `parts::document_list`, and the actors of the parts that have documents.
 documents_actor::behavior_type make_documents(

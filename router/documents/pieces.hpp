@@ -1,7 +1,7 @@
 /// A text that is too large for one entry of the catalog is compressed and cut into pieces.
 ///
 /// The entry of the document then has a head that names the entries of the pieces
-/// (docs/internals/formats/catalog.md). Pure.
+/// (docs/internals/formats/catalog.md). Does no I/O.
 #pragma once
 
 #include "storage/catalog/catalog.hpp"
@@ -19,10 +19,10 @@ inline constexpr auto document_bytes_max = std::size_t{1} << 20;
 /// How the keys of a document's pieces begin.
 [[nodiscard]] std::string piece_prefix(std::string_view document);
 
-/// Whether `entry_kinds` has a row for them.
+/// Whether `entry_kinds` has a row for the pieces of `document`.
 [[nodiscard]] bool may_have_pieces(std::string_view document);
 
-/// Fails with ec::too_large if the result needs too many pieces. Takes up to half a second.
+/// Compresses `text`, in up to half a second. Fails with ec::too_large for too many pieces.
 [[nodiscard]] expected<std::string> packed_document(std::string_view text);
 
 struct cut_document {
@@ -30,13 +30,14 @@ struct cut_document {
   std::vector<storage::catalog_put> pieces;
 };
 
-/// Uses the lowest keys that are not `present`, because the catalog keeps a history for each key.
-/// `stamp` tells these pieces from those of another write of the same text.
+/// Splits `packed` into entries. Uses the lowest keys that are not `present`, because the catalog
+/// keeps a history for each key. `stamp` tells these pieces from those of another write of the same
+/// text.
 [[nodiscard]] cut_document cut_into_pieces(
   std::string_view document, std::string_view packed, std::int64_t stamp,
   const std::vector<storage::catalog_entry>& present);
 
-/// Empty if the value of a document's entry is the text itself.
+/// Returns the keys that the head `value` names; none if `value` is the text itself.
 [[nodiscard]] std::vector<std::string> keys_of_pieces(std::string_view value);
 
 /// The compressed text. Fails with ec::malformed if `known` lacks a piece.

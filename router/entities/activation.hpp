@@ -15,10 +15,11 @@
 /// `recent_replies` if its caller says which calls have ended, and a row otherwise.
 /// If an outbox or a job repeats the call, that row is a receipt (`receipts.hpp`).
 ///
-/// A call that erases the entity ends its round. The write of that round deletes the first page
-/// of the entity's rows. If more are left, further writes delete them before the next call runs.
+/// A call that erases the entity ends its *round*, the calls that share one write. The write of
+/// that round deletes the first page of the entity's rows. If more are left, further writes delete
+/// them before the next call runs.
 ///
-/// Pure: the caller performs the output. Not thread-safe.
+/// Does no I/O: the caller performs the output. Not thread-safe.
 /// Cost: an event O(log calls), and O(calls) after a conflict.
 #pragma once
 
@@ -106,15 +107,15 @@ public:
 
   [[nodiscard]] const entity_name& name() const { return name_; }
 
-  /// Ignores a call that is under way already: there will be one answer.
+  /// Queues a call. Ignores one that is under way already: there will be one answer.
   [[nodiscard]] output call(entity_call x, time_point now);
 
   [[nodiscard]] output ended(entity_result x, time_point now);
   /// The method has thrown an exception.
   [[nodiscard]] output threw(error why, time_point now);
 
-  /// `state` is what was found, or only its recent replies if it was not asked for. `replies` are in the order of
-  /// `fetch::calls`, each none if it is not stored.
+  /// Completes a `fetch`. Without `fetch::state`, `state` has only the recent replies. `replies`
+  /// are in the order of `fetch::calls`, each none if it is not stored.
   [[nodiscard]] output fetched(
     stored_state state, std::vector<std::optional<std::string>> replies, time_point now);
   [[nodiscard]] output fetch_failed(const error& why, time_point now);
@@ -122,16 +123,16 @@ public:
   [[nodiscard]] output confirmed(
     const confirm& asked, const std::vector<sender_state>& states, time_point now);
 
-  /// `reminder` is a timer of the kind `timer_kind::erasure`; none if no more rows follow.
+  /// Completes a `scan`. `reminder` is a `timer_kind::erasure` timer; none if no more rows follow.
   [[nodiscard]] output
   scanned(const std::vector<std::string>& names, std::optional<new_timer> reminder);
 
-  /// `version` is the new one of the state; none if it is unknown.
+  /// The `write` has succeeded. `version` is the state's new version; none if it is unknown.
   [[nodiscard]] output written(std::optional<std::uint64_t> version, time_point now);
   /// A condition of the write did not hold, so it has changed nothing.
   [[nodiscard]] output refused(time_point now);
   [[nodiscard]] output checked(std::optional<std::uint64_t> version, time_point now);
-  /// The write may or may not have happened, or the version is unknown.
+  /// A write, check or scan has failed. A write may still have taken effect.
   [[nodiscard]] output failed(const error& why, time_point now);
 
   /// The state that the next call will see.
@@ -166,7 +167,7 @@ public:
     return copy_ ? copy_->version : std::nullopt;
   }
   [[nodiscard]] std::size_t calls_count() const { return known_.size(); }
-  /// Empty if no method has thrown one.
+  /// The text of the last exception that a method has thrown, or empty.
   [[nodiscard]] const std::string& last_exception() const { return last_exception_; }
 
   [[nodiscard]] std::size_t bytes() const {
@@ -252,10 +253,10 @@ private:
   std::optional<stored_state> copy_; // The version is that of the last write.
   bool renewed_ = false;             // The state in memory is not that of `copy_`.
   std::uint64_t copies_count_ = 0;
-  std::optional<receipt_horizon>
-    horizon_; // At the first lookup of a receipt with this copy.
+  // At the first lookup of a receipt with this copy.
+  std::optional<receipt_horizon> horizon_;
 
-  std::uint32_t exceptions_ = 0; // Counts those in a row.
+  std::uint32_t exceptions_ = 0; // Consecutive exceptions.
   std::vector<call_id> thrown_;  // Calls of these exceptions; not all, if they are many.
   std::string last_exception_;
   time_point refused_until_ = time_point::min();

@@ -1,4 +1,4 @@
-/// An entity in the memory of its service: its activation, its object, and its calls under way.
+/// An entity (a persistent actor) in memory, with its pending calls, and the queue of its events.
 #pragma once
 
 #include "router/calls/service.hpp"
@@ -42,11 +42,11 @@ struct active_entity : activation {
 
   struct asked_call {
     entity_request request;
-    std::string
-      hash; ///< The hash of the request, if a client has chosen the key of the call.
+    /// The hash of the request, if a client has chosen the key of the call.
+    std::string hash;
     reply_target first;
-    std::vector<reply_target>
-      others{}; ///< They have repeated the call while it was under way.
+    /// Callers that have repeated the call while it was under way.
+    std::vector<reply_target> others{};
   };
 
   active_entity(entity_name which, const entity_surroundings& around)
@@ -74,10 +74,10 @@ public:
   /// @pre the entity is not idle until then, so that it stays in memory.
   void later(active_entity& to, event what) { queue_.emplace_back(&to, std::move(what)); }
 
-  /// Does nothing while an event is being handled, because the queue is handled after that one.
+  /// Handles all queued events. A nested call does nothing: the outer one drains the queue.
   void handle_all();
 
-  /// `later` and `handle_all`, but usually without an allocation. `now` has just been read.
+  /// `later` and `handle_all`, but usually without an allocation. `now` must be current.
   template <class Event>
   void handle(active_entity& to, time_point now, Event what) {
     if (handling_ || !queue_.empty()) {

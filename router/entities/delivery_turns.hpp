@@ -1,13 +1,13 @@
 /// Fair scheduling for the outbox: picks the next receiver, so that a slow one delays no others.
 ///
-/// A receiver is an entity, or a service that is none. Each service has its own limit for the
-/// messages that are under way, and an entity takes at most half of what is free of it.
+/// A receiver is an entity (a persistent actor) or a plain service. Each service has its own limit
+/// for the messages that are under way, and an entity takes at most half of the unused limit.
 /// Receivers of a service take turns.
 ///
 /// When a receiver does not answer, one of the messages that got no answer tries it again after
 /// a pause, and the others wait. New messages do not wait for that.
 ///
-/// Pure. Not thread-safe. Cost: an event O(log tickets), `next` O(services) more.
+/// Does no I/O. Not thread-safe. Cost: an event O(log tickets), `next` O(services) more.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -47,14 +47,14 @@ public:
   /// @pre `config` outlives the object.
   explicit delivery_turns(const outbox_config& config) : config_{&config} {}
 
-  /// Returns a ticket, never 0. `got_no_answer` is about the last attempt of the message.
+  /// Queues a sender and returns its ticket, never 0. `got_no_answer` is about its last attempt.
   [[nodiscard]] std::uint64_t enqueue(const receiver_name& to, bool got_no_answer);
   void withdraw(const receiver_name& to, std::uint64_t ticket);
 
-  /// Takes the next ticket out.
+  /// Dequeues the ticket that may send next; none if all must wait.
   [[nodiscard]] std::optional<turn> next(time_point now);
 
-  /// Call these for each message.
+  /// Report the start and the end of each delivery. `probes` is `turn::probes`.
   void began(const receiver_name& to, std::size_t bytes, bool probes);
   void ended(
     const receiver_name& to, std::size_t bytes, bool probes, bool answered,

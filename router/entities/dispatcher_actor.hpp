@@ -1,5 +1,5 @@
-/// Delivers the messages that entities have stored, in the shards of which this node is
-/// the master. `outbox_queue` decides when and to whom.
+/// Delivers the messages that entities (persistent actors) have stored in the outbox, in the shards
+/// of which this node is the master. `outbox_queue` decides when and to whom.
 ///
 /// The outbox also has the rows of jobs, timers and failed messages (`outbox_keys.hpp`). The
 /// dispatcher passes them on to the actors that take care of them.
@@ -47,7 +47,7 @@ public:
       to_->end(condition_, service);
   }
 
-  /// Raises these, and ends all others.
+  /// Raises an alert for each service in `texts`, and ends all others.
   void show(const std::map<std::string, std::string>& texts) {
     for (const auto& [service, text] : texts_)
       if (!texts.contains(service))
@@ -148,7 +148,7 @@ public:
 
 private:
   struct shard_outbox {
-    std::uint64_t mastership = 0; // Tells this mastership from earlier ones.
+    std::uint64_t mastership = 0; // Numbers this node's terms as master.
     storage::outbox_reader reader;
     std::unique_ptr<outbox_queue> queue;
   };
@@ -161,8 +161,7 @@ private:
   using subscriptions_receiver = std::function<void(expected<subscriptions>)>;
   using event = std::function<outbox_queue::output(outbox_queue&, time_point now)>;
 
-  /// Returns a function that passes an event to the queue, if the node is still the
-  /// master.
+  /// Returns a function that passes an event to the queue, if the node is still the master.
   [[nodiscard]] std::function<void(const event&)> reporter(shard_id shard);
   void perform(shard_id shard, outbox_queue::output out);
   void subscribe(storage::outbox_listener& known, const storage::outbox_listener& x);
@@ -198,7 +197,6 @@ private:
   actors::wake_timer timer_;
 };
 
-/// Spawn function.
 /// @pre `environment` outlives the actor.
 dispatcher_actor::behavior_type make_dispatcher(
   dispatcher_actor::stateful_pointer<dispatcher_state> self,

@@ -34,14 +34,15 @@ struct entity_call {
   bool repeated = false;    ///< An earlier attempt may have been executed.
   bool from_itself = false; ///< A call that the entity executes has led to this one.
   time_point deadline = time_point::max();
-  /// It may be repeated much later. Then even an idempotent call would undo other changes.
+  /// Has an idempotency key. A much later repeat, even if idempotent, would undo other changes.
   bool keyed = false;
-  bool is_message
-    = false; ///< It comes from an outbox, so other calls may name it in `after`.
-  /// It is refused unless the entity has executed this message a moment before.
+  /// The call comes from an outbox, so other calls may name it in `after`.
+  bool is_message = false;
+  /// The call is refused unless the entity has executed this message a moment before.
   std::optional<call_id> after{};
   std::uint64_t answered_below = 0; ///< See `invocation`.
-  /// Not null: a row repeats the call, so its stored reply is a receipt.
+  /// The outbox row that retries the call, or null. If set, the reply is stored as a *receipt*: it
+  /// is kept until that row is deleted.
   std::shared_ptr<const sender_row> sender{};
 
   /// Whether its reply belongs to the `recent_replies`. Otherwise it gets a row, if any.
@@ -67,7 +68,7 @@ struct entity_changes {
 
 /// How a call has ended.
 struct entity_result {
-  /// The reply or the failure, in an encoding of the caller of the core.
+  /// The reply or the failure, in an encoding that the entity's host chooses.
   std::string reply;
   bool failed = false; ///< The changes do not count.
   entity_changes changes{};
@@ -92,8 +93,8 @@ struct stored_state {
   entity_life life = entity_life::exists; ///< Ignored without a version.
   timer_table timers{};
   recent_replies replies{};
-  receipt_horizon
-    horizon{}; ///< Belongs to the slot. It is read with the replies to calls.
+  /// The latest call time of the hash slot's deleted receipts. Read with the stored replies.
+  receipt_horizon horizon{};
 };
 
 /// A message for the outbox. Its number is unique among those of its call.

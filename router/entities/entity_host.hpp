@@ -1,5 +1,5 @@
-/// Runs the entities of a service in the service's actor. Their methods may be C++ code in this
-/// process, or code in a gRPC server.
+/// Runs the entities (persistent actors) of a service in the service's actor. Their methods may be
+/// C++ code in this process, or code in a gRPC server.
 ///
 /// To the node it is an ordinary service, so everything about calls applies to entities, too.
 /// An `activation` decides when which call runs and what is written. The host takes the calls, and
@@ -23,7 +23,7 @@ namespace troupe::router {
 /// reply is a `v1::OwnEntitiesQuery::Reply`. No method in a .proto file can have this name.
 inline constexpr auto entities_method = std::string_view{"troupe.entities"};
 
-/// More are counted, and not listed.
+/// `entities_method` lists at most this many entities, and only counts the rest.
 inline constexpr auto listed_entities_max = std::size_t{1'000};
 
 struct entity_method {
@@ -37,7 +37,7 @@ struct entity_method {
 /// The method with which an entity gets its due timers.
 [[nodiscard]] entity_method entity_timer_method();
 
-/// What the calls of an entity carry, so that it recognises those that come back to it.
+/// Returns the mark on an entity's outgoing calls, by which the entity detects call cycles.
 [[nodiscard]] std::string mark_of(const entity_name& x);
 
 /// One run of a method. The entity stays in memory until the host is told its end.
@@ -45,13 +45,13 @@ struct entity_turn {
   active_entity& in;
   call_id id;
   std::size_t method = 0; ///< The index in `entity_host::methods`.
-  std::string timer{};    ///< The one that the method ends; empty if there is none.
+  std::string timer{};    ///< The timer that has fired, or empty.
 };
 
 /// The methods of an app's entities.
 class entity_code {
 public:
-  /// Must tell the host once how the turn has ended, now or later.
+  /// Runs a method. Must call the host's `replied`, `failed` or `threw` once, now or later.
   virtual void
   run(entity_turn turn, const std::shared_ptr<const google::protobuf::Message>& request)
     = 0;
@@ -86,7 +86,7 @@ public:
   }
   [[nodiscard]] const timer_terms& terms() const { return with_.terms; }
 
-  /// Adds the streams and `entities_method`.
+  /// Adds the streams of view methods, and `entities_method`, to `table`.
   /// @pre `table` has a row for each of `methods()`, whose handler calls `take`.
   void complete(std::vector<method_definition>& table);
 
@@ -100,7 +100,7 @@ public:
   void failed(active_entity& in, const error& why);
   void threw(active_entity& in, std::string text);
 
-  /// May destroy the `entity_cache` of any entity whose turn has ended.
+  /// Handles queued events. May destroy the `entity_cache` of any entity whose turn has ended.
   void go_on() { events_.handle_all(); }
 
 private:

@@ -21,12 +21,12 @@ namespace troupe::router {
 [[nodiscard]] expected<std::string> decode_reply(
   const google::protobuf::Message& type, std::string_view stored, content_form form);
 
-/// Is stored beside the reply. The order of the fields and of the entries of maps does not count.
+/// Hashes a request, to store beside its reply. Ignores the order of fields and map entries.
 [[nodiscard]] std::string hash_of_request(const google::protobuf::Message& x);
 
-/// `stored` has replies, and behind them a stored hash for each element of `hashes`: the index of
-/// a reply, and the hash of the request that asks for it. Removes the stored hashes, and replaces
-/// the replies to other requests by the failure `key_reused`.
+/// Detects reused idempotency keys. `stored` has replies, and behind them a stored hash for each
+/// element of `hashes`: the index of a reply, and the hash of the request that asks for it. Removes
+/// the stored hashes, and replaces the replies to other requests by the failure `key_reused`.
 void refuse_other_requests(
   std::vector<std::optional<std::string>>& stored,
   const std::vector<std::pair<std::size_t, std::string>>& hashes);

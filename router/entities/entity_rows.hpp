@@ -14,7 +14,7 @@
 /// Messages of the outbox are in the space `space::outbox`, so that they can be found without
 /// reading anything else: entity "m" caller:16 number:u64 message:u32.
 ///
-/// So are timers. The value of one that waits is a zero byte and its message.
+/// Timers are in that space, too. The value of a waiting timer is a zero byte and its message.
 ///
 ///     waiting   = "t" due:u64 id:u64 entity
 ///     due       = entity "w" due:u64 id:u64              ; a message like all others
@@ -51,8 +51,8 @@ void add_firing(
 inline constexpr auto write_done = std::string_view{"done"};
 inline constexpr auto write_refused = std::string_view{"refused"};
 
-/// Stored replies and the state of an erased entity expire at `replies_expire_at_ms`, in
-/// milliseconds since 1970. Receipts are swept from then on.
+/// Builds the shard's write. Stored replies and the state of an erased entity expire at
+/// `replies_expire_at_ms`, in milliseconds since 1970. Receipts are swept from then on.
 [[nodiscard]] storage::conditional_write
 to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_at_ms);
 

@@ -35,7 +35,7 @@ public:
                                                                      0,
                                                                      key_hash{secret}} {}
 
-  /// Adds the entity if it is missing. It stays at its address until it is dropped.
+  /// Returns the entity, adding it if missing. It stays at its address until it is dropped.
   [[nodiscard]] Entity& at(std::string_view key, time_point now) {
     const auto found = by_key_.find(key);
     const auto x = found != by_key_.end() ? found->second : add(key, now);
@@ -55,7 +55,7 @@ public:
     bytes_ += x.counted_bytes;
   }
 
-  /// Drops entities. Call it now and then.
+  /// Evicts idle entities that are too old or exceed the memory limit. Call it now and then.
   void passivate(time_point now) {
     const auto& config = surroundings_.config;
     for (auto x = by_age_.begin(); x != by_age_.end();) {

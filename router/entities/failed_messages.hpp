@@ -21,13 +21,13 @@ enum class delivery_error : std::uint8_t {
   temporary, ///< The receiver is busy or stops.
   missing,   ///< The method is missing or forbidden. An upgrade or another rule may help.
   failing,   ///< The method has thrown an exception, or something else that may last.
-  refused,   ///< The receiver has answered that it does not do it.
+  refused,   ///< The receiver has answered with a refusal.
 };
 
 [[nodiscard]] delivery_error
 kind_of_error(const error& why, const outgoing_message& what);
 
-/// Shortens a long text, so that it can be stored beside any message.
+/// Converts an error. Truncates a long text, so that it fits beside any message.
 [[nodiscard]] message_failure
 to_message_failure(const error& why, std::uint64_t at_ms, std::uint32_t attempts);
 
@@ -38,15 +38,15 @@ inline constexpr auto failed_message_changed = std::string_view{"changed"};
 /// @pre `x.failure` is set.
 [[nodiscard]] bool is_expected_refusal(const outgoing_message& x);
 
-/// Also stores the call of the failure method, as a message of the same sender. After an expected
-/// refusal, only that call is stored.
+/// Returns the write that makes a message a dead letter, and queues the call of its failure method
+/// (the sender's error handler) from the same sender. An expected refusal stores only that call.
 /// @pre `what.failure` is set.
 [[nodiscard]] storage::conditional_write setting_aside(
   const std::string& key, std::uint64_t version, outgoing_message what,
   std::chrono::milliseconds retention);
 
-/// Makes it a new message, behind those that wait. It has no failure method any more, because
-/// that was called already. `key` is that of the failed message's row.
+/// Returns the write that queues the dead letter at `key` again, behind the waiting messages. It
+/// has no failure method any more, because that was called already.
 [[nodiscard]] storage::conditional_write
 retrying(const std::string& key, std::uint64_t version, outgoing_message what);
 

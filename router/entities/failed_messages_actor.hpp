@@ -1,6 +1,6 @@
-/// Manages the dead letters, the outbox messages that could not be delivered, in the shards of which
-/// this node is the master. It counts them for alerts and metrics, tells the journal, and lets
-/// operators list, retry and delete them.
+/// Manages the dead letters, the outbox messages that could not be delivered, in the shards of
+/// which this node is the master. It counts them for alerts and metrics, tells the journal, and
+/// lets operators list, retry and delete them.
 ///
 /// There may be any number of them, so it keeps only counts, and reads the rows on demand.
 #pragma once
@@ -49,7 +49,7 @@ struct change_failed {
 
 struct failed_changed {
   std::size_t count = 0;
-  bool more = false; ///< It has stopped after a second.
+  bool more = false; ///< Some may be left: the work stops after a second.
 };
 
 using failed_messages_actor = caf::typed_actor<
@@ -138,7 +138,6 @@ private:
   actors::wake_timer timer_;
 };
 
-/// Spawn function.
 /// @pre `environment` outlives the actor.
 failed_messages_actor::behavior_type make_failed_messages(
   failed_messages_state::pointer self, const dispatcher_environment* environment,

@@ -18,10 +18,10 @@ void mark_predecessor(attachments& to, const call_id& which, const call_id& earl
 [[nodiscard]] std::optional<call_id>
 predecessor_in(const attachments& x, const call_id& of);
 
-/// Says which row repeats the call `which`.
+/// Records which outbox row retries the call `which`.
 void mark_sender(attachments& to, const call_id& which, const sender_row& x);
 
-/// Returns none if a client has chosen the key of the call.
+/// Returns the row that retries `x`; none if a client has chosen its idempotency key.
 /// @pre `x.keyed`
 [[nodiscard]] std::optional<sender_row> sender_of(const invocation& x, wall_point now);
 

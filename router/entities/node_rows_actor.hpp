@@ -1,4 +1,5 @@
-/// Gathers the rows of a listing from all nodes, for shell commands such as `entities` and `outbox`.
+/// Gathers the rows of a listing from all nodes, for shell commands such as `entities` and
+/// `outbox`.
 #pragma once
 
 #include "cluster/membership/ask_peer_actor.hpp"

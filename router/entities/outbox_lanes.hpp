@@ -1,15 +1,15 @@
 /// The undelivered outbox messages of one shard that are in memory, in their order.
 ///
 /// A *lane* has the messages that must arrive one after the other: those from one entity to
-/// another, the events of one entity that are not split yet, or its events for one entity.
-/// Every other message is a lane of its own.
+/// another, the events of one entity that are not yet split into one message per subscriber, or its
+/// events for one entity. Every other message is a lane of its own.
 ///
-/// Only some messages fit into the memory. A lane keeps its first ones, and knows from where on
-/// it lacks some. The memory is shared evenly between services, and then between their
-/// entities. Messages that fail give way first.
+/// Only some messages fit into the memory. A lane keeps its first ones, and knows from where on it
+/// lacks some. The memory is shared evenly between services, and then between their entities.
+/// Failing messages are evicted first.
 ///
-/// Pure. Not thread-safe. Cost: O(log messages), and `make_room` O(messages log messages) each
-/// time that it frees a sixteenth of the memory.
+/// Does no I/O. Not thread-safe. Cost: O(log messages), and `make_room` O(messages log messages)
+/// each time that it frees a sixteenth of the memory.
 #pragma once
 
 #include "router/entities/delivery_turns.hpp"
@@ -90,15 +90,18 @@ public:
   outbox_lanes(const outbox_config& config, outbox_reading& reading)
       : config_{&config}, reading_{&reading} {}
 
-  /// Returns null if the message is known, or stays on disk.
+  /// Adds a message and returns its lane; null if the message is known, or stays on disk.
   lane* add(stored_message x, time_point now);
+  /// Evicts messages if the memory limits are exceeded. They stay on disk.
   [[nodiscard]] changed make_room(time_point now);
 
+  /// Both remove `x` from its lane. `forget` also destroys it.
   void leave_lane(entry& x);
   void forget(entry& x);
-  /// @pre it has no messages.
+  /// Removes a lane. @pre it has no messages.
   void close(lane& x, time_point now);
 
+  /// Report that hash slots are being read from disk, have been read, or have moved to this shard.
   void reading_begins(const storage::slot_range& slots);
   [[nodiscard]] changed reading_ended(const storage::slot_range& slots);
   void slots_arrived(const storage::slot_range& slots);

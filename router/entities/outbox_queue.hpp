@@ -4,15 +4,15 @@
 /// delivery is the same call, so that an entity executes it once. A message that is refused or
 /// keeps failing is set aside (`failed_messages.hpp`), and so is a failed call that has expired.
 ///
-/// The messages of a lane (`outbox_lanes`) are sent in *bursts*. Each message but the first
-/// names its predecessor, and the entity executes it only after that one. The next burst begins
-/// when all answers are there. `delivery_turns` says which lane is next.
+/// The messages of a lane (an ordered queue; see `outbox_lanes`) are sent in *bursts*. Each message
+/// but the first names its predecessor, and the entity executes it only after that one. The next
+/// burst begins when all answers are there. `delivery_turns` says which lane is next.
 ///
 /// An event is first split into one message for each service that subscribes to its type. The
 /// method that receives it is looked up for each attempt, because a new version of the service
 /// may have another one. If the service has unsubscribed, the message is deleted.
 ///
-/// Pure: the caller performs the output. Not thread-safe. Cost: an event O(log messages).
+/// Does no I/O: the caller performs the output. Not thread-safe. Cost: an event O(log messages).
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -40,8 +40,8 @@ public:
   struct delivery {
     place what;                                ///< Its key identifies the call.
     const outgoing_message* message = nullptr; ///< Valid until it is reported.
-    bool follows
-      = false; ///< It must be executed after the delivery before it in the output.
+    /// This delivery must be executed after the delivery before it in the output.
+    bool follows = false;
   };
 
   /// Replace the rows of events by these, if all still have their versions. Report with
@@ -65,10 +65,10 @@ public:
     std::vector<split> splits;
     std::vector<place> removals; ///< Delete these rows. Report with `removed`.
     std::vector<failed_delivery> set_aside;
-    std::optional<outbox_reading::page>
-      read; ///< Report with `page_read` or `page_failed`.
-    bool subscriptions
-      = false; ///< Read them from the catalog. Report with `subscriptions_read`.
+    /// Report with `page_read` or `page_failed`.
+    std::optional<outbox_reading::page> read;
+    /// Read the subscriptions from the catalog. Report with `subscriptions_read`.
+    bool subscriptions = false;
   };
 
   /// What people are shown of a message.
@@ -89,10 +89,10 @@ public:
   explicit outbox_queue(const outbox_config& config, time_point midnight = {})
       : config_{&config}, midnight_{midnight} {}
 
-  /// Messages that were committed just now. All come here, in the order of their commits.
+  /// Adds newly committed messages. Report every message, in commit order.
   [[nodiscard]] output added(std::vector<stored_message> xs, time_point now);
 
-  /// `next` is where the next page begins. The page must show all that `added` has got.
+  /// Adds a page from disk, which must reflect all earlier `added`. The next one begins at `next`.
   [[nodiscard]] output
   page_read(std::vector<stored_message> xs, std::optional<place> next, time_point now);
   [[nodiscard]] output page_failed(time_point now);
@@ -102,7 +102,7 @@ public:
     std::vector<storage::slot_range> slots,
     const std::vector<storage::slot_range>& arrived, time_point now);
 
-  /// None: the catalog could not be read.
+  /// Answers `output::subscriptions`. None: the catalog could not be read.
   [[nodiscard]] output
   subscriptions_read(const std::optional<subscriptions>& all, time_point now);
   [[nodiscard]] output split_ended(const split& what, split_result how, time_point now);
@@ -110,7 +110,7 @@ public:
   [[nodiscard]] output acknowledged(const place& what, time_point now);
   [[nodiscard]] output failed(const place& what, const error& why, time_point now);
 
-  /// The row is gone, or could not be changed.
+  /// Reports a removal or a `set_aside`. `done` is false if the row could not be changed.
   [[nodiscard]] output removed(const place& what, bool done, time_point now);
 
   /// Call it when `wake_at` has come.
@@ -123,7 +123,7 @@ public:
   /// Returns null if no such message waits.
   [[nodiscard]] const outbox_lanes::entry* find(const std::string& id) const;
 
-  /// The messages that failed come first.
+  /// Lists the messages in memory, those with failures first.
   [[nodiscard]] std::vector<status> list(std::size_t count_max, time_point now) const;
   /// The oldest message for each service, or for each type of event that is not split yet.
   [[nodiscard]] std::map<std::string, status> oldest(time_point now) const;

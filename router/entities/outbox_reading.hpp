@@ -1,9 +1,9 @@
-/// Knows which slots of a shard have outbox messages that are only on disk, and plans their reading.
+/// Tracks which hash slots of a shard have outbox messages only on disk, and plans their reading.
 ///
-/// Keys do not have the order of messages. So a slot is read to its end before anybody relies
-/// on knowing the first message of a lane (`outbox_lanes`) in it.
+/// A *lane* is a queue of messages that must arrive in order (`outbox_lanes`). Keys do not sort in
+/// that order, so the first message of a lane is known only after its whole slot is read.
 ///
-/// Pure. Not thread-safe. Memory: O(slots x services) while messages do not fit into memory.
+/// Does no I/O. Not thread-safe. Memory: O(slots x services) while messages do not fit into memory.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -25,8 +25,8 @@ public:
   struct page {
     message_place from;
     slot last;
-    bool is_first
-      = false; ///< What was left on disk in its slots so far will be seen again.
+    /// The page begins a scan, which will find all that was left on disk in its slots.
+    bool is_first = false;
   };
 
   /// Whether a service has few messages in memory.
@@ -44,7 +44,7 @@ public:
   void lane_left_on_disk(slot in, const std::string& service, time_point now);
   /// A lane leaves the memory before its slot was read to the end.
   void lane_left_unsure(slot in, const std::string& service);
-  /// A lane waits until the slot is read.
+  /// Asks to read the slot soon, because a lane waits for it.
   void hurry(slot in) { wanted_.insert(in); }
 
   /// Whether a lane that is not in memory may have messages that no planned page has.
@@ -56,7 +56,7 @@ public:
 
   /// Returns the page to read now, if any. Report with `page_read` or `page_failed`.
   [[nodiscard]] std::optional<page> next(time_point now, const has_room& room_for);
-  /// Returns the slots of which all rows were seen.
+  /// Reports a page, and where the next one begins. Returns the slots that are now fully read.
   [[nodiscard]] std::optional<storage::slot_range>
   page_read(std::optional<message_place> next_from);
   void page_failed(time_point now);

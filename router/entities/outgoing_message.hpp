@@ -35,10 +35,10 @@ struct message_failure {
 
 /// The place of a message among those of its sender.
 struct message_order {
-  std::uint64_t version
-    = 0; ///< The version of the write that has stored it. 0: that of its row.
-  std::uint32_t position
-    = 0; ///< The position in that write, from 1. 0: the message has no order.
+  /// The version of the write that has stored it. 0: that of its row.
+  std::uint64_t version = 0;
+  /// The position in that write, from 1. 0: the message has no order.
+  std::uint32_t position = 0;
 
   friend auto operator<=>(const message_order&, const message_order&) = default;
 };

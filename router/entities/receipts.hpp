@@ -1,9 +1,9 @@
-/// Receipts: the stored replies to calls that a row repeats, such as a message or a job.
+/// Receipts: replies that an entity stores to deduplicate calls that an outbox or a job retries.
 ///
 /// A receipt does not expire. The sender acknowledges it by deleting its own row, and
-/// `receipt_sweep` then deletes the receipt. The slot keeps only its *horizon*: the latest time of a
-/// call whose receipt is deleted. A call that is not later may have been executed, although it has
-/// no receipt. So it runs only if its sender's row still exists.
+/// `receipt_sweep` then deletes the receipt. The slot keeps only its *horizon*: the latest time of
+/// a call whose receipt is deleted. A call at or before the horizon may have been executed,
+/// although it has no receipt. So it runs only if its sender's row still exists.
 ///
 /// Clocks decide when rows are read, and never whether a call runs.
 /// See docs/internals/decisions/0021-replies-of-entities.md.

@@ -1,4 +1,4 @@
-/// The replies of one entity that their callers may still ask for.
+/// Deduplicates the calls to one entity (a persistent actor) by keeping their recent replies.
 ///
 /// Each call says below which number its caller needs no reply any more
 /// (`invocation::answered_below`). Those replies are dropped, and a late attempt of such a call is
@@ -53,7 +53,7 @@ public:
 
   [[nodiscard]] answer look_up(const call_id& x) const;
 
-  /// Whether a first attempt that is `unknown` was surely not executed as a later attempt.
+  /// Whether all executed retries are listed. Then an `unknown` first attempt has surely not run.
   [[nodiscard]] bool has_all_repeats() const { return !unlisted_repeats_; }
 
   /// Drops the replies that `of` needs no more. Appends to `rows` those with rows of their own.
@@ -63,7 +63,7 @@ public:
   /// Forgets the callers that have not called for `entity.retention`.
   void drop_expired(const reply_terms& terms);
 
-  /// Returns false if the reply does not fit, and needs a row of its own.
+  /// Stores a reply. Returns false if it does not fit, and needs a row of its own.
   /// @pre the call is `unknown`.
   [[nodiscard]] bool add(
     const call_id& to, std::uint64_t answered_below, bool is_repeat,

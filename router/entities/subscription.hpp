@@ -22,8 +22,8 @@ inline constexpr auto subscription_prefix = std::string_view{"subscription/"};
 struct receiver {
   std::string service;
   std::string method;
-  std::uint32_t entity_field
-    = 0; ///< The field of the event with its key. 0: it is no entity.
+  /// The field of the event with its key. 0: it is no entity.
+  std::uint32_t entity_field = 0;
 
   friend bool operator==(const receiver&, const receiver&) = default;
 };

@@ -30,7 +30,7 @@ struct timer_terms {
 [[nodiscard]] new_timer
 erasure_timer(const timer_terms& with, const std::string& key, wall_point now);
 
-/// A time that is over counts as now. Rounds up, because no timer may be early.
+/// Returns `now + delay` in ms since 1970, at least `now`. Rounds up: no timer may be early.
 [[nodiscard]] std::uint64_t due_ms_after(std::chrono::milliseconds delay, wall_point now);
 
 class timer_plan {
@@ -50,7 +50,7 @@ public:
   [[nodiscard]] error set(
     const std::optional<std::string>& name, std::uint64_t due_ms, outgoing_message what);
 
-  /// These two take a `timer_name`.
+  /// Set or cancel a timer of any kind. `name` is a result of `timer_name`.
   planned& plan(const std::string& name, std::uint64_t due_ms, std::string trace);
   void cancel(const std::string& name) { changed_[name].reset(); }
 

@@ -5,7 +5,7 @@
 /// replaces the due rows by messages with one write. So it never reads the timers that wait,
 /// except for the rest of a page.
 ///
-/// Pure: the caller performs the output. Not thread-safe.
+/// Does no I/O: the caller performs the output. Not thread-safe.
 /// Cost: memory O(slots), however many timers wait; an event O(log slots) and a page.
 #pragma once
 
@@ -80,10 +80,10 @@ private:
   void plan(slot in, std::uint64_t due_ms);
   void finish(slot in, std::optional<std::uint64_t> next_ms);
 
-  std::map<slot, std::uint64_t>
-    due_; // No timer of the slot is earlier, except those under way.
-  std::set<std::pair<std::uint64_t, slot>>
-    order_; // The slots of `due_` that are not busy.
+  // No timer of the slot is earlier, except those under way.
+  std::map<slot, std::uint64_t> due_;
+  // The slots of `due_` that are not busy.
+  std::set<std::pair<std::uint64_t, slot>> order_;
   std::map<slot, busy_slot> busy_;
   time_point paused_until_ = time_point::min();
 };

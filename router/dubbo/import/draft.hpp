@@ -19,7 +19,7 @@
 
 namespace troupe::dubbo {
 
-/// The order of Dubbo's routers, as priorities.
+/// The order in which Dubbo's routers run, used as the priority of rules.
 enum class router_rank { consumer_application, provider_application, service, tag };
 
 /// What all rules of a document have in common.
@@ -41,6 +41,7 @@ public:
   [[nodiscard]] const import_hints& hints() const { return hints_; }
   void begin_file(const std::string& path) { path_ = printable(path); }
 
+  /// `omit` reports something that is not translated, and `note` something that works differently.
   void omit(const yaml_value& at, const std::string& why);
   void note(const yaml_value& at, const std::string& what);
 
@@ -60,7 +61,7 @@ public:
   void add_rule(
     const yaml_value& at, const document_head& head, const std::string& body, bool force);
 
-  /// Of the commands for one setting, the last with the highest rank counts.
+  /// Adds a shell command. For one setting, the last with the highest rank counts.
   void add_command(
     const yaml_value& at, const std::string& setting, const std::string& command,
     int rank);
@@ -68,7 +69,7 @@ public:
   /// Whether a rule with a share may apply to calls of `head` that `when` describes.
   [[nodiscard]] bool has_shares(const document_head& head, const std::string& when) const;
 
-  /// Further rules and commands are not stored.
+  /// Whether `results_max` is exceeded. Further rules and commands are not stored.
   [[nodiscard]] bool is_full() const {
     return rules_.size() + commands_.size() > results_max;
   }
@@ -93,7 +94,7 @@ private:
   std::map<std::string, placed_text> commands_; // By setting.
 };
 
-/// A string in TOML, in Lua and in conditions. @pre `text` has no control characters.
+/// Quotes `text` for TOML, Lua and conditions. @pre `text` has no control characters.
 [[nodiscard]] std::string in_quotes(std::string_view text);
 
 // One translator for each kind of Dubbo's documents. Each gets the list that names the kind.

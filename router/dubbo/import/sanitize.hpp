@@ -10,8 +10,8 @@ namespace troupe::dubbo {
 /// Replaces control characters and bytes that are not UTF-8 with `?`.
 [[nodiscard]] std::string printable(std::string_view text);
 
-/// Which parameters of a provider's URL become its tags, and so can be named in rules.
-/// False for secrets and Dubbo's bookkeeping: tags are sent to all nodes and shown to people.
+/// Whether a parameter of a provider's URL becomes a tag, and so can be named in rules. False for
+/// secrets and Dubbo's bookkeeping: tags are sent to all nodes and shown to people.
 [[nodiscard]] bool becomes_tag(std::string_view parameter);
 
 } // namespace troupe::dubbo

@@ -18,10 +18,10 @@ struct yaml_file {
 
 /// What Dubbo's files do not say.
 struct import_hints {
-  std::map<std::string, std::set<std::string>>
-    services{}; ///< By the application that provides them.
-  std::map<std::string, std::string>
-    fields{}; ///< Fields of requests, by the index of an argument.
+  /// By the application that provides them.
+  std::map<std::string, std::set<std::string>> services{};
+  /// Fields of requests, by the index of an argument.
+  std::map<std::string, std::string> fields{};
 };
 
 struct translation {

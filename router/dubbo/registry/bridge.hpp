@@ -24,11 +24,13 @@ struct adoption_plan {
 /// Whether `dubbo.adopt` asks for the provider.
 [[nodiscard]] bool is_wanted(const registration& x, const dubbo_config& config);
 
-/// @param patterns `dubbo.adopt` or `dubbo.announce`
+/// Returns the interfaces that `patterns` (`dubbo.adopt` or `dubbo.announce`) name without a
+/// wildcard, or the default value unless `has_keys`.
 [[nodiscard]] router::grpc::trusted_names
 trusted_in(const std::vector<std::string>& patterns, bool has_keys);
 
-/// Instances are never adopted: writing their mapping needs no right to provide.
+/// Chooses the Dubbo providers that troupe routes calls to. `registrations::instances` are never
+/// adopted, because writing their mapping needs no permission to provide a service.
 [[nodiscard]] adoption_plan
 plan_adoption(const registrations& all, const dubbo_config& config);
 
@@ -38,8 +40,8 @@ struct announcement_plan {
   std::string problem; ///< Why a Java name is left out, or empty.
 };
 
-/// @param aliases The former ones. They outlast their providers, so that a late call learns that
-/// its service is unavailable.
+/// Chooses the services to register with Dubbo. `aliases` are those of the previous plan. They
+/// outlast their providers, so that a late call learns that its service is unavailable.
 [[nodiscard]] announcement_plan plan_announcements(
   const std::vector<registry::provider_entry>& providers, const dubbo_config& config,
   bool has_keys, router::grpc::service_aliases::table aliases = {});

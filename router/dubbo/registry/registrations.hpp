@@ -35,7 +35,7 @@ struct url {
   friend bool operator==(const url&, const url&) = default;
 };
 
-/// Drops user and password. All texts of the result are printable UTF-8.
+/// Parses a znode's name, without user and password. All resulting texts are printable UTF-8.
 [[nodiscard]] std::optional<url> url_of_znode(std::string_view name);
 
 [[nodiscard]] std::string znode_of(const url& x);
@@ -61,8 +61,8 @@ struct registrations {
   /// Providers that are registered only as instances. Their groups and versions are unknown.
   std::vector<registration> instances{};
   std::vector<registration> consumers{};
-  std::set<std::string>
-    node_addresses{}; ///< Nodes have announced these; no list has them.
+  /// Addresses that troupe's own nodes have announced. The lists above omit them.
+  std::set<std::string> node_addresses{};
   std::size_t unreadable_count = 0;
   bool has_more = false;
 };

@@ -7,7 +7,7 @@
 
 namespace troupe::dubbo {
 
-/// A provider that nodes have adopted keeps its one row.
+/// Adds Dubbo's registrations to `to`. A provider that troupe has adopted is not listed twice.
 void add_rows(
   const registrations& all, const dubbo_config& config,
   const registry::v1::ServicesQuery& query, registry::v1::ServicesQuery::Reply& to);

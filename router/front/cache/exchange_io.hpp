@@ -11,7 +11,7 @@
 
 namespace troupe::router::front {
 
-/// Source: RFC 9211.
+/// Returns a Cache-Status header line (RFC 9211).
 [[nodiscard]] std::string cache_status_line(std::string_view parameters);
 
 class cache_exchange final : public http_exchange {
@@ -27,9 +27,9 @@ public:
   void output_moved() override;
   void client_ended() override { client_.abort(); }
 
-  // For its fetch. Those that answer may destroy the exchange.
+  // `cache_fetch` calls the functions below. Those that respond may destroy the exchange.
 
-  /// Goes on with `flight`, after the response to the range has shown that the page can be kept.
+  /// Fetches the whole page (response), after a range response has shown that it is cacheable.
   void fetch_whole(flight_ptr flight);
 
   [[nodiscard]] bool wants_range() const { return wanted_.has_range; }

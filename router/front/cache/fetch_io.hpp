@@ -1,9 +1,8 @@
-/// Fetches a page from the origin server after a miss in the response cache, on behalf of all
-/// requests that want it. Runs on one loop.
+/// Fetches a page (a response) from the origin server after a miss in the response cache, on behalf
+/// of all requests that want it. Runs on one loop.
 ///
-/// To the exchange with the origin, it is the client. It collects a response that may be shared,
-/// also when the request that began it has left. Any other response goes to that request alone,
-/// while it arrives.
+/// It acts as the origin's client. It collects a response that may be shared, also when the request
+/// that began it has left. Any other response goes to that request alone, while it arrives.
 #pragma once
 
 #include "router/front/cache/shared_cache_io.hpp"
@@ -25,7 +24,8 @@ class cache_exchange;
 class cache_fetch final : public downstream,
                           public std::enable_shared_from_this<cache_fetch> {
 public:
-  /// Validates the page of `found`, if it has one. `cache` keeps the fetch until it has ended.
+  /// Prepares a fetch; call `start` next. Revalidates the page of `found`, if any. `cache` owns the
+  /// fetch until it ends. `has_waited` extends the deadline; `keeps_range` forwards a Range header.
   [[nodiscard]] static std::shared_ptr<cache_fetch> make(
     loop_cache& cache, const cache_client& client, const page_store::finding& found,
     bool has_waited, bool keeps_range);
@@ -34,7 +34,7 @@ public:
     loop_cache& cache, const cache_client& client, flight_ptr flight, page_ptr old);
   ~cache_fetch();
 
-  /// `first` gets the response, and may be destroyed in this call. Null: nobody does.
+  /// Sends the request. `first`, unless null, gets the response and may be destroyed in this call.
   void start(cache_exchange* first);
   void lose_client();
   void output_moved();
@@ -86,8 +86,8 @@ private:
   std::optional<cached_page> page_; // While it is collected.
   std::string first_fields_;        // As they came, in case the body is too large.
   std::shared_ptr<page_body> body_; // That of `page_`, unless it is validated.
-  std::optional<std::string>
-    held_; // What arrives while the client gets what was collected.
+  // What arrives while the client gets what was collected.
+  std::optional<std::string> held_;
   std::string cookie_;
   bool has_range_ = false;
   bool may_be_cut_ = false;

@@ -1,5 +1,5 @@
 /// Request coalescing for the response cache. A *flight* is a fetch that is under way, with the
-/// requests that wait for it. Pure; not thread-safe.
+/// requests that wait for it. Does no I/O; not thread-safe.
 ///
 /// Only a response that is meant for one client sends all waiters to the server. After any other
 /// end, and after `wait_max`, they look again, and `page_flights::awaited` lets few of them fetch.
@@ -22,7 +22,7 @@ enum class fetch_end : std::uint8_t {
   outdated,  ///< A purge may have come between, or the fetch was cancelled.
   unshared,  ///< The response is for one client, so each request must ask the server.
   declined,  ///< The server has refused this request, or the memory is full.
-  too_large, ///< Or too slow to be collected.
+  too_large, ///< The response is too large or too slow to be collected.
   failed,
 };
 
@@ -53,14 +53,14 @@ struct page_flight {
   struct waiting {
     page_waiter tell;
     time_point since;              ///< When the request arrived.
-    std::uint64_t purge_count = 0; ///< When it began to wait.
+    std::uint64_t purge_count = 0; ///< Purges before it began to wait.
     bool is_trusted = true;        ///< The store had missed no purge then.
   };
 
   std::string key;
   std::string variant;
   time_point began{};
-  std::uint64_t purge_count = 0; ///< When it began.
+  std::uint64_t purge_count = 0; ///< Purges before the fetch began.
   std::string url_label{};
   bool collects = true; ///< False: the page has just been too large.
   std::vector<waiting> waiters{};
@@ -80,7 +80,8 @@ public:
 
   void begin(const flight_ptr& flight);
 
-  /// A purge of the page has come after the first `clean_count` purges, and during the fetch.
+  /// Removes `flight`, and returns the calls that notify its waiters. If the page was purged during
+  /// the fetch, `clean_count` is the number of purges before that one.
   [[nodiscard]] calls
   end(const flight_ptr& flight, const fetch_result& x, std::uint64_t clean_count);
 

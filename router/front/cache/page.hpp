@@ -56,12 +56,12 @@ using page_body_ptr = std::shared_ptr<const page_body>;
 /// Never changes once it is stored, so all threads send it without a lock.
 struct cached_page {
   unsigned status = 200;
-  std::string fields{}; ///< Whole lines, with Date and without Age.
+  std::string fields{}; ///< Header lines, with Date and without Age.
   page_body_ptr body{};
   std::string etag{};
   std::string last_modified{};
 
-  /// The death of the server would look like the end of the body. Only the waiters get the page.
+  /// A server crash would look like the body's end, so only waiting requests get the page.
   bool may_be_cut = false;
 
   std::vector<std::string> vary{}; ///< Names of fields, in lower case.

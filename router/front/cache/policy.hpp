@@ -16,7 +16,7 @@
 
 namespace troupe::router::front {
 
-/// Servers and services purge tags with this field of a response.
+/// Servers and services purge tags with this response header.
 inline constexpr std::string_view purge_field = "troupe-purge";
 
 struct cache_request {
@@ -26,16 +26,16 @@ struct cache_request {
   bool has_condition = false;
 };
 
-/// `sticky_cookie` is that of the route's group, or empty. Neither it nor the cookie of a waiting
-/// room tells the server who the user is.
+/// Decides whether a request may use the cache. Ignores `sticky_cookie` (the group's session
+/// affinity cookie, or empty) and the waiting room's cookie: neither identifies the user.
 [[nodiscard]] cache_request cache_request_of(
   const request_head& x, const cache_rule& rule, std::string_view sticky_cookie);
 
-/// Appends the fields whose names suggest that they tell who asks, such as X-Api-Key. Servers
+/// Appends to the cache key the headers that look like credentials, such as X-Api-Key. Servers
 /// seldom name these in Vary.
 void append_credentials(const request_head& x, std::string& key);
 
-/// Equal for two requests only if they agree in the fields `names`.
+/// Returns the Vary key: equal for two requests only if they agree in the headers `names`.
 [[nodiscard]] std::string
 variant_of(const request_head& x, const std::vector<std::string>& names);
 
@@ -45,8 +45,8 @@ struct fetch_times {
   wall_point wall; ///< The wall time of the answer.
 };
 
-/// Returns the page without its body, its variant, its length and the labels of its request.
-/// Returns nothing if the response must not be shared.
+/// Builds the cache entry for a response, without its body, its variant, its length and the labels
+/// of its request. Returns nothing if the response must not be shared.
 /// @pre `route` has a cache.
 [[nodiscard]] std::optional<cached_page> page_of(
   const front::route& route, unsigned status, std::string_view fields,

@@ -1,12 +1,12 @@
 /// Invalidates the response caches of all load balancers (*fronts*). On one node, it writes purges
-/// to the catalog, follows those of others, and says how long the cache may be trusted. Pure; not
-/// thread-safe.
+/// to the catalog, follows those of others, and says how long the cache may be trusted. Does no
+/// I/O; not thread-safe.
 ///
-/// One record in the catalog has the latest purges and the fronts that use a cache. A front trusts
-/// its cache for `lease` from the *beginning* of a read that lists it. A purge is written into that
-/// record. It is complete when all fronts that the record lists have confirmed it, or one `lease`
-/// after the write. Membership plays no part: a node that others take for dead, or do not know
-/// yet, is in the record or has no lease.
+/// One record in the catalog has the latest purges, as *labels* (URLs or tags), and the fronts that
+/// use a cache. A front trusts its cache for `lease` from the *beginning* of a read that lists it.
+/// A purge is written into that record. It is complete when all fronts that the record lists have
+/// confirmed it, or one `lease` after the write. Membership plays no part: a node that others take
+/// for dead, or do not know yet, is in the record or has no lease.
 ///
 /// A front that does not confirm is marked, and gets no lease from a record with its mark. A
 /// living one removes the mark. Any node that has seen the same mark for `lease` removes the
@@ -72,7 +72,7 @@ public:
 
   /// What the caller must do, in this order.
   struct output {
-    std::vector<std::string> remove; ///< Labels.
+    std::vector<std::string> remove; ///< Labels to remove from this node's cache.
     std::optional<time_point> trust_until;
     std::optional<write> put; ///< Answer with `written` or `failed`.
     bool read = false;        ///< Answer with `seen` or `failed`.
@@ -83,10 +83,10 @@ public:
 
   explicit purge_tracker(std::string self) : self_{std::move(self)} {}
 
-  /// Whether the node has routes with a cache. Without any, it reads only for requests.
+  /// Sets whether any route has a cache. If not, only `purge` and `confirm` cause catalog reads.
   [[nodiscard]] output use_cache(bool is_used, time_point now);
 
-  /// Ends `request`, unless that is 0. Tries until the labels are written.
+  /// Purges `labels` on all nodes, retrying until written. `request` names the `ending`; 0: none.
   [[nodiscard]] output
   purge(std::uint64_t request, const std::vector<std::string>& labels, time_point now);
 

@@ -23,7 +23,7 @@ namespace troupe::router::front {
 struct cache_metrics {
   explicit cache_metrics(metrics_registry& registry);
 
-  // Each request at a route with a cache counts in one of these five.
+  // Each request at a route with a cache counts in one of the first five.
   counter& hits;
   counter& stale;
   counter& misses;
@@ -51,7 +51,7 @@ public:
   /// Whether a route has a cache.
   [[nodiscard]] bool is_used() const { return is_used_; }
 
-  /// "on", or whether routes ignore their pages because the store may have missed a purge.
+  /// Returns "on", or "bypassed" or "partly bypassed" while the store may have missed a purge.
   [[nodiscard]] const char* state();
 
   /// Calls `action` with the store, under the lock.
@@ -125,7 +125,7 @@ public:
   [[nodiscard]] shared_cache& shared() const { return shared_; }
   [[nodiscard]] actors::event_loop& loop() const { return loop_; }
 
-  // For the request that is being treated. They keep their memory.
+  // Scratch buffers for the current request, reused to avoid allocations.
   std::string key;
   std::string fields;
 

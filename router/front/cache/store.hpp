@@ -3,7 +3,7 @@
 ///
 /// Invariants: the entries and all bodies that exist need at most `bytes_max`; the least recently
 /// used page that nobody reads leaves first. A request that begins after a purge gets no page with
-/// its label whose fetch began before.
+/// the purged label (URL or tag) whose fetch began before.
 /// Cost: O(1) for each entry that a call touches.
 #pragma once
 
@@ -52,8 +52,8 @@ public:
     kind is = kind::pass;
     page_ptr page{};
     flight_ptr flight{}; ///< The caller must `end` it, unless it waits.
-    bool is_bypassed
-      = false; ///< The store may have missed a purge, and has ignored its page.
+    /// The store may have missed a purge, and has ignored its page.
+    bool is_bypassed = false;
   };
 
   explicit page_store(std::size_t bytes_max) : bytes_max_{bytes_max} {}
@@ -64,7 +64,7 @@ public:
   /// The page that may be sent instead of an error, or null.
   [[nodiscard]] page_ptr find_for_error(const query& x);
 
-  /// Call it once for each fetch.
+  /// Ends a fetch and stores its page, if any. Call it once, and run the result to wake waiters.
   [[nodiscard]] page_flights::calls
   end(const flight_ptr& flight, const fetch_result& x, time_point now);
 
@@ -81,7 +81,7 @@ public:
   /// the purges that fetches need out of the memory.
   void invalidate(const std::string& url_label);
 
-  /// No purge that the store has not seen returns before `when`.
+  /// Sets the lease: before `when`, no purge can complete without this store having seen it.
   void trust_until(time_point when) { trusted_until_ = when; }
   [[nodiscard]] bool is_trusted(time_point now) const { return now < trusted_until_; }
 

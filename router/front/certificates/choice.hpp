@@ -29,8 +29,8 @@ enum class certificate_source : std::uint8_t {
 struct known_certificate {
   certificate_source source{};
   std::string name{}; ///< A host for the catalog's, and otherwise a path.
-  std::optional<actors::certificate_summary>
-    summary{}; ///< None: there is no usable certificate.
+  /// None: there is no usable certificate.
+  std::optional<actors::certificate_summary> summary{};
   std::string problem{};
   site_tls named_by{};       ///< For the source `site`.
   std::uint64_t version = 0; ///< The version of its entry in the catalog.
@@ -44,8 +44,9 @@ struct certificate_choice {
   friend bool operator==(const certificate_choice&, const certificate_choice&) = default;
 };
 
-/// A certificate that is valid `now` precedes one that is not. Then comes the one that the host's
-/// site asks for; then the source decides, the higher version, and the position.
+/// Picks one for each host. A certificate that is valid `now` precedes one that is not. Then comes
+/// the one that the host's site asks for; then the source decides, the higher version, and the
+/// position.
 [[nodiscard]] certificate_choice choose_certificates(
   const std::vector<known_certificate>& all, const std::vector<site>& sites,
   std::int64_t now);

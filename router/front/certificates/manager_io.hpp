@@ -64,17 +64,18 @@ public:
   [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current() const override;
   [[nodiscard]] std::string challenge(std::string_view token) const override;
 
-  /// `challenge` answers by these entries when this returns. Returns their token, if any.
+  /// Sets the catalog's TLS entries, and serves their ACME challenge at once. Returns its token.
   std::string entries_are(tls_entries entries);
 
-  /// The tokens that the load balancers of the cluster say they answer, one for each.
+  /// Sets the challenge tokens that the cluster's load balancers report serving, one for each.
   void served_are(std::set<std::string> tokens);
 
   /// The certificates in this node's files.
   [[nodiscard]] std::vector<known_certificate> of_files() const;
 
-  /// The node leaves, and will forget its former keys. Seals again what they have sealed, and
-  /// then calls `done`. Tries until shortly before the deadline, and logs a failure.
+  /// Call it before the node leaves and forgets its former cluster keys. Re-encrypts the secrets
+  /// under those keys, then calls `done`. Tries until shortly before the deadline, and logs a
+  /// failure.
   void leave(duration deadline, const std::function<void()>& done);
 
   /// Ends the threads, within about a second.

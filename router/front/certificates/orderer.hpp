@@ -26,18 +26,19 @@
 
 namespace troupe::router::front {
 
+/// The I/O and the clocks that an `orderer` needs of its node.
 class orderer_node : public noncopyable {
 public:
   orderer_node() = default;
 
-  /// A conflict and a refusal are errors, as in `catalog_reply_of`.
+  /// Executes a command. A conflict and a refusal are errors, as in `catalog_reply_of`.
   [[nodiscard]] virtual expected<storage::catalog_reply>
   ask_catalog(const storage::catalog_command& x) = 0;
 
   [[nodiscard]] virtual expected<actors::web_response> fetch(const actors::web_request& x)
     = 0;
 
-  /// Returns false, also earlier, if the node stops.
+  /// Sleeps for `length`. Wakes early and returns false if the node stops.
   virtual bool sleep(duration length) = 0;
 
   [[nodiscard]] virtual time_point now() const = 0;
@@ -52,7 +53,7 @@ public:
 
   virtual void order_begins(const std::string& host) = 0;
 
-  /// The catalog has `result`. The order has failed if that has a problem.
+  /// Called once `result` is stored. The order has failed if `result.problem` is set.
   virtual void order_ended(const certificate_record& result) = 0;
 
 protected:

@@ -1,5 +1,5 @@
-/// What the catalog has about the front's certificates: docs/internals/formats/certificates.md.
-/// Times are in seconds since 1970.
+/// The load balancer's TLS records in the catalog (the cluster's replicated settings):
+/// docs/internals/formats/certificates.md. Times are in seconds since 1970.
 #pragma once
 
 #include "storage/catalog/catalog.hpp"
@@ -38,8 +38,8 @@ struct certificate_record {
   // The rest is about orders.
   std::uint32_t failures = 0; ///< In a row.
   std::int64_t retry_at = 0;  ///< No order begins earlier.
-  std::string problem{};      ///< Of the last order.
-  bool renews_now = false;    ///< Somebody has asked for it.
+  std::string problem{};      ///< Why the last order failed.
+  bool renews_now = false;    ///< An operator has asked for a renewal.
 
   friend bool operator==(const certificate_record&, const certificate_record&) = default;
 };
@@ -55,9 +55,9 @@ struct acme_challenge {
 /// The account, and the order that is under way.
 struct acme_record {
   sealed_text account{};
-  std::string holder{}; ///< Who orders. Empty: nobody.
+  std::string holder{}; ///< The node with the lease to order. Empty: nobody.
   std::chrono::milliseconds lease{};
-  std::uint64_t renewals = 0; ///< Of the lease.
+  std::uint64_t renewals = 0; ///< Counts the renewals of the lease.
   acme_challenge challenge{};
 
   friend bool operator==(const acme_record&, const acme_record&) = default;

@@ -18,7 +18,7 @@
 
 namespace troupe::router::front {
 
-/// Describes an entry of the catalog. Returns nothing if it is no certificate's.
+/// Describes the certificate in a catalog entry; none if the entry is of another kind.
 [[nodiscard]] std::optional<known_certificate>
 describe_entry(const storage::catalog_entry& x, const sealer& seals);
 
@@ -33,7 +33,7 @@ public:
 
   [[nodiscard]] std::vector<known_certificate> all() const;
 
-  /// @param choice among `all()`
+  /// Returns what the TLS port presents. `choice` has indexes into `all()`.
   [[nodiscard]] actors::tls_offer offer(const certificate_choice& choice) const;
 
 private:
@@ -59,8 +59,8 @@ private:
   [[nodiscard]] std::vector<const item*> items() const;
 
   file_set of_setting_;
-  std::map<std::pair<std::string, std::string>, file_set>
-    of_sites_; // By their two paths.
+  // By their two paths.
+  std::map<std::pair<std::string, std::string>, file_set> of_sites_;
   std::map<std::string, entry_item> of_catalog_;
 };
 

@@ -43,7 +43,7 @@ is_order_due(const certificate_record& x, bool is_key_lost, std::int64_t now);
 [[nodiscard]] std::chrono::seconds
 order_back_off(const acme_config& config, std::uint32_t failures);
 
-/// Returns the writes that replace the seals of former keys.
+/// Returns the writes that re-encrypt the secrets which former cluster keys have encrypted.
 [[nodiscard]] std::vector<storage::catalog_command>
 reseal_entries(const tls_entries& all, const sealer& seals);
 
@@ -59,7 +59,7 @@ reseal_entries(const tls_entries& all, const sealer& seals);
   const tls_entries& all, const sealer& seals, std::chrono::seconds life,
   std::int64_t now, bool is_changing_keys = false);
 
-/// The keys that `seals` can open, the one that encrypts first.
+/// Returns the session ticket keys that `seals` can decrypt. The first encrypts new tickets.
 [[nodiscard]] std::vector<secret>
 ticket_keys_at(const tls_entries& all, const sealer& seals, std::int64_t now);
 

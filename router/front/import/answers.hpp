@@ -11,11 +11,11 @@
 
 namespace troupe::router::front::nginx {
 
-/// What applies to each response: fields, compression, error pages, and the limit of the body.
+/// Adds the options for every response: headers, compression, error pages and the body limit.
 void add_response_options(
   symbolic_request& request, const directive& block, route_draft& route);
 
-/// Limits, addresses and passwords. `return` and `rewrite` come before these checks in nginx.
+/// Adds rate limits, address checks and passwords. nginx runs `return` and `rewrite` before them.
 void add_checks(symbolic_request& request, const directive& block, route_draft& route);
 void add_no_checks(route_draft& route);
 
@@ -35,10 +35,10 @@ void answer_with_servers(
 /// Translates `proxy_cache`, unless the route could then send a page that nginx would not.
 void add_cache(import_context& context, const directive& block, route_draft& route);
 
-/// The type of a fixed text.
+/// Returns the Content-Type for a response with a fixed text.
 [[nodiscard]] std::string text_type(symbolic_request& request, const directive& block);
 
-/// Tells how a URL differs that `by` makes of parts of the request.
+/// Reports how a URL that the directive `by` builds from the request differs from nginx's.
 void note_new_target(verdict_table& verdicts, const directive& by);
 
 /// `block` can redirect to a path, of which nginx makes a whole URL by default.

@@ -55,8 +55,8 @@ private:
   void add_to_trail(condition x);
 
   std::vector<condition> trail_;
-  std::map<std::pair<std::string, std::string>, std::size_t>
-    places_;                             // By subject and regex.
+  // By subject and regex.
+  std::map<std::pair<std::string, std::string>, std::size_t> places_;
   std::vector<std::size_t> with_values_; // Only these tell about other expressions.
   std::map<const void*, bookmark> bookmarks_;
   std::map<const void*, std::size_t> list_sizes_; // As far as they were tried.
@@ -78,8 +78,8 @@ struct branch_list {
   friend bool operator==(const branch_list&, const branch_list&) = default;
 };
 
-/// `follow` returns nothing if the request needs no route. The result is nothing if there are
-/// too many ways.
+/// Runs `follow` for each *way* (combination of answers), and returns the routes; none if there are
+/// too many ways. `follow` returns none if the request needs no route.
 [[nodiscard]] std::optional<branch_list>
 explore(const std::function<std::optional<route_draft>(choices&)>& follow);
 

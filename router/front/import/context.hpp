@@ -1,4 +1,5 @@
-/// The state that all passes share while `troupe front import` translates a configuration of nginx.
+/// The state that all passes share while `troupe front import` translates an nginx configuration.
+/// To *keep* or *refuse* a directive is to report it as translated or as untranslatable.
 #pragma once
 
 #include "router/front/import/expression.hpp"
@@ -51,7 +52,7 @@ struct import_context {
   /// Counts work. A step is about the lookup of one variable. Throws known_failure if none is left.
   void spend(const directive& by, std::size_t steps) const;
 
-  /// The name of a field as the configuration has written it first, so that tables agree.
+  /// The name of a header as the configuration has written it first, so that tables agree.
   [[nodiscard]] const std::string& field_name(const std::string& name);
 
   /// Replaces each $NAME and $1 in `text`. Refuses `by` if the result is no valid pattern.
@@ -59,7 +60,7 @@ struct import_context {
     const directive& by, std::string_view text,
     const std::function<std::string(const std::string&)>& value_of) const;
 
-  /// Null if PCRE2 cannot read it. `by` is refused then.
+  /// Compiles a regex of the directive `by`. Returns null and refuses `by` if it is invalid.
   [[nodiscard]] const expression*
   compile(const directive& by, const std::string& pcre, bool any_case = false);
 

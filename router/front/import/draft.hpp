@@ -15,11 +15,11 @@ namespace troupe::router::front::nginx {
 [[nodiscard]] std::string toml_line(std::string_view key, std::string_view value);
 
 struct route_draft {
-  const directive* origin = nullptr; ///< Gives the answer.
+  const directive* origin = nullptr; ///< The directive that produces the response.
   std::string selection{};           ///< Lines with the path and the conditions.
   std::string answer{};              ///< Lines that a site cannot have.
 
-  // What the site could have instead. A route has an element only if the value matters to it.
+  // Settings that may move up to the site. A route lists only those that affect it.
 
   /// Lines that are inherited together, by the first key. Empty lines mean the default.
   std::map<std::string, std::string> options{};

@@ -14,7 +14,7 @@ namespace troupe::router::front::nginx {
 
 struct import_context;
 
-/// Its values are patterns (values.hpp).
+/// One table to write. Its values are *patterns*: texts with placeholders (values.hpp).
 struct map_draft {
   std::string of{};
   std::string otherwise{};
@@ -37,16 +37,17 @@ public:
   /// The map of a variable in lower case, or null.
   [[nodiscard]] const map_source* find(import_context& context, const std::string& name);
 
-  /// Returns a placeholder. `inputs` has the values of `map.variables`, and the subject as "".
+  /// Translates `map`, and returns the placeholder for its result. `inputs` has the values of
+  /// `map.variables`, and under "" the value to look up.
   [[nodiscard]] std::string use(
     import_context& context, const map_source& map,
     const std::map<std::string, std::string>& inputs);
 
-  /// Returns a placeholder, which is the same for equal maps with the same name.
+  /// Adds a table and returns its placeholder, the same for equal maps with the same name.
   [[nodiscard]] std::string
   add(const directive& origin, const std::string& name, const map_draft& x);
 
-  /// Empty unless `pattern` is a map that has only constants.
+  /// Returns the possible values if `pattern` is a map of constants; otherwise none.
   [[nodiscard]] std::vector<std::string> values_of(const std::string& pattern) const;
 
   /// If `pattern` is a map of URLs, fills `urls` and returns a map of their positions there.

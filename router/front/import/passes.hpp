@@ -15,24 +15,22 @@
 
 namespace troupe::router::front::nginx {
 
-/// Gives each directive its first verdict, from a table of names.
-/// Visits all directives below `root`, so none can be without a verdict. Unknown ones are
-/// refused. Those that the translation reads become valid, and are "not needed" until it uses
-/// them. The lines in `map`, `types` and `geo` are no directives; the block's verdict covers them.
+/// Gives each directive its first verdict (its status in the import's report), from a table of
+/// names. Visits all directives below `root`, so none can be without a verdict. Unknown ones are
+/// refused. Those that the translation reads become valid, and are "not needed" until it uses them.
+/// The lines in `map`, `types` and `geo` are no directives; the block's verdict covers them.
 void survey(directive& root, verdict_table& verdicts);
 
-// nginx has one set of groups for a request, so an expression of a map that matches replaces
-// the $1 of a location. Routes cannot do that.
+// nginx has one set of regex capture groups for a request, so an expression of a map that matches
+// replaces the $1 of a location. Routes cannot do that.
 //
 // Source: ngx_http_regex_exec in nginx's src/http/ngx_http_variables.c.
 
 /// Refuses the directives that read a group which a map may have replaced.
 void refuse_lost_groups(const directive& http, verdict_table& verdicts);
 
-/// Writes the settings of the node as a comment, then the groups and the sites.
+/// Writes the settings of the node as a comment, then the server groups and the sites.
 void write_sites(import_context& context, routes_text& into);
-
-// Finds the directives that are settings of the node here.
 
 struct listen_address {
   std::string host;
@@ -53,10 +51,8 @@ node_settings(import_context& context, const std::vector<listen_address>& addres
 [[nodiscard]] std::vector<route_draft>
 routes_of_server(import_context& context, server_info& server);
 
-// Follows a request through `if`, `set`, `rewrite` and `return`, and on to its answer.
-
-/// The route for the request in its location. Before a location is chosen, it is nothing if the
-/// server lets the request pass unchanged.
+/// Follows a request through `if`, `set`, `rewrite` and `return`, and returns its route. Before a
+/// location is chosen, it is nothing if the server lets the request pass unchanged.
 [[nodiscard]] std::optional<route_draft> route_of(symbolic_request& request);
 
 /// The 301 with which nginx answers `/api` if the location `/api/` has `proxy_pass`.

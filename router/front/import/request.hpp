@@ -1,8 +1,9 @@
 /// Symbolic execution for the import of nginx: evaluates variables and conditions for a request
 /// whose content is unknown.
 ///
-/// Values are patterns (values.hpp). `set` is evaluated only when its variable is read,
-/// so conditions that decide nothing cause no routes.
+/// Values are *patterns*: texts with placeholders (values.hpp). *Groups* are regex captures. `by`
+/// is the directive being translated; to *refuse* it is to report it as untranslatable. `set` is
+/// evaluated only when its variable is read, so conditions that decide nothing cause no routes.
 #pragma once
 
 #include "router/front/import/choices.hpp"
@@ -33,7 +34,7 @@ public:
   /// Replaces the variables in `text`. Refuses `by` if routes have no such value.
   [[nodiscard]] std::string evaluate(const directive& by, std::string_view text);
 
-  /// Evaluates a field's value. Returns nothing if it needs a variable that only informs.
+  /// Evaluates a header's value. Returns nothing if it needs a merely informative variable.
   [[nodiscard]] std::optional<std::string>
   field_value(const directive& by, std::string_view text);
 
@@ -51,6 +52,7 @@ public:
   /// The key of a limit, with the same pattern in an exact location as in others.
   [[nodiscard]] std::string limit_key(const directive& by, std::string_view text);
 
+  /// Whether `subject` matches. Asks `choices` if that depends on the request.
   [[nodiscard]] bool fits(
     const std::string& subject, const expression& test,
     const std::vector<std::string>& values = {});
@@ -61,7 +63,7 @@ public:
   [[nodiscard]] bool equals(
     const directive& by, const std::string& subject, std::vector<std::string> values);
 
-  /// Takes a `set`, or an `if` of which only the `set` directives count.
+  /// Records a `set`, or an `if` of which only the `set` directives count.
   void assign(const directive& x);
 
   /// Whether an `if` was true when `assign` took it.
@@ -150,14 +152,13 @@ private:
   std::string missing_; // A variable that the field lacks.
 };
 
-// Decides the conditions of `if` and `valid_referers` for a request.
-
 /// The words of an `if`, without the parentheses.
 [[nodiscard]] std::vector<std::string> condition_words(const directive& x);
 
 /// The condition of an `if`. Its `holds` is the result of the match that makes the `if` true.
 [[nodiscard]] condition condition_of(symbolic_request& request, const directive& x);
 
+/// These decide the conditions of `if` and `valid_referers` for a request.
 [[nodiscard]] bool holds(symbolic_request& request, const directive& x);
 
 [[nodiscard]] bool has_valid_referer(symbolic_request& request, const directive& by);

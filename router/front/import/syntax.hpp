@@ -44,7 +44,7 @@ struct directive {
 
   [[nodiscard]] std::vector<const directive*> own(std::string_view wanted) const;
 
-  /// Those of the innermost block that has any, beginning with this one.
+  /// The directives named `wanted` in the innermost block that has any, beginning with this one.
   [[nodiscard]] std::vector<const directive*> inherited(std::string_view wanted) const;
 };
 

@@ -13,6 +13,7 @@ namespace troupe::router::front::nginx {
 /// Whether `word` is one of `words`, which blanks separate.
 [[nodiscard]] bool is_among(std::string_view word, std::string_view words);
 
+/// Whether `text` is not empty, and has only letters, digits and characters of `marks`.
 [[nodiscard]] bool consists_of(std::string_view text, std::string_view marks);
 
 /// Replaces control characters and bytes that are not UTF-8 with `?`.

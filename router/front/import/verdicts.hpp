@@ -13,7 +13,7 @@
 
 namespace troupe::router::front::nginx {
 
-/// A later one replaces an earlier one.
+/// In ascending severity. A more severe verdict replaces a milder one.
 enum class verdict_kind : std::uint8_t { not_needed, kept, differs, refused };
 
 [[nodiscard]] std::string_view to_string(verdict_kind x);
@@ -40,7 +40,7 @@ public:
     judge(x, verdict_kind::differs, how);
   }
 
-  /// Closes the location, server or upstream that has `x`.
+  /// Marks `x` as untranslatable, and *closes* its location, server or upstream: it answers 503.
   void refuse(const directive& x, const std::string& why);
 
   /// Closes only the block `x` itself.

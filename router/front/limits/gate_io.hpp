@@ -44,11 +44,11 @@ public:
 
   limits_gate(std::function<time_point()> clock, metrics_registry& metrics);
 
-  /// Until then, the node is the only front. `send` is called on any thread.
+  /// Joins the other load balancers (*fronts*); before, limits are local. Any thread calls `send`.
   void join(const node_id& self, const cluster_id& cluster, dispatcher send);
 
-  /// All clients come to one node at a time, so it gets the whole of an `active_max`.
-  /// Call it before `join`.
+  /// Declares a floating IP address: one node at a time has all clients, so `active_max` is not
+  /// divided among nodes. Call it before `join`.
   void has_moving_address() { divides_active_ = false; }
 
   /// Drops the handle of the actor, and the requests that wait.
@@ -59,11 +59,11 @@ public:
 
   void fronts_are(fronts_by_limit all);
 
-  /// Returns nothing if this node has no such limit. The asker then treats it as silent.
+  /// Answers another node. Returns none for an unknown limit; the asker takes that for silence.
   [[nodiscard]] std::optional<token_answer> asked(const token_request& x);
   void answered(const node_id& from, const token_answer& x);
 
-  /// Returns when to call it again.
+  /// Handles the timeouts of waiting requests. Returns when to call it again.
   [[nodiscard]] time_point tick();
 
   /// The limits whose scope is the cluster.

@@ -1,17 +1,18 @@
 /// One node's part of a rate limit that holds for all load balancers (*fronts*) of the cluster
 /// together.
 ///
-/// Each key has an *owner* among the fronts, which hands out its tokens. A node asks when a request
-/// finds no token. The answer says when the next one exists, and until then the node refuses
-/// without a message. For a high rate, the node leases the tokens of up to `lease_time` at once.
-/// These may lie in the future, so that busy nodes take turns and the owner has no advantage.
+/// Each key has an *owner* among the fronts, which hands out its tokens. A node sends the owner a
+/// *question* (`token_request`) when a request finds no token. The answer says when the next one
+/// exists, and until then the node refuses without a message. For a high rate, the node leases the
+/// tokens of up to `lease_time` at once. These may lie in the future, so that busy nodes take turns
+/// and the owner has no advantage.
 ///
 /// A request whose answer is late gets the node's *own share* of the limit, and the owner learns
 /// of that with the next question. An owner that stays silent is passed over, long before
 /// membership notices: shares alone would admit too little if all load came to one node.
 /// Nodes need not agree on an owner, because each one answers every question.
 ///
-/// Pure, and not thread-safe. Only a request that waits needs a timer. docs/proxy/limits.md has
+/// Does no I/O. Not thread-safe. Only a request that waits needs a timer. docs/proxy/limits.md has
 /// the error bound. Cost: O(1) for a request that needs no question, else O(fronts).
 /// Sources: the generic cell rate algorithm (ITU-T I.371); rendezvous hashing.
 #pragma once
@@ -104,7 +105,7 @@ public:
   static constexpr auto wait_max = duration{std::chrono::milliseconds{20}};
   static constexpr auto lease_time = duration{std::chrono::milliseconds{50}};
 
-  /// Further requests get the own share at once.
+  /// Limits the waiting requests. Further ones use the own share at once.
   static constexpr auto waiting_max = std::size_t{10'000};
 
   /// Identifies a request that waits.
@@ -123,18 +124,19 @@ public:
 
   limiter(std::string name, const limit_rule& rule);
 
-  /// The live nodes that have this limit. `self` counts as one of them in any case.
+  /// Sets the live nodes that have this limit. `self` counts as one of them in any case.
   void fronts_are(const node_id& self, const std::set<node_id>& fronts);
 
   /// Refuses a request if that needs no question. Otherwise changes nothing.
   [[nodiscard]] std::optional<limit_verdict> refuse_early(limit_key key, time_point now);
 
-  /// Appends only questions to `out`.
+  /// Admits or refuses a request, or makes it wait for tokens. Appends only questions to `out`.
   [[nodiscard]] outcome request(limit_key key, time_point now, output& out);
 
   /// With `active_max`, call it at the end of each request that was admitted.
   void ended(limit_key key);
 
+  /// `asked` grants tokens as the owner of a key. `answered` takes an owner's answer.
   [[nodiscard]] token_answer asked(const token_request& x, time_point now);
   [[nodiscard]] output
   answered(const node_id& from, const token_answer& x, time_point now);

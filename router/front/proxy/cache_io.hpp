@@ -20,7 +20,7 @@ class cache_client : public downstream {
 public:
   [[nodiscard]] virtual const route_walk& walk() const = 0;
 
-  /// Appends all but the head that decides what the origin gets. Returns false if it gets nothing.
+  /// Appends what shapes the origin's request, besides the head. False: the origin is not asked.
   [[nodiscard]] virtual bool append_origin_key(std::string& key) const = 0;
 
   /// Returns an exchange that sends `head` to the origin for `other`, and may outlive this request.
@@ -28,7 +28,7 @@ public:
   [[nodiscard]] virtual std::unique_ptr<http_exchange>
   ask_origin_for(downstream& other, const request_head& head) const = 0;
 
-  /// Lets the origin answer. As `finish`, it must be the last action.
+  /// Bypasses the cache, and lets the origin answer. Like `finish`, it must be the last action.
   /// @param status The line of Cache-Status.
   virtual void pass_cache(std::string status) = 0;
 

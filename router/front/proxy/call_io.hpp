@@ -26,21 +26,21 @@ struct call {
   std::string service;
   std::string method; ///< The service's method.
   http_request request;
-  std::uint64_t body_bytes_max = 0; ///< That of the request, if it is too large.
+  std::uint64_t body_bytes_max = 0; ///< The limit, if the body has exceeded it.
   std::string trace;                ///< 32 hexadecimal digits.
 
   /// Fields of the request, and `client_address`.
   std::map<std::string, std::string, std::less<>> attachments;
 
-  std::string sender; ///< Tells the senders of equal keys of idempotency apart.
+  std::string sender; ///< Separates the idempotency keys of different clients.
 
   // For a route with `whole_request`.
   bool is_whole = false;
   bool is_encrypted = false;
-  bool may_repeat = false; ///< Also if a provider may have executed it.
+  bool may_repeat = false; ///< Retry even if the call may have been executed.
 };
 
-/// Must not block.
+/// Makes the call, and passes its result to the responder. Must not block.
 using service_caller = std::function<void(call, http_responder)>;
 
 class call_exchange final : public http_exchange {
@@ -77,8 +77,6 @@ private:
   /// Holds this exchange for responses, which may arrive when it is gone.
   std::shared_ptr<call_exchange*> self_ = std::make_shared<call_exchange*>(this);
 };
-
-// Calls the services that routes of the load balancer name.
 
 /// Calls the service of a route.
 void call_for_front(

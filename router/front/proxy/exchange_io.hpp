@@ -1,10 +1,10 @@
 /// The reverse proxy's core: forwards one request to a backend server, and its response to the
 /// client.
 ///
-/// If a server fails, the request is repeated as often as its route allows: always if nothing
-/// of it was sent, and else only if its method is safe. It is never repeated after a part of
-/// the response has reached the client. Bodies are passed on while they arrive. Neither side
-/// has to wait for more than `buffered_bytes_max` that the other one does not take.
+/// If a server fails, the request is repeated as often as its route allows: always if nothing of it
+/// was sent, and else only if its method is safe. It is never repeated after a part of the response
+/// has reached the client. Bodies are passed on while they arrive. At most `buffered_bytes_max` are
+/// buffered for a side that reads slowly.
 #pragma once
 
 #include "router/front/proxy/request.hpp"
@@ -50,7 +50,7 @@ public:
   explicit exchange(downstream& client);
   ~exchange() override;
 
-  /// Call it first. `from_proxy`: as `forwarded_client::trusted`.
+  /// Builds the server's request; call it first. `from_proxy`: the client is a trusted proxy.
   void prepare(
     const request_head& head, std::string_view target, bool from_proxy,
     const std::vector<field_rule>& fields);
@@ -113,7 +113,7 @@ private:
   bool repeatable_ = true;
   bool is_safe_ = false;
   bool is_head_ = false;
-  bool binds_login_ = false; // The request or a response has such a field.
+  bool binds_login_ = false; // The request or a response has a login header.
   bool has_chunks_ = false;
   bool request_complete_ = false;
 

@@ -53,7 +53,7 @@ public:
 
   ~served_file();
 
-  // These block.
+  // Both block. `search` fills in the results above; `read` puts a range into `piece`.
   void search();
   void read(std::uint64_t first, std::size_t count);
 
@@ -76,7 +76,7 @@ public:
     front::worker& worker, downstream& client, std::shared_ptr<served_file> file)
       : worker_{worker}, client_{client}, file_{std::move(file)} {}
 
-  /// May finish the exchange, so this is the last action. `route` may be null.
+  /// Begins the response. May end the exchange, so call it last. `route` may be null.
   void start(const request_head& head, const front::route* route);
 
   void receive(std::string_view, bool) override {}

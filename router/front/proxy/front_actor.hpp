@@ -36,7 +36,7 @@ inline constexpr auto rules_key = std::string_view{"front"};
 inline constexpr auto registered_servers_name = std::string_view{"front.servers"};
 [[nodiscard]] registry::entry_key registered_servers_key();
 
-/// The front of the node, as long as its port is open. Thread-safe.
+/// Access to the node's *front* (its load balancer), as long as its port is open. Thread-safe.
 class open_front {
 public:
   front::rules file_rules; ///< Set before the port opens.
@@ -46,7 +46,7 @@ public:
   std::map<registry::owner_id, std::vector<front::registration>> registered;
   std::vector<front::registration> added; ///< The servers that operators have added.
 
-  /// Whether it uses the stored rules, or knows that there are none. It serves nobody before.
+  /// Whether the front has the stored rules, or knows there are none. It serves nobody before.
   std::atomic<bool> has_rules = false;
 
   /// Returns the rules in use. At first, these are the rules of the file.
@@ -102,7 +102,7 @@ struct rules_checked {
 };
 
 using front_actor = caf::typed_actor<
-  // Fails with ec::invalid_config if this node could not use the rules, or has doubts.
+  // Fails with ec::invalid_config if this node could not use the rules, or they look mistaken.
   caf::replies_to<check_front_rules>::with<caf::ok_atom>,
   // From the port of the front.
   caf::reacts_to<server_health_news>,
@@ -149,8 +149,8 @@ private:
   struct written_rules {
     front::rules rules;
     std::uint64_t version = 0; // 0 for those of the node's own file.
-    std::function<void(const error&)>
-      done{}; // Confirms the document once they are in use.
+    // Confirms the document once they are in use.
+    std::function<void(const error&)> done{};
   };
 
   void announce();

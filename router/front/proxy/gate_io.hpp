@@ -20,10 +20,10 @@ namespace troupe::router::front {
 
 /// The request goes on if it has neither a status nor an answer.
 struct gate_verdict {
-  unsigned status
-    = 0; ///< Refuses the request, with the route's error page if it has one.
+  /// Refuses the request, with the route's error page if it has one.
+  unsigned status = 0;
   std::optional<own_answer> answer{};
-  std::string fields{}; ///< Whole lines for the response, whoever answers.
+  std::string fields{}; ///< Header lines for the response, whoever answers.
 
   /// Set if a page of the rules may replace `answer`. Fills in the names in braces.
   std::function<std::string(std::string_view page)> fill_page{};
@@ -43,8 +43,8 @@ struct gate_request {
   const request_info& info;
   time_point now;
 
-  /// Lets the request wait for the reply that it returns. The gate must call that within a
-  /// deadline of its own.
+  /// Suspends the request, and returns the callback that resumes it. The gate must call that within
+  /// a deadline of its own.
   std::function<gate_reply()> wait;
 
   unsigned denial = 0;     ///< The status of the verdict, unless a limit refuses first.
@@ -60,7 +60,7 @@ public:
   /// The front is about to use these rules. Requests may still come with the former ones.
   virtual void rules_are(const front::rules& rules) = 0;
 
-  /// Returns nothing if it has called `x.wait`.
+  /// Decides on a request. Returns none if it has called `x.wait` to reply later.
   [[nodiscard]] virtual std::optional<gate_verdict> check(const gate_request& x) = 0;
 
 protected:
@@ -69,7 +69,7 @@ protected:
 
 class cache;
 
-/// The locator has a pointer to it, which parts use in `prepare`. The gates outlive the port.
+/// Modules register here in `prepare`, through the node's service locator. Gates outlive the port.
 struct gates {
   gate* limits = nullptr;
   gate* room = nullptr;

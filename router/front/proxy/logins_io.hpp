@@ -28,8 +28,9 @@ public:
   /// Whether a recent check has passed.
   [[nodiscard]] bool knows(const std::string& file, const basic_login& x) const;
 
-  /// Calls `done` later, if `owner` still exists: with 0, with 401, with 500 if the file cannot
-  /// be read, or with 503 if other checks take too long. Returns false instead if too many wait.
+  /// Checks `x` against the password file. Calls `done` later, if `owner` still exists: with 0 on
+  /// success, with 401 for a wrong login, with 500 if the file cannot be read, or with 503 if other
+  /// checks take too long. Returns false instead if too many wait.
   [[nodiscard]] bool check(
     const std::string& file, const basic_login& x, std::weak_ptr<void> owner,
     std::function<void(unsigned status)> done);

@@ -27,8 +27,7 @@ struct spool_space {
   std::atomic<std::uint64_t> used_bytes = 0;
 };
 
-/// First in, first out.
-/// Keeps a body for a receiver that is slower than its sender: a little in memory, and the rest in
+/// A FIFO buffer for a receiver that is slower than its sender: a little in memory, and the rest in
 /// an unlinked file.
 ///
 /// Files are written and read on the calling thread. They are never synced, so that takes the
@@ -88,17 +87,17 @@ public:
   struct treatment {
     const front::route* route = nullptr; ///< Null: the response stays as it is.
     const request_head* request = nullptr;
-    bool may_keep
-      = false; ///< Its sender is a server, which should not wait for the client.
+    /// Whether to buffer the response, so that its server need not wait for the client.
+    bool may_keep = false;
   };
 
   /// Sends the first part of the response.
   void begin(response_start head, const treatment& how, std::string_view data, bool last);
 
-  /// Does nothing after the last part.
+  /// Sends more of the body. Does nothing after the last part.
   void send(std::string_view data, bool last);
 
-  /// Sends what the client has room for. Returns false if the rest is lost.
+  /// Sends as many buffered bytes as the client accepts. Returns false if the rest is lost.
   [[nodiscard]] bool send_kept();
 
   /// As `http_client::unsent_bytes`, but 0 while more can be kept.

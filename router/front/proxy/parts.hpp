@@ -1,4 +1,5 @@
-/// The parts of a node that make up the HTTP load balancer, and the shell command `front`.
+/// The parts (modules) of a node that make up the HTTP load balancer, and the shell command
+/// `front`.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -23,7 +24,7 @@ struct action {
 /// The HTTP load balancer. Off unless front.listen is set. `actions` are added to its command.
 [[nodiscard]] parts::part front_part(std::vector<action> actions = {});
 
-/// In the locator: the file `front.routes`, as the node has read it at its start.
+/// The text of the file `front.routes`, as the node has read it at its start.
 struct file_text {
   std::optional<std::string> text;
 };

@@ -43,19 +43,19 @@ using checked_rules_ptr = std::shared_ptr<const checked_rules>;
 [[nodiscard]] error check_routes(const front::rules& rules);
 
 enum class rules_origin : std::uint8_t {
-  /// An operator wants to set them. Doubts, unknown names and unreadable files are mistakes.
+  /// An operator submits the rules. Doubts, unknown names and unreadable files are errors.
   proposed,
-  /// They are in the catalog or in the node's file. These flaws must not take other routes away.
+  /// The rules are in the catalog or the node's file. Such flaws must not disable other routes.
   stored,
 };
 
-/// Fails with ec::invalid_config, naming all doubts, if there are any.
+/// Fails with ec::invalid_config if there are *doubts* (valid but surely unintended rules).
 [[nodiscard]] error refuse_doubts(const front::rules& rules);
 
 [[nodiscard]] name_answer
 name_answer_of(const std::string& host, const actors::lookup_result& found);
 
-/// Checks the rules, reads their authorities, and looks up the names of the servers. Then calls
+/// Checks the rules, reads their CA certificates, and looks up the names of the servers. Then calls
 /// `done` on the thread of `context`, with ec::invalid_config if there is a mistake.
 void check_rules(
   boost::asio::io_context& context, front::rules rules, rules_origin origin,

@@ -1,5 +1,5 @@
-/// What all threads of a load balancer share about one group: health and load of its servers, the
-/// turn of the balancer, and the order of the requests that wait.
+/// What all threads of a load balancer (*front*) share about one group of backend servers: their
+/// health and load, the balancing state, and the queue of waiting requests.
 ///
 /// Thread-safe. A request takes the lock twice, for a few instructions each.
 #pragma once
@@ -92,7 +92,7 @@ public:
     return metrics_[server];
   }
 
-  // -- Requests and health. `cause` matters only for a failure.
+  // -- Requests and health. Report each picked request with `ended`. `cause` explains a failure.
 
   [[nodiscard]] server_group::choice pick(const server_group::pick_options& x);
   void ended(server_request x, server_group::outcome how, std::string_view cause);
@@ -135,11 +135,11 @@ public:
 
   // -- Requests that wait.
 
-  /// Returns the number of the thread for `wait`. `member` is used on `context` only.
+  /// Registers a thread and returns its number for `wait`. `member` is used on `context` only.
   [[nodiscard]] std::size_t
   join(boost::asio::io_context& context, std::weak_ptr<pool_member> member);
 
-  /// Returns the ticket of a new request, or 0 if too many wait already.
+  /// Queues a request, tied to server `bound` if set. Returns its ticket; 0 if the queue is full.
   [[nodiscard]] std::uint64_t wait(std::size_t thread, std::optional<std::size_t> bound);
   void stop_waiting(std::uint64_t ticket);
 

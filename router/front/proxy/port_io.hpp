@@ -25,7 +25,7 @@
 
 namespace troupe::router::front {
 
-/// What a front needs of its node. Everything pointed to must outlive the port.
+/// What a *front* (a load balancer) needs of its node. All pointers must outlive the port.
 struct host {
   std::vector<actors::event_loop*> loops; ///< At least one. Nothing else should use them.
   const actors::node_clock* clock = nullptr;
@@ -33,8 +33,8 @@ struct host {
   actors::port_account* account = nullptr; ///< Null: only the front's own limits apply.
   std::shared_ptr<actors::name_lookup> lookup = actors::name_lookup::of_process();
 
-  std::string
-    buffer_folder{}; ///< For the files of buffered bodies. Empty: there are none.
+  /// For the files of buffered bodies. Empty: there are none.
+  std::string buffer_folder{};
   std::function<bool()> disk_has_room{}; ///< For those files. Empty: it always has.
 };
 
@@ -45,7 +45,7 @@ struct callbacks {
   /// The look-up of a server's name has failed. `failure` is empty when that is over.
   std::function<void(const std::string& host, const std::string& failure)> name_failed{};
 
-  /// A route leads to a service.
+  /// Handles the requests of routes that lead to a service.
   service_caller call{};
 
   /// Outlives the port. Null: the port reads `config::certificates` itself.
@@ -84,7 +84,7 @@ public:
   /// Any thread may call this.
   virtual void suspect(const std::string& server) = 0;
 
-  /// Any thread may call this.
+  /// Lists the backend servers with their state. Any thread may call this.
   [[nodiscard]] virtual std::vector<server_row> servers() const = 0;
 
   /// Ends all connections like `drain`, but lets new clients wait instead of refusing them.

@@ -23,7 +23,7 @@ struct request {
   std::string client; ///< The client's address.
   time_point since{};
   trace_parent trace;
-  bool begins_trace = false; ///< The client has sent none.
+  bool begins_trace = false; ///< The client has sent no trace id.
 };
 
 /// How a request ended: for log and metrics.
@@ -32,7 +32,7 @@ struct report {
   access_result result{};
   server_metrics* server = nullptr; ///< The latest, if there were attempts.
   std::size_t attempts = 0;         ///< How often a server was asked.
-  bool answered = false;            ///< By the server.
+  bool answered = false;            ///< Whether the server has answered.
 };
 
 class reporter : public noncopyable {
