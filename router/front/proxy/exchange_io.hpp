@@ -3,8 +3,8 @@
 ///
 /// If a server fails, the request is repeated as often as its route allows: always if nothing of it
 /// was sent, and else only if its method is safe. It is never repeated after a part of the response
-/// has reached the client. Bodies are passed on while they arrive. At most `buffered_bytes_max` are
-/// buffered for a side that reads slowly.
+/// has reached the client. Bodies are passed on while they arrive. Reading from one side pauses
+/// while more than 64 KiB wait for the other.
 #pragma once
 
 #include "router/front/proxy/request.hpp"
