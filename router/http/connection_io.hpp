@@ -52,9 +52,9 @@ public:
   http_connection_list* list = nullptr;
   http_connection_list::iterator place{};
   time_point waits_since{}; ///< Only while it has no complete request.
-  bool is_early = true;     ///< It has come before `http_connections::leave`.
+  bool is_early = true;     ///< Accepted before `http_connections::leave`.
 
-  /// The client takes too long.
+  /// Whether the client has missed the read or the write deadline.
   [[nodiscard]] bool late(time_point now) const {
     return now >= input_deadline_ || now >= output_deadline_;
   }
@@ -109,7 +109,7 @@ private:
   void append_head(const response_start& x, std::string& result);
   void write(std::string_view first, std::string_view second = {});
 
-  /// Treats `input`, and keeps what has to wait.
+  /// Processes `input`, and buffers the bytes that have to wait.
   void take(std::string_view input);
   void take_kept();
 
@@ -168,8 +168,7 @@ public:
   /// @pre not `full()`.
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
 
-  /// Whether new clients have to wait, because all others have requests, or have come only
-  /// a moment ago.
+  /// Whether new clients must wait, because all connections are busy or were just accepted.
   [[nodiscard]] bool full() override;
 
   [[nodiscard]] duration sweep_interval() const override;
@@ -181,13 +180,13 @@ public:
   void close_connections() override;
   void close() override;
 
-  /// Whether a connection is left that has come before the first `leave`.
+  /// Whether a connection remains that was accepted before `leave` began the graceful shutdown.
   [[nodiscard]] bool has_early_connections() const;
 
   /// Whether no connection is left except tunnels and endless streams.
   [[nodiscard]] bool are_all_endless() const;
 
-  /// Asks `holds` repeatedly, and then calls `done`, unless it is closed first. One at a time.
+  /// Polls `holds` until true, then calls `done`, unless the port closes first. One wait at a time.
   void await(const std::function<bool()>& holds, const std::function<void()>& done);
 
   // For connections:

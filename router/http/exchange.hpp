@@ -14,8 +14,7 @@
 
 namespace troupe::router {
 
-/// The treatment of one request. Destroyed when its response is complete or its client is
-/// gone.
+/// Handles one request. Destroyed when its response is complete or its client is gone.
 class http_exchange : public noncopyable {
 public:
   virtual ~http_exchange() = default;
@@ -44,15 +43,14 @@ public:
 
 struct response_start {
   unsigned status = 200;
-  /// Whole lines (response.hpp), without those about the connection. `Date` is added if
-  /// it is missing.
+  /// Header lines with CRLF, without hop-by-hop headers. `Date` is added if it is missing.
   std::string_view fields{};
   /// How HTTP/1.1 marks the end. With `length`, the fields say it. Trailers need `chunked`.
   body_kind body = body_kind::length;
   std::string_view reason{}; ///< Empty: the usual one.
 };
 
-/// What leaves together, in this order.
+/// A piece of a response. Its members are sent together, in this order.
 struct response_part {
   const response_start* head = nullptr; ///< Set in the first part only.
   std::string_view data{};
@@ -71,7 +69,7 @@ class http_client : public noncopyable {
 public:
   http_client() = default;
 
-  /// Drops the data of a response that can have none: to HEAD, or with 204 or 304.
+  /// Sends the next piece of the response. Drops the body for HEAD and for status 204 or 304.
   virtual void send(const response_part& x) = 0;
   void send_head(const response_start& head, std::string_view data = {}) {
     send({.head = &head, .data = data});
@@ -116,7 +114,7 @@ public:
   /// Whether the client uses TLS.
   [[nodiscard]] virtual bool is_encrypted() const = 0;
 
-  /// The place for what ends with the connection. Null if requests share it, as in HTTP/2.
+  /// Storage that lives as long as the connection. Null if requests are multiplexed, as in HTTP/2.
   [[nodiscard]] virtual std::unique_ptr<connection_attachment>* attachment() {
     return nullptr;
   }

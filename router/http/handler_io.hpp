@@ -25,8 +25,8 @@ struct http_request {
   std::string query; ///< Without the question mark.
   http_fields fields;
   std::string body;
-  bool is_too_large
-    = false; ///< The body was not read. The connection ends after the response.
+  /// The body was not read. The connection ends after the response.
+  bool is_too_large = false;
 
   /// Returns the value of the first such field, or an empty text.
   [[nodiscard]] std::string field(std::string_view lower_case) const;

@@ -38,7 +38,7 @@ public:
   /// Takes the next input, from the preface on.
   virtual void receive(std::string_view input, time_point now) = 0;
 
-  /// Appends frames until there are no more, or `result` has `bytes_max`. Then it wakes again.
+  /// Appends pending frames until `result` has `bytes_max`. Calls `wake` if it stops at that limit.
   virtual void take_output(std::size_t bytes_max, std::string& result) = 0;
 
   /// Resets streams whose client takes too long, and leaves when the connection is idle. Times
@@ -52,10 +52,10 @@ public:
   /// Ends all streams and the connection, with ENHANCE_YOUR_CALM and this reason.
   virtual void refuse(std::string_view why) = 0;
 
-  /// All is said: close the connection.
+  /// Whether the session has ended, so that the caller must close the connection.
   [[nodiscard]] virtual bool is_over() const = 0;
   [[nodiscard]] virtual std::size_t stream_count() const = 0;
-  /// It has streams, and the exchanges of all are endless.
+  /// Whether there are streams, and all of them may last as long as the client stays.
   [[nodiscard]] virtual bool is_endless() const = 0;
   /// The memory of all streams and their exchanges.
   [[nodiscard]] virtual std::size_t held_bytes() const = 0;

@@ -1,4 +1,4 @@
-/// Tells parts below the monitor where the node's HTTP port listens. It is in the locator.
+/// The address of the node's HTTP port. Modules below the monitor find it in the service locator.
 #pragma once
 
 #include "actors/base/address.hpp"

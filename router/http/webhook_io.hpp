@@ -17,17 +17,17 @@
 
 namespace troupe::router {
 
-/// The authorities whose certificates a server may have. Any thread may use it.
+/// The trusted certificate authorities for HTTPS. Thread-safe.
 struct webhook_trust;
 
-/// Reads them from a PEM file, or those of the machine if `ca_file` is empty. Waits for the disk.
-/// Fails with ec::invalid_config.
+/// Loads `ca_file` (PEM), or the system's CAs if it is empty. Blocks. Fails with
+/// ec::invalid_config.
 [[nodiscard]] expected<std::shared_ptr<webhook_trust>>
 load_webhook_trust(const std::string& ca_file);
 
 using webhook_headers = std::vector<std::pair<std::string, std::string>>;
 
-/// Whether one of them is called `name`, in any case.
+/// Whether `all` has a header called `name`, in any letter case.
 [[nodiscard]] bool has_header(const webhook_headers& all, std::string_view name);
 
 struct webhook_request {

@@ -3,7 +3,7 @@
 /// A source is due at once, then after `keys_interval`, and sooner if a token had an unknown key
 /// or the last fetch has failed. Anybody can send such tokens, so `keys_pause` limits the rate.
 ///
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -25,7 +25,7 @@ public:
   explicit fetch_plan(const cluster::token_config& config)
       : interval_{config.keys_interval}, pause_{config.keys_pause} {}
 
-  /// Those that stay keep their times.
+  /// Replaces the sources. Those that remain keep their schedule.
   void sources_are(const std::vector<key_source>& sources);
 
   [[nodiscard]] bool has(const std::string& url) const { return entries_.contains(url); }

@@ -1,8 +1,8 @@
 /// A scheduled job as it is stored: its specification, its state and its last runs.
 ///
-/// Its row is in the slot of its name, in the space `space::outbox`, so that masters find
-/// it without reading anything else. Whoever changes it states the version that he has
-/// read.
+/// A job is one row in `space::outbox` of the slot (hash partition) of its name, so a shard's
+/// master finds its jobs without reading anything else. Each change is a compare-and-swap on the
+/// version.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -22,8 +22,8 @@ namespace troupe::jobs {
 
 enum class job_action : std::uint8_t {
   call = 1, ///< Call a service, and wait for its answer.
-  message
-  = 2,     ///< Store a message for a service or an entity, which gets it exactly once.
+  /// Store a message for a service or an entity, which gets it exactly once.
+  message = 2,
   get = 3, ///< Send an HTTP request.
   post = 4,
 };
@@ -35,8 +35,7 @@ enum class overlap_rule : std::uint8_t {
   allow = 3, ///< Both run at the same time.
 };
 
-/// What happens if nobody knows whether a run was executed, because a node or a server
-/// has ended.
+/// What happens if a node or server crashes, and nobody knows whether a run was executed.
 enum class crash_rule : std::uint8_t {
   repeat = 1, ///< It is repeated with the same id.
   skip = 2,   ///< It counts as unknown.
@@ -55,14 +54,14 @@ enum class run_outcome : std::uint8_t {
 [[nodiscard]] std::string_view to_string(run_outcome x);
 
 struct job_spec {
-  // One of three: an expression, an interval that begins at `at`, or `at` alone.
+  // The schedule is one of: `cron`, the interval `every` from `at` on, or the single time `at`.
   std::string cron{};
   std::string zone{}; ///< The time zone of the expression; empty: UTC.
   duration every{};
   wall_point at{};
   missed_runs missed = missed_runs::coalesce;
-  duration
-    spread{}; ///< Each job starts later by a part of this, which follows from its name.
+  /// The maximum jitter. Each job is delayed by a fraction of it, derived from the job's name.
+  duration spread{};
 
   job_action action = job_action::call;
   std::string service{};
@@ -75,7 +74,8 @@ struct job_spec {
   std::uint32_t retries = 3;
   overlap_rule overlap = overlap_rule::skip;
   crash_rule on_crash = crash_rule::repeat;
-  /// How long the target recognises a repeated request. Later, only entities get it again.
+  /// How long the target deduplicates requests. After that, a request is resent only to entities
+  /// (persistent actors), which always deduplicate.
   duration retention = std::chrono::minutes{2};
 
   friend bool operator==(const job_spec&, const job_spec&) = default;
@@ -86,12 +86,12 @@ struct job_run {
   wall_point began{};
   wall_point ended{};
   run_outcome outcome = run_outcome::done;
-  /// A request that was answered with an error is repeated as another one.
+  /// Grows after an error reply, so that the retry has a new request id.
   std::uint32_t attempt = 1;
   std::string text{};       ///< Why it has failed.
-  std::uint64_t master = 0; ///< The mastership in which it began.
+  std::uint64_t master = 0; ///< Identifies the master's term in which the run began.
   std::uint32_t server = 0; ///< Index of the URL.
-  /// Only in a request: it repeats one that is older than `job_spec::retention`.
+  /// Not stored. Marks a request that repeats one older than `job_spec::retention`.
   bool is_late = false;
 
   friend bool operator==(const job_run&, const job_run&) = default;
@@ -103,7 +103,7 @@ struct job {
   wall_point last{};                ///< Due time of the last run; no earlier one begins.
   bool paused = false;
   bool removed = false;            ///< The row is about to expire.
-  std::vector<wall_point> asked{}; ///< Runs that people want now.
+  std::vector<wall_point> asked{}; ///< Runs that were triggered manually.
   std::vector<job_run> running{};
   std::vector<job_run> history{}; ///< The latest one is the last.
   std::uint64_t started = 0;      ///< Number of runs.
@@ -117,7 +117,7 @@ struct job {
 /// Returns the last run that was not skipped; null if the job remembers none.
 [[nodiscard]] const job_run* last_run(const job& x);
 
-/// Whether it was ordered for a single time, and nothing of it is left to do.
+/// Whether `x` is a one-time job with nothing left to do.
 [[nodiscard]] inline bool is_finished(const job& x) {
   return !x.next && !x.paused && x.asked.empty() && x.running.empty();
 }
@@ -134,7 +134,7 @@ struct job_row {
   std::uint64_t version = 0;
 };
 
-/// Names a run for its target, the same in each repeat.
+/// Returns the idempotency key of one attempt of a run.
 [[nodiscard]] std::string
 run_id(std::string_view name, wall_point due, std::uint32_t attempt);
 
@@ -144,7 +144,7 @@ run_id(std::string_view name, wall_point due, std::uint32_t attempt);
 /// Fails as `time_zones::find` and `cron_expression::parse`.
 [[nodiscard]] expected<schedule> schedule_of(const job_spec& x, time_zones& zones);
 
-/// Whether the job waits for a time that a clock gave it while it was ahead.
+/// Whether the job's next due time was computed by a wall clock that was ahead.
 [[nodiscard]] bool is_ahead(const job& x, const schedule& when, wall_point now);
 
 /// Lets such a job go on from `now`. An interval begins anew, so that its runs get other ids

@@ -32,8 +32,8 @@ struct row_tools {
 using row_receiver = std::function<void(expected<std::optional<job_row>>)>;
 void fetch_row(const row_tools& by, const std::string& name, row_receiver done);
 
-/// The write of a row that still has `version`; none: that does not exist. Its answer is
-/// `router::write_done` or `router::write_refused`.
+/// Builds a write that requires the row to have `version`, or with none, to be absent. The answer
+/// is `router::write_done` or `router::write_refused`.
 [[nodiscard]] router::data_write_request write_of(
   const std::string& name, std::optional<std::uint64_t> version, std::string bytes,
   std::optional<wall_point> expires);
@@ -42,7 +42,7 @@ struct changed_job {
   job what;
   std::optional<wall_point> expires{};
 };
-/// Gets the present job, or none. May be called several times.
+/// Computes the new job from the stored one, if any. Called again after each conflict.
 using job_change = std::function<expected<changed_job>(std::optional<job> present)>;
 
 /// Calls `done` with the changed job, or with the error of `change` or of the shard.
@@ -75,7 +75,7 @@ void change_row(
 
 [[nodiscard]] expected<changed_job> pause(std::optional<job> x);
 
-/// Runs that were due in the meantime do not count as missed.
+/// Resumes a paused job. Runs that were due during the pause do not count as missed.
 [[nodiscard]] expected<changed_job>
 resume(std::optional<job> x, wall_point now, time_zones& zones);
 

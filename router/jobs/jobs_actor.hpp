@@ -1,5 +1,5 @@
-/// Runs the jobs of the shards of which this node is the master. `shard_jobs` decides
-/// when. It also moves the due timers of entities into the outbox, as `router::timer_queue` decides.
+/// The actor that runs the scheduled jobs of the shards whose master is this node (`shard_jobs`).
+/// It also moves due timers of entities into the outbox, the shard's queue of messages to deliver.
 ///
 /// It also changes jobs for people and services, whose shard may have any master: it
 /// writes the row, and the master is told of it like of every other change.
@@ -133,7 +133,7 @@ public:
 
 private:
   struct owned_shard {
-    std::uint64_t mastership = 0; // Tells this mastership from all others.
+    std::uint64_t mastership = 0; // Identifies this node's term as the master.
     storage::outbox_reader reader;
     shard_jobs jobs;
     /// Where to go on reading the jobs, after an attempt that has failed.
@@ -160,8 +160,7 @@ private:
   using event = std::function<shard_jobs::output(shard_jobs&, moment)>;
   using reporter = std::function<void(const event&)>;
 
-  /// Returns a function that passes an event to the jobs, if the node is still the
-  /// master.
+  /// Returns a function that passes an event to the jobs, if the node is still the master.
   [[nodiscard]] reporter report_to(shard_id shard);
   void perform(shard_id shard, const shard_jobs::output& out);
   void read_page(shard_id shard, const storage::outbox_place& from);

@@ -1,4 +1,5 @@
-/// Runs one job: from its due time until nothing of it is under way.
+/// The state machine that runs one scheduled job on the master of its shard, while the job is
+/// active.
 ///
 /// A run is identified by the job and its due time. The master first writes that it
 /// starts, then makes the request with that id, and at last writes the result. Each write
@@ -9,8 +10,7 @@
 /// If the master dies, the next one finds the run in the row. It repeats the request with
 /// the same id, for as long as the target recognises it. An entity always does.
 ///
-/// Pure: the caller performs the output. Not thread-safe.
-/// Cost: an event O(runs under way).
+/// Does no I/O: the caller performs the output. Not thread-safe. An event costs O(runs under way).
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -40,7 +40,7 @@ enum class request_result : std::uint8_t {
   too_late,     ///< It was not sent, because it `is_late`, and the target is no entity.
 };
 
-/// What the jobs of a shard know of their master.
+/// One node's term as the master of a shard.
 struct mastership {
   const jobs_config* config = nullptr;
   std::uint64_t id = 0; ///< Differs from those of all other masters.
@@ -57,7 +57,7 @@ public:
 
   struct finished_run {
     job_run what;
-    /// It has failed, unlike the one before, or is the first good one after failures.
+    /// The run is the first failure after a success, or the first success after a failure.
     bool is_news = false;
   };
 
@@ -68,7 +68,7 @@ public:
     std::optional<running_job::write> write;
     bool fetch = false; ///< Read the row. Report with `fetched` or `fetch_failed`.
     std::vector<job_run> requests;      ///< Report with `answered`.
-    std::vector<finished_run> finished; ///< Tell people.
+    std::vector<finished_run> finished; ///< Report these to operators.
   };
 
   /// @param version The version of the row that `what` was read from.
@@ -85,7 +85,7 @@ public:
   [[nodiscard]] output refused();
   [[nodiscard]] output write_failed(moment at); ///< It may have been executed.
 
-  /// Somebody else may have changed the job.
+  /// Reports the row that was read. Another writer may have changed the job.
   [[nodiscard]] output fetched(job what, std::uint64_t version, schedule when, moment at);
   [[nodiscard]] output fetch_failed(moment at);
 
@@ -156,7 +156,7 @@ private:
   time_point fetch_at_ = time_point::max();
 };
 
-/// When a job that nobody runs must be run; none: never.
+/// Returns when an inactive job next needs a `running_job`; none: never.
 [[nodiscard]] std::optional<wall_point> start_of(std::string_view name, const job& x);
 
 } // namespace troupe::jobs

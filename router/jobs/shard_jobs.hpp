@@ -1,10 +1,9 @@
 /// All jobs of one shard, in the order of their due times. `running_job` runs them.
 ///
-/// The master of the shard owns one. It reads the jobs that earlier masters have stored,
-/// and is told of each change. Jobs that are not due take the memory of their row, and no
-/// time.
+/// The shard's master owns one instance, which gets the jobs that earlier masters have stored, and
+/// then each change. Jobs that are not due cost the memory of their row, and no time.
 ///
-/// Pure: the caller performs the output. Not thread-safe.
+/// Does no I/O: the caller performs the output. Not thread-safe.
 /// Cost: an event O(log jobs), and O(jobs) if the wall clock was put back.
 #pragma once
 
@@ -43,11 +42,12 @@ public:
   struct finished_run {
     std::string name;
     job_run run;
-    duration late;        ///< When it began.
+    duration late;        ///< How late the run began.
     bool is_news = false; ///< See `running_job::finished_run`.
   };
 
-  /// What the caller must do. The reports are those of `running_job`.
+  /// What the caller must do. Report a write with `written`, `refused` or `write_failed`, a fetch
+  /// with `fetched` or `fetch_failed`, and a request with `answered`.
   struct output {
     std::vector<shard_jobs::write> writes;
     std::vector<std::string> fetches;
@@ -64,7 +64,7 @@ public:
 
   /// Jobs that were read from the shard.
   [[nodiscard]] output read(std::vector<job_row> all, moment at);
-  /// All changes since the mastership began, also those by this object, in their order.
+  /// Takes changed rows. Pass all changes since this node became master, in order, even our own.
   [[nodiscard]] output changed(std::vector<job_row> all, moment at);
 
   /// Forgets the jobs whose slots have moved to another shard. Its master takes their runs over.
@@ -95,8 +95,7 @@ public:
   list(const std::string& part, std::size_t count_max) const;
   [[nodiscard]] std::size_t size() const { return jobs_.size(); }
 
-  /// The jobs whose last run was not successful, with the reason. Paused ones are not
-  /// among them.
+  /// The jobs whose last run was not successful, with the reason. Excludes paused jobs.
   [[nodiscard]] const std::map<std::string, std::string>& failing() const {
     return failing_;
   }

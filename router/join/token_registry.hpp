@@ -6,7 +6,7 @@
 /// nodes. A token that the registry does not list is refused. So expired ones can be dropped,
 /// whatever the clocks of other nodes say.
 ///
-/// Pure. Times are in seconds since 1970. docs/internals/formats/join.md describes the text.
+/// Does no I/O. Times are in seconds since 1970. docs/internals/formats/join.md describes the text.
 #pragma once
 
 #include "actors/base/error.hpp"

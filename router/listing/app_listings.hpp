@@ -17,8 +17,8 @@ inline constexpr auto listed_state_type = static_cast<std::uint8_t>(entity_life:
 
 struct app_listing {
   row_listing rows;
-  std::size_t skipped_bytes
-    = 0; ///< The prefix of a stored key that the app does not see.
+  /// The prefix of a stored key that the app does not see.
+  std::size_t skipped_bytes = 0;
 
   [[nodiscard]] std::string key_of(const storage::scanned_row& x) const {
     return x.at.key.substr(skipped_bytes);

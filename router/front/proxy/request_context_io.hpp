@@ -1,9 +1,9 @@
-/// One request at the load balancer, from its head to the line in the log.
+/// Handles one HTTP request in the load balancer, from its headers to its line in the access log.
 ///
-/// The context follows the routes (`route_walk`), waits for a password or a file, and then lets an
-/// exchange answer: one for servers, a file or a service. It stands between that exchange and the
-/// client, so it can collect the body, change and compress the response, and let an error page or
-/// another route answer instead. Runs on one loop.
+/// The context follows the routes (`route_walk`), waits for a password check or a file, and then
+/// lets an *exchange* make the response from a backend server, a file or a service. The context
+/// stands between that exchange and the client, so it can buffer the body, edit and compress the
+/// response, and let an error page or another route answer instead. Runs on one event loop.
 #pragma once
 
 #include "actors/engine/node_clock.hpp"
@@ -42,7 +42,7 @@ struct request_tools {
 
 struct request_origin {
   front::entrance entrance;
-  bool from_proxy = false;   ///< What the sender says about its own client is true.
+  bool from_proxy = false;   ///< The sender is a trusted proxy.
   bool names_scheme = false; ///< Its X-Forwarded-Proto counts for the routes.
 };
 
@@ -53,7 +53,7 @@ public:
     http_client& client, const request_origin& origin);
   ~request_context() override;
 
-  // Call one of them first.
+  // Call one of these first: `start` routes the request, and `start_with` answers it with `x`.
   void start();
   void start_with(const own_answer& x);
 
@@ -78,7 +78,7 @@ public:
   void abort() override;
   [[nodiscard]] std::string_view address() const override { return client_.address(); }
   [[nodiscard]] bool is_encrypted() const override { return client_.is_encrypted(); }
-  // A proxy sends the requests of many users on one connection.
+  // Null behind a proxy, which sends the requests of many users on one connection.
   [[nodiscard]] std::unique_ptr<connection_attachment>* attachment() override {
     return from_proxy_ ? nullptr : client_.attachment();
   }
@@ -99,14 +99,13 @@ public:
 private:
   enum class phase : std::uint8_t {
     routing,    // It may wait for a gate, a password or a file.
-    collecting, // The body, for a server.
-    answering,  // `exchange_` does.
+    collecting, // Buffers the request body for a server.
+    answering,  // `exchange_` makes the response.
     finished,   // The response is complete, but a part may wait for the client.
     aborted,
   };
 
-  /// Runs `step`. Only then tells the client what may destroy the context, so that no step and no
-  /// exchange has to fear that.
+  /// Runs `step`, and defers client calls that may destroy this context until `step` returns.
   template <class Step>
   void guarded(const Step& step);
   void settle();
@@ -167,15 +166,15 @@ private:
   spool body_;
   std::uint64_t body_bytes_ = 0;
   std::size_t held_bytes_ = 0; // As last reported.
-  bool has_all_body_;          // The client has sent it.
+  bool has_all_body_;          // The client has sent the whole body.
   bool has_passed_all_ = false;
   std::uint64_t passed_bytes_ = 0;
   std::string passed_; // A copy of those bytes if they are few, for an error page.
   bool drops_body_ = false;
   bool is_tunnel_ = false;
 
-  unsigned page_status_ = 0;  // Replaces that of a success.
-  unsigned error_status_ = 0; // For which it shows a page.
+  unsigned page_status_ = 0;  // Replaces an error page's success status.
+  unsigned error_status_ = 0; // The status that caused the error page.
   bool shows_page_ = false;
   std::string added_fields_;      // For the response, whoever answers.
   route_refusal replacement_;     // What `replaces` has found: a status, or a target.

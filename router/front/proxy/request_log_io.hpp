@@ -33,8 +33,7 @@ public:
   /// Writes what is left.
   ~log_writer();
 
-  /// Passes whole lines to the thread, and empties `lines`. Drops them if the disk is too
-  /// slow. Returns false in that case. Any thread may call this.
+  /// Queues and empties `lines`. Thread-safe. Drops them and returns false if the disk is too slow.
   [[nodiscard]] bool write(std::string& lines);
 
 private:

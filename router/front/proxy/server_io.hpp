@@ -1,8 +1,7 @@
 /// The reverse proxy's connections to backend servers. An `upstream` has the connections and the
 /// queued requests of one thread for one group. The `server_pool` has what all threads share.
 ///
-/// Idle connections are kept and used again, the latest first. The load balancer watches them, so
-/// it notices when a server closes one.
+/// Idle connections are reused, the latest first, and are watched in case the server closes them.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -39,7 +38,7 @@ enum class server_failure : std::uint8_t {
   no_descriptor, ///< The node lacks a descriptor or memory. This is no fault of the server.
 };
 
-/// Receives the events of a connection while it uses it.
+/// Receives the events of a `server_connection`, from `connect` or `use` until `release`.
 class connection_user : public noncopyable {
 public:
   connection_user() = default;
@@ -83,11 +82,10 @@ public:
   void take_any_time();
   void end_output() { stream_.end_output(); }
 
-  /// The server closes the connection if it is idle for `announced`. Does not keep it beyond a
-  /// second before that, counted from this call.
+  /// Applies the server's keep-alive timeout: reuse ends 1 s before `announced`, counted from now.
   void keep_at_most(duration announced);
 
-  /// The server may have bound a login to it, so `take_idle` never returns it again.
+  /// Excludes the connection from `take_idle`, because the server may have bound a login to it.
   void make_private() { is_private_ = true; }
   [[nodiscard]] bool is_private() const { return is_private_; }
 
@@ -101,13 +99,13 @@ public:
   }
   [[nodiscard]] bool is_idle() const { return is_used_ && user_ == nullptr; }
 
-  /// It has served another request before, so the server may have just closed it.
+  /// Whether the connection is reused, in which case the server may have just closed it.
   [[nodiscard]] bool is_used() const { return is_used_; }
 
-  /// Whether the server has not closed it, as far as the socket knows.
+  /// Whether the server's side is still open, as far as the socket knows.
   [[nodiscard]] bool is_alive() const { return stream_.is_alive(); }
 
-  // For those that keep it:
+  // For the owner of the connection. `check` enforces `deadline`.
   void use(connection_user& user);
   [[nodiscard]] time_point deadline() const { return deadline_; }
   void check(time_point now);
@@ -175,10 +173,11 @@ public:
   upstream(front::environment& environment, std::shared_ptr<server_pool> shared);
   ~upstream();
 
-  /// Chooses a server. Returns `refusal::busy` if the request has to wait (`wait`).
+  /// Chooses a server. Then call `take_idle` or `connect`, and at last `ended`. If the result is
+  /// `refusal::busy`, call `wait` instead.
   [[nodiscard]] server_group::choice pick(server_group::pick_options x);
 
-  /// Lets a request wait until a server has room. Returns false if too many wait already.
+  /// Queues a request while servers are full. `bound`: its sticky server. False: the queue is full.
   [[nodiscard]] bool wait(waiting_request& x, std::optional<std::size_t> bound);
   void stop_waiting(const waiting_request& x);
 
@@ -189,11 +188,10 @@ public:
   /// before `ended`, which passes the cause on to the journal. `request`: "GET /path".
   void log_failure(std::size_t server, server_failure why, std::string_view request);
 
-  /// The text for the latest failure of a connection to this server, if that was `why`.
-  /// Otherwise a general one.
+  /// Describes the server's latest failure if that was `why`; otherwise returns a general text.
   [[nodiscard]] std::string_view cause_of(std::size_t server, server_failure why) const;
 
-  /// Another front has found this server down. Probes it, and believes it if the probe fails.
+  /// Probes a server that another load balancer reports as down. One failed probe confirms that.
   void suspect(std::string_view server);
   void probe_soon(std::size_t server);
 
@@ -211,7 +209,7 @@ public:
   [[nodiscard]] std::shared_ptr<server_connection>
   connect(std::size_t server, connection_user& user);
 
-  /// Ends what takes too long. Returns whether anything is left that has a deadline.
+  /// Times out overdue connections and requests. Returns whether any deadline remains.
   bool sweep();
 
   /// Another configuration has replaced this one: keeps no idle connections.
@@ -251,8 +249,8 @@ private:
 
   front::environment& environment_;
   std::shared_ptr<server_pool> pool_;
-  std::optional<std::size_t>
-    thread_; // Its number in the pool, once a request has waited.
+  // This thread's index in the pool, once a request has waited.
+  std::optional<std::size_t> thread_;
   std::map<std::uint64_t, waiter> waiting_; // By ticket.
   std::unordered_map<const waiting_request*, std::uint64_t> tickets_;
   std::vector<server_share> servers_;

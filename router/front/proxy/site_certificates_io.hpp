@@ -1,5 +1,5 @@
-/// What the load balancer needs of the part that keeps its certificates. That part publishes a
-/// pointer to it in the locator. Thread-safe.
+/// The interface through which the load balancer gets its TLS certificates. The component that
+/// keeps them publishes a pointer to this interface in the node's service locator. Thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -17,7 +17,7 @@ class site_certificates : public noncopyable {
 public:
   site_certificates() = default;
 
-  /// The front uses new rules. Must not block.
+  /// Reports the sites (virtual hosts) of a new configuration. Must not block.
   virtual void sites_are(const std::vector<site>& sites) = 0;
 
   /// Whether `current` has the certificates of the catalog and of the latest sites.

@@ -14,7 +14,7 @@ namespace troupe::router::front {
 /// Lets a later connection to the same server skip most of the handshake. May be null.
 using tls_resumption = std::shared_ptr<ssl_session_st>;
 
-/// Whom a group trusts. Immutable.
+/// The TLS context of a group of backend servers, with the trusted CAs. Immutable.
 class tls_client {
 public:
   /// Reads `tls_ca`. While an object is in use, the same authorities give the same object.
@@ -22,8 +22,8 @@ public:
   [[nodiscard]] static expected<std::shared_ptr<const tls_client>>
   of(const group_config& group);
 
-  /// For `socket_stream::encrypt_as_client`. `host` is a name, an IP address, or empty if the
-  /// group does not verify. Returns null if OpenSSL refuses.
+  /// Creates a session for `socket_stream::encrypt_as_client`, or returns null if OpenSSL refuses.
+  /// `host` is a name, an IP address, or empty if the group does not verify certificates.
   [[nodiscard]] SSL* begin(std::string host, const tls_resumption& former) const;
 
   [[nodiscard]] static bool is_established(const SSL* x);

@@ -1,5 +1,4 @@
-/// Requests and responses of HTTP as the messages of troupe/http.proto, for routes with
-/// `whole_request`.
+/// Converts HTTP messages to and from troupe/http.proto, for routes with `whole_request`.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -14,10 +13,10 @@ namespace troupe::router::front {
 /// the client and its URL. Otherwise a client could put its own links into a cached page.
 void correct_origin(http_fields& fields, std::string_view host, bool is_from_proxy);
 
-/// Leaves out the cookie that has a key of the cluster.
+/// Serializes the request, without the login cookie, which holds an access key of the cluster.
 [[nodiscard]] std::string whole_request_to_wire(const http_request& x, bool is_encrypted);
 
-/// Leaves out the fields that belong to the connection. Fails with ec::malformed if the bytes are
+/// Parses a response, and drops its hop-by-hop headers. Fails with ec::malformed if the bytes are
 /// no response, or one that HTTP cannot carry.
 [[nodiscard]] expected<http_response> whole_response_from_wire(const std::string& bytes);
 

@@ -1,17 +1,16 @@
 /// The clock by which a waiting room admits visitors from its queue, the *line*. All load balancers
 /// (*fronts*) must agree on it, and share only a record in the catalog with a timestamp.
 ///
-/// A wall clock that jumps ahead would admit the whole line at once. So each front lets the time
-/// of the last record run on by its own monotonic clock, and never goes behind a record that it
+/// A wall clock that jumps ahead would admit the whole line at once. So each front advances the
+/// last record's timestamp by its own monotonic clock, and never falls behind a record that it
 /// reads. All fronts then follow the fastest of these clocks.
 ///
-/// While nobody waits, the fronts do not compare their times. If a slow one then sets the line
-/// in motion, a faster one would call the places of the difference at once. So it puts its lead
-/// aside until the line rests again.
+/// While nobody waits, the clocks drift apart. If a slow front then starts the line, a faster one
+/// would admit a burst of visitors. So the faster one ignores its lead until the line is idle
+/// again.
 ///
-/// A front that has just started does not know how old the record is. That of a moving line is
-/// new, because the fronts rewrite it each second. For any other it asks the wall clock, until it
-/// sees the record change.
+/// A front that has just started does not know the record's age. A moving line's record is fresh:
+/// fronts rewrite it each second. Otherwise the wall clock gives the age, until the record changes.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -36,7 +35,7 @@ public:
   static constexpr auto record_age_max = duration{std::chrono::seconds{1}};
 
   /// Takes in a version of the record that this front has not seen yet.
-  /// @param gap The time since it has read an earlier version, or `duration::max()`.
+  /// @param gap The time since this front read an earlier version, or `duration::max()`.
   void saw(const room_line& x, duration gap, const room_moment& at) {
     auto age = std::max(time(at.now) - x.at, duration{0});
     if (!is_firm_) {
@@ -55,13 +54,13 @@ public:
     is_resting_ = !x.is_moving();
   }
 
-  /// The record has this front's time now.
+  /// Call it after this front has written the record `x`, which now has this front's time.
   void wrote(const room_line& x) {
     is_firm_ = true;
     is_resting_ = !x.is_moving();
   }
 
-  /// Call it after a read that shows nobody who waits for a call.
+  /// Restores the ignored lead. Call it after a read that shows no visitor waiting for admission.
   void rests() {
     is_resting_ = true;
     offset_ = fastest_;
@@ -81,7 +80,7 @@ private:
   static constexpr auto lag_max = 2 * record_age_max;
 
   duration offset_{};
-  duration fastest_{}; // The offset with the lead that is put aside.
+  duration fastest_{}; // The offset including the ignored lead.
   time_point lags_until_ = time_point::min();
   bool is_firm_ = false;
   bool is_resting_ = true;

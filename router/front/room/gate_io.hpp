@@ -1,4 +1,4 @@
-/// The waiting rooms of a node, as a gate of its load balancer.
+/// The load balancer's admission check (*gate*) for waiting rooms, which queue a site's visitors.
 ///
 /// The threads of the load balancer decide about most requests at once. For the others they wake
 /// the actor, which alone talks to the storage (room_part.cpp). Thread-safe.
@@ -41,13 +41,13 @@ public:
   [[nodiscard]] const std::string& name() const { return name_; }
   void rule_is(const room_rule& x);
 
-  /// Returns nothing if it holds the request.
+  /// Decides about a request. Returns nothing if the request is held, to be answered later.
   [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x, bool can_hold);
 
   /// Passes an event to the machine, and answers requests. Returns the rest of the output.
   [[nodiscard]] room_machine::output take(const event& x);
 
-  /// The rules have the room no more: lets the held requests go on, and ignores later events.
+  /// Call it when the room leaves the configuration. Releases held requests; ignores later events.
   void end();
 
   [[nodiscard]] room_status status();

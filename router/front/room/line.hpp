@@ -1,8 +1,8 @@
-/// The replicated record of a waiting room: how many numbers are given out, and up to which
-/// one they are called.
+/// The replicated record of a waiting room's queue. Each visitor gets a number, which maps to a
+/// *place*. A place is *called* when its turn comes, and then has a *pass* to the site for a time.
 ///
-/// The record is also a schedule. `advance` depends on nothing else, and two steps give the same
-/// as one. So each front computes "now serving" for itself, also while nobody can write.
+/// The record is also a schedule: `advance` depends on nothing else, and two steps equal one. So
+/// each load balancer (*front*) computes "now serving" for itself, even while nobody can write.
 ///
 /// Times are *room times*: they count from the creation of the record (`room_machine`).
 #pragma once
@@ -47,7 +47,8 @@ struct room_draw {
   friend bool operator==(const room_draw&, const room_draw&) = default;
 };
 
-/// Invariant: expired <= serving <= issued, and `batches` cover the places between the first two.
+/// Invariant: expired <= serving <= issued, the last places that have ended, were called and were
+/// given out. `batches` cover the places in (expired, serving].
 struct room_line {
   static constexpr std::size_t batches_max = 160;
   static constexpr std::size_t draws_max = 16;
@@ -57,14 +58,14 @@ struct room_line {
 
   std::string secret{}; ///< Random. The keys of the room follow from it.
   room_terms terms{};
-  duration at{};        ///< The rest holds at this time.
+  duration at{};        ///< The room time that this record describes.
   wall_point written{}; ///< By the clock of the last writer.
 
   std::uint64_t issued = 0;
   std::uint64_t serving = 0;
   std::uint64_t expired = 0;
-  duration due
-    = -std::chrono::seconds{1}; ///< The rate allows the next call from then on.
+  /// The earliest time at which the rate allows the next call.
+  duration due = -std::chrono::seconds{1};
   std::vector<room_batch> batches{};
 
   bool is_closed = false;
@@ -72,10 +73,10 @@ struct room_line {
   std::vector<room_draw> draws{};
 
   // Called places, in ascending order. Only a room with `active_max` adds to them.
-  std::vector<std::uint64_t>
-    unseen{}; ///< No request has had their cookie since their turn.
-  std::vector<std::uint64_t>
-    revoked{}; ///< Their passes were taken back. All before `unseen`.
+  /// Places whose visitors have not come back since their turn.
+  std::vector<std::uint64_t> unseen{};
+  /// Places whose passes were revoked. All precede those in `unseen`.
+  std::vector<std::uint64_t> revoked{};
 
   [[nodiscard]] std::uint64_t waiting() const { return issued - serving; }
   [[nodiscard]] std::uint64_t active() const {
@@ -101,11 +102,11 @@ struct room_line {
   /// Gives out `count` numbers, and returns the first.
   std::uint64_t issue(std::uint64_t count);
 
-  /// Whether visitors wait for passes that are unseen, and not after the place `last`.
+  /// Whether visitors are waiting for passes that `unseen` places up to `last` hold.
   [[nodiscard]] bool can_revoke(std::uint64_t last) const;
 
-  /// Takes back as many of these as visitors wait. This is no part of the schedule, because a
-  /// front with an old record does not know which cookies have come back.
+  /// Revokes one such pass for each waiting visitor. `advance` cannot do this, because a front with
+  /// a stale record does not know which visitors have come back.
   void revoke(std::uint64_t last);
 
   /// Returns where a number stands after the draws.
@@ -114,8 +115,7 @@ struct room_line {
   /// @pre expired < place <= serving.
   [[nodiscard]] duration end_of_pass(std::uint64_t place) const;
 
-  /// The turn comes no sooner, unless the terms change or passes are revoked.
-  /// @pre place > serving.
+  /// Returns the minimum wait, unless terms change or passes are revoked. @pre place > serving.
   [[nodiscard]] double seconds_until(std::uint64_t place) const;
 
   friend bool operator==(const room_line&, const room_line&) = default;

@@ -5,10 +5,8 @@
 /// take one number for each request that it holds, to apply a changed rule, to open the room, and
 /// to confirm or revoke passes.
 ///
-/// A number is given out only after the write that has taken it, so none is given twice. If the
-/// answer to a write is lost, its numbers are called without a visitor.
-///
-/// Not thread-safe.
+/// A number is issued only after the write that reserves it, so none is issued twice. If a write's
+/// reply is lost, its numbers go unused. A *claim* binds a pass to a session. Not thread-safe.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -35,10 +33,10 @@ struct room_visitor {
 };
 
 enum class room_outcome : std::uint8_t {
-  passed,      ///< It has a valid pass.
-  admitted,    ///< It gets a pass.
-  waiting,     ///< It has a place.
-  early,       ///< Its place is drawn when the room opens.
+  passed,      ///< The visitor has a valid pass.
+  admitted,    ///< The visitor gets a new pass.
+  waiting,     ///< The visitor has a place in the queue.
+  early,       ///< The visitor's place is drawn by lot when the room opens.
   unavailable, ///< The record cannot be read or written.
 };
 
@@ -68,7 +66,7 @@ public:
     std::uint64_t expected = 0; ///< The version to replace. 0: there is no record.
   };
 
-  /// What the caller must do. Each read, write and claim must end with an event.
+  /// The I/O that the caller must do. Report each result through one of the named methods.
   struct output {
     std::vector<answer> answers{};
     std::vector<room_claim> claims{}; ///< Ends with `claimed`.
@@ -82,10 +80,10 @@ public:
   void rule_is(const room_rule& x);
   [[nodiscard]] const room_rule& rule() const { return rule_; }
 
-  /// See `room_key`.
+  /// Sets the cluster's secret, from which `room_key` derives the key that signs cookies.
   void cluster_key_is(const sip_key& x);
 
-  /// Returns nothing if the storage must be asked. Then call `hold`.
+  /// Decides about a request from memory. Returns nothing if storage is needed; then call `hold`.
   [[nodiscard]] std::optional<room_decision>
   decide(const room_visitor& x, const room_moment& at);
 
@@ -96,15 +94,15 @@ public:
 
   [[nodiscard]] output tick(const room_moment& at);
 
-  /// Without a usable record, `x` has only a new secret.
+  /// Reports a finished read. If there is no usable record, pass an `x` with only a new secret.
   [[nodiscard]] output seen(std::uint64_t version, room_line x, const room_moment& at);
   [[nodiscard]] output written(std::uint64_t version, const room_moment& at);
 
-  /// Takes a record of any age. Until `seen`, the machine accepts passes by it, but calls nobody.
+  /// Loads a record of any age. Until `seen`, it serves to verify passes, but admits nobody new.
   [[nodiscard]] output
   recalled(room_line x, const sip_key& cluster_key, const room_moment& at);
 
-  /// Another front has changed the record first.
+  /// Reports that the compare-and-swap has failed: another front changed the record first.
   [[nodiscard]] output lost(const room_moment& at);
   [[nodiscard]] output failed(const room_moment& at);
   [[nodiscard]] bool is_busy() const { return is_busy_; }
@@ -152,7 +150,7 @@ private:
   judge_pass(const room_ticket& pass, bool is_new, std::string_view session) const;
   [[nodiscard]] room_decision admission(const room_ticket& pass) const;
 
-  /// Answers the request or begins its claim, if that is possible. Returns what it needs else.
+  /// Answers the request or begins its claim if possible. Otherwise returns what is missing.
   need settle(std::uint64_t id, held_request& x, const room_moment& at);
   void take_read(std::uint64_t version, room_line x, const room_moment& at);
   void take_record(std::uint64_t version, room_line x);

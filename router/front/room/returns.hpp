@@ -31,7 +31,7 @@ public:
       overdue_ = calls_.front().second;
   }
 
-  /// Gives all places their time anew, because no front could report during an outage.
+  /// Restarts all return timeouts, because no front could report during an outage.
   void restart() {
     calls_.clear();
     overdue_ = 0;
@@ -42,6 +42,7 @@ public:
     return (!places_.empty() && *places_.begin() <= x.serving) || x.can_revoke(overdue_);
   }
 
+  /// Marks the returned visitors as seen in the record `x`, and revokes overdue passes.
   void apply(room_line& x) const {
     std::erase_if(x.unseen, [&](std::uint64_t y) { return places_.contains(y); });
     x.revoke(overdue_);
@@ -54,9 +55,9 @@ private:
            && (place > x.serving || std::ranges::binary_search(x.unseen, place));
   }
 
-  std::set<std::uint64_t> places_; // The record does not show yet that they are back.
+  std::set<std::uint64_t> places_; // Returned, but the record does not show that yet.
   std::deque<std::pair<time_point, std::uint64_t>> calls_; // By when a place was called.
-  std::uint64_t overdue_ = 0; // The places up to this one have had their time.
+  std::uint64_t overdue_ = 0; // The places up to this one have timed out.
 };
 
 } // namespace troupe::router::front

@@ -22,7 +22,8 @@ struct room_ticket {
   friend bool operator==(const room_ticket&, const room_ticket&) = default;
 };
 
-/// `of_cluster` is not stored, so those who can read the record cannot sign.
+/// Derives the signing key. `of_cluster` is not stored, so readers of the room's record cannot
+/// sign.
 [[nodiscard]] sip_key room_key(const sip_key& of_cluster, std::string_view secret);
 
 [[nodiscard]] std::string signed_ticket(const room_ticket& x, const sip_key& key);
@@ -31,10 +32,10 @@ struct room_ticket {
 [[nodiscard]] std::optional<room_ticket>
 read_ticket(std::string_view text, const sip_key& key);
 
-/// Stands for the value of a session cookie. 0 if the value is empty.
+/// Returns a keyed hash of the value of a session cookie, or 0 if the value is empty.
 [[nodiscard]] std::uint64_t session_mark(std::string_view value, const sip_key& key);
 
-/// Asks that the pass of a place may serve a session.
+/// A request to bind a pass to a session of the site, which limits the sharing of passes.
 struct room_claim {
   std::uint64_t request = 0;
   std::string row; ///< The key of the row that lists the sessions of this pass.
@@ -43,14 +44,12 @@ struct room_claim {
   duration time_left{}; ///< The remaining life of the pass.
 };
 
-/// Returns the content of the claim's row with its session, or nothing if the row is full.
+/// Adds the claim's session to the stored list `row`. Returns the new list, or nothing if full.
 [[nodiscard]] std::optional<std::string> with_claim(std::string row, const room_claim& x);
 
-// Which session a request names, for the binding of a pass.
-
-/// Joins the values of all cookies with this name. Servers differ in which of them they use, so
-/// with only the first, a copy of a pass could show the bound session and then use its own.
-/// Empty if there is none, or if `name` is empty.
+// Returns the request's session: the joined values of all cookies called `name`. Servers differ in
+// which one they use, so with only the first, a copied pass could show the bound session and then
+// use its own. Empty if there is no such cookie, or if `name` is empty.
 [[nodiscard]] std::string session_of(const request_head& x, std::string_view name);
 
 } // namespace troupe::router::front

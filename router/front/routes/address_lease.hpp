@@ -1,4 +1,5 @@
-/// Decides which node has the public address of the load balancer.
+/// Decides which node, the *holder*, has the load balancer's floating IP address. The lease is an
+/// entry in the catalog, the cluster's replicated store. Does no I/O and is not thread-safe.
 ///
 /// The holder renews an entry of the catalog. After each renewal that took less than
 /// `answer_within`, it gives itself the address for `valid_for`, and the kernel removes an
@@ -7,12 +8,9 @@
 /// the holder is paused between the answer and the command that sets the address, and then for
 /// no longer than `valid_for`.
 ///
-/// A holder announces each renewal to the others before it begins. If they do not hear of it,
-/// they count from when they have seen the entry. That alone would take too long: the holder
-/// may be the master of the catalog too, and while another one is elected, nobody can see the
-/// last renewal.
-///
-/// Does no I/O and is not thread-safe.
+/// The holder announces each renewal to the other nodes first. A node that misses the announcement
+/// counts from when it saw the entry. That alone would be too slow: the holder may also be the
+/// catalog's master, and during the next election nobody can read the last renewal.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -48,18 +46,18 @@ public:
       : lease_{config.lease}, interval_{config.renew_interval}, self_{std::move(self)},
         random_{random} {}
 
-  /// Writes the entry, if its version is `expected`; none: if it does not exist. Tell
-  /// `value` to all nodes before, for `announced`.
+  /// A compare-and-swap of the entry at version `expected` (none: the entry must not exist). Send
+  /// `value` to all nodes first; they pass it to `announced`.
   struct write {
     std::string value;
     std::optional<std::uint64_t> expected;
   };
 
-  /// In the order in which to perform it.
+  /// What the caller must do, in this order.
   struct output {
     bool remove_address = false;
     bool set_address = false; ///< For `valid_for()`.
-    bool has_moved = false;   ///< Tell the neighbours, after that.
+    bool has_moved = false;   ///< Then announce the address on the network.
     std::optional<write> put; ///< Report with `written`, `lost` or `failed`.
     bool read = false;        ///< Report with `seen` or `failed`.
     bool released = false;    ///< After `release`: nothing is left to do.
@@ -74,7 +72,7 @@ public:
   seen(std::uint64_t version, const std::string& value, time_point now);
   [[nodiscard]] output written(std::uint64_t version, time_point now);
 
-  /// Another node has written the entry.
+  /// Reports a refused write: another node has written the entry first.
   [[nodiscard]] output lost(time_point now);
 
   /// There was no answer. The entry may have been written.
@@ -110,7 +108,7 @@ private:
   bool holds_ = false;
   bool waits_ = false;  // For an answer.
   bool leaves_ = false; // After `release`.
-  bool told_ = false;   // The entry says so, or at least we have tried.
+  bool told_ = false;   // We have tried to record the release in the entry.
 };
 
 } // namespace troupe::router::front

@@ -13,8 +13,8 @@ struct explained_request {
   std::string method = "GET";
   std::string client = "127.0.0.1";
   std::string field{}; ///< "Accept: text/html", or empty.
-  bool is_for_viewer
-    = false; ///< Hides values of fields and queries, and looks at no file.
+  /// Hides the values of headers and queries, and looks at no file.
+  bool is_for_viewer = false;
 };
 
 struct explained_step {
@@ -24,8 +24,8 @@ struct explained_step {
   friend bool operator==(const explained_step&, const explained_step&) = default;
 };
 
-/// Looks whether files exist, and asks no server. Fails with ec::invalid_argument if no client could send
-/// the request.
+/// Returns the routing steps. Checks whether files exist, but contacts no server. Fails with
+/// ec::invalid_argument if no client could send the request.
 [[nodiscard]] expected<std::vector<explained_step>>
 explain_request(const front::rules& rules, const explained_request& x);
 

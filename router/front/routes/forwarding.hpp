@@ -1,7 +1,6 @@
-/// Rewrites the heads of messages that a proxy passes on.
+/// Rewrites the header fields of the HTTP requests and responses that the reverse proxy forwards.
 ///
-/// Most fields are copied as they are, in runs. Fields that belong to a single connection
-/// are dropped, and replaced by our own. Source: RFC 9110, section 7.6.1.
+/// Most fields are copied verbatim. Hop-by-hop ones are replaced. Source: RFC 9110, section 7.6.1.
 #pragma once
 
 #include "router/front/routes/route.hpp"
@@ -33,7 +32,7 @@ struct forwarded_client {
   std::string_view new_trace{};
 };
 
-/// Many servers read X_User as X-User.
+/// Compares header names, and treats `_` as `-`, because many servers read X_User as X-User.
 [[nodiscard]] bool is_same_name(std::string_view a, std::string_view b);
 
 /// Whether only a proxy may send a field, because it tells servers who the client is or

@@ -39,7 +39,7 @@ enum class probe_kind : std::uint8_t { none, tcp, http };
 
 [[nodiscard]] std::string_view to_string(probe_kind x);
 
-/// The host of a server's address begins so if the server has a Unix socket. Its port is 0.
+/// The prefix of a host that names a Unix socket. The port of such an address is 0.
 inline constexpr auto unix_socket_prefix = std::string_view{"unix:"};
 
 struct server_config {
@@ -51,14 +51,14 @@ struct server_config {
   std::uint32_t requests_max = 0; ///< Concurrent requests. 0: no limit.
   bool backup = false;            ///< Used only when all others are down.
   server_state state = server_state::ready;
-  bool may_be_unknown
-    = false; ///< It is no mistake of the rules if its name is not found.
+  /// The configuration is valid even if DNS does not know the server's name.
+  bool may_be_unknown = false;
 
-  // A front replaces each server by one for each address of its name (server_names.hpp).
+  // The load balancer makes one copy of a server for each address of its name (server_names.hpp).
   std::string ip{};         ///< Empty for a Unix socket, and if the name is unknown.
   bool shares_name = false; ///< The name has further addresses.
-  bool is_unusable
-    = false; ///< It is down whatever happens: its name is unknown, for example.
+  /// The server always counts as down, for example because its name is unknown.
+  bool is_unusable = false;
 
   /// Empty if the server has no Unix socket.
   [[nodiscard]] std::string_view socket_path() const;
@@ -74,8 +74,7 @@ struct group_config {
   request_key hash_key{};
   std::vector<server_config> servers;
 
-  /// What servers get that register themselves (registration.hpp), with an empty address.
-  /// None: the group accepts none.
+  /// The settings for self-registering servers, without an address. None: the group accepts none.
   std::optional<server_config> registered{};
 
   /// The name of the cookie that binds clients to their server. Empty: no cookie.
@@ -94,13 +93,12 @@ struct group_config {
   std::uint32_t queue_max = 1'000;
   std::chrono::milliseconds queue_deadline{10'000};
 
-  /// Idle connections that are kept for each server. More save the servers work, and cost
-  /// each of them memory.
+  /// Idle connections kept per server. More of them save the server work, but cost it memory.
   std::uint32_t kept_connections_max = 64;
 
   std::chrono::milliseconds connect_deadline{2'000};
-  std::chrono::milliseconds send_deadline{60'000}; ///< For a pause, not for the whole.
-  std::chrono::milliseconds read_deadline{60'000}; ///< For a pause, not for the whole.
+  std::chrono::milliseconds send_deadline{60'000}; ///< An inactivity timeout.
+  std::chrono::milliseconds read_deadline{60'000}; ///< An inactivity timeout.
 
   std::chrono::milliseconds lookup_interval{30'000}; ///< For the names of the servers.
 
@@ -112,7 +110,7 @@ struct group_config {
 
   friend bool operator==(const group_config&, const group_config&) = default;
 
-  /// What a file of rules can set here, and for each server beside its address.
+  /// The settings of a group in the routes file, and those of each server besides its address.
   [[nodiscard]] static const std::vector<config_key>& keys();
   [[nodiscard]] static const std::vector<config_key>& server_keys();
 };

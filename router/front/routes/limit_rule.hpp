@@ -1,5 +1,4 @@
-/// The rate limits and concurrency limits in the load balancer's routes file
-/// (docs/proxy/limits.md).
+/// The rate and concurrency limits in the load balancer's routes file (docs/proxy/limits.md).
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -19,7 +18,6 @@
 namespace troupe::router::front {
 
 // A rate in the routes file: "100/s", "5/min", "10/h", "500/d" or "3/10 min".
-
 struct limit_rate {
   static constexpr std::uint32_t count_max = 10'000'000;
 
@@ -63,7 +61,7 @@ struct limit_rate {
   return std::to_string(x.count) + "/" + period.substr(period.starts_with("1 ") ? 2 : 0);
 }
 
-/// The keys of a route that are a short form of a named limit, for each address and node.
+/// Limits written directly in a route. Short for a named limit per client address and node.
 struct client_limits_config {
   std::uint32_t rate_max = 0;   ///< Requests in a second. 0: no limit.
   std::uint32_t burst_max = 0;  ///< Requests above that rate, after a pause.
@@ -93,8 +91,8 @@ struct limit_rule {
 
   std::optional<key_template> composed_key{}; ///< Replaces `key`.
   bool has_rate = true;
-  std::uint32_t delay_after
-    = 0; ///< The rest of a burst is slowed to the rate. 0: none is.
+  /// After this many requests, the rest of a burst is slowed to the rate. 0: never.
+  std::uint32_t delay_after = 0;
   std::uint32_t active_max = 0; ///< Requests at a time. 0: no limit. Nodes divide it.
   unsigned status = 429;
   bool counts_empty = true;   ///< A request without a value counts by its address.

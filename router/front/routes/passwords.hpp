@@ -8,7 +8,7 @@
 
 namespace troupe::router::front {
 
-/// Each line is "user:hash". May take as long as the hash was made to: call it on no loop.
+/// Each line is "user:hash". Password hashes are slow by design, so never call it on an event loop.
 [[nodiscard]] bool has_password(std::string_view file, const basic_login& x);
 
 /// Returns why nobody or not everybody in the file can log in, or an empty text.

@@ -21,7 +21,7 @@ class RE2;
 
 namespace troupe::router::front {
 
-/// No expression of RE2 begins so.
+/// The prefix that selects PCRE2. No valid RE2 expression begins with it.
 inline constexpr auto pcre_mark = std::string_view{"(*PCRE)"};
 
 class text_pattern {
@@ -63,8 +63,8 @@ private:
   std::shared_ptr<const re2::RE2> for_bytes_; // Null if the expression needs Unicode.
 };
 
-/// While it exists, it collects what its thread compiles, and refuses more than `size_max`
-/// instructions. An expression of RE2 that still exists anywhere is not compiled again.
+/// A scope guard that collects the patterns that its thread compiles, and limits them to `size_max`
+/// instructions. An RE2 expression that still exists anywhere is not compiled again.
 struct pattern_budget : noncopyable {
   explicit pattern_budget(std::size_t most);
   ~pattern_budget();

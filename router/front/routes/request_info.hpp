@@ -31,10 +31,10 @@ struct request_info {
   bool reads_underscores = false;  ///< {field.a-b} also finds A_B.
   std::string_view cache_status{}; ///< A literal such as "HIT".
 
-  std::string path{};                 ///< Normal (path.hpp).
-  std::string bare{};                 ///< The reading of it by which the route was found.
+  std::string path{};                 ///< Decoded and normalized (path.hpp).
+  std::string bare{};                 ///< The variant of `path` that matched the route.
   std::optional<std::string> query{}; ///< As it was sent, without the question mark.
-  bool is_rewritten = false;          ///< The server must not get the target of the head.
+  bool is_rewritten = false;          ///< Forward `path` instead of the original target.
   std::vector<std::string> groups{};  ///< What the route's expression has matched.
 
   /// Takes path and query from an encoded target. Returns false if the path is not valid.
@@ -56,9 +56,8 @@ struct basic_login {
 
 [[nodiscard]] std::optional<basic_login> login_of(const request_head& x);
 
-// Reads a cookie as the most lenient server would, for checks that a client wants to evade.
-
-/// The values of all cookies with this name, in any case and without blanks and tabs around them.
+// Returns the trimmed values of all cookies called `name` in any letter case. It parses as the most
+// lenient server would, so that a client cannot evade a check.
 [[nodiscard]] inline std::vector<std::string_view>
 cookie_values(const request_head& x, std::string_view name) {
   const auto bare = [](std::string_view text) { return trimmed(text, " \t"); };
@@ -85,13 +84,13 @@ public:
 
   [[nodiscard]] const request_head& get() const { return head_; }
 
-  /// The body has been collected, so its length is known.
+  /// Sets the length of the body, once that has been buffered.
   void body_has(std::uint64_t bytes);
 
   /// Makes it a GET without a body. A HEAD stays one.
   void drop_body();
 
-  /// Removes the fields that ask for a part, or for an answer only on a condition.
+  /// Removes the range headers and the conditional headers.
   void drop_conditions();
 
 private:

@@ -1,7 +1,7 @@
 /// Rewrites the header fields of a response as its route in the load balancer says, and decides
 /// about its compression.
 ///
-/// All fields are whole lines (router/http/response.hpp).
+/// A `fields` string holds HTTP headers, each as "Name: value" and CRLF.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -48,7 +48,7 @@ struct body_info {
   bool is_stream = false; ///< Each part must reach the client at once.
 };
 
-/// Whether a client that accepts gzip gets it.
+/// Whether the response should be compressed for a client that accepts gzip.
 [[nodiscard]] bool
 is_compressible(const front::route& route, unsigned status, const body_info& x);
 

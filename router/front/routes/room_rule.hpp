@@ -1,5 +1,5 @@
 /// The configuration of a waiting room, which queues the visitors of a site and admits them at a
-/// fixed rate (docs/proxy/room.md).
+/// fixed rate. An admitted visitor has a *pass*, a signed cookie (docs/proxy/room.md).
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -16,8 +16,8 @@ namespace troupe::router::front {
 struct room_rule {
   limit_rate admit{};
   std::uint64_t active_max = 0; ///< Passes that are valid at one time. 0: no limit.
-  duration stay
-    = std::chrono::minutes{10}; ///< From a visitor's turn to the end of the pass.
+  /// How long a pass is valid, from the visitor's turn on.
+  duration stay = std::chrono::minutes{10};
   std::optional<wall_point> opens{};
   std::string session_cookie{};   ///< Empty: a pass is bound to nothing.
   std::uint32_t sessions_max = 4; ///< Values of that cookie that one number may serve.

@@ -1,8 +1,8 @@
 /// A route of the load balancer, a `location` in nginx: which requests it takes, who answers them,
 /// and what changes on the way.
 ///
-/// docs/proxy/routes.md describes each member by its key. The defaults are those of the short
-/// form [[routes]].
+/// Members are named after their keys in the routes file (docs/proxy/routes.md). The defaults are
+/// those of the *short form*, a table [[routes]] outside any site (virtual host).
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -22,8 +22,7 @@
 
 namespace troupe::router::front {
 
-// What a route says about the response cache. docs/proxy/cache.md describes each member by key.
-
+// A route's settings for the response cache. docs/proxy/cache.md describes each member by key.
 struct cache_rule {
   // These three apply where the response does not name the time.
   std::chrono::milliseconds fresh_for{0}; ///< The key `for`.
@@ -39,8 +38,8 @@ struct cache_rule {
   bool strict_purges = true;
   std::vector<route_template> tags{};
 
-  /// A route to a service has the key itself, and so says that its methods only read. A key that
-  /// it has inherited says nothing about them.
+  /// A service route sets `cache` itself, not by inheritance, and so declares its methods
+  /// read-only.
   bool is_for_service = false;
 
   /// Differs for each route, and after each change of routes or sites. Part of the key of a page,
@@ -65,7 +64,7 @@ struct prefix_mapping {
   std::vector<field_template> pairs{}; ///< The beginning is the name. Longer ones first.
 };
 
-/// One of the first four is set.
+/// The response to an error status. Exactly one of `html`, `file`, `go_to` and `redirect` is set.
 struct error_page {
   std::string html{};
   std::string file{};
@@ -106,15 +105,15 @@ struct route {
 
   // -- Which requests
 
-  /// The first one of its site. It labels the metrics.
+  /// The first host name of the route's site. Labels the metrics.
   std::string host;
   match how = match::prefix;
   std::string location = "/";
   std::size_t site = 0; ///< An index into `rules::sites`.
   std::string origin{}; ///< "routes.toml:12"
 
-  /// It comes from a table [[routes]]. It answers 404 for a folder without an index and 405 for
-  /// any POST of a file, and passes the fields X-Accel-... on.
+  /// The route comes from a table [[routes]]. Such a route answers 404 for a folder without an
+  /// index and 405 for any POST to a file, and forwards X-Accel-* headers.
   bool is_short_form = false;
 
   bool like_nginx = false;
@@ -124,7 +123,7 @@ struct route {
   bool before_regex = false;
   bool internal = false;
   bool slash_redirect = false;
-  bool only_unencrypted = false; ///< It would redirect the others to their own URL.
+  bool only_unencrypted = false; ///< HTTPS requests would be redirected in a loop.
   std::vector<std::string> methods{};
   std::optional<text_pattern> when_path{};
   std::vector<route_condition> conditions{};
@@ -162,8 +161,8 @@ struct route {
 
   std::string group{};
   std::string service{}; ///< The service's interface, or group/interface:version.
-  std::string
-    method{}; ///< The service's method. Empty: the path after the prefix names it.
+  /// The service's method. Empty: the path after the prefix names it.
+  std::string method{};
   std::vector<std::string> attached_fields{}; ///< In lower case.
   bool whole_request = false; ///< The method has the messages of troupe/http.proto.
   route_template redirect{};
@@ -212,7 +211,7 @@ struct route {
   [[nodiscard]] std::uint64_t body_bytes_max() const;
   [[nodiscard]] bool has_files() const { return !root.empty() || !directory.empty(); }
 
-  /// How many of the other answers it has.
+  /// How many of `group`, `service`, `redirect`, `status` and `go_to` are set.
   [[nodiscard]] int answer_count() const;
 
   [[nodiscard]] static std::vector<std::string> usual_gzip_types();
@@ -220,7 +219,7 @@ struct route {
   /// The keys that have a single value, or a list of texts.
   [[nodiscard]] static const std::vector<config_key>& keys();
 
-  /// Those of them that a site can have, too.
+  /// The subset of `keys` that a site can set for all its routes.
   [[nodiscard]] static const std::vector<config_key>& inherited_keys();
 };
 

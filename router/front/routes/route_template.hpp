@@ -26,7 +26,7 @@ struct value_map;
 
 enum class template_place : std::uint8_t { plain, field, html, json, url };
 
-/// What a template of a target gives.
+/// The result of `route_template::expand_target`.
 struct new_target {
   std::string path; ///< Decoded, but not yet normal.
   std::optional<std::string> query;
@@ -45,15 +45,16 @@ public:
   /// other backslash.
   [[nodiscard]] static expected<route_template> with_backslashes(std::string_view source);
 
-  /// The result is void if the patterns of a map have spent the budget.
+  /// Fills in the values of request `x`. The result is invalid if a map's patterns exhaust
+  /// `budget`.
   [[nodiscard]] std::string
   expand(const request_info& x, template_place where, match_budget& budget) const;
 
-  /// For the templates of a route that `route_walk` has entered: it has tried their maps.
+  /// The same without a budget, for a route whose maps `route_walk` has already evaluated.
   [[nodiscard]] std::string expand(const request_info& x, template_place where) const;
 
-  /// With `keeps_query`, appends the query of the request, unless the template places it or
-  /// ends with `?`. Without `decodes`, %41 in an argument is three characters of the path.
+  /// Expands to a path and a query. `keeps_query` appends the request's query, unless the template
+  /// places it or ends with `?`. Without `decodes`, %41 in an argument stays three characters.
   [[nodiscard]] new_target expand_target(
     const request_info& x, bool keeps_query = true, bool decodes = true) const;
 
@@ -124,7 +125,6 @@ private:
 [[nodiscard]] std::string print_value(const route_template& x);
 
 // A table that computes a value from a request, as `map` of nginx. Templates read {map.NAME}.
-
 struct value_map {
   route_template subject;
   std::unordered_map<std::string, route_template> exact{}; ///< Keys are in lower case.
@@ -133,7 +133,7 @@ struct value_map {
   bool is_volatile = false; ///< Otherwise a request keeps the value of its first look-up.
 };
 
-/// The values that a request keeps. The list is immutable, so copies of its info can share it.
+/// A list of the map results that one request has cached. Immutable, so copies can share it.
 struct kept_map_value {
   const value_map* map = nullptr;
   std::vector<route_template::piece> pieces;

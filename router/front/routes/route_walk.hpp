@@ -1,7 +1,8 @@
 /// Routes one HTTP request through a site of the load balancer, with internal redirects and access
 /// checks. Does no I/O. A *reading* of a path is one way in which a server may interpret it.
 ///
-/// The load balancer follows it for each request, and `front explain` for a URL.
+/// The load balancer makes one walk for each request, and the command `front explain` one for a
+/// URL.
 #pragma once
 
 #include "router/front/routes/forwarding.hpp"
@@ -46,12 +47,12 @@ public:
     info_.maps = rules.maps.get();
   }
 
-  // These move to a route. A refusal leaves it at the last route that was found.
-
+  // Call `begin` first. Each `go_to` function is an internal redirect to another route. After a
+  // refusal, the walk stays at the last route that was found.
   [[nodiscard]] route_refusal begin();
   [[nodiscard]] route_refusal go_to(const route_template& where);
 
-  /// `status` is that of the error.
+  /// Redirects to the error page for the HTTP status `status`.
   [[nodiscard]] route_refusal go_to_page(const route_template& where, unsigned status);
 
   /// `target` is encoded, or "@NAME".
@@ -60,7 +61,7 @@ public:
   /// Moves to the path of an index file. Returns nothing if the same route has it.
   [[nodiscard]] std::optional<route_refusal> go_to_index(std::string_view path);
 
-  // The rest needs a route.
+  // The functions below require that a route was found.
 
   /// Checks the size of the body and the client's address.
   [[nodiscard]] route_refusal screen() const;
@@ -79,7 +80,7 @@ public:
   /// What follows the prefix in the path. The whole path if the route has no prefix.
   [[nodiscard]] std::string_view rest() const;
 
-  /// Returns nothing if the new path would leave its folder.
+  /// Returns the path and query to forward, or nothing if the new path would leave its folder.
   [[nodiscard]] std::optional<std::string> target_for_server() const;
   [[nodiscard]] std::vector<field_rule> fields_for_server() const;
 
@@ -90,17 +91,16 @@ public:
   }
   [[nodiscard]] const request_info& info() const { return info_; }
 
-  /// The limits of other readings of the path. The request must pass them at whatever route it
-  /// has. The list only grows.
+  /// The names of the rate limits of other readings. They apply at any route. The list only grows.
   [[nodiscard]] const std::vector<std::string>& carried_limits() const {
     return carried_limits_;
   }
   static constexpr std::size_t carried_limits_max = 24;
 
-  /// Whether expressions have needed too many steps, which is a 500.
+  /// Whether regular expressions have exhausted their step budget, which gives status 500.
   [[nodiscard]] bool has_given_up() const { return search_.budget.is_spent(); }
 
-  /// `word` is a literal.
+  /// Sets the cache status for templates. `word` must be a string literal, such as "HIT".
   void note_cache_status(std::string_view word) { info_.cache_status = word; }
 
   /// Lets searches append the routes that they leave out because of a condition.
@@ -111,7 +111,7 @@ public:
     route_finder::finding found;
   };
 
-  /// Lets it append the readings of each path whose readings have different routes.
+  /// Makes the walk append a path's readings to `list` whenever they lead to different routes.
   void note_readings(std::vector<reading>& list) { noted_readings_ = &list; }
 
 private:

@@ -37,8 +37,8 @@ struct rules {
   /// For requests that no route takes. Each route has its own copy.
   front::error_pages error_pages;
 
-  /// What a release accepted, but cannot be what was meant: "FILE:LINE: sentence". New rules
-  /// must have none. Stored ones are used, and raise an alert.
+  /// Likely mistakes that an earlier release accepted, as "FILE:LINE: sentence". New rules must
+  /// have none. Stored rules that have some are still used, and raise an alert.
   std::vector<std::string> doubts;
 
   /// Keeps all its regular expressions compiled.

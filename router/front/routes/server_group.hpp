@@ -1,11 +1,9 @@
 /// Chooses a backend server of a group for each request to the load balancer: by health, sticky
 /// cookie and load. Requests queue while all servers are full.
 ///
-/// A client that has a server of its own gets that one. Otherwise one of the balancers of
-/// router/balance chooses among the servers that are up and have room, backups last. If all
-/// are down, all are used again: an answer that may fail is better than none.
-///
-/// Not thread-safe.
+/// A sticky client gets its bound server. Otherwise a balancer of router/balance chooses among the
+/// servers that are up and have *room* (are below `requests_max`), backups last. If all are down,
+/// all are used again: an answer that may fail is better than none. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -51,17 +49,17 @@ public:
   /// When the server should be tried with a request.
   [[nodiscard]] time_point trial_at() const { return trial_at_; }
 
-  /// A request tries it. Others wait for the outcome.
+  /// Records the start of a trial request, and postpones the next trial by `fail_timeout`.
   void trial_began(time_point now) { trial_at_ = now + fail_timeout_; }
 
   // These return whether `is_up` has changed.
 
-  /// It has answered a request of the time `asked`.
+  /// The server has answered a request that was sent at `asked`.
   [[nodiscard]] bool answered(time_point asked);
   [[nodiscard]] bool failed(time_point now);
   [[nodiscard]] bool probed(bool passed, time_point now);
 
-  /// Another front has found it down, and a probe of ours has failed too.
+  /// Another load balancer has found the server down, and a probe of ours has failed too.
   [[nodiscard]] bool confirmed_down(time_point now) { return up_ && go_down(now); }
 
 private:
@@ -82,7 +80,7 @@ private:
   std::uint32_t probes_in_row_ = 0; // Those that speak against the present state.
 };
 
-/// A request that a server has.
+/// A request in progress at a server. `server_group::pick` returns it; pass it to `ended`.
 struct server_request {
   std::size_t server = 0;
   time_point since{};
@@ -101,7 +99,7 @@ public:
     time_point now{};
     std::uint64_t key = 0; ///< For `group_strategy::hash`: `hash_of` the key.
     std::optional<std::size_t> bound{};   ///< The server of this client.
-    std::span<const std::size_t> tried{}; ///< They have failed with this request.
+    std::span<const std::size_t> tried{}; ///< Servers that have failed this request.
     bool has_turn = false;                ///< It has waited in the queue.
   };
 
@@ -133,11 +131,10 @@ public:
   bool probed(std::size_t server, bool passed, time_point now);
   bool confirmed_down(std::size_t server, time_point now);
 
-  /// Requests of the former configuration may have ended. Call it regularly.
+  /// Updates which servers are usable, as requests of the former configuration end. Call regularly.
   void refresh() const;
 
-  /// Another configuration has replaced this one. From now on, it alone tells the balancers
-  /// what they can use.
+  /// Stops updating the balancers, because the group of a newer configuration does that now.
   void retire() { retired_ = true; }
 
   [[nodiscard]] std::size_t size() const { return members_.size(); }
@@ -211,13 +208,7 @@ private:
   std::vector<std::string> values_; // By server.
 };
 
-/// The order of the requests that wait until a server has room, on all threads of a front.
-///
-/// When there may be room, a *round* begins: each request for which a server has room gets a
-/// turn, the oldest first. A request may still find no server in its turn, because that one has
-/// failed it before. It keeps its place then.
-///
-/// Not thread-safe.
+/// The callbacks of a request that is queued until a server has room.
 class waiting_request : public noncopyable {
 public:
   waiting_request() = default;
@@ -225,13 +216,16 @@ public:
   /// Asks for a server again. Returns false if there is still none.
   virtual bool try_again() = 0;
 
-  /// It has waited for too long.
+  /// Called when the request has waited for too long.
   virtual void give_up() = 0;
 
 protected:
   ~waiting_request() = default;
 };
 
+/// The queue of waiting requests of all threads of a load balancer. Not thread-safe.
+/// When there may be room, a *round* begins: each request for which a server has room gets a turn,
+/// the oldest first. A request keeps its place if that server has already failed it.
 class waiting_requests {
 public:
   struct turn {

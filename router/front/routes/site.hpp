@@ -23,8 +23,8 @@ struct site_ports {
 };
 
 struct site_tls {
-  bool is_automatic
-    = false; ///< `tls = "auto"`: ACME. All hosts of the site are plain names.
+  /// `tls = "auto"`: ACME. All hosts of the site are plain names.
+  bool is_automatic = false;
 
   /// Paths of PEM files on each node. Both empty: the site names none.
   std::string certificate{};

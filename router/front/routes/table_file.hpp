@@ -49,11 +49,11 @@ Config read_table(
   return result.of<Config>();
 }
 
-/// Takes what cannot be what was meant.
-/// Reads a table [[routes]] of the routes file, and the keys that a site passes on to its routes.
+/// Collects *doubts*: likely mistakes that an earlier release accepted, so that they must still
+/// load.
 class doubt_list {
 public:
-  /// No release has accepted a site, so each doubt in one is a mistake.
+  /// Rejects each doubt at once. For sites (virtual hosts), which no earlier release has accepted.
   doubt_list() = default;
 
   /// Appends to `rules::doubts`.
@@ -70,7 +70,7 @@ private:
   std::vector<std::string>* all_ = nullptr;
 };
 
-/// `inherited` has the values of the keys that `x` lacks. Rejects a mistake, as `toml_entry` does.
+/// Reads the route table `x`. `inherited` supplies the values of the keys that `x` lacks.
 [[nodiscard]] route
 read_route(const toml_entry& x, route inherited, const doubt_list& doubts);
 
@@ -84,9 +84,7 @@ void read_error_pages(const toml_entry& x, error_pages& result);
 /// The elements of a list, or a single value itself.
 [[nodiscard]] std::vector<toml_entry> items_of(const toml_entry& x);
 
-// Finds the mistakes of a route that no single key shows, and values that cannot be meant.
-
-/// `x` is the table that `route` was read from.
+// Finds conflicting keys and implausible values in `route`, which was read from the table `x`.
 void check_route(
   const front::route& route, const toml_entry& x, const doubt_list& doubts);
 
@@ -100,14 +98,11 @@ void check_inherited(
 /// "routes.toml:12", the line of the table's header.
 [[nodiscard]] std::string origin_of_table(const toml_entry& x);
 
-// Reads a table [groups.NAME] of the routes file.
-
-/// Rejects a mistake, as `toml_entry` does. Appends to `doubts` (`rules::doubts`).
+// Reads a table [groups.NAME]. Appends likely mistakes to `doubts` (`rules::doubts`).
 [[nodiscard]] group_config
 read_group(const toml_entry& x, std::vector<std::string>& doubts);
 
-// Reads the tables [maps.NAME] of the routes file.
-
+// Reads the tables [maps.NAME].
 void read_maps(const toml_entry& all, rules& to);
 
 /// Rejects `x`, the table of a route, if a template of the route or of its limits reads a map that
@@ -119,31 +114,27 @@ void link_maps(front::route& route, const toml_entry& x, const front::rules& rul
 [[nodiscard]] std::size_t
 path_bytes_in_key(std::string_view subject, std::string_view key);
 
-// Reads the tables [limits.NAME], and the key `limits` of a route or a site.
-
+// Reads the tables [limits.NAME].
 void read_limit_rules(const toml_entry& all, rules& to);
 
-/// `to` has what the route inherits.
+/// Reads the key `limits` of a route or a site. On entry, `to` has the inherited values.
 void read_named_limits(const toml_entry& x, route& to);
 
 /// Rejects the table `x` of a route that names an unknown limit. Turns the route's `rate_max`,
 /// `burst_max` and `active_max` into a further limit of `rules`.
 void check_named_limits(front::route& route, const toml_entry& x, front::rules& rules);
 
-// Reads the tables [rooms.NAME], and the key `room` of a route or a site.
-
+// Reads the tables [rooms.NAME], which define waiting rooms.
 void read_room_rules(const toml_entry& all, rules& to);
 
-/// `to` has what the route inherits.
+/// Reads the key `room` of a route or a site. On entry, `to` has the inherited values.
 void read_room(const toml_entry& x, route& to);
 
 /// Adds the room that the table `x` of a route or a site describes in place. Rejects a route
 /// that names an unknown room.
 void check_room(const front::route& route, const toml_entry& x, front::rules& rules);
 
-// Reads the key `cache` of a route or a site.
-
-/// `to` has what the route inherits.
+// Reads the key `cache` of a route or a site. On entry, `to` has the inherited values.
 void read_cache(const toml_entry& x, route& to);
 
 /// Sets `cache_rule::version`. `root` is the whole file.

@@ -17,12 +17,12 @@ inline constexpr auto offered_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 /// valid.
 [[nodiscard]] std::vector<std::string> ciphers_in(const std::string& list);
 
-/// Whether `list` allows all ciphers of `part`, which has some.
+/// Whether `part` names at least one cipher, and `list` allows all of them.
 [[nodiscard]] bool has_ciphers(const std::string& list, const std::string& part);
 
 [[nodiscard]] bool are_curves(const std::string& list);
 
-/// An empty list changes nothing.
+/// Restricts the ciphers, curves and session tickets of `x`. An empty list changes nothing.
 /// @pre no connection uses `x` yet. The lists are valid, and `ciphers` outlives all handshakes.
 void narrow_offer(
   const actors::tls_certificates& x, const std::string& ciphers,

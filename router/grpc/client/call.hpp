@@ -1,7 +1,7 @@
 /// The gRPC client: one call of a server, and the channel that carries calls.
 ///
-/// A stream keeps what has arrived until its user asks for it, and the server gets its window back
-/// only then. So that input outlives the connection. Not thread-safe.
+/// A streaming call buffers its input until the user reads it, and only then reopens the server's
+/// flow-control window. So that input outlives the connection. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -34,7 +34,7 @@ protected:
 
 struct grpc_result {
   error why{};
-  /// Classifies an error: `failed` is the server's answer; with `abandoned`, nobody knows.
+  /// Classifies an error. `failed`: the server's answer. `abandoned`: the call may have run.
   outcome failure = outcome::failed;
   std::optional<ending> answer{}; ///< None if the server has sent no status.
 
@@ -43,7 +43,7 @@ struct grpc_result {
 
 class call {
 public:
-  // -- for its user
+  // -- for the user: set the members, call `channel::start`, then read `next` and `result`
 
   std::string path;
   std::string fields; ///< Lines with metadata.
@@ -53,25 +53,24 @@ public:
   bool uploads = false; ///< The body follows by `upload`. Needs `streams`.
   /// `changed` also comes when the head of the response has arrived.
   bool tells_head = false;
-  /// It has ended, a stream has input, or bytes of an upload have left.
-  /// Never called from a function of the user.
+  /// Called when the call ends, a stream has input, or upload bytes were sent. Never called from
+  /// within a function that the user has called.
   std::function<void(call&)> changed;
 
   /// The reply, or the next message of a stream. None: there is none yet, or no more.
   [[nodiscard]] std::optional<std::string> next();
 
-  /// The lines of the response's head, once. None if it has not arrived, or if the single reply
-  /// has begun to arrive, too.
+  /// Returns the response headers, once. None before they arrive, or once a unary reply has begun.
   [[nodiscard]] std::optional<std::string> take_head();
 
   /// Appends to the body. The user limits what waits there.
   void upload(std::string_view bytes, bool is_last);
   [[nodiscard]] std::uint64_t sent_bytes() const { return erased_ + sent_; }
 
-  /// None while it goes on. A stream has one only after `next` has returned none.
+  /// None while the call runs. A stream has a result only after `next` has returned none.
   [[nodiscard]] const std::optional<grpc_result>& result() const { return result_; }
 
-  /// Tells the server, and calls `changed` no more.
+  /// Cancels the call at the server. `changed` is not called again.
   void cancel();
 
   // -- for its connection
@@ -127,11 +126,11 @@ public:
 
   virtual void start(std::shared_ptr<call> x) = 0;
 
-  /// Keeps the deadlines, as exactly as it is called.
+  /// Ends overdue calls. Deadlines are only as precise as the interval between ticks.
   virtual void tick() = 0;
 
-  /// A call has had no answer. Returns whether the server has been silent altogether, and then
-  /// closes the connection unless a ping is answered.
+  /// Reports an unanswered call. Returns whether the server has been completely silent; if so,
+  /// closes the connection unless the server answers a ping.
   virtual bool suspect() = 0;
 
   /// Counts all connections that it has ever opened.

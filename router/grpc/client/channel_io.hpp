@@ -17,7 +17,7 @@ class event_loops;
 namespace troupe::router::grpc {
 
 struct channel_options {
-  std::vector<std::string> networks; ///< To which they may connect.
+  std::vector<std::string> networks; ///< The IP networks that channels may connect to.
   std::size_t message_bytes_max = 0;
   duration silence_max{}; ///< The timeout of connecting, and of a ping.
 };
@@ -25,7 +25,7 @@ struct channel_options {
 /// Fails with ec::invalid_config if a network is wrong.
 [[nodiscard]] error check_networks(const std::vector<std::string>& networks);
 
-/// Fails with ec::unauthorized for an IP address outside of them. Names are checked by channels.
+/// Fails with ec::unauthorized for an IP address outside `networks`. Channels check host names.
 [[nodiscard]] error
 check_server_host(const std::string& host, const std::vector<std::string>& networks);
 

@@ -18,7 +18,7 @@ namespace troupe::router::grpc {
 
 class grpc_session : public noncopyable {
 public:
-  /// @param wake Asks for a call of `take_output`, which must come after it has returned.
+  /// @param wake Requests a call of `take_output`, which must come after `wake` has returned.
   [[nodiscard]] static std::unique_ptr<grpc_session>
   make(std::string authority, std::size_t message_bytes_max, std::function<void()> wake);
 
@@ -28,14 +28,14 @@ public:
   /// @pre `takes_calls()`
   virtual void start(std::shared_ptr<call> x, time_point now) = 0;
   virtual void receive(std::string_view input) = 0;
-  /// Appends frames until there are no more, or `result` has `bytes_max`. Then it wakes again.
+  /// Appends pending frames until `result` has `bytes_max`. Calls `wake` if it stops at that limit.
   virtual void take_output(std::size_t bytes_max, std::string& result) = 0;
   /// Ends the calls whose deadlines have passed.
   virtual void tick(time_point now) = 0;
-  /// Servers close connections that ping often. So if no response has come since the last ping, it
-  /// retires the connection instead, and returns false.
+  /// Sends a PING. Servers close connections that ping often, so if no response has come since the
+  /// last ping, this retires the connection instead and returns false.
   virtual bool ping() = 0;
-  /// Ends all calls.
+  /// Reports that the connection is lost, which ends all calls.
   virtual void lost(std::string_view why) = 0;
 
   [[nodiscard]] virtual bool takes_calls() const = 0;

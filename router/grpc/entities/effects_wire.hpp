@@ -11,7 +11,7 @@ namespace troupe::router::grpc {
 
 namespace code_v1 = troupe::entities::v1;
 
-/// The turn that has had the effects.
+/// The context of a *turn*: one execution of a method of an entity (a persistent actor).
 struct turn_info {
   const entity_schema& schema;
   const timer_terms& terms;

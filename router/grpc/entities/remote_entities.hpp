@@ -1,7 +1,7 @@
-/// Makes a service of the entities whose code runs in a gRPC server.
+/// Defines a service of entities (persistent actors) whose code runs in an external gRPC server.
 ///
-/// Each server is a provider of its own. A turn that does not come back has changed nothing, so
-/// its call counts as not executed, and the caller repeats it at another provider.
+/// Each server is a separate provider (instance) of the service. A *turn* is one method execution.
+/// An unanswered turn has changed nothing, so the caller can repeat its call at another provider.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -22,7 +22,7 @@ class type_checks;
 
 namespace troupe::router::grpc {
 
-/// It is no service of the cluster: a caller could pass any state to it.
+/// The gRPC service that runs turns. Not offered to the cluster: a caller could pass it any state.
 inline constexpr auto entity_code_service
   = std::string_view{"troupe.entities.v1.EntityCode"};
 inline constexpr auto entity_code_path
@@ -61,7 +61,7 @@ struct entity_server {
   std::vector<std::string> reach{"*"};
 };
 
-/// The subject of the alerts with its stored types.
+/// Names the server in alerts about its stored types.
 [[nodiscard]] inline std::string
 entity_server_title(const std::string& service, const std::string& address) {
   return service + " at " + address;

@@ -1,8 +1,8 @@
 /// One call of a gRPC, Connect or Triple client: reads its request, passes it as a task to the actor
 /// that calls the service, and writes the response.
 ///
-/// A stream gets credit only for messages that have left. A stream of requests is passed on as
-/// bytes, without being read. Each request of reflection waits until the reply before it has left.
+/// A response stream gets flow-control credit only for messages that were sent. A request stream is
+/// forwarded unparsed. Each reflection request waits until the previous reply was sent.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -41,11 +41,11 @@ public:
   /// @pre The protocol is not `connect_unary`.
   void send(const rpc_message& x);
 
-  /// Sends the head, unless it has left. The same precondition applies.
+  /// Sends the response headers, unless they were sent. @pre The protocol is not `connect_unary`.
   void begin(std::string_view fields);
 
-  /// Does not finish the exchange. If the head has left without fields, `how.head`
-  /// joins the trailers.
+  /// Sends the last message, if any, and the status, but does not finish the HTTP exchange. If the
+  /// headers were sent without metadata, `how.head` joins the trailers.
   void end(const std::optional<rpc_message>& last, const ending& how);
 
 private:
@@ -59,8 +59,7 @@ private:
   bool has_sent_fields_ = false;
 };
 
-/// Limits the time that the node's loop spends on gzip. A few kilobytes can expand to megabytes,
-/// so the limits of input do not.
+/// Limits the event loop's time in gzip. Input limits cannot, as kilobytes may expand to megabytes.
 class gzip_budget {
 public:
   [[nodiscard]] bool has_room(time_point now) const { return paid_until_ <= now + burst; }
@@ -100,7 +99,7 @@ class rpc_backend : public noncopyable {
 public:
   rpc_backend() = default;
 
-  /// Passes the events of the task to `rpc_exchange::take`, after it has returned.
+  /// Starts the task. Its events reach `rpc_exchange::take` only after `start` has returned.
   virtual void start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) = 0;
   virtual void cancel(content_form form, rpc_cancel x) = 0;
   virtual void credit(content_form form, rpc_credit x) = 0;
@@ -134,7 +133,7 @@ public:
   void output_moved() override;
   void client_ended() override { client_.abort(); }
 
-  /// May destroy the exchange.
+  /// Handles an event of the task, such as a reply. May destroy the exchange.
   void take(rpc_event x);
 
 private:

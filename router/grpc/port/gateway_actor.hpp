@@ -1,8 +1,8 @@
-/// Makes the calls of gRPC, Connect and Triple clients, and tells them the health of services.
+/// The actor that calls services for gRPC, Connect and Triple clients, and answers health checks.
 ///
-/// A request does not say whether its method is idempotent or returns a stream. The entries of
-/// the providers do, so a task waits until there is one. Only JSON and providers of an earlier
-/// version need the description.
+/// A request (*task*) does not say whether its method is idempotent or streams. The registry
+/// entries of the service's instances (*providers*) do, so a task waits until there is one. Only
+/// JSON calls and providers of an earlier version need the service's Protobuf description.
 #pragma once
 
 #include "actors/engine/messages.hpp"
@@ -83,8 +83,8 @@ private:
   external_calls_actor describer_;
   duration passed_deadline_{};
   std::map<std::uint64_t, open_task> tasks_; // By ticket.
-  std::set<std::uint64_t>
-    waiting_; // They wait for a provider, or for a change of health.
+  // Tasks that wait for a provider, or for a change of health.
+  std::set<std::uint64_t> waiting_;
   std::set<std::uint64_t> stalled_; // Uploads that wait for their link.
   std::size_t room_count_ = 0;
   std::size_t keyed_bytes_ = 0;

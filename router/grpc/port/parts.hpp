@@ -1,4 +1,4 @@
-/// The parts of a node that serve gRPC clients and use gRPC servers.
+/// The parts (modules) of a node that serve gRPC clients and use gRPC servers.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -8,7 +8,7 @@ namespace troupe::router::grpc {
 /// Has the actors that serve the gRPC requests of the HTTP port.
 [[nodiscard]] parts::part grpc_part();
 
-/// Makes gRPC servers providers.
+/// Registers external gRPC servers as instances of the cluster's services.
 [[nodiscard]] parts::part providers_part();
 
 } // namespace troupe::router::grpc

@@ -1,7 +1,7 @@
-/// One request of gRPC's reflection, which is the same in `v1` and `v1alpha`.
+/// Answers requests of gRPC server reflection, which are the same in `v1` and `v1alpha`.
 ///
-/// Each service has a pool of its own, because two versions of a file can be live. So a file
-/// always comes with all files that it imports.
+/// Each service has its own descriptor pool, because two versions of a file can be live. So a reply
+/// always includes all files that the requested file imports.
 #pragma once
 
 #include "registry/entries.hpp"

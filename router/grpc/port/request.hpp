@@ -43,7 +43,7 @@ struct rpc_request {
   std::string version{};
   std::string method{};
   std::optional<duration> deadline{};
-  std::string key{}; ///< See `external_call`.
+  std::string key{}; ///< The idempotency key.
   trace_id trace{};
   router::attachments attachments{};
   error attachments_error{}; ///< It refuses a call that does not pass through.

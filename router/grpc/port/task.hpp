@@ -20,7 +20,7 @@ struct rpc_event {
   std::optional<std::string> head{}; ///< The lines of a server's initial metadata.
   /// The method takes a stream of requests, and this many of its bytes are passed on.
   std::optional<std::uint64_t> uploaded{};
-  /// Ends a task that `lacks_request`: the method takes a single one. Submit it again with it.
+  /// Ends a task with `lacks_request`: the method takes one request. Resubmit with the whole body.
   bool needs_request = false;
 };
 

@@ -1,7 +1,8 @@
-/// The sender's end of a stream of requests (router/calls/stream_window.hpp).
+/// Buffers the request bytes of a client-streaming call, and sends them within a flow-control
+/// window.
 ///
-/// It keeps bytes until the provider reports them as uploaded. So an attempt that a server refuses,
-/// as after its GOAWAY, can be repeated. The exchange limits what is appended.
+/// Bytes are kept until the service acknowledges them. So an attempt that a server refuses, as
+/// after its GOAWAY, can be repeated. The caller must limit how much it appends.
 #pragma once
 
 #include "router/calls/call.hpp"
@@ -23,6 +24,7 @@ public:
     is_complete_ = is_last;
   }
 
+  /// Drops the bytes that `x` acknowledges. A new attempt makes `flush` resend the rest.
   void take(const call_progress& x) {
     if (std::exchange(attempt_, x.attempt) != x.attempt) {
       sent_ = 0;
@@ -36,7 +38,7 @@ public:
     sent_ -= count;
   }
 
-  /// Passes the parts that the window allows to `send`. Returns false as soon as that does.
+  /// Passes the chunks that the window allows to `send`. Stops and returns false if `send` does.
   template <class Send>
   [[nodiscard]] bool flush(const call_id& id, const Send& send) {
     while (attempt_ != 0 && !is_end_sent_) {

@@ -1,4 +1,4 @@
-/// The fields that an app adds to a gRPC call.
+/// Filters and encodes gRPC metadata: the headers (*fields*) that an app adds to a call.
 ///
 /// Those of a request travel as `invocation::metadata`, and most are also attachments with the
 /// same names. Values of `-bin` fields stay in Base64.
@@ -23,14 +23,14 @@ namespace troupe::router::grpc {
 /// @pre `name` is in lower case.
 [[nodiscard]] bool is_attachment_field(std::string_view name);
 
-/// Whether a field has a key of troupe, also in the Base64 of `-bin` or of the scheme `Basic`.
+/// Whether a field holds a troupe access key, even in the Base64 of `-bin` or of Basic auth.
 [[nodiscard]] bool has_troupe_key(std::string_view name, std::string_view value);
 
 /// Appends a field for a server, without keys of troupe. Drops what gRPC cannot carry.
 /// @pre `name` is in lower case.
 void append_metadata(std::string_view name, std::string_view value, std::string& result);
 
-/// Returns those of `lines` by which a server may recognise its client: `authorization` and `cookie`.
+/// Returns the `authorization` and `cookie` headers among `lines`.
 [[nodiscard]] std::string credentials_in(std::string_view lines);
 
 /// Whether gRPC allows this field: a name of `a-z0-9_.-`, and printable ASCII.
@@ -59,7 +59,7 @@ struct ending {
 };
 
 /// How a call ends for a gRPC client. The status of a server in `metadata` replaces that of `why`.
-/// @param metadata of the answer; that of `why` counts if it is an error.
+/// @param metadata The answer's metadata. If `why` is an error, its own metadata is used instead.
 [[nodiscard]] ending ending_of(const error& why, std::string_view metadata = {});
 
 /// The field `grpc-timeout`: up to eight digits and a unit, such as `250m`.

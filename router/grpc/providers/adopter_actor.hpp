@@ -1,4 +1,5 @@
-/// Adopts external gRPC servers as providers: runs a service host for each healthy service.
+/// Makes external gRPC servers providers (instances) of the cluster's services. For each healthy
+/// service, the adopter runs a *host*: an actor that registers the service and forwards its calls.
 ///
 /// A host whose server has failed or is removed *retires*: it leaves the registry, lets its calls
 /// end, and refuses late ones for a while, so that their callers can go elsewhere.
@@ -23,8 +24,8 @@
 
 namespace troupe::router::grpc {
 
-/// Keeps the keyed calls of each server beyond its hosts. A server gets a new host after each
-/// failure, which is when clients repeat their calls. Not thread-safe.
+/// Remembers each server's calls with idempotency keys across hosts. A server gets a new host after
+/// each failure, which is just when clients repeat their calls. Not thread-safe.
 class kept_calls {
 public:
   [[nodiscard]] std::shared_ptr<keyed_calls>
@@ -59,8 +60,8 @@ struct adopter_environment {
   std::vector<server_spec> of_file;
   std::shared_ptr<kept_calls> kept = std::make_shared<kept_calls>();
   mutable std::shared_ptr<wanted_servers> wanted{}; ///< So leases survive a restart.
-  mutable std::uint32_t last_instance
-    = 10'000; ///< Above those of the program's services.
+  /// The last instance number given to a host. Above those of the program's own services.
+  mutable std::uint32_t last_instance = 10'000;
 
   void release() { hosts.release(); }
 };
@@ -82,8 +83,8 @@ public:
 private:
   struct adopted_server {
     std::unique_ptr<adoption> core;
-    service_descriptions hosted{}; // The `serving` that has hosts.
-    std::string mistake{};         // Why one of them has none.
+    service_descriptions hosted{}; // The services that hosts were started for.
+    std::string mistake{};         // Why one of these services has no host.
     std::string problem{};
     time_point failing_since{};
   };
@@ -94,8 +95,8 @@ private:
     registry::entry_key key;
     std::shared_ptr<const service_description> description;
     std::shared_ptr<grpc::channel> channel;
-    bool is_registered
-      = false; // It may wait for the rules, or for the check of its types.
+    // False while the host waits for the rules, or for the check of its types.
+    bool is_registered = false;
     bool retires = false;
     std::optional<time_point> finish_at{};
     std::optional<time_point> end_at{}; // Set when its calls have ended.

@@ -1,4 +1,4 @@
-/// Health checks and service discovery for one external gRPC server that this node uses as a provider.
+/// Health checks and service discovery for one external gRPC server that this node forwards to.
 ///
 /// It checks the server's health in rounds, and learns its services after each new start. Any
 /// answer to a check shows that the server lives, so it needs no health service. Checks are calls:
@@ -28,8 +28,8 @@ public:
     std::shared_ptr<grpc::channel> channel;
     provider_config config;
     std::function<time_point()> now;
-    std::function<void()>
-      changed; ///< `serving` or `problem`. Must not destroy the adoption.
+    /// Called when `serving` or `problem` changes. Must not destroy the adoption.
+    std::function<void()> changed;
   };
 
   adoption(wanted_server what, tools with);
@@ -38,7 +38,7 @@ public:
   /// Begins a round if one is due.
   void tick();
 
-  /// A description is another object after the server has started again.
+  /// The healthy services. After a restart of the server, the descriptions are new objects.
   [[nodiscard]] const service_descriptions& serving() const { return serving_; }
   /// Why some or all services take no calls, or empty.
   [[nodiscard]] const std::string& problem() const { return problem_; }

@@ -38,6 +38,7 @@ struct found_services {
   std::string problem{}; ///< Why others are left out, or empty.
 };
 
+/// A reflection client without I/O. Send each `request`, `take` its reply, and then read `result`.
 class reflection_dialogue {
 public:
   /// @param services The services to ask about, by their names in Protobuf or in Java. If empty,
@@ -54,16 +55,16 @@ private:
 
   std::vector<std::string> services_;
   std::set<std::string> unasked_; // Services.
-  std::set<std::string>
-    unknown_; // Services that the server lacks, without their packages.
+  // Services that the server lacks, without their packages.
+  std::set<std::string> unknown_;
   std::set<std::string> missing_; // Files.
   std::set<std::string> asked_files_;
   bool needs_list_ = false;
   bool has_list_ = false;
   std::map<std::string, google::protobuf::FileDescriptorProto> files_;
   std::size_t bytes_ = 0;
-  bool has_entities_
-    = false; // The reflection of Node.js loses the option that marks them.
+  // The server has entities. Reflection in Node.js loses the option that marks them.
+  bool has_entities_ = false;
 };
 
 } // namespace troupe::router::grpc

@@ -1,5 +1,5 @@
-/// Makes a service whose methods pass their calls on to a gRPC server. Its host is an ordinary
-/// one, so rules, limits, keys and metrics need no second implementation.
+/// Defines a service that forwards its calls to a gRPC server. An ordinary service host (actor)
+/// runs it, so rules, limits, idempotency keys and metrics need no second implementation.
 #pragma once
 
 #include "router/grpc/client/call.hpp"
@@ -11,11 +11,10 @@
 
 namespace troupe::router::grpc {
 
-/// The lines with the metadata of a call, or else its attachments, and with its trace and caller.
+/// Returns the headers to forward: the call's metadata (or else attachments), trace and caller.
 [[nodiscard]] std::string fields_of(const invocation& x);
 
-/// Its host must run on the thread of the channel.
-/// Fails as `define_remote_entities` does.
+/// The service's host must run on the channel's thread. Fails as `define_remote_entities` does.
 [[nodiscard]] expected<service_definition> define_forwarded(
   const std::shared_ptr<const service_description>& description,
   const wanted_server& wanted, const std::weak_ptr<grpc::channel>& channel,

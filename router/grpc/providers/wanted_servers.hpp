@@ -1,7 +1,7 @@
 /// Decides which external gRPC servers this node adopts, that is, registers as providers.
 ///
-/// Those of its file and those with a lease are its own. *Shared* servers are known to all nodes,
-/// and two nodes adopt each, chosen by rendezvous hashing. Pure.
+/// A node adopts the servers in its configuration file, and those that register there with a lease.
+/// All nodes know the *shared* servers; rendezvous hashing picks two nodes for each. Does no I/O.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -52,10 +52,10 @@ struct lease_state {
 
 struct wanted_server {
   server_spec spec;
-  /// Patterns for its services, without group and version, which share the data of entities.
+  /// Patterns for the services it may provide. No group or version: those share the entities' data.
   std::vector<std::string> permitted{"*"};
-  std::vector<std::string> reach{
-    "*"};                   ///< See `entity_server`. Also for its subscriptions.
+  /// Patterns for the services it may send to, and the events it may publish or subscribe to.
+  std::vector<std::string> reach{"*"};
   bool is_of_dubbo = false; ///< Its services have the names of their Java interfaces.
 
   friend bool operator==(const wanted_server&, const wanted_server&) = default;
@@ -76,12 +76,12 @@ public:
   wanted_servers(
     std::string node, provider_config config, const std::vector<server_spec>& of_file);
 
-  /// Returns the name of the server. Fails with ec::invalid_argument, ec::unauthorized,
-  /// ec::already_exists or ec::busy.
+  /// Begins, renews or ends a lease, and returns the server's name. Fails with
+  /// ec::invalid_argument, ec::unauthorized, ec::already_exists or ec::busy.
   [[nodiscard]] expected<std::string> lease(const lease_request& x, time_point now);
   void tick(time_point now);
 
-  /// Only operators add its servers. Those of other sources reach only their own services.
+  /// The source that only operators can add to. Servers of others reach only their own services.
   static constexpr auto catalog_source = "catalog";
 
   /// Replaces the shared servers of one source. An address may have several groups and versions.
@@ -98,7 +98,7 @@ public:
 
   /// Whether `all` may have changed since it was last called.
   [[nodiscard]] bool has_changed() const { return has_changed_; }
-  /// By name. Valid until the next event.
+  /// Returns the servers to adopt, by name. The pointers are valid until the next change.
   [[nodiscard]] std::map<std::string, const wanted_server*> all();
 
 private:

@@ -1,8 +1,8 @@
 /// Commands that block, such as BLPOP.
 ///
-/// A master makes one attempt. If that finds nothing, the port repeats the command when it is the
-/// client's turn. The parser of such a command sets `data_flag::blocks`,
-/// and `number` to the timeout in milliseconds; 0 is none. Transactions and scripts drop the flag.
+/// The shard's master makes one attempt. If that finds nothing, the Redis port queues the client,
+/// and retries in its turn. The parser of such a command sets `data_flag::blocks`, and `number` to
+/// the timeout in milliseconds (0: none). Transactions and scripts drop the flag.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
@@ -33,7 +33,7 @@ read_block_milliseconds(std::string_view text, data_command& out);
 
 /// Returns the reply of an attempt that has found nothing.
 /// @param again what the port repeats: `x`, or for XREAD a copy with an id in place of each `$`
-/// @param at_once the reply if `again` lacks `data_flag::blocks`. After a timeout it is a null array.
+/// @param at_once the reply if `again` lacks `data_flag::blocks`. A timeout gives a null array.
 /// @param within_ms when the result may change without a write; 0: never
 [[nodiscard]] std::string nothing_yet(
   const data_command& again, live_rows& rows, std::string at_once,
@@ -56,8 +56,8 @@ struct retry_advice {
 
 inline constexpr auto probe_says_try = std::string_view{"\1"};
 
-// A line has the commands that wait for the same thing at a key. Those of pops have the name of
-// their group of commands.
+// A *line* is the queue of commands that wait for the same thing at a key. These are names of
+// lines. The line of a pop is named after its command group.
 inline constexpr auto line_of_readers = std::string_view{"stream"};
 inline constexpr auto line_of_group = std::string_view{"group "}; ///< Its name follows.
 /// Each committed change of the key wakes all its commands.

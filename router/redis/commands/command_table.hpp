@@ -1,6 +1,6 @@
 /// The commands that the RESP port knows, found by name or number.
 ///
-/// A command is described once, by its row: `command_rows.hpp` says where rows are.
+/// Each command is described once, by a `command_spec`: its *row* in the table (command_rows.hpp).
 #pragma once
 
 #include <cstddef>
@@ -87,7 +87,7 @@ enum class command_id : std::uint16_t {
   monitor,
 };
 
-/// Further commands that the port answers have the numbers from 1024 on. No command has this number or a higher one.
+/// An exclusive upper bound of all ids. Further commands that the port answers begin at 1024.
 inline constexpr auto command_id_end = command_id{1280};
 
 [[nodiscard]] constexpr bool is_read(command_id x) {

@@ -41,7 +41,7 @@ enum class data_flag : std::uint16_t {
 struct command_origin {
   resp_version protocol = resp_version::two;
   database_terms database{};
-  /// See `storage::evaluator::lane_of`. 0 in the spread database, else one for each connection.
+  /// An ordering domain: 0 in the database that spans all slots, else one for each connection.
   std::uint64_t lane = 0;
 
   friend bool operator==(const command_origin&, const command_origin&) = default;
@@ -90,7 +90,7 @@ struct command_syntax_error {
 [[nodiscard]] std::variant<data_command, command_syntax_error>
 parse_data_command(const command_spec& spec, request_arguments request);
 
-/// Parses into `out`, for a command that is used again. Returns Redis's error, or "" if there is none.
+/// Parses into a reusable `out`. Returns Redis's error, or "" if there is none.
 [[nodiscard]] std::string parse_data_command(
   const command_spec& spec, request_arguments request, data_command& out);
 

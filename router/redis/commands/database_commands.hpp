@@ -22,13 +22,13 @@ inline constexpr auto flushdb_id = command_id{740};
 inline constexpr auto flushall_id = command_id{741};
 
 // No client can send these.
-inline constexpr auto database_size_id
-  = command_id{434}; ///< The array of a `database_size`.
-inline constexpr auto expire_rows_id
-  = command_id{744}; ///< The arguments are keys of rows.
+/// Replies with a `database_size` as an array.
+inline constexpr auto database_size_id = command_id{434};
+/// Expires the rows whose keys are the arguments.
+inline constexpr auto expire_rows_id = command_id{744};
 inline constexpr auto delete_keys_id = command_id{745}; ///< DEL without notifications.
-inline constexpr auto make_room_id
-  = command_id{746}; ///< Nothing but the evictions of a write.
+/// Only evicts keys, as a write would.
+inline constexpr auto make_room_id = command_id{746};
 
 /// A larger COUNT of SCAN counts as this.
 inline constexpr auto scan_count_max = std::size_t{1'000};
@@ -51,7 +51,7 @@ class key_matcher {
 public:
   explicit key_matcher(std::string_view pattern) : pattern_{pattern} {}
 
-  /// False for the keys of imports, and for all keys once it `has_given_up`.
+  /// Whether `key` matches. False for the staging keys of imports, and once `has_given_up`.
   [[nodiscard]] bool operator()(std::string_view key);
   [[nodiscard]] bool has_given_up() const { return steps_left_ == 0; }
   [[nodiscard]] std::size_t steps_for(std::string_view key) const;

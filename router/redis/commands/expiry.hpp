@@ -33,11 +33,11 @@ expiry_of(const data_command& x, const live_rows& rows);
 
 [[nodiscard]] bool is_past(const live_rows& rows, std::int64_t at);
 
-/// Lets a row expire `at`, or deletes it when that is past. Makes the notification.
+/// Sets the expiry to `at`, or deletes the row if that is past. Emits the keyspace notification.
 void change_expiry(
   live_rows& rows, std::string_view key, const storage::row_ref& found, std::int64_t at);
 
-/// Makes the notification, too.
+/// Makes the key persistent, and emits the keyspace notification.
 void remove_expiry(live_rows& rows, std::string_view key, const storage::row_ref& found);
 
 /// Puts `value` to expire `at`, or deletes the key when that is past.

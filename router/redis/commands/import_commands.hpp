@@ -1,4 +1,4 @@
-/// The commands that `troupe redis` sends to masters. Clients cannot name them.
+/// The internal commands with which `troupe redis` imports data into shards. Hidden from clients.
 ///
 /// A *run* numbers its steps, and sends them in batches. Each slot stores the run and the
 /// position of the last step in the same record as the batch, and skips what it has. So a batch
@@ -32,9 +32,9 @@ struct import_step {
   storage::command what{};    ///< Without an origin.
 };
 
-/// Its reply is the number of steps that are done, at least 1; the caller sends the others again.
-/// After an error nothing is done. If a step has failed, the error is "STEP index text".
-/// If a later run has written to the slot, it begins with "FENCED".
+/// Builds a batch. Its reply is the number of steps done, at least 1; the caller resends the rest.
+/// After an error nothing is done. If a step has failed, the error is "STEP index text". If a later
+/// run has written to the slot, the error begins with "FENCED".
 [[nodiscard]] storage::command batch_command(
   const database_terms& database, slot in, std::uint64_t run,
   std::span<const import_step> steps);
@@ -47,10 +47,10 @@ struct value_piece {
   std::uint64_t expire_at_ms = 0;
 };
 
-/// A step.
+/// Builds the step that stores one piece of a value.
 [[nodiscard]] storage::command piece_command(slot in, const value_piece& x);
 
-/// A step that takes `held_expiry` from the expiry of the key, if it has that.
+/// Builds the step that subtracts `held_expiry` from the key's expiry, if it was added.
 [[nodiscard]] storage::command release_command(std::string_view key);
 
 /// How far the digest of a stored value is.

@@ -23,10 +23,11 @@ namespace troupe::router::redis {
 struct port_client {
   actors::client_identity who{};
   command_origin origin{}; ///< The protocol, and the selected database.
-  std::optional<slot>
-    home{}; ///< The slot of that database; none if it is the spread one.
+  /// The hash slot that holds this database; none if the database is spread over all slots.
+  std::optional<slot> home{};
 
-  /// The set of databases that its key or port is bound to; empty for the common set.
+  /// The namespace of databases that the client's access key or port is bound to; empty: the
+  /// default.
   std::string database_set{};
   std::uint32_t database_number = 0; ///< As SELECT names it.
 
@@ -71,7 +72,8 @@ public:
   /// `prepare`. The port asks once, when it opens.
   [[nodiscard]] virtual bool serves(const command_spec& spec) const = 0;
 
-  /// The port has checked the login, but no rights to keys.
+  /// Executes the task, and replies through `done`. The port has checked the login, but no key
+  /// rights.
   virtual void run(port_task task, task_done done) = 0;
 
   /// Changes a parsed command before it is encoded, also one of a transaction. The port has

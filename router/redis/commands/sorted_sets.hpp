@@ -59,7 +59,7 @@ enum class member_form : std::uint8_t {
 /// Appends an array of members to a reply.
 class member_writer {
 public:
-  /// The members must follow, unless one exceeds `bytes_max`.
+  /// Begins an array. Then `put` all `count` members, unless the reply exceeds `bytes_max`.
   member_writer(
     std::string& out, std::uint64_t count, member_form form, resp_version in,
     std::uint64_t bytes_max);

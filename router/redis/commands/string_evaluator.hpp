@@ -1,4 +1,4 @@
-/// Evaluates data commands on the rows of a shard, as Redis 7 does.
+/// Evaluates Redis commands on all data types against the rows of a shard, as Redis 7 does.
 ///
 /// Bytes that are not a valid command get an error reply.
 /// One instance serves all shards of a node, from any thread. Its only state are statistics,
@@ -32,8 +32,8 @@ namespace troupe::router::redis {
 struct data_command;
 class script_log;
 
-/// The first format level that has small hashes, and in which each change of a family writes
-/// its owner.
+/// The first format level (version of the stored data) with single-row hashes, and in which each
+/// change of a *family* (a value stored in several rows) also writes its main row.
 inline constexpr auto small_hashes_format = std::uint32_t{3};
 
 inline constexpr auto wrong_type
@@ -56,7 +56,7 @@ struct string_evaluator_config {
   /// For the hashes that this node creates; see `stored_hash`. Clients must not know it.
   std::uint64_t hash_seed = 0;
 
-  /// A larger hash is a family. Each change of a small one copies it, on every replica.
+  /// A larger hash takes several rows. Each change of a small one copies it, on every replica.
   byte_size small_hash_max = kib(4);
 
   /// Gets the notes of committed evaluations. May be null; must outlive the evaluator.
@@ -123,8 +123,7 @@ public:
     const data_command& what, slot in, const storage::row_view& rows,
     std::uint64_t wall_ms) const;
 
-  /// Appends the reply to `out`. Returns false, with `out` as it was, where `query` returns
-  /// none.
+  /// Appends the reply to `out`. Returns false, with `out` unchanged, where `query` returns none.
   /// @pre `what` is a read, and its keys are in the slot `in`.
   [[nodiscard]] bool answer(
     const data_command& what, slot in, const storage::row_view& rows,
@@ -156,7 +155,7 @@ void execute_on(
   live_rows& rows, const data_command& x, const string_evaluator_config& limits,
   std::string& out);
 
-/// A command may parse or sort all its arguments before it uses a row.
+/// Counts a long argument list as work: a command may parse or sort it before it uses a row.
 inline void announce_arguments(const data_command& x, live_rows& rows) {
   if (x.arguments.size() > 1'000)
     rows.add_work(64 * x.arguments.size());

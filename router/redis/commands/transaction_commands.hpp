@@ -32,7 +32,7 @@ public:
   /// `seed` must differ between nodes and between starts.
   explicit absent_watches(std::uint64_t seed);
 
-  /// Returns a negative number for `was_deleted`.
+  /// Starts to watch an absent key. Returns a negative version to pass to `was_deleted`.
   [[nodiscard]] std::int64_t begin(std::string_view key);
 
   /// Whether `begin` was ever called. Until then, `deleted` has no effect.
@@ -61,7 +61,7 @@ private:
   std::vector<std::atomic<std::uint64_t>> cells_;
 };
 
-/// What the master has reported for each key, as the reply of an integer.
+/// The version that the master has reported for each watched key, as a RESP integer.
 using watched_keys = std::map<std::string, std::string, std::less<>>;
 
 /// Its arguments are keys, and its reply is an array with the version of each.

@@ -24,10 +24,10 @@ namespace troupe::router::redis {
 /// All that a port needs to send the commands of a database.
 struct database_place {
   database_terms terms{};
-  std::optional<slot> home{};             ///< None for the spread database.
+  std::optional<slot> home{};             ///< Its only hash slot. None: it spans all.
   std::optional<storage::ack_mode> ack{}; ///< None: that of the shard.
 
-  /// It gets the writes of another Redis. Ports refuse those of clients with `followed_error`.
+  /// The database replicates an external Redis. Ports refuse client writes with `followed_error`.
   bool is_followed = false;
 
   friend bool operator==(const database_place&, const database_place&) = default;

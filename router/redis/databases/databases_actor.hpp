@@ -1,8 +1,8 @@
 /// The actor that follows and changes the list of Redis databases in the catalog, and runs commands
 /// on whole databases, such as SCAN. It gets its work from the `database_directory`.
 ///
-/// The node stores the list, too. After a start it must know the set of a key before it has
-/// reached the catalog.
+/// The node also stores the list on disk: after a restart it must know the databases of an access
+/// key before it reaches the catalog, the cluster's replicated configuration.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -45,8 +45,8 @@ struct databases_environment {
   const actors::actor_context* context = nullptr;
   database_directory* directory = nullptr;
   const snapshot_cell* locator = nullptr;
-  disk* files
-    = nullptr; ///< The files of the node's data directory. Null: the list is not stored.
+  /// The files of the node's data directory. Null: the list is not stored.
+  disk* files = nullptr;
   data_client_actor client;
   std::size_t reply_bytes_max = 0;
 };

@@ -1,5 +1,6 @@
 /// This node's copy of the list of Redis databases. It also serves commands such as SCAN and
-/// FLUSHDB.
+/// FLUSHDB. A *set* is a namespace of 16 databases; the *common* set is the default. The *spread*
+/// database spans all hash slots, and each other database lives in one.
 ///
 /// The part `redis_databases` puts a `database_directory*` in the locator when it is prepared.
 /// Thread-safe; no function blocks.
@@ -56,12 +57,12 @@ public:
   /// Never null.
   [[nodiscard]] std::shared_ptr<const database_list> list() const;
 
-  /// Returns the set of a key for apps; empty for the common one. None if this node has never
-  /// read the catalog, and the key has a name: the client must try again.
+  /// Returns the set that an access key is bound to; empty for the common one. None if the key has
+  /// a name and this node has never read the catalog: the client must try again.
   [[nodiscard]] std::optional<std::string> set_of(std::string_view key_name) const;
 
-  /// Finds the databases of the common set from the start. Returns none for a set that needs
-  /// `open`, and if `number` is not below `databases_per_set`.
+  /// Looks a database up. The common set is always known. Returns none for a set that needs `open`,
+  /// and if `number` is not below `databases_per_set`.
   [[nodiscard]] std::optional<database_place>
   find(std::string_view set, std::uint32_t number) const {
     return list()->find(set, number);
@@ -81,9 +82,9 @@ public:
 
   void change(list_change x) { pass_on(std::move(x)); }
 
-  /// SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB, FLUSHALL, CLUSTER COUNTKEYSINSLOT and
-  /// CLUSTER GETKEYSINSLOT. The first six are also reads and writes, which transactions and
-  /// scripts execute or refuse. Only FLUSHALL asks whether a database is followed. Outside of these, `run` serves them.
+  /// True for SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB, FLUSHALL, CLUSTER COUNTKEYSINSLOT and CLUSTER
+  /// GETKEYSINSLOT. Transactions and scripts execute or refuse the first six themselves; elsewhere
+  /// `run` serves them. Only FLUSHALL checks whether a database replicates an external Redis.
   [[nodiscard]] bool serves(const command_spec& spec) const override;
   void run(port_task task, task_done done) override;
 
@@ -95,7 +96,7 @@ public:
 
   // For its part and its actor:
 
-  /// Ignores a version of the catalog's entry that is not newer. Returns whether it was.
+  /// Replaces the list and returns true if `entry_version`, its version in the catalog, is newer.
   bool replace(database_list x, std::uint64_t entry_version);
 
   /// Work fails at once while there is no worker.

@@ -20,12 +20,12 @@ namespace troupe::router::redis {
 struct keyspace {
   shard_client ask;
   database_place place{};
-  std::vector<storage::slot_range>
-    slots{}; ///< Those to visit in the spread database, ascending.
+  /// The slots to visit if the database is spread over all, ascending.
+  std::vector<storage::slot_range> slots{};
 };
 
-/// Gets some keys; those of a database in one slot have only their names. It calls `go_on` once,
-/// now or later, unless the walk shall end. Then `walk_done` is not called.
+/// Gets a batch of keys (only their names, for a database in one slot). Call `go_on` once, now or
+/// later, for the next batch. Otherwise the walk ends, without a call of `walk_done`.
 using batch_visitor
   = std::function<void(std::vector<spread_key>, std::function<void()> go_on)>;
 using walk_done = std::function<void(const error&)>;

@@ -19,8 +19,8 @@ namespace troupe::router::redis {
 struct task_environment {
   shard_client ask;
   std::shared_ptr<const database_list> databases;
-  std::vector<storage::slot_range>
-    slots; ///< All, or those of the node's own shards; ascending.
+  /// All slots, or those of the node's own shards; ascending.
+  std::vector<storage::slot_range> slots;
   spread_cursors* cursors = nullptr; ///< Must outlive the task.
   std::size_t reply_bytes_max = 0;
   std::uint64_t seed = 0; ///< For RANDOMKEY.

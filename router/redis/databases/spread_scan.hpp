@@ -1,8 +1,8 @@
 /// Lists the keys of the *spread* database, the Redis database 0 whose keys lie in all slots, by
 /// scans of the masters (`storage/model/row_scan.hpp`).
 ///
-/// It divides the slots into parts that one request can cover, and asks for several at a time.
-/// It leaves out the rows of other databases, and jumps over them. Pure; not thread-safe.
+/// The scan divides the slots into *parts* that one request can cover, and skips other databases.
+/// Repeat `requests`, `take`, and `move_in_order` or `take_all`. Does no I/O; not thread-safe.
 #pragma once
 
 #include "router/redis/databases/shard_client.hpp"

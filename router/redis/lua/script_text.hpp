@@ -16,14 +16,14 @@ inline constexpr auto script_digest_size = std::size_t{40};
 /// What a first line such as `#!lua flags=no-writes` says.
 struct script_header {
   std::string failure{}; ///< Redis's error, or "".
-  std::string_view
-    body{}; ///< Begins with the end of that line, so lines keep their numbers.
+  /// The script from the end of the shebang line on, so that lines keep their numbers.
+  std::string_view body{};
   bool has_shebang = false;
   bool is_read_only = false; ///< `no-writes`
   bool allows_oom = false;   ///< `allow-oom`
 };
 
-/// Also refuses a text of more than `script_bytes_max`.
+/// Parses the shebang line, if any. Sets `failure` also for more than `script_bytes_max` bytes.
 [[nodiscard]] script_header read_script_header(std::string_view text);
 
 } // namespace troupe::router::redis

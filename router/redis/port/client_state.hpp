@@ -1,4 +1,5 @@
-/// The state of a connection to the RESP port, and what its commands can use of the node.
+/// The state of a connection to the Redis port, and what its commands can use of the node. Here a
+/// *key* is the client's access key, and a *set* is a namespace of 16 databases.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -25,8 +26,8 @@ class pubsub_hub;
 
 /// What is fixed when a connection is accepted.
 struct connection_terms {
-  bool readonly = false;        ///< It begins as after READONLY.
-  bool is_cluster_port = false; ///< It is always redirected.
+  bool readonly = false;        ///< Start as if the client had sent READONLY.
+  bool is_cluster_port = false; ///< Always redirect with MOVED.
   std::string database_set{};   ///< That of its port; empty for the common one.
   time_point since{};
   cross_slot_advisor* cross_slots = nullptr; ///< May be null.
@@ -50,7 +51,7 @@ struct client_state {
   bool readonly = false; ///< The client has sent READONLY: slaves may answer its reads.
   /// The client has asked for the cluster's map, so it can find masters itself.
   bool asked_for_map = false;
-  /// Its role is `none` until it has named a key.
+  /// The role is `none` until the client has authenticated.
   actors::client_identity who{};
   std::string key;              ///< Checked again when it may have become invalid.
   std::uint64_t checked_at = 0; ///< See `port_environment::key_version`.
@@ -124,8 +125,8 @@ struct port_environment {
   const key_check* keys = nullptr; ///< Null: clients need no key.
   std::uint64_t key_version = 0;   ///< Changes when keys or rights may have changed.
   const feature_table* features = nullptr;
-  database_directory* databases
-    = nullptr; ///< Null: only the common set, with its defaults.
+  /// Null: only the common set, with its defaults.
+  database_directory* databases = nullptr;
   std::uint64_t database_version = 0;
   command_tally* tally = nullptr;
   time_point now{};

@@ -1,7 +1,7 @@
 /// The connections of the RESP port that live on one loop, and their calls to shards.
 ///
-/// Commands that arrive in the same turn are executed in batches, whichever connections they
-/// come from. At the end of each turn of the loop, one message goes to each shard that was asked, and
+/// Commands that arrive in the same *turn* (iteration) of the event loop are executed in batches,
+/// across connections. At the end of each turn, one message goes to each shard that was asked, and
 /// one system call sends the replies of each connection.
 /// Everything but the constructor, `loop` and `mailbox` runs on the loop's thread.
 #pragma once
@@ -153,8 +153,8 @@ public:
   /// Where connections put the commands that have just arrived. Never full.
   [[nodiscard]] command_batch& batch() { return batch_; }
 
-  /// Calls `take_ahead` of the connection: at once unless all its input `is_parsed` into the
-  /// batch, and at the end of the turn at the latest.
+  /// Schedules `x.take_ahead`, which executes the batched commands of `x`: by the end of the turn
+  /// if all its input is in the batch (`is_parsed`), and otherwise at once.
   void arrived(resp_connection& x, bool is_parsed);
 
   /// Sends a request to a shard. The connection gets the outcome by `settled`, at the end
@@ -181,8 +181,7 @@ public:
   /// Reports a client that is disconnected because it did not finish a command in time.
   void gave_up_command(const client_state& client);
 
-  /// Releases a connection that is closed and has no calls under way. Repeated calls do
-  /// nothing.
+  /// Releases a connection that is closed and has no calls under way. Idempotent.
   void forget(resp_connection& x);
 
 private:

@@ -2,7 +2,7 @@
 /// can be prefetched from memory together.
 ///
 /// A batch only looks at the input. A command that is not executed is parsed again later.
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"

@@ -4,7 +4,7 @@
 /// another slot may be on disk. But a client of "one Redis" relies on the order of all its
 /// commands, for example to release a lock after its writes.
 ///
-/// Pure. Cost: O(1). Not thread-safe; each connection owns one.
+/// Does no I/O. Cost: O(1). Not thread-safe; each connection owns one.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"

@@ -5,7 +5,7 @@
 /// that may concern any key, such as CALL, SCAN or PUBLISH, begins when all earlier ones are
 /// answered, and the later ones wait for its reply.
 ///
-/// Pure, but for the calls of features. Not thread-safe; each connection owns one.
+/// Does no I/O, except through features. Not thread-safe; each connection owns one.
 #pragma once
 
 #include "router/redis/port/port_job.hpp"
@@ -29,12 +29,12 @@ public:
     const resp_pipeline_config& config, std::uint64_t id, std::string peer,
     connection_terms terms);
 
+  /// Executes a request, and adds what the caller must do to `out`.
   /// @pre not `is_busy()`, and `go_on` has seen this environment.
   void
   execute(request_arguments request, const port_environment& in, pipeline_output& out);
 
-  /// Like `execute`, for a command of a batch. Returns false if it has not taken it: then the runner is
-  /// busy, or the command needs `execute`.
+  /// Like `execute`, for a pre-parsed command. False: the runner is busy, or `x` needs `execute`.
   /// @pre `takes_batches()`.
   [[nodiscard]] bool
   try_parsed(parsed_command& x, const port_environment& in, pipeline_output& out);
@@ -43,10 +43,10 @@ public:
   void
   refuse_input(std::string_view why, const port_environment& in, pipeline_output& out);
 
-  /// Call `go_on` afterwards.
+  /// Reports the outcome of the request with this ticket. Call `go_on` afterwards.
   void ended(std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out);
 
-  /// Continues the command that it has begun, and passes messages on.
+  /// Continues the command in progress, and forwards pub/sub messages.
   void go_on(const port_environment& in, pipeline_output& out);
 
   void abandon();
