@@ -35,7 +35,7 @@ struct fetcher_environment {
 
 class key_fetcher : public noncopyable {
 public:
-  /// Gives the gate the keys of an earlier start. Blocks on the disk.
+  /// Passes the keys stored by an earlier run to `gate`, which checks tokens. Blocks on the disk.
   explicit key_fetcher(fetcher_environment in);
   ~key_fetcher() { release(); }
 

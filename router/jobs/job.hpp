@@ -1,8 +1,7 @@
 /// A scheduled job as it is stored: its specification, its state and its last runs.
 ///
 /// A job is one row in `space::outbox` of the slot (hash partition) of its name, so a shard's
-/// master finds its jobs without reading anything else. Each change is a compare-and-swap on the
-/// version.
+/// master finds its jobs without reading anything else. Each change is a compare-and-swap.
 #pragma once
 
 #include "actors/base/error.hpp"

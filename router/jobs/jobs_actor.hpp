@@ -89,7 +89,7 @@ using jobs_actor = caf::typed_actor<
   caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
   // From the data router.
   caf::reacts_to<router::data_changed>,
-  // No job starts while the document `router::drill_entry_key` exists.
+  // No job starts during a restore drill, while the document `router::drill_entry_key` exists.
   caf::reacts_to<parts::document_text>,
   // Fails with what `change` returns, and as writes do.
   caf::replies_to<change_job>::with<found_job>,
@@ -109,7 +109,8 @@ struct jobs_environment {
   jobs_config config;
   boost::asio::io_context* sockets = nullptr;   ///< Null in simulations: no web servers.
   std::function<void(const std::string&)> note; ///< Writes to the journal.
-  bool awaits_drill = false; ///< The document arrives also if it does not exist.
+  /// Holds jobs until the drill document is reported, which happens even if it does not exist.
+  bool awaits_drill = false;
 };
 
 class jobs_state {

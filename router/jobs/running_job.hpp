@@ -1,5 +1,4 @@
-/// The state machine that runs one scheduled job on the master of its shard, while the job is
-/// active.
+/// The state machine that runs one active scheduled job on the master of its shard.
 ///
 /// A run is identified by the job and its due time. The master first writes that it
 /// starts, then makes the request with that id, and at last writes the result. Each write
@@ -81,6 +80,7 @@ public:
   /// Call it at `wake_at` and at `next_start`.
   [[nodiscard]] output tick(moment at);
 
+  /// These report the result of `output::write`. `refused`: the row had another version.
   [[nodiscard]] output written(std::uint64_t version, moment at);
   [[nodiscard]] output refused();
   [[nodiscard]] output write_failed(moment at); ///< It may have been executed.
@@ -96,7 +96,7 @@ public:
   [[nodiscard]] std::uint64_t version() const { return version_; }
   /// Whether the row is being written or read.
   [[nodiscard]] bool is_changing() const { return writing_ || fetching_; }
-  /// Whether it waits for somebody else.
+  /// Whether a read, a write or a request is in flight.
   [[nodiscard]] bool is_busy() const;
   [[nodiscard]] bool is_idle() const;
   [[nodiscard]] time_point wake_at() const;

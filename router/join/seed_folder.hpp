@@ -20,7 +20,7 @@ struct join_config {
 inline constexpr auto seed_file_name = "SEEDS";
 inline constexpr auto cluster_id_file_name = "CLUSTER_ID";
 
-/// One is enough to find the others.
+/// The most addresses that are stored. One is enough to find the other members.
 inline constexpr auto kept_seeds_max = std::size_t{8};
 
 /// Returns no address if the folder has no such file. Blocks. Fails with ec::invalid_config if

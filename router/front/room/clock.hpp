@@ -6,8 +6,7 @@
 /// reads. All fronts then follow the fastest of these clocks.
 ///
 /// While nobody waits, the clocks drift apart. If a slow front then starts the line, a faster one
-/// would admit a burst of visitors. So the faster one ignores its lead until the line is idle
-/// again.
+/// would admit a burst of visitors. So the faster one ignores its lead until the line is idle.
 ///
 /// A front that has just started does not know the record's age. A moving line's record is fresh:
 /// fronts rewrite it each second. Otherwise the wall clock gives the age, until the record changes.
@@ -66,6 +65,7 @@ public:
     offset_ = fastest_;
   }
 
+  /// Returns the room's shared time at the local monotonic time `now`.
   [[nodiscard]] duration time(time_point now) const {
     return now.time_since_epoch() + offset_;
   }

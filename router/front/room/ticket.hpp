@@ -22,8 +22,7 @@ struct room_ticket {
   friend bool operator==(const room_ticket&, const room_ticket&) = default;
 };
 
-/// Derives the signing key. `of_cluster` is not stored, so readers of the room's record cannot
-/// sign.
+/// Derives the signing key. `of_cluster` is not stored, so reading storage is not enough to sign.
 [[nodiscard]] sip_key room_key(const sip_key& of_cluster, std::string_view secret);
 
 [[nodiscard]] std::string signed_ticket(const room_ticket& x, const sip_key& key);

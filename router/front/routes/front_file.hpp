@@ -15,8 +15,8 @@ namespace troupe::router::front {
 [[nodiscard]] expected<rules>
 read_front_file(const std::string& path, std::string* content = nullptr);
 
-/// Fails with ec::invalid_config on a mistake. The message names `path`, the line and the
-/// remedy.
+/// Fails with ec::invalid_config, naming `path`, the line and the remedy. `is_proposed` marks new
+/// rules, which get stricter checks, such as a limit on the size of regular expressions.
 [[nodiscard]] expected<rules> parse_front_rules(
   std::string_view text, const std::string& path, bool is_proposed = false);
 

@@ -38,8 +38,7 @@ struct cache_rule {
   bool strict_purges = true;
   std::vector<route_template> tags{};
 
-  /// A service route sets `cache` itself, not by inheritance, and so declares its methods
-  /// read-only.
+  /// A service route has its own, not inherited, `cache`, which declares its methods read-only.
   bool is_for_service = false;
 
   /// Differs for each route, and after each change of routes or sites. Part of the key of a page,

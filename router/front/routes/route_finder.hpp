@@ -51,7 +51,7 @@ public:
     mutable match_budget budget{};
   };
 
-  /// @pre `rules` are equal to those of `make`.
+  /// Returns the route for `x` within the site `how.site`. @pre `rules` equal those of `make`.
   [[nodiscard]] finding
   find(const front::rules& rules, const search& how, const request_info& x) const;
 

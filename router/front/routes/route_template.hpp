@@ -45,8 +45,7 @@ public:
   /// other backslash.
   [[nodiscard]] static expected<route_template> with_backslashes(std::string_view source);
 
-  /// Fills in the values of request `x`. The result is invalid if a map's patterns exhaust
-  /// `budget`.
+  /// Fills in the values of request `x`. The result is invalid if a map exhausts `budget`.
   [[nodiscard]] std::string
   expand(const request_info& x, template_place where, match_budget& budget) const;
 

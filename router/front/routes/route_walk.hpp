@@ -1,8 +1,7 @@
 /// Routes one HTTP request through a site of the load balancer, with internal redirects and access
 /// checks. Does no I/O. A *reading* of a path is one way in which a server may interpret it.
 ///
-/// The load balancer makes one walk for each request, and the command `front explain` one for a
-/// URL.
+/// The load balancer makes a walk for each request, and the command `front explain` for a URL.
 #pragma once
 
 #include "router/front/routes/forwarding.hpp"

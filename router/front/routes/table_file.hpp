@@ -49,8 +49,7 @@ Config read_table(
   return result.of<Config>();
 }
 
-/// Collects *doubts*: likely mistakes that an earlier release accepted, so that they must still
-/// load.
+/// Collects *doubts*: likely mistakes that must still load, as an earlier release accepted them.
 class doubt_list {
 public:
   /// Rejects each doubt at once. For sites (virtual hosts), which no earlier release has accepted.

@@ -42,7 +42,7 @@ void subscribe_to_events(
   service_runtime& runtime, const google::protobuf::ServiceDescriptor& x,
   const registry::service_name& name, const logger& log);
 
-/// Thread-safe. Must outlive the messages that are made from it.
+/// An entity's (persistent actor's) schema. Thread-safe. Must outlive the messages that it makes.
 class entity_schema {
 public:
   /// Fails with ec::invalid_argument.

@@ -1,5 +1,4 @@
-/// Buffers the request bytes of a client-streaming call, and sends them within a flow-control
-/// window.
+/// Buffers the bytes of a client-streaming call, and sends them within a flow-control window.
 ///
 /// Bytes are kept until the service acknowledges them. So an attempt that a server refuses, as
 /// after its GOAWAY, can be repeated. The caller must limit how much it appends.

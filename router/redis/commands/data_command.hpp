@@ -41,7 +41,8 @@ enum class data_flag : std::uint16_t {
 struct command_origin {
   resp_version protocol = resp_version::two;
   database_terms database{};
-  /// An ordering domain: 0 in the database that spans all slots, else one for each connection.
+  /// Commands of a slot are ordered only within a lane (`storage::evaluator::lane_of`). Each
+  /// connection has its own lane, except in the database that spans all slots, which uses lane 0.
   std::uint64_t lane = 0;
 
   friend bool operator==(const command_origin&, const command_origin&) = default;

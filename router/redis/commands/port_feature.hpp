@@ -26,8 +26,7 @@ struct port_client {
   /// The hash slot that holds this database; none if the database is spread over all slots.
   std::optional<slot> home{};
 
-  /// The namespace of databases that the client's access key or port is bound to; empty: the
-  /// default.
+  /// The namespace of databases that the client's access key or port is bound to; empty: default.
   std::string database_set{};
   std::uint32_t database_number = 0; ///< As SELECT names it.
 
@@ -72,8 +71,7 @@ public:
   /// `prepare`. The port asks once, when it opens.
   [[nodiscard]] virtual bool serves(const command_spec& spec) const = 0;
 
-  /// Executes the task, and replies through `done`. The port has checked the login, but no key
-  /// rights.
+  /// Executes the task, and replies by `done`. The port has checked the login, but no key rights.
   virtual void run(port_task task, task_done done) = 0;
 
   /// Changes a parsed command before it is encoded, also one of a transaction. The port has

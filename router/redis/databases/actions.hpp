@@ -21,7 +21,7 @@ struct redis_action {
   const parts::invocation& x, std::string_view flag, std::uint32_t least,
   std::uint32_t most);
 
-/// They use the flags --set and --database.
+/// Returns all actions. They use the flags --set (a namespace of databases) and --database.
 [[nodiscard]] std::vector<redis_action> database_actions();
 
 } // namespace troupe::router::redis

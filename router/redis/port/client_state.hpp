@@ -27,7 +27,7 @@ class pubsub_hub;
 /// What is fixed when a connection is accepted.
 struct connection_terms {
   bool readonly = false;        ///< Start as if the client had sent READONLY.
-  bool is_cluster_port = false; ///< Always redirect with MOVED.
+  bool is_cluster_port = false; ///< The port for Redis Cluster clients.
   std::string database_set{};   ///< That of its port; empty for the common one.
   time_point since{};
   cross_slot_advisor* cross_slots = nullptr; ///< May be null.

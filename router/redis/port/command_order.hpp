@@ -32,6 +32,8 @@ enum class order_class : std::uint8_t {
 
 class command_order {
 public:
+  /// Ask before sending a command to the hash slot `in`. Then call `began`, and `ended` on its
+  /// reply.
   [[nodiscard]] bool must_wait(order_class what, slot in, overlap_mode mode) const;
 
   void began(order_class what, slot in) {

@@ -49,6 +49,7 @@ public:
   /// Continues the command in progress, and forwards pub/sub messages.
   void go_on(const port_environment& in, pipeline_output& out);
 
+  /// Drops the pending commands, the open transaction and the subscriptions.
   void abandon();
 
   /// Whether the next command must wait.
