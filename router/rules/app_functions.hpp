@@ -1,4 +1,5 @@
-/// Extension points of calls: functions that an app registers by name, for use in settings and rules.
+/// Extension points of service calls: cluster modes, routing rules and filters that an application
+/// registers by name. A *provider* is a node that offers the called service.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -33,10 +34,10 @@ enum class next_step : std::uint8_t {
 /// Called from several threads at once, and perhaps twice for the same attempt. Must not block.
 using app_mode = std::function<next_step(const failed_attempt&)>;
 
-/// Attempts of one call, whatever the mode says.
+/// The most attempts of one call, whatever the mode says.
 inline constexpr auto app_attempts_max = std::uint32_t{100};
 
-/// Replaces a mode with the same name. Thread-safe.
+/// Registers a cluster mode, replacing one with the same name. Thread-safe.
 /// @pre troupe has no mode with this name.
 void add_cluster_mode(const std::string& name, app_mode decide);
 
@@ -51,15 +52,14 @@ struct app_rule_call {
   const std::string& argument; ///< The text in the rule.
 };
 
-/// Returns true to keep the provider. Called from several threads at once, for each call and
-/// provider. Must not block.
+/// Returns true to keep the provider. Runs concurrently, for each call and provider. Must not
+/// block.
 using app_rule_type = std::function<bool(const app_rule_call&)>;
 
-/// Replaces a type with the same name. Thread-safe.
+/// Registers a type of routing rules, replacing one with the same name. Thread-safe.
 void add_rule_type(const std::string& name, app_rule_type keeps);
 
-/// Tells for each provider whether the rule keeps it. Fails with ec::not_found if this program has
-/// no such type of rules.
+/// Returns whether the rule keeps each provider. Fails with ec::not_found for an unknown rule type.
 [[nodiscard]] expected<std::vector<bool>> run_app_rule(
   const app_rule& what, const call_info& call, const call_side& caller,
   const std::vector<route_provider>& providers);
@@ -72,9 +72,8 @@ struct filtered_call {
   const std::map<std::string, std::string, std::less<>>& attachments;
 };
 
-/// A filter sees each call before it is executed. The setting `filters` names it.
-/// Returns why the call is refused; none: it is executed. Called from several threads at once.
-/// Must not block.
+/// A filter sees each call before it is executed. The setting `filters` names it. Returns why the
+/// call is refused; none: it is executed. Called from several threads at once. Must not block.
 using call_filter = std::function<error(const filtered_call&)>;
 
 /// Lets settings use `check` by this name. Replaces a filter with the same name. Thread-safe.

@@ -3,7 +3,7 @@
 /// Answers are kept for a short time, and calls wait while an authorizer is asked. There is one
 /// query at a time about the same caller and method, however many calls wait for it.
 ///
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -55,7 +55,7 @@ public:
 
   explicit authorizations(const authorizer_config& config) : config_{config} {}
 
-  /// None: ask the authorizer, or wait for its answer, with `hold`.
+  /// Returns the cached verdict. None: ask the authorizer, or wait for its answer, with `hold`.
   [[nodiscard]] std::optional<verdict> find(const query& x, time_point now) const;
 
   enum class step {
@@ -69,7 +69,7 @@ public:
   /// @pre `find` returns none.
   [[nodiscard]] step hold(const query& x, std::size_t bytes, continuation then);
 
-  /// Returns what has waited for this answer.
+  /// Records the answer, and returns the waiting continuations for the caller to run.
   /// @param admits None: the authorizer is silent.
   [[nodiscard]] std::vector<continuation>
   answered(const query& x, std::optional<bool> admits, time_point now);

@@ -18,13 +18,12 @@ struct call_info {
   /// The hash of what `consistent_hash` keeps together; none: the call can go anywhere.
   std::optional<std::uint64_t> key{};
   std::string_view near{}; ///< The node that has the data; see `pick_rendezvous`.
-  /// Where the call has failed. Others are preferred.
+  /// The providers (serving nodes) at which the call has failed. Others are preferred.
   std::span<const std::shared_ptr<target_load>> tried{};
-  /// The retry budget must allow the attempt. False: it is the first one, or replaces one
-  /// whose provider was lost.
+  /// Charges the retry budget. False for a first attempt, or after the loss of a provider.
   bool costs_retry = false;
   balancer how = nullptr; ///< Null: the one of the service or method.
-  bool pinned = false;    ///< Use what `how` picks, even if it is ejected.
+  bool pinned = false;    ///< Use what `how` picks, even if it is ejected as unhealthy.
   const attached_texts* attached = nullptr; ///< Null: the call has no attachments.
 };
 

@@ -1,13 +1,12 @@
 /// How the calls of a method are made, and how people change this while the cluster runs.
 ///
-/// All nodes apply the changes. They are the text of an entry in the catalog, with a line for
-/// each service or method:
+/// All nodes apply the changes. A catalog entry stores them as one line for each service or method:
 ///
 ///     hello.Greeter balancer=p2c deadline=300ms
 ///     hello.Greeter.Greet retries=0
 ///
-/// What is set for a method comes before what is set for its service, and this before the
-/// configuration of the calling node.
+/// A method's settings override those of its service, which override the calling node's
+/// configuration. A *provider* is a node that offers the service.
 #pragma once
 
 #include "actors/base/containers.hpp"
@@ -35,8 +34,7 @@ enum class cluster_mode : std::uint8_t {
   forking,
   /// Ask all providers. Fail if one of them fails.
   broadcast,
-  /// Broadcast, and merge the replies: lists are joined, and of other fields the last one
-  /// that is set counts.
+  /// Broadcast, and merge the replies: lists are joined; for other fields, the last set value wins.
   mergeable,
   of_app, ///< A function decides; see `app_functions.hpp`.
 };
@@ -60,11 +58,9 @@ struct call_settings {
   std::uint32_t retry_count = 2;   ///< Attempts after the first.
   std::uint32_t fork_count = 2;    ///< Providers that a call with `forking` asks.
   std::string balancer = "random"; ///< A name that `find_balancer` knows.
-  /// The field of the request that `consistent_hash` keeps together; empty: all that are
-  /// routable.
+  /// The field of the request that `consistent_hash` keeps together; empty: all that are routable.
   std::string hash_field{};
-  /// Providers apply the filters in this order. A provider refuses calls whose filter it
-  /// does not know.
+  /// Providers apply the filters in this order, and refuse calls with an unknown filter.
   std::vector<std::string> filters{};
 
   // Limits; 0: none. All count for each method separately.
@@ -91,7 +87,7 @@ struct service_settings {
   }
 };
 
-/// What people have set.
+/// The overrides that operators have set.
 class settings_changes {
 public:
   /// The name of the entry in the catalog.
@@ -112,7 +108,7 @@ public:
   /// Removes a setting, or all of `target` if `name` is empty. Fails with ec::not_found.
   [[nodiscard]] error unset(const std::string& target, const std::string& name);
 
-  /// @param defaults What applies where nobody has set anything.
+  /// Returns the effective settings of a service: `defaults` with the overrides applied.
   [[nodiscard]] service_settings
   of(const std::string& service, const call_settings& defaults) const;
 

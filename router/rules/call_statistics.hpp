@@ -68,7 +68,7 @@ public:
 
   explicit operator bool() const { return by_ != nullptr; }
 
-  /// Only the first report counts.
+  /// Records the call's outcome and duration. Only the first report counts.
   /// @param why None: it has succeeded.
   void end(const error& why, duration took);
 

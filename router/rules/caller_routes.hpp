@@ -1,14 +1,15 @@
 /// Evaluates the routing rules of one service for one caller, and caches the results.
 ///
-/// Most of a rule depends only on the caller and the method. That part is applied once for
-/// each method. What is left for each call are conditions on fields and attachments, and shares. For each
-/// combination of their results there is a *lane*, a prepared list of providers.
+/// Most of a rule depends only on the caller and the method. That part is applied once for each
+/// method. What is left for each call are conditions on fields and attachments, and *shares*
+/// (percentages of the calls). For each combination of their results there is a *lane*, a prepared
+/// list of providers (serving nodes).
 ///
 /// Each caller owns one. Not thread-safe.
 /// Cost: independent of the number of providers. Rules on fields are found by how their values
 /// begin or end (`request.user=ann,vip-*,*@example.org`), and so cost nothing for other requests.
-/// Only patterns such as `*x*`, networks and ranges are tried for each call. Scripts, and rules of apps, run for each
-/// call and provider.
+/// Only patterns such as `*x*`, networks and ranges are tried for each call. Scripts, and rules of
+/// apps, run for each call and provider.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -70,8 +71,8 @@ public:
     lane* where;
   };
 
-  /// The result is valid until the next call. `steps` may be null; otherwise the rules are
-  /// applied anew and tell what they do. Without `random`, rules with a share do not apply.
+  /// Returns the lane and balancer for `call`, valid until the next `find`. If `steps` is not null,
+  /// the rules run anew and are explained there. Without `random`, rules with a share do not apply.
   [[nodiscard]] route find(
     const std::shared_ptr<const choice_table>& table, const call_info& call,
     explanation* steps, random_source* random = nullptr);
@@ -88,7 +89,7 @@ private:
   struct open_rule {
     const routing_rule* rule;
     std::vector<open_term> terms; // Empty: applies to all calls of the method.
-    /// Is false for the method or caller. Such rules are only kept to be explained.
+    /// A term that is false for the method or caller. Such rules are only kept to be explained.
     const condition_term* never;
     std::unique_ptr<lua_script> script;
   };
@@ -109,12 +110,12 @@ private:
     bits usual;                       // The rules that apply if no index finds them.
     std::vector<field_index> indexes; // One for each of `fields`.
 
-    std::vector<std::string_view>
-      compared; // Attachments that are compared with providers.
-    // Numbers all that providers have. Other values of attachments thus share one lane.
+    // Attachments that are compared with providers.
+    std::vector<std::string_view> compared;
+    // Numbers the values that providers have. All other values of attachments share one lane.
     std::map<std::string_view, std::uint64_t> provider_values;
 
-    std::vector<std::size_t> shares;       // The rules that have one.
+    std::vector<std::size_t> shares;       // The rules that have a share.
     std::optional<std::uint64_t> position; // Drawn for the latest call; see `draw_share`.
     bool keeps_keys_together = false;      // Its balancer hashes keys.
 

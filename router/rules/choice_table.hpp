@@ -1,4 +1,4 @@
-/// All that callers on a node need in order to choose a provider of one service.
+/// The routing table of one service: its providers (serving nodes), rules and call settings.
 ///
 /// Immutable: whoever watches the providers and rules publishes a new table for each change.
 /// Thread-safe.
@@ -27,7 +27,7 @@ struct route_provider {
   std::string name; ///< Unique, and the same after a restart: "n1".
   call_side who;
   std::uint32_t weight = 100; ///< 0: no calls.
-  std::string_view state{};   ///< Why it gets none, for people: "drain".
+  std::string_view state{};   ///< Why it gets no calls, for people: "drain".
   bool last_resort = false;   ///< Used only when no other provider can be.
   std::shared_ptr<target_load> load{};
   bool trims_replies = false;  ///< See `provider_entry`.
@@ -89,7 +89,7 @@ public:
     return info_.providers;
   }
   [[nodiscard]] std::uint32_t entity_field() const { return info_.entity_field; }
-  /// Whether all providers do so. See `provider_entry`.
+  /// Whether all providers have `provider_entry::trims_replies`.
   [[nodiscard]] bool trims_replies() const { return trims_replies_; }
 
   [[nodiscard]] const std::vector<registry::routable_field>& routable() const {

@@ -1,4 +1,4 @@
-/// Chooses the provider for a call: retry budget, rules, health, balancer.
+/// Chooses the provider (serving node) for a call, by retry budget, rules, health, balancer.
 ///
 /// Everything happens in the caller's actor. The table is immutable; loads and budget are
 /// shared by the callers of a node. `explain` runs the same function and lists its steps.
@@ -33,15 +33,15 @@ struct choice {
 };
 
 /// Cost: independent of the number of providers, except for the first call after a change.
-/// @param steps Receives what is done and why; null: nobody wants to know.
+/// @param steps Receives what is done and why; may be null.
 [[nodiscard]] choice choose(
   const std::shared_ptr<const choice_table>& from, const call_info& call,
   caller_routes& caller, time_point now, random_source& random,
   explanation* steps = nullptr);
 
-/// Chooses each provider that the rules prefer, also those that are ejected. Those on leaving
-/// or doubtful nodes are left out, unless there are no others. If the rules prefer none that
-/// takes calls, it chooses those that they allow. Empty only if `choose` finds none, either.
+/// Chooses each provider that the rules prefer, also those that are ejected as unhealthy. Those on
+/// leaving or doubtful nodes are left out, unless there are no others. If the rules prefer none
+/// that takes calls, it chooses those that they allow. Empty only if `choose` finds none, either.
 /// Rules with a share do not apply.
 [[nodiscard]] std::vector<choice> choose_all(
   const std::shared_ptr<const choice_table>& from, const call_info& call,

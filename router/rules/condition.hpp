@@ -3,8 +3,7 @@
 ///     method=Get*,List* & tag.zone!=west => tag.role=replica & host!=10.1.*
 ///
 /// The left side says which calls a rule applies to; empty: to all. The right side says which
-/// providers these calls may use; empty: none. Each side is a list of terms, all of which
-/// must hold:
+/// providers these calls may use; empty: none. All terms of a side must hold:
 ///
 ///     side  = [ term { "&" term } ]
 ///     term  = key ( "=" | "!=" ) value { "," value }
@@ -156,13 +155,13 @@ struct text_place {
 
 /// How a text of rules is read.
 enum class rule_syntax : std::uint8_t {
-  first,  ///< As releases have stored it: `10.0.0.0/8` and `1~100` are plain text.
+  first,  ///< Of earlier releases: `10.0.0.0/8` and `1~100` are plain text.
   second, ///< Adds networks and ranges.
   checked ///< Like `second`, and what can never match is a mistake.
 };
 
-/// Fails with ec::invalid_argument. The text begins with line and column of the mistake:
-/// "3:14: ...".
+/// Parses `when => then`. Fails with ec::invalid_argument, whose message begins with line and
+/// column of the mistake: "3:14: ...".
 [[nodiscard]] expected<condition> parse_condition(
   std::string_view text, text_place at = {}, rule_syntax syntax = rule_syntax::second);
 

@@ -4,11 +4,11 @@
 ///
 ///     return provider.tag.version == "2" and hash(call.request.user) % 100 < 5
 ///
-/// It sees `call` (method, request, attached), `caller` (node, host, service, tag) and `provider` (node,
-/// host, tag), and the functions `matches(text, pattern)`, in which `*` stands for any text,
-/// `hash(text)`, `type`, `tostring`, `tonumber`, `pairs` and `ipairs`. There is nothing else: no
-/// files, no clock, and no state that lasts from one provider to the next. Steps and memory are
-/// limited.
+/// The script sees `call` (method, request, attached), `caller` (node, host, service, tag) and
+/// `provider` (node, host, tag), and the functions `matches(text, pattern)`, in which `*` stands
+/// for any text, `hash(text)`, `type`, `tostring`, `tonumber`, `pairs` and `ipairs`. There is
+/// nothing else: no files, no clock, and no state that lasts from one provider to the next. Steps
+/// and memory are limited.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"

@@ -14,7 +14,7 @@ namespace troupe::router {
 
 class prefix_index {
 public:
-  /// What belongs to each text.
+  /// Maps each prefix to numbers, such as the indexes of rules.
   using prefixes = std::map<std::string, std::vector<std::size_t>>;
 
   prefix_index() = default;
@@ -22,7 +22,7 @@ public:
 
   [[nodiscard]] bool empty() const { return entries_.empty(); }
 
-  /// Calls `visit(number)` for all that belongs to the beginnings of `text`.
+  /// Calls `visit(number)` for each number of each stored prefix of `text`.
   template <class Visit>
   void find(std::string_view text, Visit visit) const {
     for (auto i = last_of(text); i != none; i = entries_[i].shorter)
@@ -36,10 +36,10 @@ private:
   struct entry {
     std::string text;
     std::vector<std::size_t> numbers;
-    std::size_t shorter = none; // The longest other one with which this text begins.
+    std::size_t shorter = none; // The entry of the longest proper prefix of `text`.
   };
 
-  /// The longest one with which `text` begins.
+  /// Returns the index of the longest stored prefix of `text`, or `none`.
   [[nodiscard]] std::size_t last_of(std::string_view text) const;
 
   std::vector<entry> entries_; // Ascending.

@@ -1,10 +1,9 @@
-/// Routing rules: which providers the calls of a service may use.
+/// Routing rules: which providers (serving nodes) the calls of a service may use.
 ///
-/// The rules of a service are applied one after the other, those with a larger priority first.
-/// Each one keeps some of the providers that the rules before it have left. A rule that would
-/// keep none is ignored, and the providers that it has removed are still used when all others
-/// have failed; with `force`, the calls fail instead. A condition without a right side always
-/// blocks its calls.
+/// The rules of a service are applied one after the other, those with a larger priority first. Each
+/// one keeps some of the providers that the rules before it have left. A rule that would keep none
+/// is ignored, and the providers that it has removed are still used when all others have failed;
+/// with `force`, the calls fail instead. A condition without a right side always blocks its calls.
 #pragma once
 
 #include "router/rules/condition.hpp"
@@ -18,8 +17,8 @@
 
 namespace troupe::router {
 
-/// Keeps the lanes of a tag apart: callers with a value of the tag use providers with the same
-/// value, callers without the tag use providers without it. When there is no provider with the
+/// Splits traffic into *lanes* by a tag: callers with a value of the tag use providers with the
+/// same value, callers without the tag use providers without it. When there is no provider with the
 /// value, providers without the tag take its place, unless the rule has `force`.
 ///
 /// With `attached`, the lane belongs to the request instead of the calling node, as with the tag
@@ -68,8 +67,7 @@ struct routing_rule {
   std::optional<std::uint32_t> percent{};
 };
 
-/// The enabled rules for `service`, in the order in which they are applied: by priority, then
-/// as in `all`.
+/// The enabled rules for `service`, in order of application: by priority, then as in `all`.
 [[nodiscard]] std::vector<routing_rule>
 rules_for(const std::string& service, std::vector<routing_rule> all);
 
@@ -95,13 +93,13 @@ rules_for(const std::string& service, std::vector<routing_rule> all);
   const routing_rule& x, const call_side& provider, const call_side& caller,
   const attached_texts* attached = nullptr);
 
-/// Services that decide who may call others.
+/// The prefix that names an *authorizer*: a service that decides who may call others.
 ///
 /// The list `callers` of an access rule can have elements like `ask:iam.Access`. They stand for
 /// all whom the service `iam.Access` admits.
 inline constexpr auto authorizer_mark = std::string_view{"ask:"};
 
-/// The method that a provider calls.
+/// The method that a provider calls on an authorizer.
 inline constexpr auto authorize_method = std::string_view{"Authorize"};
 
 /// The services that may admit callers of `method` whom `check_access` refuses.
@@ -109,10 +107,10 @@ inline constexpr auto authorize_method = std::string_view{"Authorize"};
 [[nodiscard]] std::vector<std::string>
 authorizers_of(const std::vector<routing_rule>& rules, std::string_view method);
 
-/// The methods that troupe adds to services, such as `troupe.keys`.
+/// Whether `method` is one that troupe adds to services, such as `troupe.keys`.
 ///
-/// Who writes a rule for all methods thinks of those in the .proto file. So the access rules that
-/// name a built-in method, without a pattern, replace all others for it.
+/// A rule for all methods is meant for those in the .proto file. So the access rules that name a
+/// built-in method, without a pattern, replace all others for it.
 [[nodiscard]] inline bool is_built_in(std::string_view method) {
   return method.starts_with("troupe.");
 }

@@ -1,5 +1,5 @@
-/// Finds texts that cannot be what a rule or a setting takes them for. A rule with such a name
-/// would never apply, and so a rule with `callers` would let everybody call.
+/// Validates the names in routing rules and call settings. A rule with a malformed name would never
+/// apply, and so a rule with `callers` would let everybody call.
 ///
 /// Each function returns a sentence with the cause and the remedy, or nothing.
 #pragma once
@@ -20,17 +20,17 @@ using name_mistake = std::optional<std::string>;
 /// around the text.
 [[nodiscard]] name_mistake punctuation_mistake(std::string_view text);
 
-/// `*` may stand for any text.
+/// These check the name of a service, method, node or host. `*` may stand for any text.
 [[nodiscard]] name_mistake service_mistake(std::string_view text);
 [[nodiscard]] name_mistake method_mistake(std::string_view text);
 [[nodiscard]] name_mistake node_mistake(std::string_view text);
 [[nodiscard]] name_mistake host_mistake(std::string_view text);
 
-/// The name of a field of a request.
+/// Checks the name of a field of a request.
 [[nodiscard]] name_mistake field_mistake(std::string_view text);
 
-/// A single name without a pattern, such as that of a node or a tag.
-/// @param what "a node"
+/// Checks a single name without a pattern, such as that of a node or a tag.
+/// @param what the kind of name, for the message: "a node"
 [[nodiscard]] name_mistake word_mistake(std::string_view text, std::string_view what);
 
 struct known_provider_names {
@@ -39,8 +39,8 @@ struct known_provider_names {
   std::vector<std::string> methods;
   std::vector<std::string> fields; ///< The routable ones.
   std::vector<std::string> tags{}; ///< NAME=VALUE
-  std::vector<std::string>
-    other_names{}; ///< Names of a server, and of further nodes that use it.
+  /// Names of a server, and of further nodes that use it.
+  std::vector<std::string> other_names{};
 };
 
 /// Finds names in rules that no running provider has. They may be misspelled, or belong to a

@@ -1,8 +1,9 @@
 /// The stored form of the routing rules, which keeps their meaning between versions of troupe.
 ///
-/// A text that means the same in both syntaxes is stored as it is. A stored text without a mark
-/// is read in the first syntax, so a release's `host=10.0.0.0/8` stays plain text. Any other text
-/// gets a mark, and the rules that need the second syntax become comments:
+/// The second syntax adds networks, ranges and attachments to the first. A text that means the same
+/// in both is stored as it is. A stored text without a mark is read in the first syntax, so an
+/// older release's `host=10.0.0.0/8` stays plain text. Any other text gets a mark, and the rules
+/// that need the second syntax become comments:
 ///
 ///     #troupe-rules 2
 ///     [[rule]]
@@ -11,8 +12,8 @@
 ///     #2|[[rule]]
 ///     #2|name = "for nodes that know the second syntax"
 ///
-/// A node of a release thus applies all other rules, above all those that say who may call. If it
-/// could not read the text, it would have no rules after its next start.
+/// A node of an older release thus applies all other rules, above all those that say who may call.
+/// If it could not read the text, it would have no rules after its next start.
 #pragma once
 
 #include "router/rules/rule.hpp"
@@ -22,7 +23,7 @@
 
 namespace troupe::router {
 
-/// Fails as `parse_rule_file` does with the path "line".
+/// Converts a rule file to the stored form. Fails as `parse_rule_file` does with the path "line".
 [[nodiscard]] expected<std::string> rules_to_store(const std::string& text);
 
 /// Returns the text that was given to `rules_to_store`.
@@ -34,7 +35,7 @@ struct loaded_rules {
   std::string outdated;
 };
 
-/// Makes none of the checks of `rule_syntax::checked`. Fails with ec::invalid_argument.
+/// Parses stored rules, but not as `rule_syntax::checked`. Fails with ec::invalid_argument.
 [[nodiscard]] expected<loaded_rules> load_rules(const std::string& stored);
 
 } // namespace troupe::router

@@ -1,4 +1,4 @@
-/// Sessions over HTTP, independent of the server:
+/// The REST interface to stored web sessions, independent of the HTTP server:
 ///
 ///     PUT    /sessions/ID?idle=1800      creates a session, or renews its expiry
 ///     GET    /sessions/ID                returns it as JSON
@@ -7,7 +7,7 @@
 ///     PUT    /sessions/ID/NAME           If-Match and If-None-Match prevent lost updates
 ///     DELETE /sessions/ID/NAME
 ///
-/// This file reads requests and makes responses. `session_exchange.hpp` does what is between.
+/// This file reads requests and makes responses. `session_exchange.hpp` accesses the store.
 /// docs/redis/sessions.md describes the interface for users.
 #pragma once
 
@@ -31,8 +31,8 @@ struct session_request {
   std::string path;   ///< Begins with `sessions_path`.
   std::string query;  ///< Without the question mark.
   std::string body;
-  std::string if_match{};      ///< The field of the request; or empty.
-  std::string if_none_match{}; ///< That field; or empty.
+  std::string if_match{};      ///< The If-Match header, or empty.
+  std::string if_none_match{}; ///< The If-None-Match header, or empty.
 };
 
 struct session_attribute {
@@ -45,8 +45,8 @@ struct session_response {
   unsigned status = 200;
   std::string type = "application/json";
   std::string body = "{}\n";
-  std::string etag{};  ///< For the field ETag, if not empty.
-  std::string allow{}; ///< The methods for Allow.
+  std::string etag{};  ///< The ETag header, if not empty.
+  std::string allow{}; ///< The methods for the Allow header.
 
   // What `body` says, for services of this node.
   std::string why{};                           ///< The reason of a refusal.
@@ -65,26 +65,26 @@ struct session_operation {
   std::string value{};     ///< The new value of the attribute.
   std::int64_t idle_s = 0; ///< The idle timeout of the session.
 
-  std::optional<std::uint64_t> version{}; ///< That the attribute must have.
+  std::optional<std::uint64_t> version{}; ///< The version that the attribute must have.
   bool must_exist = false;                ///< The attribute, or without one the session.
   bool must_be_new = false;
 };
 
-/// Returns the response if the request cannot be understood.
+/// Parses a request. Returns the error response if it is invalid.
 [[nodiscard]] std::variant<session_operation, session_response>
 operation_of(const session_request& x);
 
-/// @param expires_ms since 1970; 0 for never
+/// Returns a whole session as JSON. `expires_ms` (0: never) and `wall_ms` (now) count from 1970.
 [[nodiscard]] session_response response_with(
   const troupe_session::times& times, std::uint64_t expires_ms, std::uint64_t wall_ms,
   const std::vector<session_attribute>& attributes);
 
 [[nodiscard]] session_response response_with(const session_attribute& x);
 
-/// For an attribute that has been written.
+/// Returns the response for an attribute that has been written.
 [[nodiscard]] session_response response_with_version(std::uint64_t version, bool is_new);
 
-/// `why` is a sentence for the client.
+/// Returns an error response. `why` is a sentence for the client.
 [[nodiscard]] session_response refused(unsigned status, std::string_view why);
 
 /// Returns the response for a failure of the shard.

@@ -1,8 +1,6 @@
-/// Carries out what an HTTP client wants to do with a session: a few reads and writes of its
-/// rows, one after the other.
+/// Executes one HTTP operation on a web session, as a sequence of reads and writes of its rows.
 ///
-/// No change can bring back a session that has ended meanwhile, and a change with a condition
-/// is one conditional write.
+/// No change can revive an ended session. A change with a condition is one conditional write.
 #pragma once
 
 #include "router/data/messages.hpp"
@@ -33,7 +31,7 @@ public:
   session_exchange(session_operation operation, session_exchange_environment in)
       : operation_{std::move(operation)}, in_{std::move(in)} {}
 
-  /// Lives until it has responded.
+  /// Starts the operation. The object keeps itself alive until it has responded.
   void begin();
 
 private:
@@ -65,7 +63,7 @@ private:
     storage::space space, std::vector<std::string> keys,
     std::function<void(const rows&)> then);
 
-  /// Reads the times, the version and the attribute of the order, and then continues. Calls
+  /// Reads the times, the version and the attribute of the operation, and then continues. Calls
   /// `none` if there is no such session.
   void find(const next& then, const next& none);
   void find(const next& then);
@@ -75,7 +73,7 @@ private:
     const std::vector<std::string>& words,
     std::function<void(std::int64_t count, std::uint64_t version)> then);
 
-  /// Tells servers with copies that the session has changed.
+  /// Tells web servers with cached copies that the session has changed.
   void change_version(const next& then);
 
   void begin_again();

@@ -1,7 +1,6 @@
 /// Reads single values out of sessions that libraries of other languages have stored.
 ///
-/// All functions return none if there is no such value, or if it is not a text or a number.
-/// They accept any bytes.
+/// All functions accept any bytes. They return none unless the value exists as a text or number.
 #pragma once
 
 #include <cstdint>

@@ -55,7 +55,7 @@ struct web_session {
   friend bool operator==(const web_session&, const web_session&) = default;
 };
 
-/// Returns none if the key has no session of that form.
+/// Reads the session at `key`. Returns none if the key has no session of that form.
 /// @param user_attributes the first one that exists has the user's name
 [[nodiscard]] std::optional<web_session> read_web_session(
   redis::live_rows& rows, std::string_view key, session_form form,
@@ -66,7 +66,7 @@ struct session_filter {
   std::string user{}; ///< Empty: any, and also sessions without one.
   std::optional<std::uint64_t> before_ms{}; ///< Created before this time, since 1970.
   std::string key{};                        ///< How the key begins. Empty: in any way.
-  std::size_t kept_max = SIZE_MAX;          ///< The others are only counted.
+  std::size_t kept_max = SIZE_MAX;          ///< Further matches are only counted.
 };
 
 /// Finds the sessions of web servers in the rows of a shard, whichever library has stored them.

@@ -8,7 +8,7 @@
 namespace troupe::router {
 
 /// @param sessions null: the node is not ready
-/// @param rights to read and write the key of the session
+/// @param rights the client's; they must allow the access to the session's key
 /// @pre the path of `x` begins with `sessions_path`.
 void answer_session(
   const web_session_actor& sessions, http_request x, const actors::rights_ptr& rights,

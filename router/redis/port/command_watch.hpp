@@ -4,7 +4,7 @@
 /// for the whole command, so that a client cannot extend it by sending one byte at a
 /// time. Time in which the port does not read from the client does not count.
 ///
-/// Pure. Not thread-safe; each connection owns one.
+/// Does no I/O. Not thread-safe; each connection owns one.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -18,17 +18,15 @@ class command_watch {
 public:
   explicit command_watch(duration timeout) : timeout_{timeout} {}
 
-  /// Reports which command is unfinished at `now`, by a number that is unique in the
-  /// connection. None: there is no unfinished command, or the port does not read from the
-  /// client.
+  /// Reports which command is unfinished at `now`, by a number that is unique in the connection.
+  /// None: there is no unfinished command, or the port does not read from the client.
   void sees(std::optional<std::uint64_t> command, time_point now) {
     if (command && command != command_)
       late_at_ = now + timeout_;
     command_ = command;
   }
 
-  /// When the unfinished command exceeds the limit. None if there is no unfinished
-  /// command.
+  /// When the unfinished command exceeds the limit. None if there is no unfinished command.
   [[nodiscard]] std::optional<time_point> late_at() const {
     return command_ ? std::optional{late_at_} : std::nullopt;
   }

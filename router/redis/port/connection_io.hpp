@@ -1,12 +1,10 @@
-/// One connection to the RESP port: its socket, its pipeline of commands, and their calls
-/// to shards.
+/// One connection to the RESP port: its socket, its command pipeline, and its calls to shards.
 ///
-/// Runs on the loop of the port. When a client quits, breaks the protocol or shuts down
-/// its side of the connection, it still gets all replies. Then the port shuts down its
-/// own side, and discards further input for a while before it closes the socket: closing
-/// at once could destroy the last reply on its way. If the client is gone while calls are
-/// under way, the object lives until they have ended, because they belong to its write
-/// session.
+/// Runs on the loop of the port. When a client quits, breaks the protocol or shuts down its side of
+/// the connection, it still gets all replies. Then the port shuts down its own side, and discards
+/// further input for a while before it closes the socket: closing at once could destroy the last
+/// reply on its way. If the client is gone while calls are under way, the object lives until they
+/// have ended, because they belong to its write session.
 #pragma once
 
 #include "actors/net/socket_stream_io.hpp"
@@ -40,7 +38,7 @@ public:
   /// Takes over the socket, and starts reading. Call it once.
   void start(boost::asio::ip::tcp::socket socket);
 
-  /// For `resp_clients::arrived`; see `resp_pipeline::look_ahead`.
+  /// Return and execute the commands parsed for prefetching (`resp_pipeline::look_ahead`).
   [[nodiscard]] parsed_commands ahead() const { return pipeline_.ahead(); }
   void take_ahead(const port_environment& in);
 
@@ -48,28 +46,26 @@ public:
   void settled(const resp_call& call, data_outcome&& outcome, time_point now);
   void resume();
 
-  /// Answers `resp_clients::waits_for_memory`.
+  /// Resumes taking commands after a wait for memory (`resp_clients::waits_for_memory`).
   void memory_may_be_free();
 
-  /// Sends the replies that are ready, and reads from the socket if the pipeline allows
-  /// it.
+  /// Sends the replies that are ready, and reads from the socket if the pipeline allows it.
   void flush();
 
   void close();
 
-  /// Closes the connection when its commands are answered, including one that has arrived
-  /// in part.
+  /// Closes the connection when its commands are answered, including one that has arrived in part.
   void leave();
 
-  /// Passes the event on if the client uses the port of that set, and has subscribed.
+  /// Sends a Sentinel event if the client has subscribed and uses that `set` of databases.
   void announce(const std::string& set, const sentinel_event& x);
 
   [[nodiscard]] bool is_closed() const { return phase_ == phase::closed; }
   [[nodiscard]] const client_state& client() const { return pipeline_.client(); }
   [[nodiscard]] client_activity activity() const { return pipeline_.activity(); }
 
-  /// Return whether the connection was not yet in the list of that name in
-  /// `resp_clients`, and note that it is now.
+  /// Mark the connection as queued in the flushing or settled list of `resp_clients`. Return false
+  /// if it was queued already.
   [[nodiscard]] bool enter_flushing() { return !std::exchange(in_flushing_, true); }
   [[nodiscard]] bool enter_settled() { return !std::exchange(in_settled_, true); }
 
@@ -102,13 +98,13 @@ private:
   [[nodiscard]] task_done reply_to(std::uint64_t ticket);
   void called(std::uint64_t ticket, std::string reply);
 
-  /// Adds the function by which the hub wakes this connection.
+  /// Adds the function by which the Pub/Sub hub wakes this connection.
   [[nodiscard]] connection_terms with_wake(connection_terms x);
   void woken();
   /// Returns whether it has given up a blocked command, because the client's input has ended.
   [[nodiscard]] bool notice_gone_client();
   void count_as_blocked(bool x);
-  /// Returns false if it gives the reply up.
+  /// Asks the shard again for the lost reply to a write. Returns false if it gives up instead.
   [[nodiscard]] bool inquire(resp_call call, time_point now);
   void settled_wait(
     std::map<std::uint64_t, replication_wait>::iterator which, data_outcome outcome);
@@ -120,8 +116,7 @@ private:
   void watch_command();
   void read_on();
 
-  /// Calls `what` after `delay`, unless the connection is closed by then. Replaces the
-  /// call that is scheduled.
+  /// Calls `what` after `delay`, if the connection is still open. Replaces any scheduled call.
   void remind(duration delay, void (resp_connection::*what)());
 
   /// Closes the connection if a command is unfinished for too long.
@@ -135,7 +130,7 @@ private:
   std::optional<write_session> writes_;             // None before the first write.
   std::map<std::uint64_t, replication_wait> waits_; // By ticket.
   std::size_t call_count_ = 0;                      // Under way.
-  std::size_t taken_bytes_ = 0; // At most so much of the unread replies is the only copy.
+  std::size_t taken_bytes_ = 0; // Bounds the unread replies with popped values.
 
   enum class phase : std::uint8_t {
     open,

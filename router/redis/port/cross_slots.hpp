@@ -30,11 +30,12 @@ public:
   cross_slot_advisor(logger log, counter& errors)
       : log_{std::move(log)}, errors_{errors} {}
 
+  /// Sets the port that errors recommend to clients without cluster support.
   /// @pre no client is connected yet.
   void recommend(std::uint16_t standalone_port) { standalone_port_ = standalone_port; }
   [[nodiscard]] std::uint16_t standalone_port() const { return standalone_port_; }
 
-  /// Thread-safe.
+  /// Counts an error, and logs the client within the limits above. Thread-safe.
   void report(const client_state& client, std::string_view command);
 
 private:

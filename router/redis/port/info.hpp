@@ -14,8 +14,7 @@
 
 namespace troupe::router::redis {
 
-/// The version of Redis that the port claims to be. Its commands behave as in this
-/// version.
+/// The version of Redis that the port claims to be. Its commands behave as in this version.
 inline constexpr auto redis_version = "7.0.15";
 
 struct sentinel_info;
@@ -33,7 +32,7 @@ struct port_info {
   const sentinel_info* sentinel = nullptr; ///< Null: the port does not serve SENTINEL.
 };
 
-/// What only INFO needs.
+/// Further statistics for INFO and MEMORY STATS.
 struct info_statistics {
   std::string run_id{}; ///< 40 hex digits that change with each start.
   std::uint64_t wall_ms = 0;
@@ -54,13 +53,12 @@ struct info_statistics {
 /// Whether the reply for these sections uses `info_statistics::databases`.
 [[nodiscard]] bool info_needs_databases(request_arguments sections);
 
-/// Returns the named sections, or the default ones if `sections` is empty. Like Redis, ignores
-/// unknown names.
+/// Returns the named sections, or the defaults if none is named. Like Redis, skips unknown names.
 [[nodiscard]] std::string info_reply(
   request_arguments sections, const port_info& info, const port_client& client,
   const info_statistics& statistics = {});
 
-/// Has only those fields of Redis that a node measures.
+/// Returns the reply to MEMORY STATS, with only those fields of Redis that a node measures.
 [[nodiscard]] std::string memory_stats_reply(
   const port_info& info, const port_client& client, const info_statistics& statistics);
 

@@ -1,6 +1,6 @@
 /// Finds the replica of this node that has the rows of a slot.
 ///
-/// Pure. Cost: O(1), unless many ranges of slots are small.
+/// Does no I/O. Cost: O(1), unless many ranges of slots are small.
 #pragma once
 
 #include "router/data/messages.hpp"

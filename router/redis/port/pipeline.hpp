@@ -9,7 +9,7 @@
 /// client down. Missing replies count with the size that is expected of them, so that
 /// only a few reads of large values are under way at a time.
 ///
-/// Pure. Not thread-safe; each connection owns one.
+/// Does no I/O. Not thread-safe; each connection owns one.
 /// Cost: O(bytes).
 #pragma once
 
@@ -29,7 +29,7 @@ namespace troupe::router::redis {
 /// How much of the node's memory for clients is in use (`actors::memory_budget`).
 enum class memory_pressure : std::uint8_t {
   none,
-  tight, ///< A pipeline has only a little under way, or one large command.
+  tight, ///< A pipeline keeps few bytes in flight, or one large command.
   full,  ///< It takes no commands.
 };
 
@@ -70,20 +70,20 @@ public:
   /// Continues with input that arrived earlier. Call it after `ended` and `take_replies`.
   void resume(const port_environment& in, output& out);
 
-  /// Returns whether it has added messages to the replies.
+  /// Adds a Sentinel event to the replies if the client has subscribed. Returns whether it did.
   [[nodiscard]] bool announce(const sentinel_event& x) {
     return runner_.pubsub().announce(x);
   }
 
-  /// Call it after `connection_terms::wake`, and then `resume`.
+  /// Reports a Pub/Sub wake-up (`connection_terms::wake`). Call `resume` afterwards.
   void woken() {
     runner_.pubsub().woken();
     is_drained_ = false;
   }
 
-  /// Whether it waits in BLPOP or the like.
+  /// Whether the client waits in BLPOP or the like.
   [[nodiscard]] bool is_blocked() const { return runner_.pubsub().is_blocked(); }
-  /// Whether that command has its place among the waiting ones.
+  /// Whether that command is queued at its keys, and all nodes know that.
   [[nodiscard]] bool is_waiting() const { return runner_.pubsub().is_waiting(); }
 
   /// Ends a blocked command and the connection, because the client may be gone. Call `resume` then.
@@ -107,7 +107,7 @@ public:
   /// after the replies to its earlier commands.
   void give_up_command();
 
-  /// Applies from the next `received` or `resume` on.
+  /// Sets the memory pressure, which applies from the next `received` or `resume` on.
   void pressure_is(memory_pressure x) { pressure_ = x; }
 
   /// Frees all buffers, because the client is gone. Later reports are ignored.
@@ -147,8 +147,7 @@ public:
   /// Whether all commands that it has taken are answered.
   [[nodiscard]] bool is_idle() const { return queue().is_idle() && !runner_.is_busy(); }
 
-  /// Whether to close the connection: the client has quit or broken the protocol, and all
-  /// replies were taken.
+  /// Whether to close the connection: all replies were taken after QUIT or a protocol error.
   [[nodiscard]] bool finished() const {
     return is_closing() && is_idle() && !has_replies();
   }
@@ -171,10 +170,10 @@ private:
   [[nodiscard]] bool may_take() const;
 
   command_runner runner_;
-  bool needs_login_ = false; // It has not logged in yet.
+  bool needs_login_ = false; // The client has not logged in yet.
   resp_parser parser_;
-  std::vector<std::string_view>
-    arguments_; // The words of the current command; reuses its memory.
+  // The words of the current command; reuses its memory.
+  std::vector<std::string_view> arguments_;
 
   parsed_commands ahead_;
   bool is_drained_ = false; // `resume` has taken all input.
@@ -182,8 +181,8 @@ private:
 
   memory_pressure pressure_ = memory_pressure::none;
   bool stopping_ = false;
-  std::optional<std::uint64_t>
-    last_command_; // Once it stops; counts like `taken_count_`.
+  // The last command to take after `stop`; counts like `taken_count_`.
+  std::optional<std::uint64_t> last_command_;
   bool closing_ = false;
 };
 

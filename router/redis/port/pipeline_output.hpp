@@ -1,4 +1,5 @@
 /// The I/O that a Redis connection must perform for its commands: requests, waits, calls and tasks.
+/// The connection reports each outcome to `resp_pipeline::ended`, with the item's `ticket`.
 #pragma once
 
 #include "router/data/call.hpp"
@@ -24,11 +25,11 @@ struct pipeline_request {
   storage::command what;
   std::vector<std::string> keys;     ///< Set for a read only.
   bool for_slaves = false;           ///< Slaves may answer this read.
-  std::optional<seen_record> seen{}; ///< They must show at least this; none: anything.
-  std::optional<storage::ack_mode>
-    ack{}; ///< The durability of a write; none: that of the shard.
+  std::optional<seen_record> seen{}; ///< A slave must have applied this log record.
+  /// The durability of a write; none: that of the shard.
+  std::optional<storage::ack_mode> ack{};
   const command_spec* spec = nullptr; ///< For statistics; null for a part of a command.
-  bool takes = false;                 ///< Its reply may be the only copy of its values.
+  bool takes = false; ///< Removes the values that it returns, as LPOP does.
 };
 
 /// A WAIT command. The caller asks each shard how many slaves hold the write in
@@ -51,20 +52,20 @@ struct pipeline_call {
   std::vector<std::string> options{}; ///< The arguments after the JSON.
 };
 
-/// Work for a feature. The caller calls `start`, and later `ended` with the reply.
+/// Work for a `port_feature` (plug-in). The caller calls `start`, and later `ended` with the reply.
 struct pipeline_task {
   std::uint64_t ticket = 0;
   std::function<void(task_done)> start;
 };
 
-/// Events add to it.
+/// The pipeline appends to these lists; the connection performs them.
 struct pipeline_output {
   boost::container::small_vector<pipeline_request, 16> requests; ///< In this order.
   std::vector<pipeline_wait> waits;                              ///< After them.
   std::vector<pipeline_call> calls; ///< After all others are answered.
   std::vector<pipeline_task> tasks; ///< Also after all others.
-  bool closes
-    = false; ///< Close the connection at once: its subscriptions have lost messages.
+  /// Close the connection at once: its subscriptions have lost messages.
+  bool closes = false;
   // For statistics:
   std::size_t command_count = 0;
   std::size_t rejected_count = 0; ///< Unknown or malformed commands.

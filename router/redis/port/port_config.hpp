@@ -1,5 +1,4 @@
-/// Settings of the RESP port. `keys()` describes them; comments here add details of the
-/// implementation.
+/// Settings of the RESP port. `keys()` describes them; comments here add implementation details.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -57,8 +56,7 @@ struct resp_port_config {
 
 // -- the settings of each connection
 
-/// Which clients are redirected to the master of a slot, instead of being served through
-/// this node.
+/// Which clients are redirected to the master of a slot, instead of being served through this node.
 enum class redirect_mode : std::uint8_t {
   never,     ///< None.
   automatic, ///< Those that have asked for the cluster's map.
@@ -85,7 +83,7 @@ struct resp_pipeline_config {
   /// lets one client have more large values under way.
   byte_size output_max = mib(16);
 
-  /// No setting: `storage.client_reply_bytes_max`.
+  /// Not a setting of its own; copied from `storage.client_reply_bytes_max`.
   byte_size stored_replies_max = mib(1);
 
   /// Describes each setting, with its range.

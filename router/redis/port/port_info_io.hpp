@@ -29,7 +29,7 @@ struct resp_shared {
   const time_point started;
   // Set before the port starts:
   std::uint16_t port = 0;
-  std::vector<connection_terms> listeners; ///< How the connections of each begin.
+  std::vector<connection_terms> listeners; ///< Initial connection state, by listener.
   feature_table features;
 
   std::atomic<std::size_t> client_count = 0;
@@ -40,14 +40,15 @@ struct resp_shared {
     settings.port.sentinel_names};
 };
 
-/// What the commands of one loop can use of the node.
+/// Builds the `port_environment`, the node's state as commands see it. Each loop owns one.
 class resp_info {
 public:
   explicit resp_info(const resp_shared& shared);
 
+  /// Reports a new snapshot of the shards and their placement.
   void snapshot_is(const data_snapshot_ptr& now);
 
-  /// Valid until the next call.
+  /// Returns the environment at `now`. It is valid until the next call.
   [[nodiscard]] port_environment at(time_point now);
 
 private:

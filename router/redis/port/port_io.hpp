@@ -1,15 +1,13 @@
 /// The node's RESP port: serves Redis clients and sends their commands to the shards.
 ///
-/// New connections are assigned to the port's loops in turn, and stay there.
-/// In each turn of a loop, the port collects all complete commands that have arrived. It
-/// then sends one message to each shard concerned, and for shards on other nodes one to the
-/// data router. Replies that are ready in the same turn leave with one system call for each
-/// connection.
+/// New connections are assigned to the port's loops in turn, and stay there. In each turn of a
+/// loop, the port collects all complete commands that have arrived. It then sends one message to
+/// each shard concerned, and for shards on other nodes one to the data router. Replies that are
+/// ready in the same turn leave with one system call for each connection.
 ///
-/// For each connection there are limits on unanswered commands, on their size, and on
-/// replies that the client has not read. Beyond them the port stops reading from the
-/// client, so that TCP slows it down. All connections together are limited by the node's
-/// `actors::port_budget`.
+/// For each connection there are limits on unanswered commands, on their size, and on replies that
+/// the client has not read. Beyond them the port stops reading from the client, so that TCP slows
+/// it down. All connections together are limited by the node's `actors::port_budget`.
 /// Source: docs/internals/decisions/0011-one-loop.md.
 #pragma once
 
@@ -65,7 +63,7 @@ struct resp_environment {
   /// Calls a service. `done` takes the reply in RESP2, once, on any thread.
   /// Null: the port calls no services.
   std::function<void(pipeline_call, std::function<void(std::string)> done)> call{};
-  /// Checks the keys of clients. Empty: they need none.
+  /// Checks the login keys of clients. Empty: no login is required.
   key_check keys{};
   std::function<std::uint64_t()> key_version{}; ///< See `port_environment`.
   /// Returns the certificates for a new connection. Null: no TLS.

@@ -1,7 +1,7 @@
 /// A Redis command that takes several steps, such as an MGET of keys in several slots.
 ///
 /// A job begins when all earlier commands of its connection are answered, and the later ones wait
-/// for its reply. Pure. Not thread-safe.
+/// for its reply. Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -19,7 +19,7 @@
 
 namespace troupe::router::redis {
 
-/// What a job can do. Each step leads to one `port_job::answered`, in the order of the steps.
+/// The steps that a job can start. Each leads to one `port_job::answered`, in the same order.
 class job_steps : public noncopyable {
 public:
   job_steps() = default;
@@ -31,7 +31,7 @@ public:
   virtual void send(data_command&& x, slot in) = 0;
   virtual void send_write(storage::command&& what, slot in) = 0;
 
-  // No other step may be under way beside these:
+  // `run` and `start` require that no other step is in flight.
 
   /// Executes a command that the port or a feature answers.
   virtual void run(const command_spec& spec, const std::vector<std::string>& words) = 0;
@@ -52,6 +52,7 @@ public:
   /// Takes the next steps. Returns the reply to the command once no step is under way.
   [[nodiscard]] virtual std::optional<std::string> advance(job_steps& steps) = 0;
 
+  /// Receives the reply to the oldest unanswered step.
   virtual void answered(std::string reply) = 0;
 
   [[nodiscard]] virtual std::size_t held_bytes() const = 0;
@@ -70,7 +71,7 @@ views_of_words(const std::vector<std::string>& words) {
   return {words.begin(), words.end()};
 }
 
-// MGET, MSET, DEL, UNLINK, EXISTS and TOUCH with keys in several slots of the spread database.
+// MGET, MSET, DEL, UNLINK, EXISTS and TOUCH with keys in several slots of database 0.
 //
 // Each slot gets one command, and all are under way together. So the whole is not atomic.
 
@@ -85,7 +86,7 @@ make_split_job(const data_command& x, std::size_t reply_bytes_max);
 /// @pre `queued_transaction::begin_watch` has succeeded.
 [[nodiscard]] std::unique_ptr<port_job> make_watch_job(request_arguments keys);
 
-/// @param plan of `x`, without a refusal
+/// @param plan the result of `x.plan()`; its `refusal` must be empty
 [[nodiscard]] std::unique_ptr<port_job> make_exec_job(
   queued_transaction x, const transaction_plan& plan, std::uint64_t seed,
   std::size_t reply_bytes_max);

@@ -21,17 +21,18 @@ public:
       : client_{client}, queue_{queue}, output_bytes_max_{output_bytes_max} {}
 
   /// Begins MONITOR or a command on channels.
-  /// @pre the port has a hub, here and in `block`.
+  /// @pre the port has a `pubsub_hub`, here and in `block`.
   void execute(const command_spec& spec, request_arguments request, pipeline_output& out);
+  /// Begins a blocking command.
   void block(const parsed_command& x, const port_environment& in, pipeline_output& out);
 
-  /// Continues the current command, and delivers messages. Call it after the next two functions.
+  /// Continues the current command and delivers messages, after `woken` or `stop_blocking`.
   /// @pre `is_open()`
   void serve(const port_environment& in, pipeline_output& out);
   void woken() { is_woken_ = true; }
   void stop_blocking() { may_block_ = false; }
 
-  /// Returns whether it has added messages to the replies.
+  /// Adds a Sentinel event to the replies if the client has subscribed. Returns whether it did.
   bool announce(const sentinel_event& x);
 
   /// Ends all subscriptions and the blocked command.

@@ -1,8 +1,8 @@
 /// Keeps the replies of one Redis connection in the order of its commands. Shards may answer in any
 /// order; a reply waits until those before it are there.
 ///
-/// Shards may answer in any order; a reply waits until those before it are there. An inner request
-/// is a part of a command. Its reply keeps its place in the order, but does not go to the client.
+/// An *inner* request is one step of a multi-step command. Its reply keeps its place in the order,
+/// but goes to `take_inner` instead of the client. A *ticket* identifies a request in `ended`.
 ///
 /// After READONLY, slaves may answer reads. The client still sees all that it has written or
 /// read before: each read names the newest record that the client has seen. While writes are
@@ -11,7 +11,7 @@
 /// directly, without a request (`near_rows`). To keep the order, that happens only while the
 /// connection waits for no write, and for no read of the same slot.
 ///
-/// Pure. Not thread-safe; each connection owns one.
+/// Does no I/O. Not thread-safe; each connection owns one.
 #pragma once
 
 #include "router/data/calls.hpp"
@@ -98,9 +98,10 @@ public:
   [[nodiscard]] std::string_view
   read_near(const parsed_command& x, bool by_slave, near_rows& rows, reply_route to);
 
-  /// Late and repeated reports are ignored.
+  /// Reports the outcome of the request with this ticket. Late and repeated reports are ignored.
   void ended(std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out);
 
+  /// Drops all pending commands and replies, because the client is gone.
   void abandon();
 
   /// Whether the command would overtake others, or make its master store a reply on disk.
@@ -152,7 +153,7 @@ private:
     std::size_t bytes = 0;
     std::optional<std::string> reply;
     std::string after;                // Replies to later commands that needed no shard.
-    std::optional<seen_record> shows; // What the reply may show at most.
+    std::optional<seen_record> shows; // The newest log record that the reply may reflect.
     std::unique_ptr<pipeline_request> repeat; // If the reply is too old; for slaves only.
 
     [[nodiscard]] bool writes() const { return what && what != order_class::read; }
@@ -193,11 +194,11 @@ private:
 /// command may have been executed; clients do not retry it.
 [[nodiscard]] std::string reply_of(data_outcome&& x);
 
-/// For so long, the port asks for a reply that may be the only copy of its values.
+/// How long the port keeps asking for the lost reply to a destructive read, such as LPOP.
 inline constexpr auto inquiry_time_max = std::chrono::minutes{5};
 
-/// Returns an empty write with the id of one whose fate is unknown. A shard executes only the first
-/// of the two. So it either returns the missing reply, or never executes the command.
+/// Returns an *inquiry*: an empty write with the id of a write whose outcome is unknown. A shard
+/// executes only the first of the two, so it returns the lost reply or never executes the command.
 [[nodiscard]] storage::data_write
 inquiry_about(const storage::request_id& write, std::uint64_t answered_below);
 

@@ -1,8 +1,8 @@
 /// The cluster as clients of Redis Sentinel see it.
 ///
 /// Each port is a sentinel for its own set of databases. Any node could serve a client, but some
-/// libraries reconnect whenever two sentinels differ. So all nodes derive one "master" from the map.
-/// It has no replicas, because clients check with ROLE that a replica is one.
+/// libraries reconnect whenever two sentinels differ. So all nodes derive one "master" from the
+/// map. It has no replicas, because clients check with ROLE that a replica is one.
 ///
 /// Source: the replies of `redis-server --sentinel` 7.0.
 #pragma once
@@ -20,8 +20,8 @@
 
 namespace troupe::router::redis {
 
-/// Adds the port to what the node tells others about itself. Returns false if there is no room.
-/// @param listen_host that of `resp.listen`, for which the advertised host stands
+/// Adds the port to the node's membership metadata. Returns false if that would grow too large.
+/// @param listen_host the host of `resp.listen`; it is replaced by the advertised host
 [[nodiscard]] bool announce_port(
   cluster::member& self, const database_port& x, const std::string& listen_host);
 
@@ -31,7 +31,7 @@ struct sentinel_info {
   std::vector<std::string> names; ///< `resp.sentinel_names`
 };
 
-/// @param set that of the port
+/// Returns the reply to a SENTINEL command. `set` names the port's set of databases.
 /// @pre `spec` is a subcommand of SENTINEL, and accepts `request`.
 [[nodiscard]] std::string sentinel_reply(
   const command_spec& spec, request_arguments request, resp_version protocol,
@@ -40,7 +40,7 @@ struct sentinel_info {
 /// Notices when another node becomes the master. Not thread-safe.
 class master_watch {
 public:
-  /// By the set of the port whose subscribers get them.
+  /// The events to publish after `map_is` has reported a new shard map, by set of databases.
   using output = std::multimap<std::string, sentinel_event>;
 
   [[nodiscard]] output

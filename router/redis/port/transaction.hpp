@@ -1,10 +1,10 @@
 /// The transaction of a Redis connection: the keys of WATCH, and the commands queued since MULTI.
 ///
-/// Together they have the limits of one request. The commands on data become one command for
-/// their master (`transaction_commands.hpp`). The port and its features answer the others before or
-/// after that (`port_job.hpp`).
+/// Together they have the limits of one request. The commands on data become one command, the
+/// *record*, for their master (`transaction_commands.hpp`). The port and its features answer the
+/// others before or after that (`port_job.hpp`).
 ///
-/// Pure. Not thread-safe.
+/// Does no I/O. Not thread-safe.
 #pragma once
 
 #include "router/redis/commands/transaction_commands.hpp"
@@ -43,28 +43,28 @@ public:
   [[nodiscard]] bool is_open() const { return is_open_; }
   void open() { is_open_ = true; }
 
-  /// Lets EXEC fail, because a command was refused. Does nothing outside MULTI.
+  /// Makes EXEC fail, because a command was refused. Does nothing outside MULTI.
   void spoil();
 
-  /// Returns the error if the command cannot be queued; else nothing.
+  /// Queues a command. Returns the error if it cannot be queued, otherwise an empty string.
   [[nodiscard]] std::string add(
     const command_spec& spec, request_arguments request, const client_state& client,
     const port_environment& in, const resp_limits& limits);
 
-  /// Returns the error if these keys cannot be watched, too; else nothing.
+  /// Checks that these keys can be watched, too. Returns the error, or an empty string.
   [[nodiscard]] std::string begin_watch(
     request_arguments keys, const client_state& client, const resp_limits& limits);
 
   /// @pre `begin_watch` has succeeded.
   [[nodiscard]] slot watched_slot() const { return *watched_slot_; }
 
-  /// A key that is watched already keeps its version.
+  /// Records a key's version, after `begin_watch`. A key that is watched already keeps its version.
   void watch(std::string_view key, std::string_view version);
 
-  /// Lets EXEC fail. A client that has not waited for the reply to WATCH relies on it.
+  /// Makes EXEC fail after a failed WATCH, whose reply a pipelining client has not seen.
   void watch_failed() { has_failed_watch_ = true; }
 
-  /// @param seed for random commands
+  /// Decides how to execute EXEC. `seed` is for commands with random results.
   [[nodiscard]] transaction_plan
   plan(const client_state& client, const port_environment& in, std::uint64_t seed) const;
 
@@ -99,7 +99,7 @@ private:
   std::size_t argument_count_ = 0;
 };
 
-/// Whether a feature answers the command outside transactions, although it has a row for masters.
+/// Whether a feature answers the command outside transactions, although masters implement it too.
 [[nodiscard]] bool is_keyspace_task(const command_spec& x, const port_environment& in);
 
 } // namespace troupe::router::redis

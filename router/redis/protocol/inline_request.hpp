@@ -9,11 +9,10 @@
 
 namespace troupe::router::redis {
 
-/// Splits a line at white space. Within single quotes only \' is an escape. Within double
-/// quotes \n, \r, \t, \b, \a and \xHH are, and a backslash before any other character
-/// stands for that character. White space must follow a closing quote.
-/// Writes the arguments over `line` and appends them to `arguments`. Returns false if
-/// quotes are not balanced.
+/// Splits a line at white space. Within single quotes only \' is an escape. Within double quotes
+/// \n, \r, \t, \b, \a and \xHH are, and a backslash before any other character stands for that
+/// character. White space must follow a closing quote. Writes the arguments over `line` and appends
+/// them to `arguments`. Returns false if quotes are not balanced.
 [[nodiscard]] bool
 split_inline(std::span<char> line, std::vector<std::string_view>& arguments);
 

@@ -8,9 +8,8 @@
 /// the line break after a bulk string is required: otherwise, a client that counts its
 /// bytes wrongly would store half a value, and the rest would be executed as a command.
 ///
-/// Pure. Not thread-safe; each connection owns one.
-/// Cost: a request that arrives in one read is not copied; the bytes of others are copied
-/// once.
+/// Does no I/O. Not thread-safe; each connection owns one.
+/// Cost: a request that arrives in one read is not copied; the bytes of others are copied once.
 /// Source: Redis serialization protocol specification, version 2; Redis 7, networking.c
 /// (texts of errors) and sds.c (quoting in inline requests).
 #pragma once
@@ -30,8 +29,8 @@
 namespace troupe::router::redis {
 
 struct resp_limits {
-  /// Arguments of a request, including the command's name. Larger
-  /// keeps a loop for longer, while the port reads the request.
+  /// Arguments of a request, including the command's name. Larger blocks the event loop for longer
+  /// while the port reads the request.
   std::size_t argument_count_max = 262'144;
 
   /// Size of one argument. Larger allows larger values, and lets one request occupy a log
@@ -71,8 +70,7 @@ public:
   /// Whether to accept only small requests, because the client has not logged in yet.
   void restrict_size(bool x) { restricted_ = x; }
 
-  /// Returns a buffer for up to `bytes` of input. Invalidates the arguments of earlier
-  /// requests.
+  /// Returns a buffer for up to `bytes` of input. Invalidates the arguments of earlier requests.
   [[nodiscard]] std::span<char> space(std::size_t bytes);
 
   /// Reports that `bytes` of input are in the buffer of the last `space`.

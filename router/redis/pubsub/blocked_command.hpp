@@ -5,7 +5,7 @@
 /// know of that, it looks at the keys once more. So an element is either seen by that look, or
 /// gives a client its turn. Looks are reads, and cost no record of the log.
 ///
-/// Pure. One request is under way at a time.
+/// Does no I/O. One request is under way at a time.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -41,7 +41,7 @@ public:
     std::optional<std::string> reply{}; ///< The command has ended.
   };
 
-  /// @param who only its numbers of the command and the client count
+  /// @param who identifies the command; only `waiter` and `client` are used
   /// @pre `x` has `data_flag::blocks`.
   blocked_command(
     const data_command& x, slot in, place_in_line who, duration poll_interval,
@@ -64,7 +64,7 @@ public:
 
   [[nodiscard]] std::vector<pubsub_topic> lines() const;
 
-  /// Whether all nodes know of it, so that it is served before later commands.
+  /// Whether all nodes know of the command, so that it is served before later commands.
   [[nodiscard]] bool is_waiting() const { return is_waiting_; }
 
 private:
@@ -77,7 +77,7 @@ private:
   slot in_;
   place_in_line who_;
   storage::command encoded_;
-  std::vector<std::string> turns_; // Their keys.
+  std::vector<std::string> turns_; // The keys at which it is this client's turn.
 
   duration poll_interval_;
   time_point poll_at_;
@@ -91,8 +91,8 @@ private:
   bool is_in_lines_ = false;
   bool is_confirmed_ = false;
   bool is_waiting_ = false;
-  std::optional<std::string>
-    ending_; // The reply, unless the request under way has a better one.
+  // The reply, unless the request under way has a better one.
+  std::optional<std::string> ending_;
 };
 
 } // namespace troupe::router::redis

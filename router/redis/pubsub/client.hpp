@@ -1,11 +1,10 @@
 /// Executes SUBSCRIBE, PUBLISH, MONITOR and blocking commands for one Redis connection.
 ///
-/// `execute` and `block` begin a command. Call them only when all earlier
-/// commands of the connection are answered, and take no later command while `is_busy()`. Most
-/// commands end within the call. The hub has all timers.
+/// `execute` and `block` begin a command. Call them only when all earlier commands of the
+/// connection are answered, and take no later command while `is_busy()`. Most commands end within
+/// the call. The node's shared `pubsub_hub` runs all timers.
 ///
-/// Not thread-safe. A connection creates one when it first needs it, and destroys it when it
-/// closes or gets RESET.
+/// Not thread-safe. A connection creates one on demand, and destroys it on close or RESET.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -33,7 +32,7 @@ class pubsub_hub;
 /// The state of the connection at the time of a call.
 struct pubsub_caller {
   resp_version protocol = resp_version::two;
-  /// The id of the selected database. Clients of different sets do not hear each other.
+  /// The id of the selected database. Each set of databases has its own channels.
   std::uint32_t database = 0;
   actors::rights_ptr rights{};
 };
@@ -72,10 +71,11 @@ public:
   /// @param client as CLIENT ID says it
   void block(const data_command& x, slot in, std::uint64_t client, output& out);
 
-  /// @param reply as a client would get it, also after a failure
+  /// Reports the outcome of `output::attempt`. `reply` is in RESP, also after a failure.
   void attempt_ended(data_status status, std::string reply, output& out);
 
-  /// Call it after `wake`, and when there is room again while `has_messages()`.
+  /// Continues the current command, and adds queued messages to `out`. Call it after `wake`, and
+  /// when output space becomes free while `has_messages()`.
   /// @param room_bytes no further message is added once `out` has this many bytes. May be 0.
   void poll(const pubsub_caller& by, std::size_t room_bytes, output& out);
 
@@ -84,12 +84,12 @@ public:
   /// the port drains, and when the client's input has ended.
   void unblock(std::string_view error, output& out);
 
-  /// Returns the messages that its subscriptions get now.
+  /// Returns the encoded messages that the client's subscriptions get for a Sentinel event.
   [[nodiscard]] std::string announce(const sentinel_event& x, resp_version in);
 
   [[nodiscard]] bool is_busy() const { return pending_ != pending::none || blocked_; }
 
-  /// The connection must notice the end of its input meanwhile.
+  /// Whether a blocking command waits. The connection must notice the end of its input meanwhile.
   [[nodiscard]] bool is_blocked() const { return blocked_.has_value(); }
 
   /// See `blocked_command::is_waiting`.
@@ -98,7 +98,7 @@ public:
     return has_messages_ && pending_ != pending::subscribe;
   }
 
-  /// Whether it has subscriptions. In RESP2, `answer_subscriber` then comes before each command.
+  /// Whether the client has subscriptions. In RESP2, call `answer_subscriber` before each command.
   [[nodiscard]] bool is_subscribed() const;
 
   struct subscription_counts {

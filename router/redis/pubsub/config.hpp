@@ -10,7 +10,7 @@
 
 namespace troupe::router::redis {
 
-/// Size of a channel or pattern that a client subscribes to. A client that waits for a longer key polls.
+/// The longest channel or pattern to subscribe to. A client that waits for a longer key polls.
 inline constexpr auto topic_name_bytes_max = std::size_t{16} << 10U;
 
 struct pubsub_config {

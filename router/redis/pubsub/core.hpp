@@ -1,9 +1,11 @@
 /// Routes the messages of Redis Pub/Sub, and the wake-ups of blocked clients, between all nodes.
 ///
-/// Each node knows the interests of all others, and sends a message only where it is wanted.
-/// A node begins its sessions when it first needs them, so an unused core sends nothing.
+/// A *topic* is a channel, pattern or key. Each node knows the topics that all others want (their
+/// *interests*), and sends a message only there. Sessions between nodes begin on demand, so an
+/// unused core sends nothing. A *line* is the queue of clients blocked at a key; a *turn* lets one
+/// of them retry its command. A *note* is a message, notification or wake-up caused by a command.
 ///
-/// Pure. Not thread-safe; see `pubsub_hub`.
+/// Does no I/O. Not thread-safe; see `pubsub_hub`.
 #pragma once
 
 #include "actors/base/strong.hpp"
@@ -31,7 +33,7 @@ using listener_id = strong<struct pubsub_listener_tag, std::uint64_t>;
 enum class pubsub_signal : std::uint8_t {
   confirmed = 1, ///< Its `confirm` or `await_room` has ended.
   woken = 2,     ///< See `take_turns`.
-  look = 4,      ///< A key may have something.
+  look = 4,      ///< A blocked client must check its keys again.
   alarm = 8,     ///< See `remind`.
   lost = 16,     ///< It may have missed a message.
   unblock = 32,  ///< CLIENT UNBLOCK.
@@ -50,12 +52,12 @@ public:
   struct output {
     std::vector<delivery> deliveries;
     std::vector<std::pair<listener_id, pubsub_signal>> signals;
-    std::size_t steps_left = pattern_steps_max; ///< For patterns, until it is performed.
+    std::size_t steps_left = pattern_steps_max; ///< The budget for pattern matching.
     // For statistics:
     std::size_t published_count = 0;
     std::size_t missed_turn_count = 0;
-    std::size_t dropped_count
-      = 0; ///< Messages that another node wanted and will not get.
+    /// Messages that another node wanted and will not get.
+    std::size_t dropped_count = 0;
   };
 
   struct addressed_packet {
@@ -83,7 +85,7 @@ public:
   /// Returns whether a message can be counted and queued now. If not, signals `confirmed` later.
   [[nodiscard]] bool await_room(listener_id who, time_point now);
 
-  /// Returns the number of receivers.
+  /// Sends a message to its subscribers on all nodes. Returns their number.
   std::int64_t publish(const message_ptr& x, time_point now, output& out);
 
   /// Publishes a line of MONITOR. If the queue to a node is half full, the monitors lose the line,
@@ -107,18 +109,19 @@ public:
 
   // -- this node
 
+  /// Delivers a committed note.
   void take(const note& x, time_point now, output& out);
 
-  /// See `note_reader::evaluated`.
+  /// Reports notes before their commit; see `note_reader::evaluated`.
   void evaluated(slot in, std::string_view notes) { waiting_.evaluated(in, notes); }
 
   /// Gives the turns that earlier events have made due. `tick` does so too.
   void give_turns(time_point now, output& out);
 
-  /// Reports a note whose record may be committed without it.
+  /// Reports an undelivered note whose write may still commit. Its subscribers get `lost`.
   void drop(const note& x, time_point now, output& out);
 
-  /// Ignores a version that is not newer.
+  /// Sets `notify-keyspace-events`. Ignores a version that is not newer.
   void set_events(const event_setting& x);
 
   /// Signals `look` to all blocked clients.
@@ -158,7 +161,7 @@ private:
     std::uint64_t since_us = 0;
     std::vector<std::string> turns;
     bool wakes_next = false;   // It has got the wake-ups of its whole line.
-    std::uint64_t barrier = 0; // The number of the one that it waits at.
+    std::uint64_t barrier = 0; // The `barrier::number` that the client waits for.
     time_point alarm = time_point::max();
   };
 

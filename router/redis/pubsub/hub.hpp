@@ -1,7 +1,7 @@
 /// Shares a node's state of Redis Pub/Sub (`pubsub_core`) between its ports, masters and actor.
 ///
-/// All of them call the core directly, under one lock, so a local message takes no detour. Only
-/// the actor sends packets and has timers; the hub calls for it when it is needed.
+/// All of them call the core directly, under one lock, so a local message takes no detour. Only the
+/// actor sends packets and has timers; the hub wakes the actor on demand.
 /// Thread-safe.
 #pragma once
 
@@ -79,7 +79,7 @@ public:
     return ((monitored_sets_ >> (set % 64)) & 1U) != 0;
   }
 
-  /// Calls `event(access)`, and performs its output. It must not call the hub.
+  /// Calls `event(access)`, and performs its output. `event` must not call the hub.
   template <class Event>
   void use(Event event) {
     auto lock = std::unique_lock{mutex_};
@@ -97,12 +97,13 @@ public:
     return read(core_);
   }
 
-  /// @param wake is called for new mail, with the lock held
+  /// Creates a client's inbox. `wake` is called for new messages or signals, with the lock held.
   [[nodiscard]] listener_id open(std::function<void()> wake);
   void close(listener_id who);
+  /// Takes all signals from the inbox, and messages until their size reaches `room_bytes`.
   [[nodiscard]] pubsub_mail take_mail(listener_id who, std::size_t room_bytes);
 
-  /// See `place_in_line::waiter`.
+  /// Returns a new id for a blocked command (`place_in_line::waiter`).
   [[nodiscard]] std::int64_t next_waiter() { return ++last_waiter_; }
 
   /// Calls `done` after `pubsub_core::confirm`, on any thread and without the lock.
@@ -113,10 +114,10 @@ public:
 
   void store_events(event_request x);
 
-  /// @param call must cause a `turn` soon. It is called with the lock held.
+  /// Registers the actor. `call` runs with the lock held, and must schedule a call of `turn`.
   void attach(std::function<void()> call);
 
-  /// Drops the function of `attach`, and all that refer to connections.
+  /// Drops the function of `attach`, and all callbacks that refer to connections.
   void release();
 
   /// For the actor: like `use`, and then advances time. `event` may be empty.
@@ -127,7 +128,7 @@ public:
   [[nodiscard]] peer_ports& ports() { return ports_; }
 
 private:
-  /// Unlocks.
+  /// Performs the core's output, and releases `lock`.
   void perform(pubsub_core::output& out, std::unique_lock<std::mutex>& lock);
   void call_actor();
 
@@ -137,7 +138,7 @@ private:
   peer_ports ports_;
   std::atomic<std::int64_t> last_waiter_;
 
-  // Copies of the core's, so that masters need no lock while nobody listens.
+  // Copies of the core's state, so that masters need no lock while nobody listens.
   std::atomic<std::uint16_t> wanted_events_ = 0;
   std::atomic<std::uint64_t> monitored_sets_ = 0;
   std::atomic<bool> has_waiters_ = false;

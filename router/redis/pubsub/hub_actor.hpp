@@ -47,8 +47,8 @@ private:
 
   pointer self_;
   pubsub_environment in_;
-  std::set<node_id>
-    pinned_; // The end of a pinned link means that its node is unreachable.
+  // The end of a pinned link means that its node is unreachable.
+  std::set<node_id> pinned_;
   actors::wake_timer alarm_;
 };
 

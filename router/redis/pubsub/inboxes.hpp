@@ -31,18 +31,18 @@ public:
   explicit pubsub_inboxes(const pubsub_config& config) : config_{config} {}
   ~pubsub_inboxes() = default;
 
-  /// @param wake is called for the first mail since the last `take`
+  /// Creates an inbox. `wake` is called for the first message or signal since the last `take`.
   void open(listener_id who, std::function<void()> wake);
   void close(listener_id who) { inboxes_.erase(who); }
 
-  /// An inbox that overflows loses all its messages, and gets `pubsub_signal::lost`. Returns how
-  /// many have.
+  /// Queues each message for its receiver. An inbox that overflows loses all its messages, and gets
+  /// `pubsub_signal::lost`. Returns the number of inboxes that have overflowed.
   [[nodiscard]] std::size_t add(std::span<pubsub_core::delivery> all);
 
-  /// Returns false if there is no such inbox, or if it has lost messages before.
+  /// Raises a signal. Returns false if the inbox is missing or has lost messages before.
   bool signal(listener_id who, pubsub_signal x);
 
-  /// Takes all signals, and messages until they have `room_bytes`.
+  /// Takes all signals, and messages until their size reaches `room_bytes`.
   [[nodiscard]] pubsub_mail take(listener_id who, std::size_t room_bytes);
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }

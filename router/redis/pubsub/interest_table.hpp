@@ -1,7 +1,7 @@
 /// The routing table of Redis Pub/Sub: which nodes, including this one, have clients that wait for
 /// a channel, pattern or key.
 ///
-/// Cost: O(log topics), and for a message also the patterns whose plain beginning fits it.
+/// Cost: O(log topics), and for a message also the patterns whose literal prefix matches.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -15,7 +15,7 @@
 
 namespace troupe::router::redis {
 
-/// For all messages of one event; some 100 ms. The thread also sends heartbeats.
+/// Limits pattern matching for one event to some 100 ms, because the thread also sends heartbeats.
 inline constexpr auto pattern_steps_max = std::size_t{50'000'000};
 
 class interest_table {
@@ -26,7 +26,7 @@ public:
   };
   using holders = std::vector<holder>;
 
-  /// Valid until the next change.
+  /// A topic and the nodes that want it. Valid until the next change.
   struct match {
     const pubsub_topic* of = nullptr;
     const holders* by = nullptr;
@@ -39,7 +39,7 @@ public:
     std::size_t node_count = 0;
   };
 
-  /// A count of 0 removes the interest.
+  /// Sets how many clients of `node` want the topic. A count of 0 removes the interest.
   void set(const node_id& node, const pubsub_topic& of, topic_interest to);
 
   /// Removes all interests of a node. Cost: O(topics).
@@ -50,13 +50,14 @@ public:
   [[nodiscard]] topic_interest of(const node_id& node, const pubsub_topic& x) const;
   [[nodiscard]] std::int64_t client_count(const pubsub_topic& x) const;
 
-  /// For a channel: itself and the patterns that match it. For a key: its lines without turns.
+  /// Returns the topics that get a message for `x`. For a channel: itself and the matching
+  /// patterns. For a key: its queues of blocked clients, except those that `waiting_lines` serves.
   /// Subtracts the steps of the comparisons from `steps_left`.
   [[nodiscard]] std::vector<match>
   matches(const pubsub_topic& x, std::size_t& steps_left) const;
 
-  /// Ascending, and without `monitor_topic`.
-  /// @param scope none: all
+  /// Lists the topics of a kind in ascending order, without `monitor_topic`.
+  /// @param scope the required `pubsub_topic::scope`; none: any
   [[nodiscard]] std::vector<total>
   list(topic_kind kind, std::optional<std::uint32_t> scope) const;
 
@@ -64,7 +65,7 @@ public:
     return !entries_.empty() && entries_.rbegin()->first.kind == topic_kind::key;
   }
 
-  /// Has the bit `set % 64` of each set whose `monitor_topic` a node has.
+  /// Returns a mask with bit `set % 64` for each set of databases that any client monitors.
   [[nodiscard]] std::uint64_t monitored_sets() const { return monitored_sets_; }
 
 private:

@@ -4,7 +4,7 @@
 /// a link that breaks for a moment loses nothing. Nothing is sent before the first `connect` or
 /// packet, and no timer runs while all is acknowledged.
 ///
-/// Pure. docs/internals/formats/pubsub.md has the rules.
+/// Does no I/O. docs/internals/formats/pubsub.md has the rules.
 #pragma once
 
 #include "actors/base/backoff.hpp"
@@ -28,8 +28,8 @@ struct pubsub_info {
   node_id self;
   interest_table interests{};
   std::map<std::uint32_t, event_setting> settings{}; ///< By set.
-  std::uint64_t change
-    = 1; ///< Grows with each change of its own interests or the settings.
+  /// Grows with each change of its own interests or the settings.
+  std::uint64_t change = 1;
 };
 
 class pubsub_peer {
@@ -37,10 +37,10 @@ public:
   struct arrival {
     /// A session has begun. Forget the peer's interests, and call `changed` for all own ones.
     bool has_begun = false;
-    bool has_restarted = false; ///< It replaces one with an earlier process.
+    bool has_restarted = false; ///< The previous session was with an earlier process.
     bool has_confirmed = false; ///< `confirmed_change` has grown.
-    const pubsub_batch* batch
-      = nullptr; ///< Apply it. Null: there is none, or it is a repeat.
+    /// The batch to apply. Null: there is none, or it is a repeat.
+    const pubsub_batch* batch = nullptr;
   };
 
   /// Counts from the first session on.
@@ -61,13 +61,14 @@ public:
   /// @param next greater than all earlier marks
   void give_up(session_mark next, time_point now);
 
-  /// The peer may answer again.
+  /// Reports that the peer may be reachable again, which ends the back-off.
   void reachable(time_point now);
 
+  /// Reports that this node's subscribers of `x` (its *interest*) have changed.
   void changed(const pubsub_topic& x);
   void settings_changed() { has_new_settings_ = true; }
 
-  /// Returns false if there is no room, or no hope that the peer will get it.
+  /// Queues a message. Returns false if the queue is full or the peer cannot be reached.
   [[nodiscard]] bool add(message_ptr x);
 
   /// Tells the peer that the subscribers of a topic may have missed a message.
@@ -83,7 +84,7 @@ public:
   /// What `add` and `ask_for_delivery` have accepted so far.
   [[nodiscard]] progress sent() const { return sent_; }
 
-  /// Whether these messages are acknowledged and these requests answered, or their session has ended.
+  /// Whether all up to `x`, a result of `sent`, is acknowledged or answered, or its session ended.
   [[nodiscard]] bool has_settled(progress x) const {
     return settled_.messages >= x.messages
            && settled_.delivery_requests >= x.delivery_requests;
@@ -104,6 +105,7 @@ public:
     return !is_silent_ && (phase_ == phase::connecting || phase_ == phase::open);
   }
   [[nodiscard]] bool knows_interests() const { return knows_interests_; }
+  /// Whether the peer's last batch said that further messages are queued.
   [[nodiscard]] bool had_more() const { return had_more_; }
   [[nodiscard]] bool has_room() const {
     return queue_bytes_ < config_.queue_max.bytes / 2;

@@ -1,4 +1,5 @@
-/// What nodes tell each other about subscribers and blocked clients.
+/// The packets that nodes exchange for Redis Pub/Sub and blocking commands. A *line* is the queue
+/// of the clients that are blocked at a key.
 ///
 /// docs/internals/formats/pubsub.md describes the exchange.
 #pragma once
@@ -28,7 +29,7 @@ struct pubsub_topic {
   friend auto operator<=>(const pubsub_topic&, const pubsub_topic&) = default;
 };
 
-// The texts of messages for a blocked command. With any other text, it looks at its keys.
+// The texts of messages for a blocked command. With any other text, it checks its keys.
 inline constexpr auto wake_for_turn = std::string_view{"turn"};
 inline constexpr auto wake_with_timeout = std::string_view{"timeout"};
 inline constexpr auto wake_with_error = std::string_view{"error"};
@@ -42,8 +43,8 @@ inline constexpr auto wake_with_error = std::string_view{"error"};
 /// The clients of one node that have a topic.
 struct topic_interest {
   std::uint32_t count = 0;
-  std::uint64_t since_us
-    = 0; ///< Only for a key: the wall time at which the first began to wait.
+  /// Only for a key: the wall time at which the first client began to wait.
+  std::uint64_t since_us = 0;
 
   friend bool operator==(const topic_interest&, const topic_interest&) = default;
 };
@@ -79,12 +80,12 @@ struct pubsub_batch {
   bool is_complete = false; ///< The receiver now knows all interests of the sender.
   std::vector<message_ptr> messages{};
   std::vector<pubsub_topic> lost{}; ///< Their subscribers may have missed a message.
-  bool has_lost_any = false;        ///< All subscribers may have.
+  bool has_lost_any = false;        ///< Any subscriber may have missed a message.
   bool has_more = false;            ///< Further messages are queued.
   /// Not 0: report with this number when the messages that are queued now have arrived.
   std::uint64_t delivery_request = 0;
-  std::uint64_t answer
-    = 0; ///< The last `delivery_request` whose messages have arrived, or 0.
+  /// The last `delivery_request` whose messages have arrived, or 0.
+  std::uint64_t answer = 0;
 };
 
 /// Identifies the state that a node has about one other. Later states have greater marks.

@@ -1,4 +1,5 @@
-/// The channels on which a node tells its own clients of Redis Sentinel about a new master.
+/// The channels on which a node tells its own clients of Redis Sentinel about a new master, and the
+/// directory of the other nodes' Redis ports.
 ///
 /// Subscriptions to them stay in their connection. So no client can publish to them, they need no
 /// right, and the death of another node does not close them just when they are needed.
@@ -42,8 +43,8 @@ public:
   struct peer {
     incarnation life;
     std::map<std::string, std::string> ports; ///< As `member_meta::resp_ports`.
-    bool is_leaving
-      = false; ///< It has closed its ports, but may be a master for seconds more.
+    /// The node has closed its ports, but may be a master for seconds more.
+    bool is_leaving = false;
   };
 
   void member_is(const cluster::member& x);
@@ -53,7 +54,7 @@ public:
   /// An unknown node has no ports.
   [[nodiscard]] peer of(const node_id& node) const;
 
-  /// @param changed is called with the lock held, as long as this object lives
+  /// Registers a callback for changes, for the life of this object. It runs with the lock held.
   void watch(std::function<void()> changed);
 
 private:

@@ -8,7 +8,7 @@
 /// A client executes its own command in its turn. So this class only decides the order, and a
 /// turn that is lost or late cannot lose or double an element.
 ///
-/// Pure. Not thread-safe, except `awaited`. Source of the order: Redis 7.0, blocked.c.
+/// Does no I/O. Not thread-safe, except `awaited`. Source of the order: Redis 7.0, blocked.c.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -31,7 +31,7 @@
 
 namespace troupe::router::redis {
 
-/// Begins the lines whose clients get turns. They sort behind all others.
+/// The first character in the names of lines whose clients get turns. They sort after all others.
 inline constexpr auto mark_of_turns = '~';
 
 /// Identifies one blocked command in the `line` of a topic. Release 0.3 takes that text for the
@@ -48,7 +48,7 @@ struct place_in_line {
 /// Returns none for a line of release 0.3.
 [[nodiscard]] std::optional<place_in_line> parse_place_in_line(std::string_view text);
 
-/// A command waits for this many deadlines at most, and so does a round.
+/// A command or a round waits at most this many times `turn_deadline`.
 inline constexpr auto turn_deadlines_max = 4;
 
 class waiting_lines {
@@ -68,7 +68,7 @@ public:
 
   // Events. Call `advance` after one or several of them.
 
-  /// Ignores a topic that is no `place_in_line`.
+  /// Adds a blocked command; a count of 0 removes it. Ignores topics without a `place_in_line`.
   void set(const node_id& node, const pubsub_topic& of, topic_interest to);
   void drop(const node_id& node);
   void heard_from(const node_id& node) { silent_.erase(node); }
@@ -77,12 +77,12 @@ public:
   [[nodiscard]] output advance(time_point now);
   [[nodiscard]] time_point wake_at() const;
 
-  // See `note_reader`.
+  // Whether blocked clients go before `x`, or another waiter has the turn; see `note_reader`.
   [[nodiscard]] bool must_wait(const upcoming_use& x) const;
   [[nodiscard]] bool must_yield(std::int64_t waiter, std::string_view key) const;
   [[nodiscard]] const awaited_keys& awaited() const { return *awaited_; }
 
-  /// Returns one for each key of the client's command. Cost: O(blocked commands).
+  /// Returns an address for each key of the client's command. Cost: O(blocked commands).
   [[nodiscard]] std::vector<address> addresses_of(std::int64_t client) const;
 
   /// Returns the node's first place in the same line, if its commands take elements away.
@@ -132,7 +132,7 @@ private:
   line_map lines_;
   std::map<round_id, round_record> rounds_;
   std::set<std::pair<time_point, round_id>> due_;
-  std::set<node_id> silent_; // They have missed a turn, and have sent nothing since.
+  std::set<node_id> silent_; // Nodes that missed a turn, and have sent nothing since.
   std::unique_ptr<awaited_keys> awaited_ = std::make_unique<awaited_keys>();
 };
 

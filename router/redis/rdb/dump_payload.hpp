@@ -35,7 +35,7 @@ public:
   /// @pre the items are those of one value, in their order.
   void add(const value_item& x);
 
-  /// @pre there was an item. Call it once.
+  /// Returns the payload. Call it once, after at least one `add`.
   [[nodiscard]] std::string finish();
 
   // Instead of `finish`, for a caller that writes a value in parts: its code, its count unless it

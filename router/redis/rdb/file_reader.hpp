@@ -6,7 +6,7 @@
 ///     if (file.failure()) ...
 ///
 /// The version in the header does not matter: each value is judged by its type.
-/// Pure. Memory is bounded by `rdb_limits`.
+/// Does no I/O. Memory is bounded by `rdb_limits`.
 /// Source: Redis 7.4, rdb.c (rdbLoadRioWithLoadingCtx).
 #pragma once
 

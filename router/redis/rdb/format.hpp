@@ -1,5 +1,4 @@
-/// The type codes, encodings and checksum of RDB, the snapshot format up to Redis 8.8 and Valkey
-/// 9.1.
+/// The type codes, encodings and checksum of RDB snapshots, up to Redis 8.8 and Valkey 9.1.
 ///
 /// Source: rdb.h of Redis 7.4 and of Valkey, and the files in tests/data/rdb.
 #pragma once

@@ -1,4 +1,4 @@
-/// The compact containers in which Redis keeps small collections.
+/// Reads and writes the compact containers in which Redis keeps small collections.
 ///
 /// Source: Redis 7.4, ziplist.c, listpack.c, intset.c and zipmap.c.
 #pragma once
@@ -14,7 +14,7 @@ namespace troupe::router::redis {
 
 enum class packing : std::uint8_t { ziplist, listpack, intset, zipmap };
 
-/// Room for an element that is stored as an integer.
+/// A buffer for the digits of an element that is stored as an integer.
 using integer_digits = std::array<char, 20>;
 
 /// Reads the elements of an untrusted container from its beginning. Allocates nothing.
@@ -29,10 +29,10 @@ public:
   }
   [[nodiscard]] bool at_end() const { return !is_good_ || rest_.empty(); }
 
-  /// The result points into the container or into `digits`. To read beyond the end is an error.
+  /// Returns the next element, in the container or in `digits`. Reading past the end is an error.
   std::string_view next(integer_digits& digits);
 
-  /// Any other element is an error.
+  /// Returns the next element, which must be an integer. After an error, `is_good` is false.
   std::int64_t next_integer();
 
 private:

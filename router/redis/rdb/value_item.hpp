@@ -59,18 +59,17 @@ using item_sink = std::function<bool(const value_item&)>;
 /// (docs/internals/formats/import.md).
 void put_item(std::string& piece, const value_item& x);
 
-/// Returns false if the piece is malformed, or if `each` has returned false. Here `name` and
-/// `value` point into the piece.
+/// Passes the items of a piece to `each`; their `name` and `value` point into the piece. Returns
+/// false if the piece is malformed, or if `each` has returned false.
 [[nodiscard]] bool read_items(std::string_view piece, const item_sink& each);
 
-/// Tells whether two values are equal, whatever their encodings. The digest of a value is the sum
-/// of those of its parts.
+/// A checksum to compare values, whatever their encodings: the sum of the digests of their parts.
 ///
 /// It leaves out what Redis does not keep equal on its own replicas: consumers without pending
 /// entries, the times and counts of deliveries, and the cached count of a HyperLogLog.
 struct value_digest {
-  std::uint64_t count
-    = 0; ///< Counts the items so far, which is the index of a list's next element.
+  /// Counts the items so far, which is the index of a list's next element.
+  std::uint64_t count = 0;
   std::uint64_t sum = 0;
 
   void add(const value_item& x);

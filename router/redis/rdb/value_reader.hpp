@@ -17,7 +17,7 @@ namespace troupe::router::redis {
 void read_rdb_value(
   rdb_input& in, rdb_dialect dialect, rdb_code type, const item_sink& each);
 
-/// The format has no sizes of entries, so nothing behind an unknown one can be found.
+/// Makes `in` fail. An unknown entry cannot be skipped, because RDB stores no sizes of entries.
 void stop_at_unknown_code(rdb_input& in, rdb_code type);
 
 /// Skips what a module has stored, and returns the name of the module.
@@ -26,7 +26,7 @@ std::string skip_module_data(rdb_input& in);
 /// Passes an item on, unless the value is damaged or refused, or the item is too large.
 void pass_item(rdb_input& in, const value_item& x, const item_sink& each);
 
-/// @param version 1 to 5
+/// Like `read_rdb_value`, for a stream. `version` is that of its encoding, 1 to 5.
 void read_rdb_stream(rdb_input& in, int version, const item_sink& each);
 
 } // namespace troupe::router::redis

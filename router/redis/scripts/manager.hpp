@@ -1,9 +1,9 @@
-/// Stores Redis scripts in the catalog and loads them from there, so that a script that one node
-/// has seen serves EVALSHA on all nodes, also after a restart.
+/// Stores Redis scripts in the catalog, the cluster's replicated metadata, so that a script that
+/// one node has seen serves EVALSHA on all nodes, also after a restart.
 ///
 /// A node reads a script from the catalog when a client names one that its `script_cache` lacks. It
-/// stores one script at a time, so that it cannot exceed the limits on its entries. Without
-/// the catalog, EVAL works all the same, and the cache answers for the others.
+/// stores one script at a time, so that it cannot exceed the limits on its entries. Without the
+/// catalog, EVAL works all the same, and the cache answers other commands.
 ///
 /// Not thread-safe. Each task is answered within `script_task_deadline`.
 #pragma once
@@ -31,7 +31,7 @@ namespace troupe::router::redis {
 
 // -- entries of the catalog, as docs/redis/scripts.md describes them
 
-/// The digest of a script follows.
+/// The key of an entry is this prefix and the script's digest.
 inline constexpr auto script_entry_prefix = std::string_view{"redis-scripts/"};
 
 /// Each SCRIPT FLUSH writes this entry. Scripts with a lower version do not count. Its name sorts
@@ -46,7 +46,7 @@ inline constexpr auto stored_script_count_max = std::size_t{1'000};
 /// The first byte of an entry.
 enum class script_source : char { eval = 'e', load = 'l' };
 
-/// The source, and the text in the format of zlib.
+/// Returns the value of an entry: the source byte, and the text compressed with zlib.
 [[nodiscard]] std::string pack_script(std::string_view text, script_source from);
 
 /// Returns none if the value is damaged.
@@ -67,10 +67,10 @@ enum class script_source : char { eval = 'e', load = 'l' };
 inline constexpr auto script_task_deadline = duration{std::chrono::seconds{8}};
 
 struct script_manager_environment {
-  /// Gets the version that a put has made.
+  /// Receives the catalog's reply and, after a put, the new version of the entry.
   using answered = std::function<void(expected<storage::catalog_reply>, std::uint64_t)>;
 
-  /// Calls `answered` later, within the duration. A refusal is an error.
+  /// Sends a catalog command; calls `answered` later, within the duration. A refusal is an error.
   std::function<void(const storage::catalog_command&, duration, answered)> ask;
   std::function<time_point()> now;
   script_cache* cache = nullptr;

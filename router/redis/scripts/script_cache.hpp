@@ -26,7 +26,7 @@ public:
   /// Returns null if there is no such script.
   [[nodiscard]] text_ptr find(std::string_view digest);
 
-  /// @param version of its entry in the catalog. None: the next flush that is reported ends it.
+  /// Adds a script with the `version` of its catalog entry. None: the next new flush removes it.
   void
   add(const std::string& digest, std::string text, std::optional<std::uint64_t> version);
 

@@ -1,5 +1,5 @@
 /// Scripts at the RESP port: finds the text for EVAL and EVALSHA, and passes SCRIPT on to the
-/// `script_manager`. The part `redis-scripts` puts a `script_feature*` in the locator.
+/// `script_manager`. The component `redis-scripts` publishes it in the node's service locator.
 #pragma once
 
 #include "router/redis/commands/port_feature.hpp"
@@ -30,8 +30,8 @@ public:
   [[nodiscard]] bool serves(const command_spec& spec) const override;
   void run(port_task task, task_done done) override;
 
-  /// A new script of EVAL needs a task, which stores it, but has no refusal: it runs in any case.
-  /// A command may be prepared more than once.
+  /// Finds the script's text for `x`. For a new script of EVAL, the result asks for a task that
+  /// stores it, but the script runs even if that fails. A command may be prepared more than once.
   /// @pre only this function has added to `texts`, and for the same client.
   [[nodiscard]] preparation prepare(
     data_command& x, const port_client& client,

@@ -20,8 +20,8 @@ class database_directory;
 /// INFO does not wait longer for the counts of a node.
 inline constexpr auto node_counts_deadline = duration{std::chrono::milliseconds{300}};
 
-/// Asks for the current counts of all nodes in the `keyspace_totals`. Requests that arrive during a round
-/// share the next one.
+/// Starts a *round*, which polls all nodes and updates `keyspace_totals`. Requests that arrive
+/// during a round share the next one.
 struct counts_request {
   /// Is dropped after the round, or if the actor ends. Its deleter continues the work.
   std::shared_ptr<void> waiter;
@@ -59,7 +59,7 @@ public:
   [[nodiscard]] counts_by_database own_counts() const;
 
 private:
-  /// Calls `next` on any thread.
+  /// Polls all nodes, and then calls `next` on any thread.
   void after_next_round(std::function<void()> next) const;
 
   const parts::locator& locator_;

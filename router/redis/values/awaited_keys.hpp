@@ -16,7 +16,7 @@ namespace troupe::router::redis {
 /// Thread-safe.
 class awaited_keys {
 public:
-  /// @param count is negative to take back an earlier call
+  /// Adds `count` to the key's counter. A negative count undoes an earlier call.
   void add(std::uint32_t database, std::string_view key, int count) {
     by_key_.at(index_of(database, key)) += count;
     by_database_.at(database % database_id_end) += count;
@@ -26,7 +26,7 @@ public:
     return by_database_.at(database % database_id_end) > 0;
   }
 
-  /// May be true for another key.
+  /// Whether a client may wait for the key. False positives are possible.
   [[nodiscard]] bool may_have(std::uint32_t database, std::string_view key) const {
     return has_any(database) && by_key_.at(index_of(database, key)) > 0;
   }

@@ -1,5 +1,4 @@
-/// Strings as sequences of bits. Bit 0 is the highest bit of the first byte, and all bits behind
-/// the end are 0.
+/// Strings as bit arrays. Bit 0 is the highest bit of the first byte; bits past the end are 0.
 #pragma once
 
 #include <cstdint>

@@ -1,8 +1,7 @@
 /// The write buffer of a Redis command, transaction or script: the stored rows of a slot, with the
 /// changes so far. A *family* is the further rows that hold the elements of a large value.
 ///
-/// Deleting or replacing a row that owns a family (`storage/model/families.hpp`) also ends the
-/// family.
+/// Deleting or replacing a row also deletes the family that it owns (`storage/model/families.hpp`).
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -22,8 +21,8 @@
 
 namespace troupe::router::redis {
 
-/// Leaves an evaluation when `storage::row_view::has_time` has said no. Each use of a row may
-/// throw it.
+/// Aborts an *evaluation* (one run of a command, transaction or script) when
+/// `storage::row_view::has_time` returns false. Any access to a row may throw it.
 struct out_of_time : std::exception {};
 
 class changed_rows {
@@ -35,8 +34,8 @@ public:
 
   // The rows of `space::keys`.
 
-  /// `key` must live until the next `find`, `forget_key` or `end_command`: a change of that
-  /// row then needs no second read.
+  /// Returns the current row of `key`, if any. `key` must live until the next `find`, `forget_key`
+  /// or `end_command`: a change of that row then needs no second read.
   [[nodiscard]] std::optional<storage::row_ref> find(std::string_view key);
   void forget_key() { last_key_.reset(); }
 
@@ -49,6 +48,7 @@ public:
   }
 
   void put(std::string_view key, storage::row&& value);
+  /// Returns the row for a change in place, starting from `found`, the result of `find`.
   [[nodiscard]] storage::row& revise(std::string_view key, const storage::row_ref& found);
   void remove(std::string_view key);
 
@@ -63,7 +63,7 @@ public:
       [&](const std::string& key, const key_change& x) { visit(key, x.value); });
   }
 
-  // The rows of families.
+  // *Parts*: the rows of families. `live_rows` describes the functions of the same names.
 
   [[nodiscard]] std::string add_family();
   [[nodiscard]] std::optional<std::string_view> find_part(std::string_view key) const;
@@ -73,8 +73,8 @@ public:
   void revise_part(std::string key, std::string bytes);
   void remove_part(std::string key);
 
-  /// Returns by how much the changes let the rows of a family grow, with `row_bytes` for each
-  /// row. It waits for the disk only for deleted rows: others that are there count as new.
+  /// Returns by how much the changes let the rows of a family grow, with `row_bytes` for each row.
+  /// Only deleted rows are loaded from disk; other rows that are only on disk count as new.
   [[nodiscard]] std::int64_t
   growth_of(std::string_view family, std::size_t row_bytes) const;
 
@@ -82,7 +82,7 @@ public:
   void prefetch_parts(
     std::string_view prefix, std::span<const std::string_view> suffixes) const;
 
-  // The rows of `space::app`.
+  // *Side rows*: those of `space::app`, such as leases.
 
   [[nodiscard]] std::optional<storage::row_ref> find_side(std::string_view key) const;
   void change_side(std::string key, std::optional<storage::row> value);
@@ -91,7 +91,7 @@ public:
     return first_.has_value() || !parts_.empty() || !sides_.empty();
   }
 
-  // See `live_rows`.
+  // The cost so far, in bytes, and rollback to the last `mark`. See `live_rows`.
   [[nodiscard]] std::size_t work() const { return work_; }
   void add_work(std::size_t bytes);
   [[nodiscard]] std::size_t changed_bytes() const { return changed_bytes_; }

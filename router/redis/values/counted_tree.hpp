@@ -7,9 +7,10 @@
 /// and must write that row after each change. A tree of up to about 1 kB without long keys or
 /// values has only a root, and does not create its family.
 ///
-/// A row that is only on disk counts as absent (`live_rows::lacks_rows`). Reads then miss entries
-/// or give empty values, and changes do nothing: a loop that waits for an effect must check
-/// `lacks_rows`. Going on with other keys is safe, and asks for their rows in the same round.
+/// A row that is only on disk (*lacking*) counts as absent (`live_rows::lacks_rows`). Reads then
+/// miss entries or give empty values, and changes do nothing: a loop that waits for an effect must
+/// check `lacks_rows`. Going on with other keys is safe, and asks for their rows in the same
+/// *round*: the command runs again once the rows are loaded.
 ///
 /// Source: Comer, "The Ubiquitous B-Tree", 1979; Bayer and Unterauer, "Prefix B-Trees", 1977.
 #pragma once
@@ -37,7 +38,7 @@ public:
   [[nodiscard]] live_rows& rows() const { return *rows_; }
   [[nodiscard]] bool exists() const { return !id_.empty(); }
 
-  /// Empty unless it exists. The bytes of the owner must begin with it.
+  /// Empty unless the family exists. The key's row (the *owner*) must begin with this id.
   [[nodiscard]] const std::string& id() const { return id_; }
 
   /// Creates the family unless it exists. Returns its id.
@@ -96,7 +97,7 @@ enum class tree_direction : std::uint8_t { forward, backward };
 /// Returns whether to continue. Must not change the tree.
 using tree_visitor = std::function<bool(const tree_entry&)>;
 
-/// Ranks start from 0. The arguments of a change must not point into the same tree.
+/// A *rank* is an entry's index, from 0. The arguments of a change must not point into the tree.
 class counted_tree {
 public:
   /// @param family must outlive this object
@@ -105,7 +106,7 @@ public:
   /// @param root what `root()` has returned; it is copied. Empty for an empty tree.
   counted_tree(tree_family& family, std::string_view prefix, std::string_view root);
 
-  /// Empty if the tree is; it has no rows then. Has no length, so store it last.
+  /// The encoded root; empty for an empty tree, which has no rows. No length prefix: store it last.
   [[nodiscard]] const std::string& root() const { return root_; }
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
@@ -140,7 +141,7 @@ public:
 
   // -- for trees without keys
 
-  /// The first of `values` gets that rank.
+  /// Inserts `values`, the first of them at `rank`.
   /// @pre `rank <= size()`
   void insert_at(std::uint64_t rank, std::span<const std::string_view> values);
 

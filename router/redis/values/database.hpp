@@ -25,7 +25,7 @@ enum class eviction_policy : std::uint8_t {
 [[nodiscard]] std::string_view to_string(eviction_policy x);
 [[nodiscard]] std::optional<eviction_policy> parse_eviction_policy(std::string_view name);
 
-/// The id of a database is its number, plus this times the index of its set.
+/// Databases come in *sets*. The id of one is its number, plus this times the index of its set.
 inline constexpr auto databases_per_set = std::uint32_t{16};
 inline constexpr auto database_sets_max = std::uint32_t{256};
 inline constexpr auto database_id_end = databases_per_set * database_sets_max;
@@ -38,8 +38,8 @@ inline constexpr auto database_id_end = databases_per_set * database_sets_max;
 /// Returns the id of the database that lives in this slot; 0 if none does.
 [[nodiscard]] std::uint32_t database_in(slot in);
 
-/// All rows of such a database in `space::keys` begin with this. No key of the spread database
-/// in its slot does, because the hash tag belongs to a slot without a database.
+/// Begins the rows in `space::keys` of all databases but 0. No key of database 0 in their slots
+/// begins with it, because the hash tag belongs to a slot without a database.
 inline constexpr auto database_row_prefix = std::string_view{"\xff{x}"};
 
 [[nodiscard]] inline bool is_database_row(slot in, std::string_view key) {

@@ -29,7 +29,7 @@ public:
 private:
   using counters = std::array<std::atomic<std::uint64_t>, 4>;
 
-  /// Threads count the reads of the spread database in cache lines of their own.
+  /// Threads count the reads of database 0 in cache lines of their own.
   struct alignas(64) stripe {
     counters counts{};
   };

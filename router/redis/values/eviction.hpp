@@ -1,9 +1,9 @@
 /// Evicts keys, so that a Redis database stays within its `maxmemory`.
 ///
-/// A hand goes round the positions of the index. Of each sample, the fifth that the policy values
-/// least may be evicted. The hand is stored, so an evaluation that has waited for the rows of a
-/// sample finds the same sample again. Each eviction frees up to 1 % more than it must, so that
-/// most writes need none.
+/// A cursor (clock hand) cycles through the key index. Of each sample, the fifth that the policy
+/// values least may be evicted. The hand is stored, so an evaluation that has waited for the rows
+/// of a sample finds the same sample again. Each eviction frees up to 1 % more than it must, so
+/// that most writes need none.
 ///
 /// Source: Redis 7.0, evict.c, which samples at random.
 #pragma once

@@ -42,8 +42,8 @@ enum class hll_change : std::uint8_t { none, raised, corrupt };
 /// Returns false, and changes nothing, if the value is corrupt.
 [[nodiscard]] bool make_hll_dense(std::string& bytes);
 
-/// A sparse value becomes dense when it outgrows 3000 bytes, or a rank exceeds 32. Call
-/// `drop_hll_count` after the last change.
+/// Adds an element by its mark. A sparse value becomes dense when it outgrows 3000 bytes, or a rank
+/// exceeds 32. Call `drop_hll_count` after the last change.
 [[nodiscard]] hll_change raise_hll(std::string& bytes, hll_mark x);
 
 /// Raises each of `registers` to that of the value. Returns false if that is corrupt.

@@ -1,5 +1,5 @@
-/// The names of keys, in pages of a family, so that a master can list them without a scan of the
-/// disk.
+/// An index of the key names of a Redis database, so that a master can list them without a disk
+/// scan. Its pages are a *family*: rows that share a prefix, and are deleted with their owner row.
 ///
 /// The *position* of a key is 48 bits of a keyed hash. Each page has the keys of one interval of
 /// positions, and is split or merged as the number of keys changes. So a position is a cursor that

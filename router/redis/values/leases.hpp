@@ -17,9 +17,10 @@ namespace troupe::router::redis {
 /// Returns the key of the lease's row in `space::app`.
 [[nodiscard]] std::string lease_row_key(std::uint32_t database, std::string_view key);
 
-/// Thread-safe, without locks.
+/// A filter of the keys that may have an unexpired lease. Thread-safe, without locks.
 class lease_hints {
 public:
+  /// Records a lease that lasts until the wall time `until_ms`.
   void saw(std::uint32_t database, std::string_view key, std::uint64_t until_ms);
 
   [[nodiscard]] bool any_at(std::uint64_t wall_ms) const {

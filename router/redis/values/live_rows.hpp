@@ -1,9 +1,9 @@
 /// The keys of a Redis database during one *evaluation*: a command, a transaction or a script.
 ///
-/// Finding an expired row adds its deletion to the changes. So does deleting or replacing a
-/// row that owns a family (`storage/model/families.hpp`), with the end of the family. Keys must
-/// live until `end_command`. They are those of clients; a database that lives in one slot has
-/// other names for their rows (`slot_database`).
+/// A large value keeps its elements in further rows, its *parts*, which form a *family*
+/// (`storage/model/families.hpp`). Deleting or replacing the key's row, the *owner*, deletes the
+/// family. Finding an expired row deletes it. Keys are as clients name them, and must live until
+/// `end_command`. Database 0 is *spread* over all slots; for the others, see `slot_database`.
 ///
 /// Reading copies nothing. The row of a key stays valid until `end_command`, even if the key is
 /// put or removed; only `revise` changes it in place. A part is valid until its next change.
@@ -71,7 +71,7 @@ public:
   /// Like `find`, but counts nothing.
   [[nodiscard]] std::optional<storage::row_ref> peek(std::string_view key);
 
-  /// Deletes the row if `value` has expired already.
+  /// Writes the row, or deletes it if `value` has expired already.
   void put(std::string_view key, storage::row value);
 
   /// Returns the row, to be changed in place.
@@ -112,7 +112,7 @@ public:
     rows_.prefetch_parts(prefix, suffixes);
   }
 
-  /// Announces a row that is about to be revised, with the rows that this changes as well.
+  /// Prefetches a row that is about to be revised, with the rows that this changes as well.
   void prefetch_for_revision(std::string_view key) const;
 
   // The rows of `space::app`, including those that have expired. No budget counts them.
@@ -135,7 +135,7 @@ public:
   /// The part of `notify` that is for blocked clients.
   void tell_waiters(event_class of, std::string_view event, std::string_view key);
 
-  /// A changed list, sorted set or stream gets a `note_kind::ready` without this.
+  /// Queues a message or wake-up. A changed list, sorted set or stream gets `ready` by itself.
   void add_note(const note& x) { put_note(notes_, x); }
   [[nodiscard]] std::size_t note_bytes() const { return notes_.size(); }
 
@@ -155,11 +155,11 @@ public:
   /// Takes back all changes and notes of the evaluation.
   void discard();
 
-  /// Grows by its size and 64 for each row or part that is read or written, also again.
+  /// The cost so far: each read or write of a row or part adds its size plus 64.
   [[nodiscard]] std::size_t work() const { return rows_.work(); }
 
-  /// For what takes time without touching rows: about 256 for each microsecond. Call it before a
-  /// long step, so that the step does not begin on a loop.
+  /// Adds the cost of computing: about 256 for each microsecond. Call it before a long step, so
+  /// that the step does not begin on an event loop.
   void add_work(std::size_t bytes) { rows_.add_work(bytes); }
 
   /// Like `work`, for the rows that are written, less what was taken back.
@@ -181,8 +181,8 @@ public:
   void expire(std::string_view key);
   void evict(std::string_view key);
 
-  /// Deletes a row of the slot if it has expired, or does the work that it stands for. Returns
-  /// terms if that work is `make_room`.
+  /// Deletes an expired row, or does the deferred work for which that row is a timer. If that work
+  /// is eviction, returns the settings with which the caller must call `make_room`.
   /// @param row as the store names it
   [[nodiscard]] std::optional<database_terms> expire_row(std::string_view row);
 

@@ -78,15 +78,16 @@ public:
   /// The bits of `event_class` for which evaluations make notes.
   [[nodiscard]] virtual std::uint16_t wanted_events() const = 0;
 
-  /// For the reply of a PUBLISH or SPUBLISH in a transaction or script.
+  /// Counts the subscribers, for the reply of a PUBLISH or SPUBLISH in a transaction or script.
   [[nodiscard]] virtual std::int64_t receiver_count(const note& message) const = 0;
 
+  /// Delivers the notes of a committed write.
   virtual void take(std::string_view notes) = 0;
 
   /// A master has stepped down with these notes. The next one may still commit their record.
   virtual void dropped(std::string_view /*notes*/) {}
 
-  /// Returns the same object in each call. Null: no client ever waits.
+  /// Returns the keys that clients wait for; always the same object. Null: no client ever waits.
   [[nodiscard]] virtual const awaited_keys* awaited() const { return nullptr; }
 
   /// Gets notes before their commit, and before the master evaluates the next command.

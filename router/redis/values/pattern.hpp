@@ -9,14 +9,12 @@
 
 namespace troupe::router::redis {
 
-/// Whether `text` matches the pattern: `*` stands for any characters, `?` for one, `[a-z]`
-/// for one of these, `[^a-z]` for one that is not, and `\` takes the next character as it
-/// is.
+/// Whether `text` matches the pattern: `*` stands for any characters, `?` for one, `[a-z]` for one
+/// of these, `[^a-z]` for one that is not, and `\` takes the next character as it is.
 /// Cost: O(pattern * text).
 [[nodiscard]] bool matches_pattern(std::string_view pattern, std::string_view text);
 
-/// Matches with a limit. Subtracts its steps from `steps_left`. If that becomes 0, it gives
-/// up and returns false.
+/// Matches within a budget: subtracts its steps from `steps_left`, and returns false at 0.
 [[nodiscard]] bool
 matches_pattern(std::string_view pattern, std::string_view text, std::size_t& steps_left);
 

@@ -27,8 +27,10 @@ struct key_use {
 
 class recent_uses {
 public:
+  /// Advances the database's clock to the `version` of its last write.
   /// @pre `database` is below `database_id_end`, here and below.
   void version_is(std::uint32_t database, std::uint64_t version);
+  /// Records a use of the key.
   void add(std::uint32_t database, std::string_view key);
   [[nodiscard]] key_use of(std::uint32_t database, std::string_view key);
 

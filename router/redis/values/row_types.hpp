@@ -22,7 +22,7 @@ inline constexpr std::uint8_t small_set_row = 34;
 inline constexpr std::uint8_t small_sorted_set_row = 35;
 inline constexpr std::uint8_t small_stream_row = 36;
 
-// Values that own a family. A large hash is a `storage::owner_row`.
+// Values that own a *family* of further rows. A large hash is a `storage::owner_row`.
 inline constexpr std::uint8_t list_row = 65;
 inline constexpr std::uint8_t set_row = 66;
 inline constexpr std::uint8_t sorted_set_row = 67;
@@ -32,7 +32,7 @@ inline constexpr std::uint8_t stream_row = 68;
 inline constexpr std::uint8_t database_mark_row = 63;
 inline constexpr std::uint8_t database_head_row = 95; ///< Owns the index of the keys.
 
-/// The first format level that has lists, sets, sorted sets, streams and numbered databases.
+/// The first log format with lists, sets, sorted sets, streams and numbered databases.
 inline constexpr auto collections_format = std::uint32_t{4};
 
 enum class value_type : std::uint8_t {

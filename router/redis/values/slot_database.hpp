@@ -1,12 +1,12 @@
 /// A numbered Redis database, all of whose keys live in one slot: the names of its rows, the index
 /// of its keys, and its counts. An object serves one command, transaction or script.
 ///
-/// The rows of keys have a prefix with the *generation*. `flush` begins a new one, and leaves a row
-/// that has expired. Each time the master wants to delete that row, it deletes a part of the old
-/// generation instead. So that goes on at any master.
+/// The rows of keys have a prefix with the *generation*. `flush` begins a new one, and leaves an
+/// expired row. Each attempt to expire that row deletes a batch of the old generation instead, so
+/// the cleanup survives a failover.
 ///
-/// Reads use only the head, which changes with the generation. So they do not wait for the commit
-/// of writes to other keys. docs/internals/formats/store.md describes the rows.
+/// Reads use only the head row, which changes with the generation. So they do not wait for the
+/// commit of writes to other keys. docs/internals/formats/store.md describes the rows.
 #pragma once
 
 #include "router/redis/values/changed_rows.hpp"
@@ -25,7 +25,7 @@
 
 namespace troupe::router::redis {
 
-/// Follows the id of a key's family in the row that has the bytes of its other rows.
+/// A large value has a *family* of rows. The row with its id and this suffix has their total size.
 inline constexpr auto family_bytes_suffix = std::string_view{"\xff\xff"};
 
 struct listed_key {
@@ -52,7 +52,7 @@ public:
   /// The inverse of `row_of`. None for other rows, including those of other generations.
   [[nodiscard]] std::optional<std::string_view> key_of(std::string_view row) const;
 
-  /// `bytes` is as before the evaluation, or 0 after `flush`.
+  /// Counts the keys. `bytes` is as before this object's changes, or 0 after `flush`.
   [[nodiscard]] database_size size();
 
   /// Returns about `count` keys from a position on, including those that have expired. It may
@@ -60,12 +60,12 @@ public:
   [[nodiscard]] listed_keys
   list(std::uint64_t from, std::size_t count, bool only_expiring);
 
-  /// Returns how many rows of average size have these bytes; at least 1.
+  /// Returns how many rows of average size fit into `bytes`; at least 1.
   [[nodiscard]] std::size_t rows_in(std::size_t bytes);
 
   void flush();
 
-  /// For WATCH: grows when the key is created, and with one of 4096 other keys.
+  /// For WATCH: grows when the key is created, and also for one in 4096 other keys.
   [[nodiscard]] std::uint64_t creation_version(std::string_view key);
 
   // For evictions:
@@ -84,11 +84,11 @@ public:
   /// Drops a key from the index whose row is missing, as after an abandoned restore.
   void unlist(const listed_key& x);
 
-  /// Lets the master go on with evictions by these terms, without a client. None: it need not.
+  /// Schedules background eviction with these settings, by an expired row. None cancels it.
   void evict_later(const std::optional<database_terms>& terms);
 
-  /// Does the work that an expired row of the database stands for, if it is not that of a key.
-  /// Returns the terms of `evict_later` if it is that row.
+  /// Handles an expired row that `flush` or `evict_later` has left. For the row of `evict_later`,
+  /// returns the settings with which to evict.
   [[nodiscard]] std::optional<database_terms>
   take_expired(std::string_view row, const storage::row_ref& found);
 
@@ -106,8 +106,8 @@ private:
   };
 
   struct counts_row {
-    std::array<index_size, 2>
-      indexes{}; // The indexes of keys without and with an expiry.
+    // The indexes of keys without and with an expiry.
+    std::array<index_size, 2> indexes{};
     std::uint64_t bytes = 0;
     std::uint64_t hand = 0;
     bool evicts_later = false;
@@ -146,8 +146,8 @@ private:
   std::string row_; // The result of `row_of`.
   std::optional<counts_row> counts_;
   bool has_changed_ = false; // Since `save`.
-  std::map<std::string, listing, std::less<>>
-    unlisted_; // Changed keys, as the index has them.
+  // Changed keys, as the index has them.
+  std::map<std::string, listing, std::less<>> unlisted_;
 };
 
 } // namespace troupe::router::redis

@@ -1,11 +1,11 @@
 /// Reads and changes a stored Redis hash during one command.
 ///
-/// A small hash is one row. When it outgrows that, it becomes a family,
-/// and stays one.
+/// A small hash is one row. When it outgrows that, it becomes a *family* for good: further rows
+/// that are deleted with the key.
 ///
-/// There, each field is a row of its own, so a change of one does not touch the others. The
-/// names of the fields are in further rows, the pages, so that all fields can be found
-/// without a scan: a scan would have to read the disk, and a master must not wait for it.
+/// In a family, each field is a row of its own, so a change of one does not touch the others. The
+/// names of the fields are in further rows, the pages, so that all fields can be found without a
+/// scan: a scan would have to read the disk, and a master must not wait for it.
 /// docs/internals/formats/store.md has the rows.
 ///
 /// With each 16 new fields, one page is split in two. So a new field costs a page of
@@ -84,8 +84,8 @@ private:
 /// Where a field is in the bytes, or would be added.
 struct field_place {
   std::size_t at = 0;
-  std::size_t size
-    = 0; ///< Covers name, value and their lengths. 0: there is no such field.
+  /// Covers name, value and their lengths. 0: there is no such field.
+  std::size_t size = 0;
   std::size_t index = 0; ///< So many fields are before it.
   std::optional<std::string_view> value{};
 };
@@ -103,15 +103,15 @@ void put_field(std::string& bytes, const field_place& place, const hash_field& x
 /// A change of one field rewrites a page, so names must be much smaller than a record.
 inline constexpr std::size_t field_name_bytes_max = std::size_t{64} << 10;
 
-/// A hash with this field is a family, however small. It is a web session, and their HTTP port
-/// reads the rows of its fields for their versions, also on nodes of earlier versions.
+/// A hash with this field is a family, however small. It is a web session, and the HTTP port reads
+/// the rows of its fields for their versions, also on nodes of earlier versions.
 inline constexpr auto versioned_hash_field = std::string_view{":times"};
 
 /// Whether the row of a key holds a hash, in either form.
 [[nodiscard]] bool is_hash(const storage::row_ref& x);
 
-/// Returns the rows that hold a small hash as the family `id`, for a shard whose format level
-/// has no small hashes. The first is that of the key.
+/// Returns the rows that hold a small hash as the family `id`, for a shard whose log format has no
+/// small hashes. The first is that of the key.
 [[nodiscard]] std::vector<storage::effect> as_family(
   std::string_view key, const storage::row& small, std::string_view id,
   std::uint64_t hash_seed);
@@ -125,8 +125,7 @@ public:
   /// Whether the key holds something else. Then no other function may be called.
   [[nodiscard]] bool is_other() const { return is_other_; }
 
-  /// Returns the number of fields. 0 if there is no such key: a hash without fields does
-  /// not exist.
+  /// Returns the number of fields. 0 if there is no such key: a hash without fields does not exist.
   [[nodiscard]] std::uint64_t size() const {
     return is_small() ? count_fields(head_.bytes) : size_;
   }
@@ -143,8 +142,7 @@ public:
 
   [[nodiscard]] std::optional<std::string_view> find(std::string_view field) const;
 
-  /// Finds the field `names[index]`, and prefetches those that follow. Call it for each index
-  /// in order.
+  /// Finds the field `names[index]`, and prefetches later ones. Call it for each index in order.
   [[nodiscard]] std::optional<std::string_view>
   find(std::span<const std::string_view> names, std::size_t index) const;
 

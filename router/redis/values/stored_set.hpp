@@ -1,8 +1,8 @@
 /// Reads and changes a stored Redis set during one command. It is a B+ tree without values;
 /// `counted_tree.hpp` says what happens if rows are only on disk.
 ///
-/// The key of a member is its position, which is a hash value, and then the member. So a number
-/// can say where a scan continues, however the set changes. Ranks give fair random members.
+/// The key of a member is its position, which is a hash value, and then the member. So a number can
+/// say where a scan continues, however the set changes. Ranks (indexes) give fair random members.
 #pragma once
 
 #include "router/redis/values/counted_tree.hpp"
@@ -31,8 +31,8 @@ struct set_member {
 /// To look up a member takes about as long as to visit so many.
 inline constexpr std::uint64_t set_lookup_cost = 32;
 
-/// Each change writes the row of the key, and keeps its expiry. Members that it returns are
-/// valid until its next change. Change a key only while it has one object.
+/// Each change writes the row of the key, and keeps its expiry. Members that it returns are valid
+/// until its next change. Do not change a key for which a second `stored_set` exists.
 class stored_set {
 public:
   /// Looks the key up. `rows` and `key` must outlive this object.
@@ -55,7 +55,7 @@ public:
   void for_each(const set_visitor& visitor) const { visit(0, size(), visitor); }
   void visit(std::uint64_t from, std::uint64_t to, const set_visitor& visitor) const;
 
-  /// Ascending.
+  /// Returns all members in ascending order.
   [[nodiscard]] std::vector<set_member> members() const;
 
   /// Keeps those of `candidates` that are members, or else those that are not.

@@ -1,8 +1,9 @@
 /// Reads and changes a stored Redis sorted set during one command.
 ///
 /// Its order is a `counted_tree` whose keys are score and member. The tree's header says what
-/// happens if rows are only on disk. A set that has a family also has a `score_index`; a smaller
-/// one is searched. docs/internals/formats/sorted-sets-and-streams.md has the rows.
+/// happens if rows are only on disk. A large set has a *family* (further rows that are deleted with
+/// the key) and a `score_index`; a small one is searched linearly.
+/// docs/internals/formats/sorted-sets-and-streams.md has the rows.
 ///
 /// Scores are never NaN, and -0 is stored as 0. Ranks start from 0.
 /// Cost: O(log n) for each member that is changed or ranked, O(1) for a score.
@@ -33,8 +34,7 @@ struct scored_member {
 /// Returns whether to continue. Must not change the set. `member` is valid during the call.
 using scored_visitor = std::function<bool(std::string_view member, double score)>;
 
-/// Finds the score of a member of a large sorted set in one row, and gives scans an order that
-/// does not depend on scores.
+/// A hash index of a large sorted set: finds a score in one row, and scans independently of scores.
 ///
 /// Members and scores are in buckets of about 8, each a row of the set's family. A row for each
 /// member would need a second structure for scans, and each new member would be searched on disk.
@@ -47,7 +47,7 @@ public:
   /// @param family must outlive this object
   explicit score_index(tree_family& family) : family_{&family} {}
 
-  /// The head is a part of the row of the key.
+  /// Load and store the index's header, which is a part of the key's row.
   void read_head(packed_reader& in);
   void write_head(std::string& out) const;
 
@@ -57,7 +57,7 @@ public:
   /// @pre the family exists, the index does not, and the members are different.
   void create(std::span<const scored_member> members);
 
-  /// For an index whose family has ended.
+  /// Resets an index whose rows were deleted with their family.
   void forget() { bucket_count_ = 0; }
 
   [[nodiscard]] std::optional<double> find(std::string_view member) const;

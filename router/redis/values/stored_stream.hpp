@@ -59,21 +59,21 @@ class stream_groups {
 public:
   [[nodiscard]] std::uint64_t size() const;
   [[nodiscard]] std::optional<stream_group> find(std::string_view name) const;
-  /// By name.
+  /// Visits the groups in the order of their names.
   void visit(const std::function<bool(const stream_group&)>& each) const;
   /// @pre there is no group of that name.
   stream_group add(std::string_view name, stream_id last_id, std::int64_t entries_read);
   void put(const stream_group& x);
-  /// With its consumers and pending entries.
+  /// Removes the group with its consumers and pending entries.
   void remove(const stream_group& x);
 
   [[nodiscard]] std::uint64_t consumer_count(const stream_group& of) const;
   [[nodiscard]] std::optional<stream_consumer>
   find_consumer(const stream_group& of, std::string_view name) const;
-  /// Valid until the next change.
+  /// Returns the name of the entry's consumer, valid until the next change.
   [[nodiscard]] std::string_view
   owner_name(const stream_group& of, const pending_entry& x) const;
-  /// By name.
+  /// Visits the consumers in the order of their names.
   void visit_consumers(
     const stream_group& of,
     const std::function<bool(const stream_consumer&)>& each) const;
@@ -81,7 +81,7 @@ public:
   stream_consumer
   add_consumer(const stream_group& to, std::string_view name, std::uint64_t seen_ms);
   void put_consumer(const stream_group& of, const stream_consumer& x);
-  /// With its pending entries.
+  /// Removes the consumer with its pending entries.
   void remove_consumer(const stream_group& of, const stream_consumer& x);
 
   [[nodiscard]] std::uint64_t pending_count(const stream_group& of) const;
@@ -91,13 +91,13 @@ public:
   find_pending(const stream_group& of, stream_id id) const;
   /// Returns 0-0 if the group has no pending entry.
   [[nodiscard]] stream_id last_pending(const stream_group& of) const;
-  /// By id, from `first` on.
+  /// Visits the pending entries in the order of their ids, from `first` on.
   void visit_pending(
     const stream_group& of, stream_id first, const pending_visitor& each) const;
   void visit_pending(
     const stream_group& of, const stream_consumer& owner, stream_id first,
     const pending_visitor& each) const;
-  /// Adds or replaces it.
+  /// Adds or replaces a pending entry.
   void put_pending(const stream_group& of, const pending_entry& x);
   /// Returns whether there was such an entry.
   bool remove_pending(const stream_group& of, stream_id id);
@@ -167,17 +167,17 @@ public:
   /// Returns the index of the first entry in the node of entry `index`; `size()` for `size()`.
   [[nodiscard]] std::uint64_t start_of_node(std::uint64_t index) const;
 
-  /// Includes nodes in the middle that have lost all their entries.
+  /// Counts the nodes, including those in the middle that have lost all their entries.
   [[nodiscard]] std::uint64_t node_count() const;
 
-  /// Also advances `last_id` and `entries_added`.
+  /// Appends an entry, and advances `last_id` and `entries_added`.
   /// @pre `id` is above that of the last entry.
   void append(stream_id id, stream_fields fields);
 
-  /// Also advances `max_deleted_id`. Returns whether there was such an entry.
+  /// Removes an entry, and advances `max_deleted_id`. Returns whether there was such an entry.
   bool remove(stream_id id);
 
-  /// Takes time for the entries that go, or for all that stays if `is_faster_to_rebuild`.
+  /// Removes `count` entries. Cost: O(count), or O(remaining data) if `is_faster_to_rebuild`.
   /// @pre `count <= size()`
   void remove_oldest(std::uint64_t count);
   [[nodiscard]] bool is_faster_to_rebuild(std::uint64_t removed_count) const;

@@ -1,7 +1,6 @@
 /// The shell's actions `sql explain` and `sql check FILE DATABASE`.
 ///
-/// A log may be large, so the shell's own process reads and judges it. It asks the node only
-/// for the map.
+/// A log may be large, so the shell checks it locally, and asks the node only for the sharding map.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -25,11 +24,11 @@ namespace troupe::sql {
 /// Whether the arguments of the command `sql` are those of `sql check FILE DATABASE`.
 [[nodiscard]] bool is_sql_log_check(const parts::invocation& x);
 
-/// What the shell has to ask for it. Fails with ec::invalid_argument.
+/// Builds the request for the sharding map that the check needs. Fails with ec::invalid_argument.
 /// @pre `is_sql_log_check(x)`.
 [[nodiscard]] expected<v1::SqlBasisQuery> log_query(const parts::invocation& x);
 
-/// Reads the file, which may be compressed with gzip. Blocks.
+/// Checks the log file, which may be gzipped, against the `answer` to `log_query`. Blocks.
 /// @pre `is_sql_log_check(x)`.
 [[nodiscard]] expected<parts::shown>
 check_sql_log(const parts::invocation& x, const v1::SqlBasisQuery::Reply& answer);

@@ -1,4 +1,4 @@
-/// Reads the statements of a general log, a slow log or a script, from parts of any size.
+/// Reads the statements of a MySQL general log, slow log or script, from chunks of any size.
 ///
 /// It keeps one statement and one line at most, each cut at `logged_bytes_max`.
 #pragma once
@@ -29,7 +29,7 @@ struct log_entry {
 
   kind what = kind::query;
   std::uint64_t connection = 0;
-  std::uint64_t line = 0; ///< In which it begins.
+  std::uint64_t line = 0; ///< The line in which the entry begins.
   std::string text{};
   bool is_whole = true;
 
@@ -49,7 +49,7 @@ public:
   virtual void finish() = 0;
 };
 
-/// Tells the format from the beginning of the file.
+/// Detects the format from the file's start. Call `read` for each chunk, and then `finish`.
 class log_reader {
 public:
   explicit log_reader(log_receiver to);

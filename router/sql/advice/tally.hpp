@@ -39,10 +39,10 @@ public:
 
   [[nodiscard]] std::uint64_t count(verdict_kind x) const;
 
-  /// The most frequent first. None for `unchanged`.
+  /// Returns the forms with this verdict, the most frequent first. Empty for `unchanged`.
   [[nodiscard]] std::vector<form_count> forms(verdict_kind x) const;
 
-  /// Rare forms have made room, so the count of a form may be too low.
+  /// Whether rare forms were evicted, so that the count of a form may be too low.
   [[nodiscard]] bool has_dropped_forms() const { return has_dropped_forms_; }
 
   /// Connections that have executed a statement before the log named their database.

@@ -15,7 +15,7 @@
 
 namespace troupe::sql {
 
-/// From the best to the worst.
+/// How a statement would be routed, from the best to the worst.
 enum class verdict_kind : std::uint8_t {
   unchanged, ///< It uses no table of the map.
   one_slot,
@@ -36,21 +36,21 @@ inline constexpr auto verdict_names = std::to_array<std::string_view>(
 /// What plans depend on, besides the client.
 struct advice_basis {
   sharding_map map{};
-  std::string database{}; ///< The user asks about it.
+  std::string database{}; ///< The database under examination.
   sql::syntax syntax{};
   std::size_t merge_bytes_max = std::size_t{8} << 20;
   bool allows_several = false;
 
-  /// A schema that the map lacks is taken to be with `database`.
+  /// Returns the server group of a schema; that of `database` if the map lacks the schema.
   [[nodiscard]] std::string_view group_of(std::string_view schema) const;
 };
 
 struct judgement {
   sql::plan plan{};
   verdict_kind verdict = verdict_kind::unchanged;
-  std::string reason{}; ///< For `several` and `refused`, as `remedy`.
+  std::string reason{}; ///< Set, like `remedy`, for `several` and `refused`.
   std::string remedy{};
-  bool fills_ids = false; ///< The plan has examples in place of the real ones.
+  bool fills_ids = false; ///< troupe generates ids; the plan has example values.
 };
 
 class client_model {
@@ -76,8 +76,8 @@ private:
   sql_transaction transaction_;
   bool is_autocommit_ = true;
   std::uint64_t new_keys_ = 0; // Statements whose key is an id that troupe fills in.
-  bool has_only_new_key_
-    = false; // The last write was one, and the first of its transaction.
+  // The last write had such a key, and was the first of its transaction.
+  bool has_only_new_key_ = false;
 };
 
 /// What the plan does, as a sentence without a full stop.

@@ -18,7 +18,7 @@ struct action {
   parts::command_run run;     ///< Its first argument is `name`.
   std::vector<parts::flag> flags{}; ///< Several actions may have the same flag.
 
-  /// Decides between actions of one name. Null: it gets what no other one takes.
+  /// Decides between actions of one name. Null: this action is the fallback.
   bool (*takes)(const parts::invocation&) = nullptr;
 };
 
@@ -49,8 +49,8 @@ shown_line(std::string_view text, std::size_t characters_max = std::string_view:
 
 [[nodiscard]] std::vector<action> keeper_actions();
 
-/// Calls `done` with a sentence for each job that has stopped. With none, if the keeper does
-/// not answer.
+/// Calls `done` with a sentence for each job that has stopped. The list is empty if the keeper, the
+/// node that coordinates jobs such as DDL on all shards, does not answer.
 void ask_stopped_jobs(
   const parts::rpc_context& in, std::function<void(std::vector<std::string>)> done);
 

@@ -2,8 +2,8 @@
 /// that the database servers store.
 ///
 /// A database whose marks are newer than the map leaves the map. So no port, job or move uses it
-/// until it is *adopted*: after a restore by the keeper itself, otherwise by `sql adopt`, because
-/// another cluster may use the servers.
+/// until it is *adopted*: after a restore by the keeper (the coordinating node), otherwise by
+/// `sql adopt`, because another cluster may use the servers.
 #pragma once
 
 #include "router/sql/keeper/marks.hpp"
@@ -17,14 +17,14 @@
 
 namespace troupe::sql {
 
-/// What a person has to say where the marks do not.
+/// What the operator must supply where the marks are incomplete.
 struct adoption_hints {
   /// The group of a schema, or for "database.table" its key, or `*` if it is global.
   std::map<std::string, std::string> values{};
   std::uint32_t slots = 0;
 };
 
-/// Adopts all databases that it can. Returns a sentence, or throws what is in the way of others.
+/// Adopts all databases that it can. Returns a summary, or throws why some cannot be adopted.
 std::string adopt_databases(sql::world& world, const adoption_hints& hints);
 
 /// Throws ec::wrong_state if the database of `schema` waits for its adoption.

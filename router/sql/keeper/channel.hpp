@@ -1,6 +1,6 @@
 /// A streaming connection to a SQL server, for moves of schemas between groups. Beyond a
 /// `server_link`, it can read an answer of any size packet by packet, can let several servers work
-/// at once, and can lead to a slave.
+/// at once, and can connect to a slave.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -25,7 +25,7 @@ inline constexpr std::size_t move_packet_max = std::size_t{256} << 20;
 
 class channel : public server_link {
 public:
-  /// @pre the former answer has been read.
+  /// Sends a command without waiting. The previous answer must have been read.
   virtual void send(std::string_view payload, answer_kind kind) = 0;
   void send_query(std::string_view statement);
 
@@ -36,8 +36,7 @@ public:
   /// Like `receive`, but an error of the server throws.
   query_result receive_well(duration deadline);
 
-  /// The payload of the next packet, instead of `receive`. None: the answer has ended. An
-  /// error of the server throws.
+  /// Instead of `receive`: returns the next packet's payload, none at the end. Server errors throw.
   [[nodiscard]] virtual std::optional<std::string> next_packet(duration deadline) = 0;
 
   query_result execute(std::string_view statement, duration deadline) final;
@@ -46,7 +45,7 @@ public:
   /// them, foreign keys are ignored, and a wait for a lock lasts a second.
   void reset_settings();
 
-  /// As `take_over`, but without waiting for the present holder first.
+  /// Takes a named server lock like `take_over`, but without first waiting for its holder.
   void seize(std::string_view lock);
 };
 

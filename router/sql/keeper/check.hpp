@@ -11,24 +11,25 @@
 namespace troupe::sql {
 
 struct check_finding {
-  std::string
-    kind; ///< "misplaced", "hidden", "definition", "copy", "duplicate" or "counter".
+  /// "misplaced", "hidden", "definition", "copy", "duplicate" or "counter".
+  std::string kind;
   std::string schema;
   std::string table;
   std::string text;
 };
 
-/// Reads all rows of split and global tables. Raises a counter of ids that is too low.
+/// Scans all split (sharded) and global (replicated) tables, and returns the inconsistencies.
+/// Raises a counter of ids that is too low.
 [[nodiscard]] std::vector<check_finding>
 check_database(sql::world& world, const std::string& database);
 
-/// Stores the text of the alert `sql_check_failed`, so that it outlasts this keeper.
+/// Stores the text of the alert `sql_check_failed`, so that it survives a failover.
 void note_findings(
   sql::world& world, const std::string& database, std::vector<check_finding> all);
 
-/// Copies rights that were changed at the home master, mends the copies of global tables, and
-/// looks for rows in models. It begins a job only if something differs, because a job makes
-/// moves begin again.
+/// Periodic maintenance: copies changed grants from the database's original (home) schema, repairs
+/// the copies of global tables, and looks for stray rows in the empty template tables. It begins a
+/// repair job only if something differs, because a job restarts the moves of schemas.
 class upkeep {
 public:
   explicit upkeep(job_scheduler& jobs) : jobs_{jobs} {}

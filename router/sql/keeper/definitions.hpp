@@ -32,7 +32,7 @@ struct definition {
   bool is_plain = true; ///< No view, sequence or table with system versioning.
   std::vector<defined_column> columns{};
 
-  /// Their columns by their names. A prefix or an expression is an empty name.
+  /// The columns of each index, by index name. A prefix or an expression is an empty name.
   std::map<std::string, std::vector<std::string>> unique_indexes{};
   std::map<std::string, foreign_key> foreign_keys{};
 
@@ -48,7 +48,7 @@ using definition_map = std::map<std::string, definition, std::less<>>;
   server_link& link, const std::string& schema,
   const std::vector<std::string>& tables = {});
 
-/// None if the table or its schema is missing.
+/// Runs `query`, and returns its rows; none if the table or its schema is missing.
 [[nodiscard]] std::vector<sql_values>
 rows_about_table(server_link& link, const std::string& query);
 
@@ -67,7 +67,7 @@ struct creation {
   std::string statement{};   ///< Without the next id. Empty: there is no such table.
   std::uint64_t next_id = 0; ///< 0: it names none.
 
-  /// Equal for a table and for the one that `statement` creates.
+  /// A normalised text, equal for a table and for the one that `statement` creates.
   [[nodiscard]] std::string form() const;
 };
 
@@ -78,7 +78,7 @@ show_create(server_link& link, const std::string& schema, const std::string& tab
 [[nodiscard]] std::uint32_t fingerprint_of(
   server_link& link, const std::string& schema, const std::vector<std::string>& tables);
 
-/// Waits for transactions that have inserted a row. False if there is no such table.
+/// Whether the table exists and has a row. Waits for transactions that have inserted one.
 [[nodiscard]] bool
 has_any_row(server_link& link, const std::string& schema, const std::string& table);
 
@@ -102,16 +102,16 @@ struct database_description {
 
 struct change_of_tables {
   const sharded_database& database;
-  const std::vector<std::string>& tables; ///< That `statement` changes.
+  const std::vector<std::string>& tables; ///< Those that `statement` changes.
   std::string_view statement;
   const definition_map& before;
   const definition_map& after;
 
-  /// Is asked only if the answer decides.
+  /// Called only if the verdict depends on whether the table is empty.
   std::function<bool(const std::string& table)> has_rows;
 };
 
-/// Returns error 1235, or none if the tables may become so.
+/// Checks the effect of DDL. Returns MySQL error 1235 (not supported), or none if it is allowed.
 [[nodiscard]] std::optional<sql_error> judge_change(const change_of_tables& x);
 
 /// Whether SQL code has this name as a word.

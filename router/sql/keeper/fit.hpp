@@ -22,10 +22,9 @@ namespace troupe::sql {
 ///   no others. A right on a table, column or routine can only be given if that exists. So
 ///   call this again after they are created.
 ///
-/// `database` is a sharded database, or an ordinary one; then `schemas` may be empty. Both
-/// links may lead to the same group. It can be repeated. Throws ec::already_exists, before
-/// any change, if an account exists at `target` with another password, or a role of one
-/// name is another one there.
+/// `database` is a sharded database, or an ordinary one; then `schemas` may be empty. Both links
+/// may lead to the same group. It can be repeated. Throws ec::already_exists, before any change, if
+/// an account exists at `target` with another password, or a role of one name is another one there.
 void provision(
   server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas);
@@ -35,44 +34,44 @@ void make_schemas(
   server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas);
 
-/// Begins the failure for a statement about rights that a server refuses.
+/// Begins the error message for a statement about rights that a server refuses.
 inline constexpr auto rights_refused = std::string_view{"rights cannot be copied: "};
 
-/// Copies rights to a group that was fit before.
+/// Copies rights to a group that was provisioned before.
 struct rights_copy {
   server_link& home;
   server_link& target;
-  std::string
-    database; ///< Empty: all accounts, with their rights on databases as they are.
+  /// Empty: all accounts, with their rights on databases as they are.
+  std::string database;
   std::vector<std::string> schemas;
-  const grants& present; ///< At home.
+  const grants& present; ///< The current grants at `home`.
 
   /// What was at home when it was copied last. Passwords, global rights and roles follow only
   /// the changes since then, because other databases of `target` may need its own. With
   /// nothing in it, all are added.
   const grants& former;
 
-  /// Accounts that get no rights. Sentences.
+  /// Output: a message for each account that gets no rights.
   std::vector<std::string> conflicts{};
 
-  /// Accounts that it creates. They get all global rights and roles.
+  /// Output: the accounts that the copy creates. They get all global rights and roles.
   std::set<grantee> created{};
 
-  /// The next statements for `target`. Empty: it has the rights.
+  /// Returns the next statements for `target`. Empty: its rights are up to date.
   [[nodiscard]] std::vector<std::string> plan();
 
-  /// Executes them, until there are none.
+  /// Executes the statements of `plan`, until there are none.
   void apply();
 
   /// Throws the first conflict as ec::already_exists, and changes nothing.
   void check();
 };
 
-/// Gives each group without databases the accounts of the others, if a port serves all groups:
-/// such a port may create a database there. It only adds, so the next keeper may repeat it.
+/// Gives each group without databases the accounts of the others, if a port serves all groups: such
+/// a port may create a database there. It only adds, so the next node may repeat it.
 class account_seeder {
 public:
-  /// Call it often. It asks nobody once it has dealt with all groups.
+  /// Seeds the groups that need it. Call it often; it sends nothing once all groups are done.
   void tick(sql::world& world);
 
 private:

@@ -1,4 +1,5 @@
 /// The accounts of a SQL server and their rights, and the statements that copy them to another.
+/// `home` has the grants of the source server, and `target` those of the destination.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -26,8 +27,7 @@ struct grant_target {
   auto operator<=>(const grant_target&) const = default;
 };
 
-/// "SELECT" or "GRANT OPTION", and its column if it has one. A role has "USE", and perhaps
-/// "ADMIN".
+/// "SELECT" or "GRANT OPTION", and its column if it has one. A role has "USE", and perhaps "ADMIN".
 using privilege_set = std::set<std::pair<std::string, std::string>>;
 
 struct principal {
@@ -42,7 +42,7 @@ struct principal {
 };
 
 struct grants {
-  bool has_patterns = true;               ///< Not with `partial_revokes`.
+  bool has_patterns = true;               ///< False with MySQL's `partial_revokes`.
   std::map<grantee, principal> holders{}; ///< Without troupe's and the system's.
   bool operator==(const grants&) const = default;
 };
@@ -55,23 +55,22 @@ using object_set = std::set<std::pair<grant_target, std::string>>;
 /// The pattern that matches only this name.
 [[nodiscard]] std::string exact_pattern(std::string_view name);
 
-/// Those with rights on `database` or, with `with_global`, global rights; those who have such
-/// a role; and the roles of them all. With an empty `database`: everybody.
+/// Returns the grantees with rights on `database` or, with `with_global`, global rights; those who
+/// have such a role; and the roles of them all. With an empty `database`: everybody.
 [[nodiscard]] std::set<grantee>
 holders_for(const grants& home, const std::string& database, bool with_global);
 
 /// Marks the roles of `target` that have only their names in common with those at `home`: they
 /// have no rights on `database` yet, and somebody would gain the rights of the other role.
-/// @param former what was at `home` before. Its members are no strangers.
+/// @param former what was at `home` before. Its role members are not counted as gaining rights.
 void mark_namesakes(
   const grants& home, const grants& former, const std::string& database, grants& target);
 
-/// Whether two accounts surely have different passwords, or `y` is a namesake. Salted hashes
-/// do not tell.
+/// Whether the passwords surely differ (salted hashes do not tell), or `y.is_namesake`.
 [[nodiscard]] bool passwords_differ(const principal& x, const principal& y);
 
-/// A role that a pattern allows more in `schema` than it may do in `database`, or an empty
-/// text. In MySQL, a right of a role on the exact name does not override that.
+/// Returns a role to which a wildcard grant gives more rights in `schema` than it has in
+/// `database`, or "". In MySQL, a right of a role on the exact name does not override that.
 [[nodiscard]] grantee role_with_wider_pattern(
   const grants& all, const std::string& database, const std::string& schema);
 
@@ -82,7 +81,7 @@ void add_grants(
 
 /// The statements that give `schema` at `target` the rights of `database` at `home`. Holders
 /// that `target` lacks get none. With an empty `database`, they only revoke.
-/// @param is_entrance it is the empty database that clients have as their current one.
+/// @param is_entrance `schema` is the empty database that clients have as their current one.
 [[nodiscard]] std::vector<std::string> schema_grants(
   const grants& home, const std::string& database, const grants& target,
   const std::string& schema, const object_set& objects, bool is_entrance);

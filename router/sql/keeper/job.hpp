@@ -1,5 +1,7 @@
 /// The persistent state of a *job*: a change, such as DDL, that must reach all schemas of a sharded
 /// SQL database. The catalog has it under `sql-job/<database>`, so that another node can resume it.
+/// The *keeper* is the node that runs jobs. DDL is first tried on empty tables in a *trial schema*,
+/// and the result is checked against the *rules* for sharded tables.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -50,7 +52,7 @@ struct table_job {
   kind what = kind::define;
   state phase = state::ended;
   std::uint64_t ticket = 0;
-  std::string keeper{};        ///< Only this one may go on with it.
+  std::string keeper{};        ///< The only keeper that may continue the job.
   std::uint64_t time_us = 0;   ///< NOW() of its statement, in each schema.
   std::uint64_t opened_us = 0; ///< When its reservation has begun.
   std::vector<std::string> tables{};
@@ -65,17 +67,17 @@ struct table_job {
   /// rules. A schema whose fingerprint has changed has executed the statement.
   std::map<std::string, std::uint32_t> before{};
 
-  /// The mark for a statement that leaves equal definitions.
+  /// The schemas known to have executed the statement, even if their fingerprint is unchanged.
   std::set<std::string> done{};
 
   /// Tables for which the rules allow the statement only while they have no rows.
   std::set<std::string> must_be_empty{};
   std::uint64_t affected = 0;
 
-  /// Why it has stopped. It stays while a client repeats the statement, or tries another.
+  /// Why the job has stopped. Kept while a client repeats the statement, or tries another.
   std::optional<sql_error> failure{};
 
-  /// That other statement, until it has passed the rules.
+  /// The statement that a client tries instead of the failed one, until it has passed the rules.
   std::string remedy{};
   std::string remedy_settings{};
 
@@ -85,13 +87,13 @@ struct table_job {
 
   std::vector<job_outcome> outcomes{}; ///< How the last jobs ended, the newest last.
 
-  /// Above `number` if other work was done while the job was stopped.
+  /// The highest job number. Above `number` if other work was done while the job was stopped.
   [[nodiscard]] std::uint64_t last_number() const;
 
-  /// Under which ports know the present attempt. Each one on a stopped job has a new number.
+  /// The current attempt's number, for SQL ports. Each retry of a stopped job has its own.
   [[nodiscard]] std::uint64_t attempt_number() const;
 
-  /// Drops the oldest outcomes.
+  /// Appends to `outcomes`, and drops the oldest ones.
   void add_outcome(job_outcome x);
 };
 

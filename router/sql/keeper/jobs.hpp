@@ -1,8 +1,8 @@
 /// Schedules the jobs of sharded SQL databases, such as DDL on all shards: one at a time for each
 /// database. Its functions run in fibers, and all state that matters is in the catalog.
 ///
-/// A job is written to its entry first, and then named in the map, which excludes moves. At
-/// its end, the entry is changed first too.
+/// A job is written to its catalog entry first, and then named in the sharding map, which excludes
+/// moves. At its end, too, the entry changes first. The *keeper* is the node that runs this class.
 #pragma once
 
 #include "router/sql/keeper/work.hpp"
@@ -25,13 +25,15 @@ struct opened_job {
 
 class job_scheduler {
 public:
-  // -- for ports, as map/admin.proto says
+  // -- for SQL ports, which call `open`, `start` and `await` in this order (map/admin.proto)
 
-  /// `wanted` has the fields of `OpenSqlJob`.
+  /// Reserves the database for a job. `wanted` has the fields of `OpenSqlJob`.
   [[nodiscard]] opened_job
   open(sql::world& world, const std::string& database, table_job wanted);
+  /// Runs the opened job in the background, or cancels it if `gives_up`.
   void
   start(sql::world& world, const std::string& database, std::uint64_t job, bool gives_up);
+  /// Waits up to a second for the job's outcome. None: ask again.
   [[nodiscard]] std::optional<job_outcome>
   await(sql::world& world, const std::string& database, std::uint64_t job);
 
@@ -43,7 +45,7 @@ public:
     sql::world& world, const std::string& database,
     const std::function<std::optional<table_job>(const spread&)>& choose);
 
-  /// Goes on with a stopped job, or ends it as it is. Throws its failure.
+  /// Goes on with a stopped job, or ends it as it is if `abandons`. Throws its failure.
   void resume(sql::world& world, const std::string& database, bool abandons);
 
   /// The jobs that have stopped, as this keeper has seen them last.
@@ -56,13 +58,13 @@ public:
   /// Goes on with the jobs that nobody works on. Call it about once a second.
   void look_after(sql::world& world);
 
-  /// Copies the rights if a definition runs, which may take hours. Returns whether it has.
+  /// Copies the grants while a DDL job runs, which may take hours. Returns whether it did.
   bool copy_rights_beside(sql::world& world, const std::string& database);
 
   /// What `sync_rights` has copied last.
   [[nodiscard]] grants& copied_rights(sql::world& world, const spread& x);
 
-  /// Drops what another keeper may have outdated.
+  /// Drops the cached state, which another keeper may have outdated.
   void forget();
 
 private:
@@ -81,7 +83,7 @@ private:
   void close(job_work& x, std::optional<sql_error> why);
   void note(const job_work& x);
 
-  std::set<std::string> busy_;                // A task works on their jobs.
+  std::set<std::string> busy_;                // Databases whose job a task works on.
   std::map<std::string, std::uint64_t> ends_; // Counts the outcomes.
   std::map<std::string, table_job> stopped_;
   std::map<std::string, grants> rights_;

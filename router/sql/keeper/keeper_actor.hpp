@@ -1,7 +1,7 @@
 /// The actor of the *keeper*, which coordinates sharded SQL databases. It runs *tasks*, which are
 /// fibers. Each node has this actor, but only that of the catalog's master runs tasks.
 ///
-/// A folder with work of its own needs no actor. It adds a *duty*, a permanent task, in
+/// A component with work of its own needs no actor. It adds a *duty*, a permanent task, in
 /// `part::prepare`, and answers its rpcs with `task_rpc`.
 #pragma once
 
@@ -27,9 +27,8 @@ namespace troupe::sql {
 
 using task_body = std::function<void(world&)>;
 
-/// Is answered when the task has ended, with the failure that it has thrown. Fails with
-/// ec::unreachable if the node is not the catalog's master, and with ec::link_lost if it
-/// ceases to be.
+/// Runs `body` as a task. The reply follows at its end, with any failure that it has thrown. Fails
+/// with ec::unreachable if the node is not the catalog's master, or ec::link_lost if it steps down.
 struct run_task {
   task_body body;
 };
@@ -61,12 +60,12 @@ void add_duty(parts::locator& locator, task_body duty);
 [[nodiscard]] expected<std::optional<node_id>> find_keeper(const parts::rpc_context& in);
 
 /// Runs `body` at the keeper of this node. `done` runs in the admin actor, shortly before the
-/// asker's deadline at the latest. The task goes on then.
+/// asker's deadline at the latest. The task continues after such a timeout.
 void ask_sql_keeper(
   const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done);
 
-/// Runs `describe_database` in that way, for code that is no task.
+/// Runs `describe_database` through `ask_sql_keeper`, for callers outside a task.
 void ask_description(
   const parts::rpc_context& in, const std::string& database,
   const std::vector<std::string>& tables,

@@ -32,12 +32,13 @@ struct link_environment {
   std::function<bool(const std::function<bool()>&, duration)> wait;
 };
 
-/// As `world::connect`.
+/// Connects to the master of a replication group. Waits and throws as `world::connect` does.
 /// @pre `environment` outlives the link.
 [[nodiscard]] std::unique_ptr<server_link>
 connect_link(const link_environment& environment, const std::string& group);
 
-/// As `channel_opener`, with the same precondition. `check_in` may be empty.
+/// Like `connect_link`, but opens a streaming connection, to `slave` if one is given. The channel
+/// calls `check_in`, which may be empty, often while it waits.
 [[nodiscard]] std::unique_ptr<channel> connect_channel(
   const link_environment& environment, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in);

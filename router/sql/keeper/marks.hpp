@@ -1,8 +1,8 @@
 /// A *mark* is a copy of one database's part of the SQL sharding map, in `mysql.troupe_map`.
 ///
-/// A group has a mark for each database of which it has, or had, a schema. Marks are written after
-/// the catalog. So a mark that is newer than the catalog's map proves that the catalog was set
-/// back, or is that of another cluster. `adoption.hpp` rebuilds the map from the marks.
+/// A server group has a mark for each database of which it has, or had, a schema. Marks are written
+/// after the catalog. So a mark that is newer than the catalog's map proves that the catalog was
+/// set back, or is that of another cluster. `adoption.hpp` rebuilds the map from the marks.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -45,8 +45,8 @@ using group_survey = std::map<std::string, group_info>;
 [[nodiscard]] std::vector<std::string>
 groups_with(const group_survey& all, const std::string& schema);
 
-/// Brings the marks of a group up to the map, except those that are newer. That of `renewed` gets
-/// the map's version even if nothing else has changed.
+/// Brings the marks of a group up to the map, except those that are newer. The mark of the database
+/// `renewed` gets the map's version even if nothing else has changed.
 void write_marks(sql::world& world, server_link& link, std::string_view renewed = {});
 
 /// Throws ec::wrong_state if the group has a newer mark for the database of `schema`.

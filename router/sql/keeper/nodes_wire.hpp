@@ -10,11 +10,11 @@
 
 namespace troupe::sql {
 
-/// For the admin actor of the keeper's own node.
+/// Builds the request that makes the coordinator's own admin actor poll all nodes.
 [[nodiscard]] parts::admin_request
 nodes_request(duration deadline, const id_request& ids);
 
-/// Reads the reply to it. Throws ec::malformed.
+/// Reads the reply to `nodes_request`. Throws ec::malformed.
 [[nodiscard]] std::vector<node_state> read_nodes(const std::string& reply);
 
 [[nodiscard]] std::vector<parts::rpc> node_rpcs();

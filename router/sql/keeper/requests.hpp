@@ -13,13 +13,13 @@ namespace troupe::sql {
 
 inline constexpr auto default_slots = std::uint32_t{32};
 
-/// The only group that has a database which is not sharded. Empty if none has it.
+/// Returns the one server group that has this unsharded database. Empty if no group has it.
 [[nodiscard]] std::string owning_group(sql::world& world, const std::string& database);
 
 std::string
 place_database(sql::world& world, const std::string& database, const std::string& group);
 
-/// `slots` may be 0 and `groups` empty, for the defaults.
+/// Splits a database into `slots` shards on `groups`. 0 and an empty list select the defaults.
 std::string shard_database(
   sql::world& world, job_scheduler& jobs, const std::string& database,
   std::uint32_t slots, std::vector<std::string> groups);
@@ -27,6 +27,7 @@ std::string shard_database(
 std::string
 unshard_database(sql::world& world, job_scheduler& jobs, const std::string& database);
 
+/// The arguments of `sql table`, which sets how a table is distributed.
 struct declaration {
   std::string database;
   std::string table;

@@ -17,11 +17,11 @@ public:
   tasks();
   ~tasks();
 
-  /// It begins in the next `run`.
+  /// Adds a task, which begins in the next `run`.
   /// @pre `body` throws nothing.
   void add(std::function<void()> body);
 
-  /// Runs tasks until all wait. Returns when it has to be called again at the latest.
+  /// Runs tasks until all wait. Returns the latest time for the next call.
   /// @pre it is not called by a task.
   time_point run(time_point now);
 
@@ -31,7 +31,7 @@ public:
   /// The number of the calling task.
   [[nodiscard]] std::uint64_t current() const { return current_; }
 
-  /// The task goes on in `run`. Has no effect if it has ended.
+  /// Ends the `wait` of a task, which resumes in `run`. Has no effect if it has ended.
   void wake(std::uint64_t number);
   void wake_all();
 

@@ -35,19 +35,20 @@ struct spread {
   /// The schemas with rows of a table, without the home schema.
   [[nodiscard]] std::vector<std::string> schemas_of(const table_layout& x) const;
 
-  /// All that `sql table` has named.
+  /// The tables that were declared with `sql table`.
   [[nodiscard]] std::vector<std::string> tables() const;
 
-  /// The slots, the schemas of tables apart, and the trial schema.
+  /// The slots, the schemas that hold one table each, and the trial schema.
   [[nodiscard]] std::vector<std::string> schemas() const;
 
   [[nodiscard]] std::map<std::string, std::vector<std::string>>
   by_group(const std::vector<std::string>& all) const;
 
+  /// Whether a move has paused the statements on one of the database's schemas.
   [[nodiscard]] bool is_held() const;
 };
 
-/// A job in the hands of this keeper.
+/// The state of a job that this keeper runs.
 class job_work {
 public:
   /// Reads the job and the map. The job belongs to this keeper from the first `save` on.
@@ -88,7 +89,7 @@ void prepare_trial(job_work& x);
 
 [[nodiscard]] sql_error refusal_for_stopped(const job_work& x);
 
-/// Returns a refusal, or fills `job.before`.
+/// Checks the result of the DDL in the trial schema. Returns a refusal, or fills `job.before`.
 [[nodiscard]] std::optional<sql_error> judge_trial(job_work& x);
 
 /// Executes the statement where it is missing. Returns the error of a server.
@@ -101,14 +102,16 @@ void prepare_trial(job_work& x);
   server_link& home, const spread& database, const std::string& table,
   const table_layout& layout);
 
+/// Creates the database's schemas, with accounts and rights, in their server groups.
 void spread_database(job_work& x);
 [[nodiscard]] std::optional<sql_error> declare_table(job_work& x);
+/// Drops the tables of all its other schemas, after DROP DATABASE in the home schema.
 [[nodiscard]] std::optional<sql_error> empty_slots(job_work& x);
 
 /// Drops the schemas, and removes the database from the map.
 void gather_database(job_work& x);
 
-/// What to do about rows in the model of a table.
+/// Returns advice for the operator about rows in the model of a table.
 [[nodiscard]] std::string text_for_hidden_rows(const spread& x, const std::string& table);
 
 /// Gives all schemas the rights of the home schema. Returns the conflicts of accounts.
@@ -137,10 +140,10 @@ index_across_slots(sql::links& links, const spread& x, const std::string& table)
 
 /// Gives ports their blocks of ids, and admits the ids that programs give themselves.
 ///
-/// A server sees duplicates only within one slot. So a given id needs the word of each port that it
+/// A server sees duplicates only within one slot. So a given id needs each port's promise that it
 /// will not write the id elsewhere, and is then looked up in the other slots. An id above the
-/// counter needs neither. docs/internals/sql-port.md has the reasoning.
-/// Each keeper has one allocator for each table.
+/// counter needs neither. docs/internals/sql-port.md has the reasoning. Each keeper has one
+/// allocator for each table.
 class id_allocator {
 public:
   /// Answers the rpc `TakeSqlIds`.
@@ -153,7 +156,7 @@ private:
     sql::world& world, const sharding_map& map, const id_request& x, keeper_reply& reply);
 
   std::weak_ptr<finder> finder_;
-  std::string index_; // The unique one that has only the id, unless that is the key.
+  std::string index_; // The unique index on only the id, unless the id is the shard key.
   std::uint64_t map_version_ = 0; // At which `index_` was read.
 };
 

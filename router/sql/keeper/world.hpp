@@ -1,9 +1,9 @@
 /// The *keeper* coordinates sharded SQL databases. This is the interface of its *tasks* to the
 /// catalog, the masters of the replication groups, and the other nodes.
 ///
-/// A task is a plain function that runs at the catalog's master, in a fiber of its own. A
-/// call of `world` or `server_link` returns when its result is there. Other tasks run
-/// meanwhile, and only then, so tasks need no mutex. Tests pass a model.
+/// A task is a plain function that runs at the catalog's master, in a fiber of its own. A call of
+/// `world` or `server_link` returns when its result is there. Other tasks run meanwhile, and only
+/// then, so tasks need no mutex. Tests pass a fake.
 ///
 /// - A call that fails throws `known_failure`. `try_call` turns that into a value.
 /// - When the node ceases to be the catalog's master, the stacks of all tasks are unwound.
@@ -90,8 +90,10 @@ struct node_state {
   bool is_old = false;   ///< Its release does not know the map. It has a `failure` too.
   bool has_port = false;
   std::uint64_t map_version = 0;
+  /// Statements and transactions in progress on *held* schemas, which a move has paused.
   std::uint32_t users = 0;
   bool serves_all = false;
+  /// A statement may be about to write one of the queried ids to another shard.
   bool contests_ids = false;
 };
 
@@ -110,7 +112,7 @@ public:
   [[nodiscard]] virtual wall_point wall_time() const = 0;
   virtual void sleep(duration length) = 0;
 
-  /// Differs for each time that a node becomes the catalog's master.
+  /// Returns this keeper's id, which differs each time that a node becomes the catalog's master.
   [[nodiscard]] virtual std::string keeper() const = 0;
 
   /// Starts another task, and returns at once. A failure that it throws is logged.
@@ -125,8 +127,8 @@ public:
   /// The present roles of all groups.
   [[nodiscard]] virtual all_roles groups() const = 0;
 
-  /// Waits some seconds for a master. Throws ec::not_found if there is no such group, and
-  /// ec::unreachable if it has no master that lets troupe in.
+  /// Connects to the group's master, and waits some seconds for one. Throws ec::not_found if there
+  /// is no such group, and ec::unreachable if it has no master that lets troupe in.
   [[nodiscard]] virtual std::unique_ptr<server_link> connect(const std::string& group)
     = 0;
 
@@ -136,8 +138,8 @@ public:
   [[nodiscard]] virtual std::map<std::string, stored_value>
   list(const std::string& prefix) = 0;
 
-  /// Returns false, and changes nothing, unless the entry has `version`. None deletes it.
-  /// After a failure, the outcome is unknown.
+  /// Compare-and-set: writes the entry if it has `version`, and otherwise returns false. A `value`
+  /// of none deletes the entry. After a failure, the outcome is unknown.
   [[nodiscard]] virtual bool
   write(const std::string& key, std::optional<std::string> value, std::uint64_t version)
     = 0;
@@ -193,7 +195,7 @@ T or_throw(expected<T> x) {
 /// A text as a literal, for the session of a `server_link`.
 [[nodiscard]] std::string quoted_text(std::string_view text);
 
-/// 0 if the text is no number.
+/// Parses a number. 0 if the text is no number.
 [[nodiscard]] std::uint64_t count_in(std::string_view text);
 
 /// Replaces or deletes an entry of the catalog, unless another task does so at the same time.
@@ -203,21 +205,19 @@ void set_entry(
 /// Throws ec::not_found if there is no such group.
 void require_group(const all_roles& all, const std::string& group);
 
-/// The map as the catalog has it now.
+/// The sharding map as the catalog has it now.
 [[nodiscard]] sharding_map current_map(sql::world& world);
 
-/// Reads the map, lets `change` alter it, and writes it with a higher `version` unless it is
-/// unchanged or another one was written meanwhile. In that case it begins again. Returns the
-/// resulting map.
+/// Reads the map, lets `change` alter it, and writes it with a higher `version` if it has changed.
+/// Starts again after a concurrent write. Returns the resulting map.
 ///
 /// `change` must check its preconditions in the map that it gets, and throw if they do not
 /// hold. So a former keeper cannot undo anything.
 sharding_map
 update_map(sql::world& world, const std::function<void(sharding_map&)>& change);
 
-/// Asks the nodes until all ports follow at least `version` of the map and, with
-/// `until_unused`, have no users of held schemas. After `deadline`, throws
-/// ec::deadline_exceeded and names a node.
+/// Asks the nodes until all ports follow at least `version` of the map and, with `until_unused`,
+/// have no users of held schemas. After `deadline`, throws ec::deadline_exceeded and names a node.
 void await_nodes(
   sql::world& world, std::uint64_t version, duration deadline, bool until_unused = false);
 

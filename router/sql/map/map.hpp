@@ -37,8 +37,7 @@ struct table_column {
   bool is_id = false;        ///< AUTO_INCREMENT.
   bool is_invisible = false; ///< `*` and an INSERT without names leave it out.
 
-  /// Its default or ON UPDATE may give another value each time, as UUID() does. The present
-  /// time does not count.
+  /// Its default or ON UPDATE is nondeterministic, like UUID(). The current time does not count.
   bool has_varying_default = false;
   bool operator==(const table_column&) const = default;
 };
@@ -56,7 +55,7 @@ struct table_layout {
   std::string schema{}; ///< Only `apart` uses it.
   std::vector<table_column> columns{}; ///< Empty: the table does not exist.
 
-  /// Names of columns have no letter case. Null if there is none.
+  /// Finds a column by name, ignoring case. Null if there is none.
   [[nodiscard]] const table_column* column(std::string_view name) const;
   [[nodiscard]] const table_column* id_column() const;
   bool operator==(const table_layout&) const = default;
@@ -66,7 +65,7 @@ struct sharded_database {
   std::uint32_t slots = 0;
   std::map<std::string, table_layout, std::less<>> tables{};
 
-  /// The job that changes its tables. 0: none. Meanwhile none of its schemas may be held.
+  /// The running job, such as DDL. 0: none. Meanwhile none of its schemas may be held.
   std::uint64_t job = 0;
 
   /// Increases when a job begins. A move that has begun before has to begin again.
@@ -87,7 +86,7 @@ struct sharding_map {
   /// Schemas whose move is about to be decided. New statements for them wait.
   std::set<std::string, std::less<>> held{};
 
-  /// Null if it is not sharded.
+  /// Returns null if the database is not sharded.
   [[nodiscard]] const sharded_database* find(std::string_view database) const;
 
   /// Null for an ordinary table.
@@ -112,15 +111,15 @@ struct sharding_map {
   /// The schemas and tables of one database, without version, job and holds.
   [[nodiscard]] sharding_map part_of(const std::string& database) const;
 
-  /// Whether a mark of that version (keeper/marks.hpp) outdates this map. One in a `group` that
-  /// the database does not use does not, because those servers may come from another cluster.
+  /// Whether a server's copy of the map (keeper/marks.hpp), of version `marked`, outdates this one.
+  /// A copy in a `group` that the database does not use is ignored: it may be another cluster's.
   [[nodiscard]] bool lags(
     std::string_view database, std::uint64_t marked, std::string_view group = {}) const;
 
   bool operator==(const sharding_map&) const = default;
 };
 
-/// "shop__07". All slots of a database have as many digits: two, or three.
+/// Returns a slot's schema name: "shop__07". All slots of a database have two digits, or all three.
 [[nodiscard]] std::string
 slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots);
 

@@ -38,8 +38,8 @@ struct token : lexeme {
 
 using tokens = std::span<const token>;
 
-/// Has the indexes of `words`.
-/// @pre they are sound, and outlive the result.
+/// Returns one token for each of `words`, at the same index.
+/// @pre `words` are well-formed, and outlive the result.
 [[nodiscard]] std::vector<token> tokens_of(const planning::token_list& words);
 
 /// Gives their roles to the tokens of one expression, but not to those of its subqueries.
@@ -49,7 +49,7 @@ void mark_roles(std::span<token> xs);
 /// Writes the tokens without comments.
 [[nodiscard]] std::string print(tokens xs);
 
-/// Divides a list at its own commas.
+/// Divides a list at its top-level commas.
 [[nodiscard]] std::vector<tokens> split_list(tokens xs);
 
 /// Removes brackets and plus signs that do not change the expression.
@@ -120,7 +120,7 @@ struct clauses : noncopyable {
   bool counts_all = false; ///< SQL_CALC_FOUND_ROWS
   std::vector<select_item> items;
   std::vector<source> sources;
-  tokens from; ///< This one and the next five are as in `block`.
+  tokens from; ///< This clause and the next five are as in `planning::block`.
   tokens where;
   tokens grouping;
   tokens having;
@@ -131,7 +131,7 @@ struct clauses : noncopyable {
   row_limit limit;
 };
 
-/// Returns a refusal for what no merge can answer, such as ROLLUP.
+/// Splits the SELECT into clauses. Returns a refusal for what no merge can answer, such as ROLLUP.
 [[nodiscard]] std::variant<sql_error, std::unique_ptr<clauses>>
 read_clauses(const merge_query& x);
 

@@ -40,7 +40,7 @@ struct value_type {
   bool is_unsigned = false;
   bool has_zeros = false; ///< ZEROFILL
 
-  // A definition does not tell these.
+  // `type_of` cannot derive these from a column definition.
   std::string collation{};
   bool is_converted = false; ///< `character_set_results` changes its bytes.
 
@@ -64,11 +64,11 @@ struct field {
     address,
   };
 
-  std::size_t column = 0; ///< The index in the rows of the slots.
+  std::size_t column = 0; ///< The index in the rows from the shards.
   form how = form::number;
-  std::string type{};      ///< Empty: the least one that has room for the values.
+  std::string type{};      ///< Empty: the smallest SQL type that fits the values.
   std::string collation{}; ///< Only `hex` uses it.
-  /// The least one of a DECIMAL. None: integers will do.
+  /// The minimum scale of a DECIMAL. None: integers will do.
   std::optional<std::size_t> scale{};
 
   // What `write_rows` has seen.
@@ -80,8 +80,7 @@ struct field {
   [[nodiscard]] std::string expression(std::size_t index) const;
 };
 
-/// The text of a value in JSON. Values that a server prints in several ways get one.
-/// None if it does not have this form.
+/// Returns a value as JSON, in one canonical spelling. None if it does not have the form `how`.
 [[nodiscard]] std::optional<std::string> encode(field::form how, std::string_view value);
 
 /// The JSON array of the rows. It has no single quote and no backslash. None if a value does
@@ -89,7 +88,7 @@ struct field {
 [[nodiscard]] std::optional<std::string>
 write_rows(std::vector<field>& fields, const std::vector<sql_values>& rows);
 
-/// The table for FROM. Its column `n` numbers the rows from 1. None if no DECIMAL has room.
+/// The table for FROM. Its column `n` numbers the rows from 1. None if no DECIMAL is wide enough.
 [[nodiscard]] std::optional<std::string>
 json_table(const std::vector<field>& fields, std::string_view rows, bool is_mysql);
 

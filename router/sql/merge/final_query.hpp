@@ -1,7 +1,7 @@
 /// The last step of a cross-shard SELECT: one server merges the rows of the slots (shards).
 ///
-/// It gets only what it has to compare or compute. It names the other values by the number of
-/// their row, or by their key, so the client gets the bytes that a slot has sent.
+/// That server gets only the values that it must compare or compute. Its result refers to the
+/// others by row number or sort key, so the client gets the exact bytes that a slot has sent.
 #pragma once
 
 #include "router/sql/merge/fields.hpp"
@@ -22,7 +22,7 @@ struct final_query {
   std::vector<std::optional<field>> keys{};
 };
 
-/// @pre each row has the width of `partial`.
+/// Builds the query that merges `rows`, the results of `partial`. Each must have its `width`.
 [[nodiscard]] std::variant<sql_error, final_query> make_final_query(
   const merge_task& task, const partial_query& partial,
   const std::vector<sql_values>& rows);

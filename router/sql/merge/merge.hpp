@@ -58,11 +58,11 @@ class merge : public noncopyable {
 public:
   virtual ~merge() = default;
 
-  /// None: `answer` is ready.
+  /// Returns the next query to execute. None: `answer` is ready.
   /// @pre all results of the former round have been taken.
   [[nodiscard]] virtual std::optional<merge_round> next() = 0;
 
-  /// An error ends the merge, and is the client's answer.
+  /// Takes one result of the round. A returned error ends the merge, and is the client's answer.
   /// @pre `x` is no error.
   [[nodiscard]] virtual std::optional<sql_error> take(query_result x) = 0;
 

@@ -1,5 +1,5 @@
 /// Divides the work of a cross-shard SELECT: the slots (shards) compute *operands*, and the final
-/// query combines them in *formulas*. This needs no types.
+/// query combines them in *formulas*, without knowing types. An *item* is a select-list entry.
 #pragma once
 
 #include "router/sql/merge/clauses.hpp"
@@ -128,6 +128,7 @@ struct sort_formula {
   bool descends = false;
 };
 
+/// The division of one SELECT into operands and formulas.
 struct shape {
   /// Groups span slots, so the final query has the aggregates and HAVING. Otherwise each row of
   /// a slot is a row of the answer.

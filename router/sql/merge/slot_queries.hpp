@@ -1,4 +1,5 @@
-/// Builds the queries that each slot (shard) executes for a cross-shard SELECT.
+/// Builds the queries that each slot (shard) executes for a cross-shard SELECT. An *item* is an
+/// entry of the select list; an *operand* is an expression that the slots compute for the merge.
 #pragma once
 
 #include "router/sql/merge/clauses.hpp"
@@ -50,21 +51,21 @@ struct operand_columns {
 
 struct partial_query {
   std::string text{};
-  std::size_t width = 0;        ///< The items come first.
+  std::size_t width = 0;        ///< The number of columns. The items come first.
   std::vector<bool> has_item{}; ///< False: the slots send NULL for this item.
   std::vector<operand_columns> columns{};
   std::map<std::size_t, std::size_t> exact_items{}; ///< The column of each rounded item.
   bool is_limited = false; ///< A slot may have more rows than it sends.
 };
 
-/// Gives one row: the operands as NULL, their collations, and `character_set_results`.
+/// Builds a query for one row: the operands as NULL, their collations, and `character_set_results`.
 [[nodiscard]] std::string types_query(const merge_task& task);
 
-/// A slot sends at most `rows_max` rows.
+/// Builds the query for the rows to merge. A slot sends at most `rows_max` rows.
 [[nodiscard]] partial_query
 make_partial_query(const merge_task& task, std::uint64_t rows_max);
 
-/// Whether `count_query` gives the rows that a slot would send without a limit.
+/// Whether `count_query` counts the rows that a slot would send without a limit.
 [[nodiscard]] bool can_count_apart(const merge_task& task);
 [[nodiscard]] std::string count_query(const clauses& select);
 

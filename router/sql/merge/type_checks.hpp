@@ -12,7 +12,7 @@
 
 namespace troupe::sql::merging {
 
-/// @param columns those of the answer.
+/// Returns a refusal if merging would change a value. `columns` are those of the answer.
 [[nodiscard]] std::optional<sql_error>
 check_types(const merge_task& task, const std::vector<column_definition>& columns);
 

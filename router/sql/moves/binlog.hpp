@@ -30,8 +30,7 @@ struct log_place {
 struct log_statement {
   std::string text{};
 
-  /// It describes the events that follow. It must run outside a transaction, and again on
-  /// each new connection.
+  /// A format description event. Run it outside a transaction, and again on each new connection.
   bool is_format = false;
 };
 
@@ -41,8 +40,8 @@ public:
   /// @param has_checksums whether the first event has one.
   binlog_replayer(std::string schema, log_place from, bool has_checksums);
 
-  /// Fails if the statements cannot keep the copy equal, as after DDL.
-  /// @param seconds since 1970. With the source's time, the target's slaves would seem late.
+  /// Translates the next event. Fails if the statements cannot keep the copy equal, as after DDL.
+  /// @param seconds the Unix time to stamp on it; the source's would look like lag at the target.
   [[nodiscard]] error take(std::string_view event, std::uint32_t seconds);
 
   /// The end of the last event.
@@ -55,10 +54,10 @@ public:
   /// Later statements may roll back to a savepoint, so a commit must wait.
   [[nodiscard]] bool has_savepoints() const { return set_savepoints_ > 0; }
 
-  /// This statement is the mover's own.
+  /// Announces a statement that the move itself runs at the source, so that `take` accepts it.
   void expect(std::string statement) { expected_ = std::move(statement); }
 
-  /// From now on no checksum would show that a transaction is missing.
+  /// Makes commits of unknown XA transactions fail. Call it once no checksum would reveal the loss.
   void reject_unknown_xa() { is_strict_ = true; }
 
 private:
@@ -101,7 +100,7 @@ private:
   std::string xid_;
 
   std::map<std::string, std::vector<piece>, std::less<>> prepared_; // By their xids.
-  std::size_t xa_bytes_ = 0;                                        // In it and `xa_`.
+  std::size_t xa_bytes_ = 0; // In `prepared_` and `xa_`.
 };
 
 } // namespace troupe::sql

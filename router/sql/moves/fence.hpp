@@ -16,14 +16,14 @@ namespace troupe::sql {
 /// Returns the name that the table with this index has behind the fence.
 [[nodiscard]] std::string fenced_name(std::size_t table);
 
-/// Empty if there are no tables.
+/// Returns the RENAME TABLE that sets the fence, or removes it if `lifts`. Empty without tables.
 [[nodiscard]] std::string fence_statement(
   const std::string& schema, const std::vector<moved_table>& tables, bool lifts = false);
 
 /// Creates `mysql.troupe_fences` if it is missing.
 void prepare_fences(server_link& link);
 
-/// Call it before the fence.
+/// Records the tables' real names in `mysql.troupe_fences`. Call it before the fence.
 void store_names(
   server_link& link, const std::string& schema, const std::vector<moved_table>& tables);
 

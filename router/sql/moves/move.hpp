@@ -49,9 +49,9 @@ struct schema_move {
   std::uint64_t rows = 0;
   std::uint64_t bytes = 0;
   std::uint64_t behind_bytes = 0; ///< The part of the source's binlog that is left.
-  duration pause{};               ///< The longest time for which the schema was held.
+  duration pause{};               ///< The longest time for which the schema was paused.
   wall_point ended{};
-  std::vector<std::string> events{}; ///< Those that are enabled at the source.
+  std::vector<std::string> events{}; ///< The SQL events that are enabled at the source.
 
   [[nodiscard]] bool has_ended() const { return now_in >= phase::done; }
 
@@ -75,7 +75,7 @@ inline constexpr auto archive_prefix = std::string_view{"troupe_moved_"};
 /// The oldest first. Throws ec::malformed.
 [[nodiscard]] std::vector<schema_move> all_moves(sql::world& world);
 
-/// As `update_map`, for one move. Throws ec::not_found if its entry is gone.
+/// Applies `change` to a move by compare-and-set. Throws ec::not_found if its entry is gone.
 schema_move change_move(
   sql::world& world, std::uint64_t id, const std::function<void(schema_move&)>& change);
 

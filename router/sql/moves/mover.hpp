@@ -20,7 +20,7 @@ public:
   mover(sql::world& world, const move_config& config, move_servers_maker make)
       : world_{world}, config_{config}, make_{std::move(make)} {}
 
-  /// Returns when nothing is left to do. Throws if it cannot read the catalog.
+  /// Executes moves until nothing is left to do. Throws if it cannot read the catalog.
   void run();
 
 private:
@@ -42,8 +42,8 @@ private:
   std::map<std::uint64_t, retry> retries_; // By the ids of the moves that have failed.
 };
 
-/// A duty that raises an alert for old tables whose move the catalog has forgotten, as after a
-/// restore. It does not drop them, because nothing proves that their move has succeeded.
+/// A permanent task that raises an alert for old tables whose move the catalog has forgotten, as
+/// after a restore. It does not drop them, because nothing proves that their move has succeeded.
 [[noreturn]] void watch_archives(sql::world& world);
 
 } // namespace troupe::sql

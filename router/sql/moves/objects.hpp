@@ -1,5 +1,4 @@
-/// Copies and drops the objects of a SQL schema that moves to another group: tables, views,
-/// triggers, routines and events.
+/// Copies and drops the tables, views, triggers, routines and events of a SQL schema (`sql move`).
 #pragma once
 
 #include "router/sql/keeper/channel.hpp"
@@ -14,10 +13,10 @@ namespace troupe::sql {
 
 [[nodiscard]] bool schema_exists(server_link& link, const std::string& schema);
 
-/// Whether it has no table, view, routine or event.
+/// Whether the schema has no table, view, routine or event.
 [[nodiscard]] bool is_empty_schema(server_link& link, const std::string& schema);
 
-/// Creates it at `to` if it is missing, and gives it the options that it has at `from`.
+/// Creates the schema at `to` if it is missing, and gives it the options that it has at `from`.
 void copy_schema(channel& from, channel& to, const std::string& schema);
 
 /// Creates the tables at `to`, without their rows.
@@ -34,7 +33,7 @@ void copy_defaults(server_link& from, server_link& to, const std::string& schema
 [[nodiscard]] std::vector<std::string>
 copy_programs(channel& from, channel& to, const std::string& schema);
 
-/// Leaves out those that do not exist any more.
+/// Enables the named events, and skips those that do not exist any more.
 void enable_events(
   channel& at, const std::string& schema, const std::vector<std::string>& names);
 
@@ -45,7 +44,7 @@ void drop_programs(server_link& link, const std::string& schema);
 
 void drop_tables(server_link& link, const std::string& schema);
 
-/// Changes the status in the text of SHOW CREATE EVENT. None if it has none.
+/// Returns the text of SHOW CREATE EVENT with the event disabled. None if it has no status.
 [[nodiscard]] std::optional<std::string> disabled_event(std::string_view definition);
 
 } // namespace troupe::sql

@@ -20,17 +20,17 @@ struct move_requests {
   [[nodiscard]] std::string
   move(const std::string& schema, const std::string& group) const;
 
-  /// @param groups empty: all.
+  /// Spreads the slots (shards) of a database evenly over the server `groups`; empty: over all.
   [[nodiscard]] std::string
   rebalance(const std::string& database, std::vector<std::string> groups) const;
 
-  /// @param name of a schema, or of a sharded database for all its schemas.
+  /// Cancels the move of the schema `name`, or all moves of the sharded database `name`.
   [[nodiscard]] std::string cancel(const std::string& name) const;
 };
 
 /// The fewest slots that have to move, with their new groups, so that only `groups` have
 /// slots and their numbers differ by at most one.
-/// @param slots the present group of each.
+/// @param slots the present group of each slot.
 /// @pre `groups` is not empty, and has no name twice.
 [[nodiscard]] std::map<std::uint32_t, std::string>
 even_out(const std::vector<std::string>& slots, std::vector<std::string> groups);

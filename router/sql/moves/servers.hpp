@@ -1,5 +1,5 @@
-/// The steps that move a SQL schema from the servers of a source group to those of a target
-/// group. `transfers` implements them in SQL, and tests have a model.
+/// The steps that move a SQL schema from the servers of a source group to those of a target group.
+/// `transfers` implements them in SQL, and tests have a fake.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -35,7 +35,8 @@ public:
   /// Whether `take_snapshot` locks the tables.
   [[nodiscard]] virtual bool snapshot_stops_writes() const = 0;
 
-  /// Returns false if it has not got the locks within `timeout`.
+  /// Opens a consistent snapshot of the source, before `copy` and again before `compare`. Returns
+  /// false if it has not got the locks within `timeout`.
   [[nodiscard]] virtual bool take_snapshot(duration timeout) = 0;
 
   /// Copies the snapshot, and ends it. Events are disabled at the target.
@@ -47,7 +48,7 @@ public:
   /// Brings the target to the second snapshot, compares them, and ends it.
   virtual void compare() = 0;
 
-  /// Does beforehand what would prolong the pause.
+  /// Does beforehand what would prolong the clients' pause during the cutover.
   virtual void get_ready(const sharding_map& map) = 0;
 
   /// Makes all tables of the source unusable, for good. Returns false, and has changed
@@ -59,7 +60,7 @@ public:
 
   // -- the end. These can be repeated.
 
-  /// Afterwards no later master of the source has a fence either.
+  /// Undoes `fence`. Afterwards no later master of the source has a fence either.
   virtual void unfence() = 0;
 
   /// Removes the copy from the target.
@@ -74,8 +75,8 @@ public:
   virtual void drop_archive() = 0;
 };
 
-/// The servers write their progress and the events into `move`, which outlives them. They call
-/// `check_in` often while they wait, and it may throw.
+/// Creates the steps for `move`, which outlives them and receives their progress and the names of
+/// SQL events. The steps call `check_in` often while they wait; `check_in` may throw.
 using move_servers_maker = std::function<std::unique_ptr<move_servers>(
   schema_move& move, std::function<void()> check_in)>;
 
@@ -84,7 +85,7 @@ using move_servers_maker = std::function<std::unique_ptr<move_servers>(
 /// The rows of a snapshot pass through the mover as INSERT statements. Then it reads the
 /// source's binlog from the snapshot's position on (`binlog.hpp`). So the target's master
 /// gets ordinary transactions with GTIDs of its own, which its slaves confirm.
-/// @pre `world` outlives the result, and what that makes.
+/// @pre `world` outlives the result, and the objects that the result creates.
 [[nodiscard]] move_servers_maker
 transfers(sql::world& world, const move_config& config, channel_opener open);
 

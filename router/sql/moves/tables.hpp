@@ -25,7 +25,7 @@ struct moved_table {
   bool operator==(const moved_table&) const = default;
 };
 
-/// Leaves out views. Sequences come first, because other tables may name them.
+/// Lists the tables, without views. Sequences come first, because other tables may name them.
 [[nodiscard]] std::vector<moved_table>
 read_moved_tables(server_link& link, const std::string& schema);
 
@@ -41,11 +41,11 @@ class insert_builder {
 public:
   insert_builder(const moved_table& x, std::string_view into);
 
-  /// Returns false if the packet is malformed.
+  /// Appends a row packet to the statement. Returns false if the packet is malformed.
   [[nodiscard]] bool add(std::string_view row);
   [[nodiscard]] std::size_t bytes() const { return text_.size(); }
 
-  /// Empty if there is no row.
+  /// Returns the statement, and begins a new one. Empty if there is no row.
   [[nodiscard]] std::string take();
 
 private:

@@ -1,4 +1,6 @@
-/// Shard pruning: finds the slots that have the rows which a query needs from each split table.
+/// Shard pruning: finds the slots (shards) that have the rows which a query needs. A *split* table
+/// is sharded by its *key* column; a *global* table is copied to each slot. A `source` is the index
+/// of a table in the query, and a `block` that of a SELECT or subquery.
 ///
 /// A table is *bound* to some slots if the result stays the same without its other rows. A
 /// condition that filters the table binds it if it compares the key with literals, or with
@@ -26,7 +28,7 @@ struct column_use {
   const table_column* column = nullptr;
   bool is_key = false;    ///< It is the key of a split table.
   bool can_filter = true; ///< A condition on it means the same in the table's own block.
-  bool is_nullable = false; ///< A key is so only after an outer join or an aggregate.
+  bool is_nullable = false; ///< For a key, true only after an outer join or an aggregate.
 };
 
 /// Finds the column of a table of the map that a name in a query means.
@@ -45,8 +47,7 @@ public:
   /// The names of keys that USING or NATURAL may compare.
   [[nodiscard]] std::vector<std::string_view> joined_names(const row_condition& x);
 
-  /// Whether each row of the block comes from rows with one key of this source, and from
-  /// no other rows of it.
+  /// Whether each row of the block comes only from rows of this source that share one key.
   [[nodiscard]] bool keeps_keys_apart(std::size_t block, std::size_t source);
 
   /// Counts work. False if there has been too much of it.
@@ -82,12 +83,12 @@ private:
   std::size_t steps_left_;
 };
 
-/// All bits, also those beyond the slots: not bound. None: any slot will do.
+/// One bit for each slot. All `slots_max` bits set: not bound. No bit set: any slot will do.
 using slot_set = std::bitset<slots_max>;
 
 class binding {
 public:
-  /// The table of an INSERT is left out.
+  /// Binds the tables of `query`, except the target of an INSERT. `slots` is the number of slots.
   binding(const plan_input& in, const planning::query& query, std::uint32_t slots);
 
   [[nodiscard]] const slot_set& slots_of(std::size_t source) const {

@@ -21,15 +21,15 @@ public:
   /// Replaces a table's name by that in the schema.
   void qualify(range words, std::string_view table);
 
-  /// Qualifies the tables and columns, and replaces LAST_INSERT_ID(). The columns of results
-  /// keep their names.
+  /// Qualifies tables and columns, and replaces LAST_INSERT_ID(). Result columns keep their names.
   /// @pre all tables are in the map, and in `database`.
   void
   adapt(const plan_input& in, const planning::query& query, std::string_view database);
 
+  /// Returns the statement with all edits, and with `schema` before the qualified tables.
   [[nodiscard]] std::string text(std::string_view schema);
 
-  /// Appends these words, with what stands between them.
+  /// Like `text`, but appends only these tokens and the text between them to `result`.
   void write(std::string& result, range words, std::string_view schema);
 
   /// Appends the comments before the first word, and behind the last one.

@@ -44,10 +44,10 @@ struct plan_input {
 /// "The split table `orders`", for the beginning of a sentence.
 [[nodiscard]] std::string described(const named_table& x);
 
-/// Adds to `plan::databases`, unless it is empty, there already, or the server's.
+/// Adds to `plan::databases`, unless it is empty, there already, or a system database.
 void add_database(sql::plan& plan, std::string_view database);
 
-/// Adds the texts of the statement to `plan::mentioned`.
+/// Adds the string literals of the statement to `plan::mentioned`.
 void add_mentions(sql::plan& plan, const token_list& words);
 
 /// Whether the name of a character set or a collation is one of UTF-8. So is an empty one.

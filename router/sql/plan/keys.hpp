@@ -29,7 +29,7 @@ compared_key(const plan_input& in, range words, const table_column& column);
 [[nodiscard]] key
 stored_key(const plan_input& in, range words, const table_column& column);
 
-/// @pre it is an integer.
+/// Returns the maximum of the column's type, which must be an integer type.
 [[nodiscard]] std::uint64_t highest_value(const table_column& column);
 
 } // namespace troupe::sql::planning

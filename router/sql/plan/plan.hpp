@@ -1,7 +1,9 @@
 /// The planner for sharded SQL: decides from a statement and the map which schemas execute what.
 ///
-/// A statement that is not understood is refused if it may name a table of the map, and passed
-/// on otherwise. Plans name schemas, not groups: the port looks those up.
+/// A statement that is not understood is refused if it may name a table of the map, and passed on
+/// otherwise. Plans name schemas; the SQL port looks up their server groups. A *slot* is a schema
+/// with one shard of the rows. A *global* table has a copy in each slot and in the *home* schema,
+/// which has the database's own name.
 #pragma once
 
 #include "router/sql/map/map.hpp"
@@ -64,7 +66,7 @@ struct plan {
     commit,   ///< See `chains`. Not with RELEASE.
     rollback, ///< Like `commit`.
     next_transaction, ///< SET TRANSACTION, without SESSION or GLOBAL.
-    savepoint,        ///< `name`, in lower case. So for the next two.
+    savepoint,        ///< `name`, in lower case. Likewise for the next two.
     release_savepoint,
     rollback_to_savepoint,
     unlock_tables,
@@ -133,8 +135,8 @@ struct plan {
   bool locks = false;   ///< FOR UPDATE and the like.
   bool may_end = false; ///< Its text does not show whether it commits or rolls back.
   bool enables_autocommit = false;
-  bool calls_function = false; ///< A stored one, which may write.
-  bool sets_insert_id = false; ///< The variable `insert_id`.
+  bool calls_function = false; ///< Calls a stored function, which may write.
+  bool sets_insert_id = false; ///< Sets the variable `insert_id`.
   bool is_by_id = false; ///< A `write` of the row with one id, in whichever slot it is.
   bool needs_one_slot = false;  ///< It has LIMIT or RETURNING, too.
   bool needs_gap_locks = false; ///< `copies` that depend on rows which they do not write.
@@ -142,15 +144,14 @@ struct plan {
   std::chrono::duration<double> time_max{}; ///< Limits all pieces together. 0: no limit.
 };
 
-/// Undoes the pieces of a write within the client's transaction.
+/// The savepoint that undoes the pieces of a write within the client's transaction.
 inline constexpr auto own_savepoint = std::string_view{"troupe_statement"};
 
 /// Limits the pieces of one statement together, because each slot may get all of its text.
 inline constexpr std::size_t pieces_bytes_max = std::size_t{64} << 20;
 [[nodiscard]] sql_error pieces_too_long();
 
-/// Plans the first statement of `text`. Takes time in proportion to its length, and to the
-/// number of slots that it uses.
+/// Plans the first statement of `text`. Cost: linear in its length and in the number of slots used.
 [[nodiscard]] plan plan_sql(std::string_view text, const plan_context& context);
 
 } // namespace troupe::sql

@@ -1,4 +1,5 @@
-/// Plans SELECT, INSERT, UPDATE and DELETE on sharded tables.
+/// Plans SELECT, INSERT, UPDATE and DELETE on sharded tables. A *split* table has its rows divided
+/// among the *slots* (shards); a *global* table is copied to each slot.
 #pragma once
 
 #include "router/sql/plan/binding.hpp"
@@ -24,7 +25,7 @@ struct routing {
   /// Returns a plan with `name`, `tables` and `writes`, but without pieces.
   [[nodiscard]] sql::plan plan(sql::plan::kind what) const;
 
-  /// The whole statement in each of these slots. In the first of all, if there is none.
+  /// Plans the whole statement for each slot in `which`; for the first slot if `which` is empty.
   [[nodiscard]] sql::plan in_slots(sql::plan::kind what, const slot_set& which) const;
 
   /// Plans a write to global tables.
@@ -51,6 +52,7 @@ struct routing {
 [[nodiscard]] plan plan_spread(const routing& x);
 
 [[nodiscard]] plan refused_change(const named_table& table, std::string_view column);
+/// Refuses a write because `what` could make the copies of a global table differ.
 [[nodiscard]] plan refused_variation(std::string_view what);
 
 } // namespace troupe::sql::planning

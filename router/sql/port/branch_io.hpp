@@ -1,5 +1,5 @@
-/// A client's session in one group of servers. It passes answers on to its dispatcher, or
-/// collects them. Runs on the loop of the SQL port.
+/// A client's session in one group of servers. It collects answers, or passes them to the
+/// `dispatcher`, which routes the client's statements. Runs on the loop of the SQL port.
 #pragma once
 
 #include "router/sql/port/executor_io.hpp"
@@ -35,14 +35,15 @@ public:
     sql::dispatcher& dispatcher, executor_owner& client, sql::servers& servers,
     std::string group, const login_info& login);
 
-  /// The answer goes to the client as it is, and the dispatcher learns nothing of it.
+  /// Executes a command of `size` bytes, of which `payload` may be only the beginning. The answer
+  /// goes to the client unchanged, and bypasses the dispatcher.
   void pass_directly(std::string_view payload, std::size_t size);
 
-  /// The answer goes to `dispatcher::take_answer`.
+  /// Like `pass_directly`, but the answer goes to `dispatcher::take_answer`.
   void pass(std::string_view payload, std::size_t size, std::function<void()> done);
 
-  /// The client gets nothing of the answer.
-  /// @param is_of_client otherwise KILL does not end it, as it must not end a ROLLBACK.
+  /// Executes a command, and passes an answer of up to `bytes_max` to `done`, not to the client.
+  /// @param is_of_client whether KILL may end the command. KILL must not end a ROLLBACK.
   void ask(
     std::string_view payload, std::size_t bytes_max, answer_callback done,
     bool is_of_client = false);
