@@ -32,7 +32,7 @@ struct types_config {
   [[nodiscard]] static const std::vector<config_key>& keys();
 };
 
-/// The node publishes this on its locator.
+/// A callback that stops a node whose types are incompatible. Other modules look it up by its type.
 struct refuse_program {
   /// Lets the node leave its cluster, and end with this error. Safe from any thread.
   std::function<void(const error&)> because;
@@ -61,7 +61,7 @@ public:
       : config_{std::move(config)}, log_{std::move(log)}, alerts_{std::move(alerts)},
         refuse_{std::move(refuse)}, known_{std::move(known)} {}
 
-  /// From now on `unchecked` lists the service, until it has passed or is `dismissed`.
+  /// Lists the service in `unchecked`, until it passes its check or `dismiss` is called.
   void expect(const std::string& service);
   void dismiss(const std::string& service);
   [[nodiscard]] std::vector<std::string> unchecked() const;

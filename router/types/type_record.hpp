@@ -1,5 +1,5 @@
-/// The record of an entity type or a table: each field that any program has declared for its
-/// data. Records are passed as the bytes of `record.proto`.
+/// Builds and compares schema records, and uses them to show stored data as JSON. The *record* of
+/// an entity type or table lists each field ever declared, as the bytes of `record.proto`.
 ///
 /// A record only grows, because old data may still have a field that programs have dropped.
 /// Types are compared by their structure, so messages and fields can be renamed.
@@ -31,10 +31,10 @@ namespace troupe::router {
 inline constexpr auto types_prefix = std::string_view{"types/"};
 inline constexpr auto table_types_prefix = std::string_view{"types/table:"};
 
-/// @param service Without group and version.
+/// Returns the catalog key for an entity type. `service` has no group and no version.
 [[nodiscard]] std::string entity_types_key(std::string_view service);
 
-/// Writes bytes that a key of the catalog cannot have as %XX.
+/// Returns the catalog key for a table. Escapes bytes that keys cannot have as %XX.
 [[nodiscard]] std::string table_types_key(std::string_view table);
 
 struct declared_root {
@@ -64,13 +64,11 @@ struct type_verdict {
 [[nodiscard]] type_verdict
 compare_types(const std::string& stored, const std::string& declared);
 
-// Shows stored bytes as JSON, in the form of the replies of `call`. It needs only the record
-// of their types, so the node need not run the program that has written them.
-//
-// Both functions fail with ec::not_found if the record lacks the type, and with ec::malformed.
+// The next two functions show stored bytes as JSON, like the replies of `call`, without the program
+// that wrote them. They fail with ec::malformed, or ec::not_found if the record lacks the type.
 
 /// Converts the state of an entity, or a row of a table.
-/// @param record The value of the catalog's entry (`type_record.hpp`).
+/// @param record The schema record, as the catalog stores it.
 [[nodiscard]] expected<std::string>
 state_to_json(const std::string& record, const std::string& bytes);
 

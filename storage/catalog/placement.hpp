@@ -1,7 +1,6 @@
-/// What the catalog says of shards: on which nodes they are, and which slots they own.
-///
-/// `catalog/placement_wire.hpp` converts these values to bytes. The catalog keeps them
-/// under the keys below, and the registry of every node has a copy.
+/// The cluster's metadata on shards: their nodes, slots (hash partitions of the keys) and masters,
+/// and operators' orders for nodes. The catalog (shard 0) stores it under the keys below, and each
+/// node's gossiped registry has a copy. `placement_wire.hpp` converts the values to bytes.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -93,7 +92,7 @@ struct shard_role_entry {
   node_id node;
   troupe::incarnation incarnation;
   lsn as_of{};                         ///< A committed record.
-  std::vector<member> members{};       ///< When it was; empty from earlier versions.
+  std::vector<member> members{};       ///< At `as_of`; empty from earlier versions.
   std::vector<replica_id> reluctant{}; ///< Slaves that should not become master.
 
   friend bool operator==(const shard_role_entry&, const shard_role_entry&) = default;
@@ -144,10 +143,7 @@ struct node_names {
 
 inline constexpr auto node_names_key = "node-names";
 
-/// What people have ordered for single nodes: the value of the catalog key "nodes".
-///
-/// The orders say how the placer may use a node. `placement_wire.hpp` converts them to
-/// bytes.
+/// An operator's order that restricts the use of one node. The catalog key "nodes" has all orders.
 struct node_order {
   node_id node;
   bool drained = false; ///< Its replicas move to other nodes, until that is taken back.

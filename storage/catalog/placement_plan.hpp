@@ -1,4 +1,4 @@
-/// Decides which replicas and masterships move to other nodes.
+/// Decides which replicas and masterships (the master role of a shard) move to other nodes.
 ///
 /// `next_steps` returns what can begin now. The rules, the most important first:
 ///
@@ -51,10 +51,9 @@ struct planned_node {
 
 struct planned_shard {
   placement wanted;
-  std::uint64_t version = 0; ///< Version of the placement in the catalog.
-  std::optional<shard_role_entry>
-    master{};                     ///< Its report; none: no master, or an old one.
-  std::set<replica_id> damaged{}; ///< Among the wanted and the present members.
+  std::uint64_t version = 0;                ///< Version of the placement in the catalog.
+  std::optional<shard_role_entry> master{}; ///< None: no master, or an old one.
+  std::set<replica_id> damaged{};           ///< Among the wanted and the present members.
   bool repairs_pause = false; ///< Damaged replicas were replaced several times of late.
 };
 
@@ -110,7 +109,7 @@ next_steps(const plan_input& in, const plan_limits& limits = {});
 /// The obstacles are those that remain in the end.
 [[nodiscard]] placement_plan forecast(plan_input in);
 
-/// Returns the placement with the move. The old placement is replaced by it.
+/// Returns the placement that results from applying `move` to `x`.
 [[nodiscard]] placement with_move(placement x, const replica_move& move);
 
 /// Whether the members are those that are wanted.

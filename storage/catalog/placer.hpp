@@ -65,8 +65,7 @@ public:
   [[nodiscard]] output entries(
     const registry::push& x, time_point now, wall_point wall, std::vector<error>& unread);
 
-  /// The versions of the entries that were put, in their order. None for a put that has
-  /// found another version than expected.
+  /// Reports the result of `output::puts`: each new version in order, or nullopt for a conflict.
   [[nodiscard]] output
   written(const std::vector<std::optional<std::uint64_t>>& versions, time_point now);
   [[nodiscard]] output failed(time_point now);
@@ -76,7 +75,7 @@ public:
 
   [[nodiscard]] output tick(time_point now);
 
-  /// With `orders`: what they would lead to.
+  /// Returns the running and planned moves. With `orders`, it is a dry run of those orders.
   [[nodiscard]] placing_report
   report(const std::optional<node_orders>& orders, time_point now, wall_point wall) const;
 

@@ -1,4 +1,4 @@
-/// Which slots move next, and the move that is under way.
+/// Plans the moves of slots (hash partitions of the keys) between shards.
 ///
 /// People change the *wanted* slot map. The mover makes the present one equal to it, a few
 /// slots at a time. Pure functions; cost: O(slots).

@@ -57,7 +57,7 @@ public:
 
   // Answers to the open query.
 
-  /// `missing` are the places of the files that must be sent.
+  /// Handles the copy's file list. `missing` has the indexes of the files that must be fetched.
   [[nodiscard]] output
   listed(const copy_list& x, std::vector<std::uint32_t> missing, time_point now);
   /// The piece is stored.

@@ -14,7 +14,7 @@
 /// All times are kept as skews against this node's monotonic clock (`reading::skew`), so a
 /// jump during a round does not spoil the answers.
 ///
-/// Pure: the caller performs the output. Not thread-safe. Cost: an event O(log members).
+/// Does no I/O: the caller performs the output. Not thread-safe. Cost: an event O(log members).
 /// Source: the offset and its error are those of Cristian, "Probabilistic clock
 /// synchronization" (1989).
 #pragma once

@@ -75,7 +75,7 @@ struct replica_log {
 
 class node_log;
 
-/// Everybody who uses a part of the log keeps it.
+/// All users of the log share its ownership.
 using node_log_ptr = std::shared_ptr<node_log>;
 
 class node_log {
@@ -117,8 +117,8 @@ public:
   /// Removes everything that the log has of the replica.
   void remove(const log_key& of);
 
-  /// States all replicas again, if there were changes since. Then a later start recognises
-  /// damage at the end of the log, and which replicas it concerns.
+  /// Appends the state of every replica again, if the log has changed since the last call. A later
+  /// start can then detect damage at the end of the log, and which replicas it concerns.
   void state_all();
   [[nodiscard]] bool all_stated() const { return next_number_ == stated_; }
 
@@ -177,9 +177,9 @@ public:
 
   using record_sink = std::function<error(std::span<const record_ptr>)>;
 
-  /// Makes a replica whole whatever it lacks, and so breaks the promises that it has made. It
-  /// continues with the store `store`, and with the records that follow `stored` without a gap.
-  /// `behind_gap` gets the other ones. Returns the new end.
+  /// Forces a damaged replica back into use, even if it loses acknowledged records or votes. It
+  /// continues with `store`, and with the records that follow `stored` without a gap. `behind_gap`
+  /// gets the other records. Returns the new end.
   [[nodiscard]] expected<position> salvage(
     const log_key& of, const position& stored, store_number store,
     const record_sink& behind_gap);

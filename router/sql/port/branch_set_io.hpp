@@ -31,7 +31,7 @@ public:
   [[nodiscard]] const branch* former_home() const { return home_; }
   [[nodiscard]] bool has_table_locks() const;
 
-  /// COM_RESET_CONNECTION takes these two steps.
+  /// For COM_RESET_CONNECTION: first make `home` the leader, then close all other branches.
   void lead_from_home();
   void keep_only_leader();
 
@@ -44,7 +44,7 @@ public:
   void ask_to_prepare(branch& x, std::string_view text, outcome_step done);
   void run(batch x, outcome_step done);
   void run_or_fail(batch x, step then) { run(std::move(x), or_fail(std::move(then))); }
-  /// Keeps the warnings of a piece, which the next piece would clear.
+  /// Saves the warnings of a piece (a statement's query for one shard) before the next clears them.
   void gather_warnings(branch& at, step then);
   /// Checks for KILL and for the time limit, which a server applies only to each piece.
   [[nodiscard]] std::optional<sql_error> reason_to_stop() const;

@@ -38,10 +38,10 @@ public:
   /// Checks as soon as possible.
   void hurry() { next_ = {}; }
 
-  /// Asks the server something else. No rows: it has not answered.
+  /// Runs `query` on the checker's connection. `done` gets nullopt if the server does not answer.
   void ask(std::string_view query, rows_callback done);
 
-  /// Like `ask`, for the bytes of the answer. Empty: it has not answered.
+  /// Like `ask`, but `done` gets the raw answer, which is empty if the server does not answer.
   void send(std::string_view query, answer_callback done);
 
   void close();

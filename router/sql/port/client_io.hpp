@@ -30,19 +30,19 @@ class port_client final : public actors::socket_stream_owner,
                           public executor_owner,
                           public std::enable_shared_from_this<port_client> {
 public:
-  /// @param number its own in the cluster.
+  /// @param number the connection id, which is unique in the cluster.
   port_client(clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
 
   void start(boost::asio::ip::tcp::socket socket);
 
-  /// Refuses the client.
+  /// Use instead of `start` to reject the client with the error `why`.
   void refuse(boost::asio::ip::tcp::socket socket, const sql_error& why);
 
   /// Closes the connection when no command and no transaction is in progress.
   void leave();
   void close();
 
-  /// Closes it if the client takes too long.
+  /// Closes the connection if the client has timed out.
   void check(time_point now);
 
   [[nodiscard]] std::uint32_t number() const override { return number_; }
@@ -50,7 +50,7 @@ public:
   /// Null before the login.
   [[nodiscard]] sql::dispatcher* dispatcher() const { return dispatcher_.get(); }
 
-  /// @pre it has a dispatcher.
+  /// Returns the client's row in the process list. @pre `dispatcher()` is not null.
   [[nodiscard]] client_row row() const;
 
 private:
@@ -130,7 +130,7 @@ private:
   std::shared_ptr<sql::dispatcher> dispatcher_;
   std::vector<servers*> groups_; // These may have the account. The last one is asked.
 
-  /// What the client goes on with if its change of the user fails.
+  /// The login that is restored if COM_CHANGE_USER fails.
   struct former_user {
     login_reply login;
     sql::credentials credentials;

@@ -16,7 +16,7 @@ namespace troupe::sql {
 class executor;
 
 /// A client's two connections, to the master and to a slave. Between commands, this class runs
-/// their chores (`client_session::next_chore`), and lends them to the pool.
+/// their *chores* (queries that read back session state), and lends the connections to the pool.
 class connection_pair {
 public:
   struct slot {
@@ -43,7 +43,7 @@ public:
   [[nodiscard]] bool keeps(const slot& x) const;
   /// Lets others take the connection, if the session can do without it.
   void rest(slot& x);
-  /// Leaves the connection to others.
+  /// Returns the connection to the pool.
   void release(slot& x);
   /// Closes the connection.
   void discard(slot& x);
@@ -64,8 +64,8 @@ private:
   std::function<void()> after_chores_;
 };
 
-/// Chooses between the master and a slave for each command of a client, and makes sure that the
-/// slave has the writes which a read must see.
+/// Chooses the master or a slave for each command, and ensures that the slave has the writes which
+/// a read must see. A read may start on a *guess* of the master's position, which is checked later.
 class server_chooser {
 public:
   using slot = connection_pair::slot;
@@ -81,10 +81,10 @@ public:
   /// Chooses between master and slave, and leaves connections to servers whose role has
   /// changed. Null: `executor::work` is called again later, or the command is refused.
   [[nodiscard]] slot* choose();
-  /// Lets the slave catch up, and looks up the tables. Returns false if both are done.
+  /// Starts to wait for the slave, or to look up a table. Returns false if the read needs neither.
   [[nodiscard]] bool prepares_slave();
-  /// Holds the answer of a slave back until the guess has proved right. If it was wrong, the read
-  /// is repeated.
+  /// Returns true if the slave's answer must be held back, because the guess is unchecked or wrong.
+  /// After a wrong guess, the read is repeated.
   [[nodiscard]] bool waits_for_check();
   /// Whether the slave's read was given up because of a wrong guess. Forgets that guess.
   [[nodiscard]] bool take_wrong_guess();

@@ -1,4 +1,5 @@
-/// The clients of the SQL port, and what they share. Runs on the loop of the port.
+/// The client connections of the SQL port, and what they share: the account cache, the login keys
+/// and the cluster-wide process list. Runs on the port's event loop.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -39,7 +40,7 @@ public:
   directory(const sql::config& config, asker ask)
       : config_{config}, ask_{std::move(ask)} {}
 
-  /// The clients that `by` may see, by its rights at `servers`.
+  /// Lists the clients that the user `by` may see, according to its privileges at `servers`.
   void list(
     sql::servers& servers, const credentials& by, bool only_locking,
     std::function<void(process_list)> done);
@@ -49,7 +50,7 @@ public:
     sql::servers& servers, const credentials& by, const kill_request& x,
     std::function<void(const std::optional<sql_error>&)> done);
 
-  /// Equal for ports in front of the same servers.
+  /// Returns a name that is equal for all ports in front of the same servers.
   [[nodiscard]] std::string servers_name() const;
 
 private:
@@ -65,10 +66,10 @@ public:
   /// Begins to make the RSA key on another thread, unless that has been done.
   void prepare();
 
-  /// Null if OpenSSL has failed. Within about 0.2 s after `prepare`, it waits for the key.
+  /// Returns the key, or null if OpenSSL has failed. Blocks until about 0.2 s after `prepare`.
   [[nodiscard]] const rsa_key* rsa();
 
-  /// A self-signed one, for a node that has no other. Null if OpenSSL has failed.
+  /// Returns a self-signed certificate, for a node that has no other. Null if OpenSSL has failed.
   [[nodiscard]] std::shared_ptr<const actors::tls_certificates> certificate();
 
 private:
@@ -111,11 +112,11 @@ public:
   /// until `close`, and a COMMIT can succeed while the node hands over.
   void close_connections() override {}
 
-  /// These two include the connections to the servers.
+  /// `sweep` checks timeouts and `close` disconnects, for both client and server connections.
   void sweep() override;
   void close() override;
 
-  /// New clients get their numbers from this range. See `range_of`.
+  /// Selects the range of connection ids for new clients. See `range_of`.
   void use_range(std::uint32_t x) { range_ = x % range_count; }
 
   void each_sweep(std::function<void()> what) { on_sweep_ = std::move(what); }
@@ -123,10 +124,10 @@ public:
   /// Lists or ends clients of this node.
   [[nodiscard]] process_list answer(const clients_query& x);
 
-  /// How many statements and transactions use schemas that are held.
+  /// Counts the statements and transactions that use schemas which are on hold for a move.
   [[nodiscard]] std::uint32_t users_of_held() const;
 
-  /// Call it after each change of the map.
+  /// Call after each change of the sharding map.
   void map_changed();
 
   // For `port_client`:

@@ -30,7 +30,7 @@ class server_connection;
 /// The code of errors that mean: no connection to the server. MySQL clients know it.
 inline constexpr auto sql_unreachable = std::uint16_t{2003};
 
-/// Receives the events of a connection while it uses it.
+/// Receives the events of a `server_connection`, after `server_connection::use`.
 class connection_user : public noncopyable {
 public:
   connection_user() = default;
@@ -68,20 +68,20 @@ public:
   /// Called when the connection is closed, for whatever reason.
   using closed_callback = std::function<void(server_connection&)>;
 
-  /// None: the connection is ready.
+  /// Gets the error of the login, or nullopt when the connection is ready.
   using connect_callback = std::function<void(const std::optional<sql_error>&)>;
 
   /// `bytes`: the whole answer.
   using answer_callback
     = std::function<void(const sql_answer& answer, const std::string& bytes)>;
 
-  /// @param number its own in the process.
+  /// @param number identifies the connection within the process.
   server_connection(
     boost::asio::io_context& context, actors::socket_poller& poller, std::size_t server,
     std::uint64_t number, closed_callback closed);
 
   /// Uses TLS if the server offers it. Call it before `connect`.
-  /// @param is_required otherwise the login fails.
+  /// @param is_required whether the login fails if the server offers no TLS.
   void secure(std::shared_ptr<const server_tls> tls, std::string host, bool is_required);
 
   void connect(
@@ -96,7 +96,7 @@ public:
   /// @pre no command is in progress.
   void ask(std::string_view payload, answer_kind kind, answer_callback done);
 
-  /// A command of the client follows, in any number of `send`.
+  /// Starts to relay a client's command. Then pass its bytes to `send`, and drain `output`.
   /// @pre no command is in progress.
   void begin(
     answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
@@ -117,20 +117,20 @@ public:
 
   void close();
 
-  /// Closes it at that time, unless it is closed before.
+  /// Sets a deadline at which `check` fails the connection with the reason `why`.
   void end_by(time_point deadline, std::string why);
 
-  /// Closes it if its time is over.
+  /// Closes the connection if its deadline has passed.
   void check(time_point now);
 
-  /// Closes it as if the server had.
+  /// Closes the connection, and reports it as lost.
   void fail(const std::string& why);
 
   [[nodiscard]] std::size_t server() const { return server_; }
   [[nodiscard]] std::uint64_t number() const { return number_; }
   [[nodiscard]] const sql::credentials& credentials() const { return credentials_; }
 
-  /// What the server has said first: its version, and its number of this connection.
+  /// Returns the server's handshake, with its version and its id of this connection.
   [[nodiscard]] const sql::greeting& greeting() const { return greeting_; }
 
   /// Known once the server has sent its greeting, even if the login fails.
@@ -139,7 +139,7 @@ public:
   /// The node's address on this connection.
   [[nodiscard]] std::string own_address() const { return own_address_.to_string(); }
 
-  connection_state state;  ///< What it has of the session that it serves.
+  connection_state state;  ///< The session state that is set up on this connection.
   time_point idle_since;   ///< Set by its owner.
   time_point rights_since; ///< When the server has looked at the client's rights.
 

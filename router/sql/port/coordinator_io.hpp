@@ -1,5 +1,5 @@
-/// Begins, commits and rolls back the transaction of one SQL client in all server groups that it
-/// uses. `sql_transaction` has the rules; this class sends the statements.
+/// Begins, commits and rolls back a SQL client's transaction in all its *branches* (its sessions,
+/// one per server group). `sql_transaction` has the rules; this class sends the statements.
 #pragma once
 
 #include "router/sql/port/dispatcher_component_io.hpp"
@@ -34,7 +34,7 @@ public:
   void set_next_transaction();
   void set_write_scope();
 
-  /// Returns false if the statement is refused.
+  /// Records the accesses. If the transaction forbids them, fails the statement and returns false.
   [[nodiscard]] bool admits_accesses(std::span<sql_access> all);
   /// Lets the branches join the transaction, if there is one. The first is then the leader.
   void join(std::vector<branch*> all, bool needs_begin, outcome_step done);
@@ -64,8 +64,9 @@ public:
   [[nodiscard]] bool is_lost() const { return pending_.has_value(); }
   [[nodiscard]] sql_error take_loss() { return *std::exchange(pending_, std::nullopt); }
 
-  // A move waits for the transactions that have touched its schemas. A statement that starts
-  // again calls `untouch` for its own ones, unless it has locks there: `keep_touched`.
+  // A schema's move to another group waits for the transactions that have touched the schema.
+  // Before a retry, `untouch` forgets the statement's schemas, unless `keep_touched` was called
+  // because the statement holds locks there.
   void touch_targets();
   void untouch();
   void keep_touched() { current_.touched_before = touched_.size(); }

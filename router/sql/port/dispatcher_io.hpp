@@ -2,7 +2,8 @@
 ///
 /// The dispatcher splits a command into statements, plans each (`router/sql/plan/plan.hpp`), hands
 /// the plan to one of its components, and sends the answer. With a single group and no sharding
-/// map, it forwards commands unread. Runs on the loop of the port.
+/// map, it forwards commands unread. A *branch* is the client's session in one group, and the
+/// *leader* is the branch that was used last. Runs on the port's event loop.
 #pragma once
 
 #include "router/sql/port/branch_set_io.hpp"
@@ -70,13 +71,13 @@ public:
   [[nodiscard]] plan_context context() const;
   /// Whether planning or merging would block the loop for some milliseconds.
   [[nodiscard]] bool is_long_work() const;
-  /// @pre `work` owns all that it uses, because the client may leave meanwhile.
+  /// Runs `work` on a worker thread. @pre `work` owns its data, as the client may leave meanwhile.
   void in_worker(std::function<void()> work, step then);
   /// Sends a command to the leader `to`, and relays the answer to the client.
   void pass(branch& to, std::string_view payload, step then);
   void take_answer(std::string_view bytes);
   [[nodiscard]] relay_options relay_part() const;
-  /// Waits until the client has received enough.
+  /// Back-pressure: calls `then` once the client's unsent output is at most `unsent_max`.
   void with_room(step then);
   /// Ends a statement whose answer a server has given.
   void passed();

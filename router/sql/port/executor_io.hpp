@@ -1,8 +1,7 @@
 /// Executes the commands of one SQL client in one server group, one after the other.
 ///
-/// For each command it chooses the connection, sets up what the connection lacks, and
-/// passes the answer on. The rules are in `router/sql/protocol/session.hpp`. Runs on the loop
-/// of the SQL port.
+/// For each command, the executor chooses a connection, restores the session state on it, and
+/// relays the answer. `router/sql/protocol/session.hpp` has the rules. Runs on the port's loop.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -26,7 +25,7 @@
 
 namespace troupe::sql {
 
-/// Output that a client or server has not accepted. Beyond it, the other side waits.
+/// The limit of unsent bytes to a client or server. Beyond it, the other side has to wait.
 inline constexpr std::size_t unsent_max = std::size_t{256} << 10;
 
 /// The client of an executor.
@@ -83,7 +82,7 @@ public:
     bool uses_slaves, client_session session);
 
   /// Logs in to a server. Calls `opened` or `end`.
-  /// @param omits_init_connect as after a reset or a change of the user.
+  /// @param omits_init_connect true after a reset or a change of user, which skip `init_connect`.
   void open(bool omits_init_connect);
 
   /// Serves COM_RESET_CONNECTION: forgets the session's state, and calls `open`.
@@ -91,16 +90,16 @@ public:
 
   /// Executes a command. `payload` is its beginning if `size` is larger; then the rest
   /// follows by `upload`.
-  /// @pre the last one has been executed.
+  /// @pre the previous command has ended with `executor_owner::executed`.
   void execute(std::string_view payload, std::size_t size);
 
   /// Whether the server expects more of the command or of a file.
   [[nodiscard]] bool expects_upload() const { return !upload_.ended(); }
 
-  /// Returns how many of the bytes belong to the upload; none while the server is busy.
+  /// Forwards upload bytes to the server. Returns how many it consumed: 0 while the server is busy.
   [[nodiscard]] std::size_t upload(std::string_view bytes);
 
-  /// The client has received output.
+  /// Resumes the answer after the client's output buffer has drained.
   void go_on();
 
   /// Ends the present statement with an error, if there is one.
@@ -110,17 +109,17 @@ public:
   /// The client is gone.
   void leave();
 
-  /// Fills in what it knows.
+  /// Fills in the executor's columns of the client's row in the process list.
   void describe(client_row& row) const;
 
-  /// Whether it still reads from a server what the last command has changed.
+  /// Whether *chores* still run: queries that read back what the last command has changed.
   [[nodiscard]] bool has_chores() const { return pair_.has_chores(); }
 
-  /// Calls `done` once, when it has none any more; not after `leave`.
-  /// @pre it has chores, and no command.
+  /// Calls `done` once when the chores have finished, but not after `leave`.
+  /// @pre `has_chores()`, and no command is in progress.
   void after_chores(std::function<void()> done) { pair_.after_chores(std::move(done)); }
 
-  /// The error for the next command, because a transaction was lost. That one does not get it.
+  /// Removes and returns the error of a lost transaction, which the next command would have got.
   [[nodiscard]] std::optional<sql_error> take_pending() {
     return std::exchange(pending_, std::nullopt);
   }

@@ -1,5 +1,5 @@
-/// The groups of servers behind the SQL port, and what it knows of their schemas. Runs on the
-/// loop of the port.
+/// The server groups (each a master with its slaves) behind the SQL port, and their schemas. The
+/// *keeper* is the cluster's coordinator of sharded databases. Runs on the port's event loop.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -44,13 +44,13 @@ public:
     return serves_all_ || !map().groups.empty() || places_.has_doubts();
   }
 
-  /// Has the settings, the clock and the poller for clients. It may have no servers.
+  /// Returns the group that provides the settings, clock and poller. It may have no servers.
   [[nodiscard]] servers& base() const { return *base_; }
 
   /// The group whose version and defaults a greeting has.
   [[nodiscard]] servers& first() const;
 
-  /// Null if the supervisor has not told of it yet.
+  /// Returns null if the supervisor has not published the group yet.
   [[nodiscard]] servers* find(std::string_view group) const;
   [[nodiscard]] std::string_view name_of(const servers& x) const;
 
@@ -71,12 +71,12 @@ public:
   void ask_keeper(const keeper_query& x, time_point deadline, reply_callback done);
 
   /// Reserves AUTO_INCREMENT ids, from this node's block if possible.
-  /// @param claim that of the statement. It gets the ids, and is made if it is null.
+  /// @param claim records the ids that the statement is about to write. Created if null.
   /// @pre `x` has either a count or given ids.
   void take_ids(
     const id_request& x, std::shared_ptr<id_claim>& claim, const reply_callback& done);
 
-  /// Leaves the ids up to `x.above` to programs. Returns whether a claim contests `x.given`.
+  /// Stops generating ids up to `x.above`. Returns whether a claim conflicts with `x.given`.
   [[nodiscard]] bool yield_ids(const id_request& x);
 
   [[nodiscard]] std::uint64_t draw_ticket() {

@@ -1,4 +1,5 @@
-/// Cluster-wide AUTO_INCREMENT values for sharded SQL tables, and LAST_INSERT_ID().
+/// Cluster-wide AUTO_INCREMENT values for sharded SQL tables, and LAST_INSERT_ID(). Nodes reserve
+/// blocks at the *keeper*, a central coordinator. *Given* ids come from clients. A slot is a shard.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -29,7 +30,7 @@ public:
   [[nodiscard]] std::optional<std::uint64_t>
   take(std::uint64_t count, std::uint64_t above, time_point now);
 
-  /// How many to ask for.
+  /// Returns how many ids to request from the keeper when a statement needs `count`.
   [[nodiscard]] std::uint64_t wanted(std::uint64_t count, time_point now) const;
 
   /// The keeper has reserved `count` from `first` on. The caller keeps the first `used`.
@@ -87,7 +88,7 @@ public:
   /// Records a statement that may have changed the value without telling, such as CALL.
   void add_unknown(std::uint64_t stamp) { unknown_ = newest_ = stamp; }
 
-  /// The statement that has given the server's LAST_INSERT_ID() this value. 0: none.
+  /// Returns the stamp of the statement that set the server's LAST_INSERT_ID() to `value`, or 0.
   [[nodiscard]] std::uint64_t stamp_of(std::uint64_t value) const;
 
   [[nodiscard]] std::uint64_t newest() const { return newest_; }

@@ -20,7 +20,7 @@ struct job_opening {
   std::string database;
   kind what = kind::define;
   std::vector<std::string> tables{};
-  std::uint64_t ticket = 0;
+  std::uint64_t ticket = 0; ///< Random, and the same in each retry.
   std::string statement{};
   std::string settings{};
 };
@@ -40,8 +40,8 @@ struct id_request {
   std::string database;
   std::string table;
   std::uint64_t count = 0;
-  std::uint64_t above = 0;
-  slots_by_id given{};
+  std::uint64_t above = 0; ///< All new ids must be higher.
+  slots_by_id given{};     ///< The ids that the client has supplied, with their shards.
   bool has_table_locks = false;
 };
 
@@ -54,9 +54,9 @@ struct keeper_reply {
   bool has_ended = false;
   std::uint64_t map_version = 0;
   std::uint64_t affected = 0;
-  std::uint64_t settled = 0;
-  bool is_contested = false;
-  std::string locked_index{};
+  std::uint64_t settled = 0; ///< Given ids up to this one need no check at `map_version`.
+  bool is_contested = false; ///< Another statement is about to write a given id. Retry.
+  std::string locked_index{}; ///< The keeper is locked out; the port must search it.
 };
 
 /// Calls its second argument once.

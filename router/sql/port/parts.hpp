@@ -1,4 +1,4 @@
-/// The parts that SQL adds to a node.
+/// Factories for the SQL *parts*: the modules that a node starts and stops.
 #pragma once
 
 #include "actors/parts/part.hpp"

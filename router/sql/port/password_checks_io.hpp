@@ -1,5 +1,4 @@
-/// Lets a MySQL server check the passwords of clients, by a login. Runs on the loop of the
-/// SQL port.
+/// Verifies clients' passwords by logging in to a MySQL server. Runs on the SQL port's event loop.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -47,10 +46,10 @@ public:
 
   void check(attempt x);
 
-  /// Waits until `known_passwords::may_guess` holds.
+  /// Calls `x.done` when the rate limit for wrong passwords allows another attempt, or on timeout.
   void wait_for_turn(guesser x);
 
-  /// Goes on with those for which no server has answered. Call it regularly.
+  /// Retries the attempts for which no server has answered. Call it regularly.
   void sweep();
   void close() {
     users_.clear();

@@ -31,12 +31,12 @@ public:
   /// @param only the one group that the port serves. None: it serves all.
   explicit places(std::optional<std::string> only) : only_{std::move(only)} {}
 
-  /// Ignores an older one.
+  /// Adopts a sharding map, unless it is older than the current one.
   void follow(std::shared_ptr<const sharding_map> x);
 
   void add(const std::string& group) { listed_.try_emplace(group); }
 
-  /// @param marks see keeper/marks.hpp.
+  /// Records a group's schemas. `marks` has the map versions that the group's servers store.
   void listed(const std::string& group, names schemas, versions marks = {});
 
   /// Why the map cannot be trusted for a schema: the servers have a newer one, or have not told.

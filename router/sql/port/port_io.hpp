@@ -52,7 +52,7 @@ struct environment {
     const clients_query&, std::function<void(std::optional<process_list>)>)>
     ask_all{};
 
-  /// Asks in the same way for the range of this node's numbers.
+  /// Like `ask_all`, but requests this node's range of connection ids.
   std::function<void(std::function<void(std::optional<std::uint32_t>)>)> ask_range{};
 
   /// Asks the keeper of sharded databases in the same way.
@@ -102,7 +102,7 @@ public:
   /// @pre called on the loop of the port.
   [[nodiscard]] virtual sql::held_users held_users(const id_request& ids) = 0;
 
-  /// The supervisor of a group has decided something. Any thread may call these two.
+  /// Pass on a group's new roles, or a new sharding map. Both are thread-safe.
   virtual void follow(std::string group, published_roles roles) = 0;
   virtual void follow(std::shared_ptr<const sharding_map> map) = 0;
 

@@ -17,13 +17,13 @@ public:
   void reset() { variables_at_ = nullptr; }
   void note_lock_tables() { has_listed_locks_ = true; }
 
-  /// Returns false if the statement waits, or is refused.
+  /// Adds a schema and its group to the targets. False: the statement waits, or has failed.
   [[nodiscard]] bool add_target(std::string_view schema);
-  /// Returns false if the statement waits for a move, or is refused.
-  /// @pre each target has a branch.
+  /// Checks that all targets are usable. False: the statement waits for a move, or has failed.
+  /// @pre each target has a branch, which is the client's session in the target's group.
   [[nodiscard]] bool admits_targets();
   [[nodiscard]] std::vector<branch*> branches_of_targets() const;
-  /// Begins the statement again when something may have changed.
+  /// Retries the statement later, or fails it with `otherwise` after `sql.wait_max`.
   void wait(const sql_error& otherwise);
   /// Repeats the statement if a move has caused the error.
   void repeat_or_fail(const sql_error& why);

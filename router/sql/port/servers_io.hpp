@@ -54,7 +54,7 @@ struct server_metrics {
 
 class checker;
 
-/// What a client needs.
+/// The requirements for the connection that a client waits for.
 struct connection_needs {
   sql::credentials credentials{};
   bool of_master = false; ///< False: a slave is preferred.
@@ -75,7 +75,7 @@ class connection_waiter : public noncopyable {
 public:
   connection_waiter() = default;
 
-  /// The client does not need it any more.
+  /// Whether the client no longer needs a connection.
   [[nodiscard]] virtual bool has_left() const = 0;
   [[nodiscard]] virtual const connection_needs& needs() const = 0;
   virtual void found(std::shared_ptr<server_connection> x) = 0;
@@ -96,24 +96,23 @@ public:
     std::shared_ptr<const server_tls> tls, logger log);
   ~servers();
 
-  /// The supervisor of the group has decided something.
+  /// Adopts the roles (master, slaves) that the group's supervisor has published.
   void follow(const published_roles& x);
 
   /// Gives `who` a connection, perhaps before this returns.
   void seek(std::shared_ptr<connection_waiter> who);
 
-  /// A client uses its idle connection again.
+  /// Marks an idle connection as used by its client again.
   void busy(server_connection& x) { pools_[x.server()].busy(x.number()); }
 
   [[nodiscard]] bool is_busy(const server_connection& x) const {
     return pools_[x.server()].is_busy(x.number());
   }
 
-  /// The connection has no command to execute, and nothing that its client would miss.
-  /// `is_precious` as in `pool`.
+  /// Marks a connection as idle, so other clients may take it; last of all if `is_precious`.
   void idle(server_connection& x, bool is_precious = false);
 
-  /// The client of an idle connection is gone. What it has left there ends at once.
+  /// Clears at once the session state that a disconnected client has left on an idle connection.
   void clean(const std::shared_ptr<server_connection>& x);
 
   /// Finds a position that has each write that the master has acknowledged until now.
@@ -139,7 +138,7 @@ public:
   /// The numbers that a server has given to this node's connections for clients.
   [[nodiscard]] std::vector<std::uint32_t> threads_at(std::string_view server) const;
 
-  /// The read-only transactions of this user need the master.
+  /// Routes this user's read-only transactions to the master from now on.
   void keep_transactions(const std::string& user) { keep_transactions_.insert(user); }
   [[nodiscard]] bool keeps_transactions(const std::string& user) const {
     return keep_transactions_.contains(user);
@@ -203,7 +202,7 @@ public:
   void secure(server_connection& x, const sql::credentials& credentials) const;
   void checked(std::size_t server, server_info info);
 
-  /// `is_lost`: its connections are of no use any more.
+  /// Reports a failed health check. `is_lost`: the server's connections are unusable.
   void failed(std::size_t server, const std::string& why, bool is_lost);
 
 private:

@@ -37,14 +37,14 @@ public:
   [[nodiscard]] entry* find(std::uint32_t number);
   void close(std::uint32_t number);
 
-  /// Forgets its long data.
+  /// Discards the long data (parameters sent in chunks) of `x`.
   void reset(entry& x);
 
   /// Takes COM_STMT_SEND_LONG_DATA. That has no answer, so the execution gets any error.
   /// @param size of the whole command. If `payload` is shorter, only the size is checked.
   void keep_long_data(entry& x, std::string_view payload, std::size_t size);
 
-  /// The texts of an execution, as of `with_parameters`.
+  /// Returns the SQL with literals for the parameters in `payload`: one text per row of parameters.
   /// @param syntax the present one of the session.
   [[nodiscard]] std::variant<sql_error, std::vector<std::string>> bind(
     entry& x, const prepared& statement, std::string_view payload,
@@ -64,7 +64,7 @@ struct bulk_write {
   std::size_t bytes = 0;
   std::optional<std::uint64_t> first_id{};
 
-  /// @param id the first one that troupe has generated for this row.
+  /// Adds the plan of one row. `id` is the first AUTO_INCREMENT id generated for the row.
   [[nodiscard]] std::optional<sql_error>
   add(sql::plan row, std::optional<std::uint64_t> id);
 };

@@ -14,7 +14,8 @@
 
 namespace troupe::sql {
 
-/// Collects and checks the answers to the pieces of a write, in their order.
+/// Collects and checks the answers to the pieces of a write, in order. A write to a global table
+/// runs in the table's *home* schema, and is repeated in each slot as a *copy*.
 struct write_results {
   bool locks_gaps = true;    ///< False: a copy may meet rows that its home has not.
   bool has_diverged = false; ///< A copy has met such rows. The write can be repeated.
@@ -24,18 +25,18 @@ struct write_results {
   /// Whether the piece is the copy of a write that has changed nothing.
   [[nodiscard]] bool skips(const sql::plan& plan, std::size_t piece) const;
 
-  /// After an error, all pieces have to be undone.
+  /// Records the answer to a piece. If it returns an error, all pieces have to be undone.
   [[nodiscard]] std::optional<sql_error> take(
     const sql::plan& plan, std::size_t piece, query_result x, std::string_view sql_mode);
 };
 
 /// The answer to a write whose pieces have given these OKs, or these rows of RETURNING.
-/// @param text that of any piece.
+/// @param text the SQL of any one piece.
 [[nodiscard]] query_result sum_writes(
   const std::vector<query_result>& parts, std::string_view text,
   const sql::syntax& syntax);
 
-/// The error of a write if one of its pieces has failed so.
+/// Converts the error of one piece to the error of the whole write.
 [[nodiscard]] sql_error failure_of_piece(const sql_error& x, std::string_view sql_mode);
 
 /// A write that sees `seconds` as the present time, so that all copies get the same values.

@@ -1,6 +1,5 @@
-/// A client's transaction over several groups: what a group has to execute when it joins, where
-/// the transaction may write, and in which order the groups commit. docs/internals/sql-port.md
-/// explains the rules.
+/// A SQL transaction over several server groups: what a group executes when it joins, where writes
+/// are allowed, and the commit order. Does no I/O. docs/internals/sql-port.md explains the rules.
 #pragma once
 
 #include "router/sql/map/map.hpp"
@@ -74,30 +73,30 @@ struct sql_access {
 
 class sql_transaction {
 public:
-  /// BEGIN or START TRANSACTION, which each group executes when it joins.
+  /// Records the client's BEGIN or START TRANSACTION, which each group executes when it joins.
   void begin(std::string text, bool is_read_only);
 
-  /// SET TRANSACTION
+  /// Records a SET TRANSACTION for the next transaction. Fails if too long, or if there are many.
   [[nodiscard]] std::optional<sql_error> set_next(std::string text);
 
-  /// Names are in lower case.
+  /// These record SAVEPOINT, RELEASE and ROLLBACK TO. Names must be in lower case.
   [[nodiscard]] std::optional<sql_error> save(const std::string& name);
   void release(std::string_view name);
   void roll_back_to(std::string_view name);
 
   /// The statements for a group that joins.
-  /// @param begins it needs a BEGIN even if the client has sent none.
+  /// @param begins whether to include a BEGIN even if the client has sent none.
   [[nodiscard]] std::vector<std::string> joining(bool begins) const;
 
   /// The transaction has begun in a group. A repetition changes nothing.
-  /// @param number that of the transaction in the group's session. Not 0.
-  /// @param map that of the moment: the snapshot of the group may lack what moves there later.
+  /// @param number the transaction's number in the group's session. Not 0.
+  /// @param map the current map. The group's snapshot may lack schemas that move there later.
   void join(
     const std::string& group, std::uint64_t number,
     const std::shared_ptr<const sharding_map>& map, const sql::settings& settings);
 
-  /// A refusal if the transaction would not be atomic with these accesses.
-  /// @param allows_several then only if a lock would end before the writes that it protects.
+  /// Returns an error if these accesses would break atomicity. Otherwise, `note` each of them.
+  /// @param allows_several refuse only if a lock would end before the writes that it protects.
   [[nodiscard]] std::optional<sql_error>
   check(std::span<const sql_access> all, bool allows_several = false) const;
   void note(const sql_access& x);
@@ -107,7 +106,7 @@ public:
   /// A statement has ended without a transaction.
   void forget_accesses();
 
-  /// @param chains the next one begins at once, of the same kind.
+  /// Ends the transaction. With `chains` (AND CHAIN), another of the same kind begins at once.
   void end(bool chains = false);
 
   [[nodiscard]] bool has_joined(std::string_view group) const {

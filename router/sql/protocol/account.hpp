@@ -54,12 +54,12 @@ struct account {
 /// Enough to log in to any server as a client.
 struct credentials {
   std::string user;
-  std::string key; ///< See `password.hpp`.
+  std::string key; ///< SHA1(password).
   std::uint64_t features = 0;
   std::uint8_t charset = 0;
 
-  /// Servers look at global rights only at the login, so a connection keeps those that it
-  /// had. After a change, new clients must not get it.
+  /// A copy of `account::rights`. Servers read global privileges only at login, so after a change,
+  /// new clients must not reuse older connections.
   std::string rights{};
 
   /// The client's IP address, which the servers take for that of the connection. Empty:
@@ -74,7 +74,7 @@ struct credentials {
   /// Sets `key` and `password`, which together serve both methods.
   void set_password(std::string_view x);
 
-  /// Connections with equal texts can be exchanged.
+  /// Returns the pool key: connections with equal keys are interchangeable.
   [[nodiscard]] std::string text() const;
 };
 
@@ -98,8 +98,8 @@ public:
     std::string_view version, std::uint32_t client, bool offers_tls,
     std::uint16_t status = status_autocommit, sql_dialect dialect = sql_dialect::mariadb);
 
-  /// Takes a packet of the client. Returns an answer after which the client sends another
-  /// packet. None: all is there, or it is malformed.
+  /// Handles a login packet. Returns a reply if the client must send another packet. Otherwise test
+  /// `is_malformed`, and then call `check`.
   [[nodiscard]] std::optional<std::string>
   received(std::string_view payload, std::uint8_t number);
 
@@ -107,7 +107,7 @@ public:
   [[nodiscard]] std::optional<std::string>
   change_user(std::string_view payload, std::uint8_t number);
 
-  /// A change of the user has failed.
+  /// Restores the previous login after a failed COM_CHANGE_USER.
   void restore(login_reply former) { login_ = std::move(former); }
 
   [[nodiscard]] bool is_malformed() const { return malformed_; }
@@ -116,7 +116,7 @@ public:
   [[nodiscard]] const std::string& challenge() const { return challenge_; }
 
   /// Checks whether the client knows the password. The error names its `address`.
-  /// @param may_need_tls otherwise accounts with REQUIRE SSL do not count.
+  /// @param may_need_tls if false, accounts with REQUIRE SSL are ignored.
   [[nodiscard]] std::variant<credentials, sql_error>
   check(const account& x, std::string_view address, bool may_need_tls = true) const;
 

@@ -1,7 +1,7 @@
 /// Tracks the health of one master and its slaves for the SQL port, and chooses slaves for reads.
 ///
-/// In a supervised group, the supervisor decides who is the master. Otherwise this follows
-/// from what the servers say about themselves. Who uses the servers needs `roles` only.
+/// In a supervised group, the supervisor decides which server is the master. Otherwise the roles
+/// follow from the health checks. Most callers need only `roles`.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -18,7 +18,7 @@
 
 namespace troupe::sql {
 
-/// Who does what. Servers are numbered from 0 in the order of the settings.
+/// The current master and readers. Servers are numbered from 0 in the order of the settings.
 struct roles {
   std::uint64_t epoch = 0; ///< Increases with each new master.
   std::optional<std::size_t> master;
@@ -102,12 +102,12 @@ public:
   /// A server cannot be reached, or refuses the check.
   void failed(std::size_t server, std::string why, time_point now);
 
-  /// The server has these transactions.
+  /// Records that the server has applied the transactions of `x`.
   void learned(std::size_t server, const sql::position& x) {
     servers_[server].info.position.add(x);
   }
 
-  /// A read has waited in vain for this slave. Others do not wait until the next check.
+  /// Marks a slave that did not catch up in time. No read waits for it until the next check.
   void is_slow(std::size_t server) { servers_[server].is_slow = true; }
 
   /// Returns the slave for a read that has to see the transactions of `own`. None: use
@@ -133,7 +133,7 @@ public:
   /// Whether it belongs to the group. Only a supervisor removes servers.
   [[nodiscard]] bool is_member(std::size_t server) const;
 
-  /// Whether the supervisor keeps it out of use: it gets a copy, for example.
+  /// Whether the supervisor keeps the server out of use, for example while it is being cloned.
   [[nodiscard]] bool is_set_aside(std::size_t server) const;
 
   /// Whether the supervisor is making another server the master, and nothing hinders it.

@@ -24,14 +24,15 @@ public:
     std::optional<table_name> missing{}; ///< It has to be looked up first.
   };
 
-  /// @param database the current one.
+  /// Decides whether a slave may read `tables`. `database` is the current database. If a table is
+  /// `missing`, run `query_for`, pass the result to `learn`, and ask again.
   [[nodiscard]] verdict judge(
     std::string_view user, std::string_view database,
     const std::vector<table_name>& tables, int depth = 0) const;
 
   [[nodiscard]] static std::string query_for(const table_name& x);
 
-  /// Takes the result of that query. None: it has failed.
+  /// Caches the result of `query_for(x)`. `rows` is nullopt if the query has failed.
   void learn(
     std::string_view user, const table_name& x,
     const std::optional<std::vector<sql_row>>& rows, bool is_mysql = false);

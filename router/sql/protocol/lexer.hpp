@@ -45,8 +45,7 @@ struct syntax {
 [[nodiscard]] std::size_t
 first_character_bytes(std::string_view text, syntax::pairs charset);
 
-/// Stands for a word in any letter case, so that it can be a label of a `switch`.
-/// Source: FNV-1a.
+/// Returns a case-insensitive hash (FNV-1a) of a word, for use as a `case` label.
 [[nodiscard]] constexpr std::uint64_t sql_id(std::string_view word) {
   auto result = std::uint64_t{0xcbf2'9ce4'8422'2325};
   for (const auto x : word)
@@ -136,6 +135,7 @@ private:
 /// Whether two names of columns are equal.
 [[nodiscard]] bool is_same_sql_column(std::string_view a, std::string_view b);
 
+/// Matches `name` against a LIKE pattern.
 [[nodiscard]] bool pattern_matches(std::string_view pattern, std::string_view name);
 
 } // namespace troupe::sql

@@ -12,10 +12,10 @@
 
 namespace troupe::sql {
 
-/// Features that both sides can have. Those that are missing here are not offered to
-/// clients: forms of answers that only save bytes. The upper half is MariaDB's.
+/// The protocol's capability flags. Flags that only shorten answers are omitted, and not offered to
+/// clients. The upper 32 bits are MariaDB's extensions.
 enum feature : std::uint64_t {
-  feature_is_mysql = 1U << 0, ///< It has no upper half.
+  feature_is_mysql = 1U << 0, ///< The peer has none of MariaDB's flags.
   feature_found_rows = 1U << 1,
   feature_with_database = 1U << 3,
   feature_compression = 1U << 5,
@@ -33,7 +33,7 @@ enum feature : std::uint64_t {
   feature_extended_types = 1ULL << 35,
 };
 
-/// The lower half.
+/// Masks the flags that MariaDB and MySQL share.
 inline constexpr auto common_features = std::uint64_t{0xffff'ffff};
 
 /// MariaDB's method of logins. `password.hpp` has MySQL's.

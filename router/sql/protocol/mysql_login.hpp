@@ -33,8 +33,8 @@ struct known_password {
 /// Remembers, in memory only, the passwords that a server has accepted, and limits wrong ones.
 class known_passwords {
 public:
-  /// Forgets the user's passwords if `stamp` has changed. Valid until the next call.
-  /// @param stamp as in `account`.
+  /// Returns the user's cached passwords, valid until the next call. Drops them first if `stamp`
+  /// (`account::stamp`) shows that the account has changed.
   [[nodiscard]] std::span<const known_password>
   of(const std::string& user, const std::string& stamp);
 
@@ -78,7 +78,7 @@ public:
     bool checks_hosts = false;
   };
 
-  // What follows:
+  // The steps that `next` can ask the caller to perform:
   struct ask_client {
     std::string payload; ///< `received` takes the answer.
   };
@@ -109,7 +109,7 @@ public:
   /// Takes the answer to `ask_client`. Call `next` afterwards.
   void received(std::string_view payload);
 
-  /// After `refused`, it may be called again for another group.
+  /// Returns the login's next step. After `refused`, it may be called for another server group.
   [[nodiscard]] step next(const info& x);
 
   [[nodiscard]] step admit(const info& x, const known_password& password) const;

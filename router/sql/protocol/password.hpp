@@ -1,16 +1,13 @@
-/// Logins by `mysql_native_password`, on both sides.
+/// The cryptography of MySQL's two authentication methods, for both the client and the server side.
 ///
-/// A server keeps SHA1(SHA1(password)). The client proves that it knows SHA1(password),
-/// its *key*, by `key XOR SHA1(challenge + SHA1(key))`. Whoever has the stored value and
-/// one such proof can compute the key, and log in elsewhere. So troupe needs nobody's
-/// password.
+/// `mysql_native_password`: A server keeps SHA1(SHA1(password)). The client proves that it knows
+/// SHA1(password), its *key*, by `key XOR SHA1(challenge + SHA1(key))`. The stored value and one
+/// such proof yield the key, which suffices to log in elsewhere. So troupe needs nobody's password.
 ///
-/// Logins by `caching_sha2_password`, MySQL's default, on both sides.
-///
-/// A server stores a salted hash, which only the password itself can be checked against. So
-/// the first login is a *full* one: the client sends the password, over TLS or encrypted
-/// with the server's RSA key. The server then remembers SHA256(SHA256(password)), the
-/// *digest*, and later logins are *fast*: the client sends
+/// `caching_sha2_password`, MySQL's default: A server stores a salted hash, which only the password
+/// itself can be checked against. So the first login is a *full* one: the client sends the
+/// password, over TLS or encrypted with the server's RSA key. The server then remembers
+/// SHA256(SHA256(password)), the *digest*, and later logins are *fast*: the client sends
 /// `SHA256(password) XOR SHA256(digest + challenge)`.
 #pragma once
 

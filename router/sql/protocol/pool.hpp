@@ -30,8 +30,8 @@ public:
 
   /// Advises a client that has no connection.
   /// @param login connections of other logins cannot be used.
-  /// @param has_database without one, connections that have one cannot be used: no
-  ///   command leaves a database.
+  /// @param has_database whether the client has a current database. If not, it cannot use a
+  /// connection that has one, because no command deselects a database.
   [[nodiscard]] choice choose(std::string_view login, bool has_database) const;
 
   /// A new connection. It is busy.
@@ -40,8 +40,8 @@ public:
 
   void busy(std::uint64_t connection);
 
-  /// `has_client`: its client is still there.
-  /// `is_precious`: its client may miss something, so others get it last.
+  /// Marks a connection as idle. `has_client`: its client is still connected. `is_precious`: it has
+  /// state that this client may need, so other clients get it last.
   void idle(
     std::uint64_t connection, bool has_client, bool has_database,
     bool is_precious = false);

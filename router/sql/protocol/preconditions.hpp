@@ -37,18 +37,18 @@ using sql_wrong_settings = std::vector<wrong_setting>;
 
 [[nodiscard]] std::vector<precondition> preconditions(sql_dialect x);
 
-/// The columns of a `SELECT`, with `version`. A server that is no member yet may lack plugins,
-/// so ask it for `only_filters`.
+/// Returns a select list that reads the settings and `version`. Pass `only_filters` (replication
+/// filters) for a server that is not in a group yet, because it may lack plugins.
 [[nodiscard]] std::string precondition_columns(sql_dialect x, bool only_filters = false);
 
 /// Only this query shows the filters of the binlog. It may wait while commits wait.
 [[nodiscard]] std::string binlog_query(sql_dialect x, std::string_view version);
 
-/// @param answers rows with those columns, of that query, and of `SHOW SLAVE STATUS`.
+/// Finds violations in the rows of `precondition_columns`, `binlog_query` and `SHOW SLAVE STATUS`.
 [[nodiscard]] sql_wrong_settings
 wrong_settings_in(sql_dialect x, const std::vector<sql_row>& answers);
 
-/// A command line overrides all files of options.
+/// Finds violations in a server's command line, which overrides all option files.
 [[nodiscard]] sql_wrong_settings
 wrong_arguments_in(sql_dialect x, const std::vector<std::string>& command);
 

@@ -26,7 +26,7 @@ read_server_info(const sql_row& row, sql_dialect dialect, std::string version);
 [[nodiscard]] std::string_view replication_query(sql_dialect x);
 void read_replication(const std::vector<sql_row>& rows, server_info& to);
 
-/// The right that it needs.
+/// Returns the privilege that `replication_query` needs.
 [[nodiscard]] std::string_view replication_right(sql_dialect x);
 
 /// The result of this query changes when a MySQL server defines a table or a view. MariaDB has such a

@@ -15,7 +15,7 @@
 
 namespace troupe::sql {
 
-/// What is none stays as it is.
+/// The values to substitute. An unset member leaves its function or variable unchanged.
 struct replacements {
   std::optional<std::uint32_t> own_number{};
   std::optional<std::uint64_t> found_rows{};
@@ -26,8 +26,8 @@ struct replacements {
   std::string_view database{}; ///< The current one.
 };
 
-/// If the replacements would take too much memory or time, the result is a statement that
-/// fails with an error that says so.
+/// Returns `text` with the replacements. If they would take too much memory or time, returns a
+/// statement that fails with an error that says so.
 [[nodiscard]] std::string
 rewrite_sql(std::string_view text, const sql::syntax& syntax, const replacements& x);
 

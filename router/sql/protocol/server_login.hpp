@@ -14,7 +14,7 @@ namespace troupe::sql {
 
 class server_login {
 public:
-  /// What follows a packet of the server. If all is empty, another packet does.
+  /// The reaction to a packet of the server. If no member is set, wait for the next packet.
   struct output {
     std::optional<std::string> payload{}; ///< The packet to send to the server.
     std::optional<sql_error> failure{};
@@ -27,7 +27,7 @@ public:
     const sql::credentials& credentials, const sql::greeting& greeting,
     bool is_encrypted);
 
-  /// The reply to the greeting.
+  /// Returns the reply to the greeting. Send it first, then pass each server packet to `received`.
   [[nodiscard]] login_reply login() const;
 
   [[nodiscard]] output received(std::string_view payload);

@@ -1,9 +1,9 @@
 /// The session state of a SQL client, and which server may execute its next command. The *writer*
 /// is its connection to the master, and the *reader* that to a slave.
 ///
-/// A client has one session. It uses up to two connections to servers, one to the master
-/// and one to a slave, which may change between two commands. The session knows its state
-/// from the reports of the servers, as values:
+/// Both connections are pooled, and may change between commands. The session learns its state from
+/// the servers' *reports* (session tracking). For each command, call `read`, `place_of`, `adopt`,
+/// `next_step` and `stepped` until no step is left, `payload_there`, and finally `answered`.
 ///
 /// - `next_step` says what a connection lacks before it can execute a command.
 /// - `next_chore` says what has to be read from a connection after a command, because the
@@ -40,9 +40,9 @@ constexpr auto time_hint = std::string_view{"/*+ SET_VAR(timestamp="};
 /// One of the two connections of a session.
 enum class side : std::uint8_t { reader, writer };
 
-/// What a connection to a server has of a session.
+/// The session state that is set up on a server connection. Parameters call it `there`.
 struct connection_state {
-  std::uint64_t session = 0; ///< Whose state it is.
+  std::uint64_t session = 0; ///< The id of the session that owns the state.
   std::string database;
   sql::settings settings;           ///< Empty: the server's defaults.
   std::uint64_t insert_id = 0;      ///< The value of LAST_INSERT_ID().
@@ -65,14 +65,13 @@ struct connection_state {
   bool is_dirty = false;   ///< Another session must reset it.
   bool is_spoiled = false; ///< Another client must not get it: a reset may not suffice.
 
-  /// Servers look at the rights on a database when a connection begins to use it. So it
-  /// has to begin anew now and then.
+  /// The database must be selected again, because servers check its privileges only then.
   bool has_old_rights = false;
 
-  /// It has executed a statement of troupe.
+  /// Records that the connection has executed one of troupe's own statements.
   void interrupt() { last_statement = last_select = 0; }
 
-  /// It has executed COM_RESET_CONNECTION.
+  /// Records a COM_RESET_CONNECTION.
   void reset();
 };
 
@@ -174,7 +173,7 @@ public:
   /// Classifies a command. `payload` is only its beginning unless `is_whole`.
   [[nodiscard]] request read(std::string_view payload, bool is_whole = true) const;
 
-  /// The error that answers it without a server, if there is one.
+  /// Returns an error if the request must be rejected without asking a server.
   [[nodiscard]] std::optional<sql_error> refusal(const request& x);
 
   /// The answer to SHOW WARNINGS or ERRORS, if no connection has them any more.
@@ -198,7 +197,7 @@ public:
   [[nodiscard]] std::optional<setup_step>
   next_chore(const connection_state& there, sql::side side, bool saves) const;
 
-  /// Whether it asks about a statement that only the connection to a slave knows.
+  /// Whether `x` asks about an earlier statement that only the reader knows.
   [[nodiscard]] bool needs_saved_reader(const request& x) const;
 
   /// A step has succeeded, or a chore has ended. `bytes` is its answer.
@@ -232,28 +231,27 @@ public:
   /// Forgets everything but the database, a role and its own writes.
   void reset();
 
-  /// Another client has the connection. It was saved, if that was needed.
+  /// Records that another client has taken the connection, after any needed state was saved.
   void gave_up(sql::side side);
 
-  /// The session does not have this connection any more, and what it has kept.
-  /// @param sent as for `after_loss`.
+  /// Records the loss of a connection and of the state on it. `sent` is as for `after_loss`.
   void lost(sql::side side, bool sent);
 
-  /// Call it before `lost`.
+  /// Decides how to recover a request whose connection has broken. Call it before `lost`.
   /// @param sent the server may have executed the request.
   [[nodiscard]] recovery after_loss(const request& x, bool sent, sql::side side) const;
 
   /// Like `after_loss`, if the master has answered that it is read-only.
   [[nodiscard]] recovery after_read_only(const request& x, const answer_end& out) const;
 
-  /// The chores roll it back.
+  /// Aborts the transaction. The next chores roll it back.
   void abort_transaction();
 
   /// All further statements need the same connection.
   void pin() { writer_.pin(); }
   void set_takes_many(bool x) { start_.takes_many = x; }
 
-  /// The master has these transactions, and with them all of the client.
+  /// Records the master's position, which includes all writes of the client.
   void has_seen(const sql::position& x) { writes_.recover(x); }
 
   [[nodiscard]] bool in_transaction() const {
@@ -263,7 +261,7 @@ public:
     return in_transaction() || writer_.keeps_next || keeps_state();
   }
 
-  /// Something besides a transaction.
+  /// Whether state other than a transaction, such as a lock, ties the session to its writer.
   [[nodiscard]] bool keeps_state() const {
     return writer_.is_pinned() || writer_.locks.any() || !writer_.unfinished.empty();
   }
@@ -283,7 +281,7 @@ public:
   /// Whether the session could miss something after it has saved its writer.
   [[nodiscard]] bool is_attached() const;
 
-  /// What it has called since its last audit.
+  /// Returns the name hashes of the routines called since the last audit for unreported state.
   [[nodiscard]] const std::vector<std::uint64_t>& routines() const { return routines_; }
 
   /// The number that the client gets for the next prepared statement.
@@ -296,7 +294,7 @@ public:
   [[nodiscard]] std::string_view
   text_of(const request& x, std::string_view payload) const;
 
-  /// The database in which its names are.
+  /// Returns the database that unqualified names in `x` refer to.
   [[nodiscard]] const std::string& database_of(const request& x) const;
 
   /// A variable such as `wait_timeout`. None unless the session has set it.

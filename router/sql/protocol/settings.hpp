@@ -21,10 +21,10 @@ public:
   /// A name that begins with `@` is that of a user variable.
   void set(const std::string& name, std::string_view value);
 
-  /// These settings, with those of `other` that decide how a statement is read.
+  /// Returns a copy that takes from `other` the variables which affect parsing.
   [[nodiscard]] settings for_reading_like(const settings& other) const;
 
-  /// What turns `from` into these settings, each with a comma before it.
+  /// Returns the `SET` assignments that turn `from` into these settings, each after a comma.
   [[nodiscard]] std::string assignments(const settings& from) const;
 
   [[nodiscard]] bool is_same(const settings& other) const {

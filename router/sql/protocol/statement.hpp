@@ -14,7 +14,7 @@
 
 namespace troupe::sql {
 
-/// What the first words say.
+/// The kind of a statement, by its first keywords.
 enum class verb : std::uint8_t {
   other,
   select,
@@ -31,7 +31,7 @@ enum class verb : std::uint8_t {
   kill,
 };
 
-/// What else it contains. These are bits.
+/// Bit flags for further properties of a statement. "It" is the statement.
 enum trait : std::uint32_t {
   trait_of_master = 1U << 0,     ///< A query about the server, for example.
   trait_calls_routine = 1U << 1, ///< An unknown function counts, too.
@@ -100,7 +100,7 @@ struct statement_info {
   /// Whether it certainly does not end a transaction.
   [[nodiscard]] bool is_within_transaction() const;
 
-  /// Whether servers forget the former warnings. If not, they may all the same.
+  /// Whether the statement certainly clears earlier warnings. False means unknown.
   [[nodiscard]] bool clears_warnings() const;
 };
 

@@ -44,7 +44,7 @@ private:
 };
 
 struct held_locks {
-  std::set<std::string> names{}; ///< Expressions for those that it may have.
+  std::set<std::string> names{}; ///< SQL expressions for possibly held GET_LOCK names.
   bool has_unknown_names = false;
   bool has_tables = false;
 
@@ -64,7 +64,7 @@ struct writer_state {
 
   sql::chores chores{};
   sql::late_reports late_reports = sql::late_reports::none;
-  std::vector<std::string> unreported{}; ///< Variables.
+  std::vector<std::string> unreported{}; ///< Names of unreported variables.
 
   void pin() { pinned = std::max(pinned, sql::pin::until_reset); }
   [[nodiscard]] bool is_pinned() const { return pinned != sql::pin::none; }

@@ -25,7 +25,7 @@
 namespace troupe::sql {
 
 struct work_request {
-  std::string ticket;     ///< The same in each repetition.
+  std::string ticket;     ///< Identifies the work across repeated requests.
   std::uint64_t term = 0; ///< Work from an older term is refused.
   server_job_kind what = server_job_kind::start;
   member on{};
@@ -65,7 +65,7 @@ struct run_script {
   std::vector<std::string> command;
 };
 
-/// The worker has the result of what it has been told.
+/// A worker reports the result of a `work_request` to its agent.
 struct work_ended {
   std::string ticket;
   std::uint16_t port = 0;
@@ -98,8 +98,7 @@ struct work_progress {
   std::uint64_t term = 0;
   bool has_ended = true;
   error failure;
-  caf::actor_addr
-    worker; ///< If its agent ends, it still finishes the step that it is in.
+  caf::actor_addr worker; ///< Finishes its current step even if the agent ends.
 };
 
 /// The last work for each server, by port. It outlives a restart of the agent.

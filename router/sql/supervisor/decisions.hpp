@@ -41,8 +41,8 @@ void keep_serving(const observed_group& in, record& next, time_point now);
 [[nodiscard]] server_ids
 kept_holders(const observed_group& in, const record& x, time_point now);
 
-/// A holder that has to follow again loses what it has received but not applied, and one
-/// that becomes a copy loses all.
+/// Whether the master must be a holder because another holder is about to lose writes: a slave
+/// drops unapplied writes when it is attached again, and all writes when a copy replaces its data.
 [[nodiscard]] bool needs_master_as_holder(const observed_group& in, const record& x);
 
 /// Whether the master should accept writes without a slave.
@@ -75,7 +75,7 @@ void finish_switch(const observed_group& in, record& next, time_point now);
 /// Whether a server has a role that no supervisor with this record can have given to it.
 [[nodiscard]] bool is_contradicted(const observed_group& in);
 
-/// A new supervisor hears all servers before it acts.
+/// Whether a new supervisor still waits for the first check of each server before it acts.
 [[nodiscard]] bool awaits_first_checks(const observed_group& in, time_point now);
 
 /// Whether the supervisor may change servers to match the record.

@@ -1,7 +1,7 @@
 /// Supervises a group of database servers: the actor around `supervisor`.
 ///
-/// Each node has one for each group. That of the catalog's master does the work, and the
-/// others do nothing.
+/// Each node has one actor per group, but only that on the catalog's master node is active. The
+/// catalog is the cluster's replicated metadata store. `groups_actor` starts these actors.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -77,13 +77,13 @@ struct group_environment {
     std::function<void(expected<work_state>)> done)>
     work;
 
-  /// Asks the node of the server for the room on its disk. `done` runs in `self`.
+  /// Asks the server's node for the free disk space. `done` runs in `self`.
   std::function<void(
     group_pointer self, const member& x,
     std::function<void(std::optional<std::uint64_t> free_bytes)> done)>
     measure;
 
-  /// For the journal.
+  /// Writes an event to the cluster's journal.
   std::function<void(const std::string& group, const std::string& text)> tell;
 
   std::shared_ptr<parts::alerts> alerts;

@@ -15,7 +15,7 @@ namespace troupe::sql {
 struct new_server {
   std::string name{};              ///< As the operator has written it.
   sql::member member{};            ///< Without a server_id.
-  std::string databases_at_risk{}; ///< That a copy would replace without consent.
+  std::string databases_at_risk{}; ///< A copy would erase these without consent.
   bool runs_events = false;
   std::string uncopyable{};     ///< Tables whose rows a copy of it would lack.
   sql::position position{};     ///< Empty if it has no databases.
@@ -31,7 +31,8 @@ check_not_member(const member& x, const std::string& group, const sql::record& r
 /// Fails unless `x` is a server of the group's dialect.
 [[nodiscard]] error check_dialect(const member& x, sql_dialect of_group);
 
-/// Advises `--overwrite` only if nothing else is wrong. The first server says the dialect.
+/// Fails unless all servers may join, and have the dialect of the first one. The error suggests
+/// `--overwrite` only if nothing else is wrong.
 [[nodiscard]] error
 check_newcomers(std::span<const new_server> all, const record_map& groups);
 

@@ -1,6 +1,6 @@
 /// What the supervisor of a SQL replication group knows: the group's record in the catalog, and
-/// the observed state of each database server. It decides nothing. Only `supervisor` changes it;
-/// the functions that make decisions get it as a constant.
+/// each server's observed state. Only `supervisor` changes it; decisions read it. To *confirm* is
+/// to send a semi-synchronous acknowledgement. The *holders* together have all acknowledged writes.
 #pragma once
 
 #include "actors/base/time.hpp"

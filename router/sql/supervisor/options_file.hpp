@@ -17,8 +17,7 @@ struct options_place {
   /// The server's `--defaults-file`, which must include `file`. Empty if the server reads
   /// `file` by default.
   std::string including{};
-  std::string
-    section; ///< "mariadbd" or "mysqld", with the suffix of one of several servers.
+  std::string section; ///< "mariadbd" or "mysqld", plus any group suffix.
   bool operator==(const options_place&) const = default;
 };
 
@@ -34,7 +33,7 @@ struct options {
   std::string certificate{}; ///< A file with a key and a certificate. Empty: none.
 };
 
-/// MySQL needs no certificate, and cannot cut its binlog.
+/// Returns the file's content. `x.certificate` and `x.cuts_log` do not apply to MySQL.
 [[nodiscard]] std::string
 options_text(sql_dialect dialect, const options_place& place, const options& x);
 

@@ -31,9 +31,8 @@ struct server_view {
   std::string failure;
   std::optional<std::uint64_t> disk_free_bytes;
   bool is_short_of_disk = false;
-  bool receives_nothing
-    = false;                   ///< The slave is connected and behind, but gets no bytes.
-  std::vector<outage> risks{}; ///< Why a failover could lose writes.
+  bool receives_nothing = false; ///< A connected slave is behind, but gets no bytes.
+  std::vector<outage> risks{};   ///< Why a failover could lose writes.
 };
 
 [[nodiscard]] server_view
@@ -43,7 +42,7 @@ view_server(const observed_group& in, member_id id, time_point now);
 [[nodiscard]] std::optional<commit_wait>
 commit_wait_of(const observed_group& in, time_point now);
 
-/// Leaves out what may be part of an ordinary failover or switchover.
+/// Returns the current outages, except those that an ordinary failover or switchover may cause.
 [[nodiscard]] std::vector<outage> outages_of(const observed_group& in, time_point now);
 
 } // namespace troupe::sql

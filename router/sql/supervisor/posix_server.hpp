@@ -1,4 +1,4 @@
-/// The database servers of this machine as processes. All functions block.
+/// Inspects, starts, stops, configures and queries this machine's SQL servers. All functions block.
 ///
 /// The node must see their processes and files, and log in through their Unix sockets: it
 /// runs as root, or as the user of the servers.
@@ -21,49 +21,50 @@ struct instance {
   sql::process process{};
   member_id id = 0;
   std::string version{};
-  std::string report_host{}; ///< Its option, for servers behind another address.
+  std::string report_host{}; ///< The advertised host, if behind another address.
   std::uint16_t report_port = 0;
-  std::string databases{}; ///< Those of users, with commas.
+  std::string databases{}; ///< The user databases, separated by commas.
   bool runs_events = false;
   std::string uncopyable{};     ///< Tables whose rows a copy would lack, with commas.
   std::string position{};       ///< Its GTIDs.
   std::uint64_t supervisor = 0; ///< The connection that controls it. 0: none.
 };
 
-/// Fails with ec::not_found if none listens on this port, and with ec::unauthorized if it
-/// refuses the node's login. Fails with ec::wrong_state if troupe cannot override a setting.
+/// Inspects the server on `port`. Fails with ec::not_found if there is none, ec::unauthorized if it
+/// refuses the node's login, and ec::wrong_state if troupe cannot override a setting.
 [[nodiscard]] expected<instance> inspect_server(std::uint16_t port);
 
-/// 0 unless it is running.
+/// Returns the server's pid, or 0 if it is not running.
 [[nodiscard]] int process_id(const process& x);
 
 [[nodiscard]] bool is_running(const process& x);
 
-/// Whether it has ended without being told to.
+/// Whether the server has exited without being told to.
 [[nodiscard]] bool has_crashed(const process& x);
 
-/// The room for its data and its binlogs, whichever has less.
+/// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
-/// Ends it with SIGKILL if `at_once`, else in its own order. Returns when it has ended.
+/// Stops the server, with SIGKILL if `at_once` and gracefully otherwise, and waits for its exit.
 [[nodiscard]] error end_server(const process& x, bool at_once);
 
-/// Returns when it answers. Does nothing if it is running.
+/// Starts the server, and waits until it answers. Does nothing if it is running.
 [[nodiscard]] error start_server(const process& x);
 
-/// For an end and a start that somebody else has caused.
+/// These only wait, with a timeout: until the pid `process` has exited, or the server answers.
 [[nodiscard]] error await_exit(const sql::process& x, int process);
 [[nodiscard]] error await_server(const sql::process& x);
 
-/// Also makes a certificate, unless the operator has decided about TLS.
+/// Writes troupe's option file for the server, and includes it in any `--defaults-file`. For
+/// MariaDB, also creates a certificate, unless the operator has configured or disabled TLS.
 [[nodiscard]] error write_options(const process& x, sql::options options);
 
-/// After a start with these options. Its command line or a later file can contradict them.
+/// Verifies that a started server uses troupe's options, which arguments or files can override.
 [[nodiscard]] error check_options(const member& on, std::uint32_t domain);
 
 // -- statements, through the Unix socket and the client program of a server
 
-/// A server from an archive has its programs beside it, and not in PATH.
+/// Returns the path of the tool `name` beside the server's binary (as in tarballs), or else `name`.
 [[nodiscard]] std::string program_beside(const process& x, const std::string& name);
 
 /// Executes statements as the account that has the name of the node's user. If MySQL refuses

@@ -20,8 +20,7 @@ struct owner {
   std::string password;
 };
 
-/// Every job except `copy`.
-/// @param domain of the group.
+/// Runs any job except `copy` on the server `on`. `domain` is the GTID domain of its group.
 [[nodiscard]] error run_server_job(
   server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
 
@@ -36,7 +35,7 @@ public:
       : process_{process}, stream_{stream}, errors_{std::move(errors)} {}
   ~copy_source();
 
-  /// Returns nothing after the last part. Fails if the copy is incomplete.
+  /// Returns the next chunk, or an empty string at the end. Fails if the copy is incomplete.
   [[nodiscard]] expected<std::string> read();
 
 private:

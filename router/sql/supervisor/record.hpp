@@ -66,8 +66,8 @@ struct member {
   member_task task = member_task::none;
   std::string why{}; ///< The reason for the task, for operators.
   sql::process process{};
-  /// Only MySQL needs it. Writes that only it has were never acknowledged, so a copy may
-  /// replace them without an operator. Cleared when it is known to have none.
+  /// MySQL only: writes that only this former master has were never acknowledged, so a copy may
+  /// replace them without an operator. Cleared when the server is known to have none.
   bool was_master = false;
   bool operator==(const member&) const = default;
 };
@@ -120,8 +120,8 @@ void to_wire(const member& x, v1::GroupMember& out);
 void to_wire(const process& x, v1::ServerProcess& out);
 [[nodiscard]] process from_wire(const v1::ServerProcess& x);
 
-/// Is added to the number of a job on a MySQL server. A node of a release would give the
-/// server the options of MariaDB, but refuses unknown jobs.
+/// Added on the wire to the kind of a job for a MySQL server. Nodes of older releases then refuse
+/// the job as unknown, instead of giving the server MariaDB's options.
 inline constexpr auto mysql_jobs = std::uint32_t{100};
 
 } // namespace troupe::sql

@@ -29,19 +29,18 @@ struct binlog_place {
   bool operator==(const binlog_place&) const = default;
 };
 
-/// What a server says about itself.
+/// A server's replication status. To *confirm* is to send a semi-synchronous acknowledgement.
 struct member_info {
   bool is_read_only = true;
   bool waits_for_slaves = false; ///< A commit waits until a slave has confirmed it.
   bool confirms = false;         ///< As a slave, it confirms what it has received.
-  std::optional<actors::address>
-    master{};                     ///< The server that it follows or has followed.
-  bool receives = false;          ///< Its I/O thread runs.
-  bool is_connected = false;      ///< That thread reaches the master.
-  bool applies = false;           ///< Its SQL thread runs.
-  position applied{};             ///< With the commits that wait for a slave.
-  position received{};            ///< Includes what it has applied.
-  std::uint64_t transactions = 0; ///< Counts the open ones of clients.
+  std::optional<actors::address> master{}; ///< Its current or last master.
+  bool receives = false;                   ///< Its I/O thread runs.
+  bool is_connected = false;               ///< That thread reaches the master.
+  bool applies = false;                    ///< Its SQL thread runs.
+  position applied{};                      ///< With the commits that wait for a slave.
+  position received{};                     ///< Includes what it has applied.
+  std::uint64_t transactions = 0;          ///< Counts the open ones of clients.
   std::optional<duration> lag{};
   sql::obstacle obstacle = sql::obstacle::none;
   std::string failure{};             ///< The server's own words about the obstacle.

@@ -40,7 +40,7 @@ struct command_script {
   std::string last_command{};
 };
 
-/// @pre `x` is no `check`.
+/// Returns the SQL that performs a command. @pre `x` is not a `check`.
 [[nodiscard]] command_script
 script_of(const server_command& x, const command_context& in);
 
@@ -54,7 +54,7 @@ struct queries {
 
 [[nodiscard]] queries queries_of(sql_dialect x);
 
-/// @param slave empty if the server follows nobody.
+/// Parses the rows of a health check. `slave` is empty if the server has no master.
 /// @param binlog the answer to `binlog_query`, if it is known.
 [[nodiscard]] member_info read_info(
   sql_dialect x, const sql_row& variables, const sql_row& slave,
@@ -77,13 +77,12 @@ inline constexpr auto replay_id = std::uint32_t{4'294'967'295};
 [[nodiscard]] std::string
 count_refused(const server_command& x, const command_context& in);
 
-/// Only a slave that confirms writes has to have them on its disk at once. Others could not
-/// catch up with a busy master.
+/// Returns the SQL that sets `sync_relay_log`. Only a semi-synchronous slave needs `at_once`; with
+/// it, other slaves could not catch up with a busy master.
 [[nodiscard]] std::string sync_received(bool at_once);
 
-/// A server ignores transactions that have its own server_id. A former master may have lost
-/// some of its own, which it now gets back. So it has a new one whenever it follows.
-/// A master gets one too, because it shows the epoch.
+/// Returns the SQL that sets a new `server_id`. A server skips transactions with its own id, but a
+/// former master may need lost ones back. A master gets a new id too, as the id shows the epoch.
 [[nodiscard]] std::string take_new_id(const server_command& x, const command_context& in);
 
 /// Limits the session's waits for locks.

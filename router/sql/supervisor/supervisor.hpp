@@ -54,11 +54,11 @@ public:
     std::optional<write> put;
     bool read = false; ///< Read the record from the catalog's master.
     std::vector<server_command> commands;
-    /// Commit a write there, beside the commands, because it may wait. `heartbeat_ended` or `lost`
-    /// follows. 0: nowhere.
+    /// The server that must commit a heartbeat, or 0. The commit may block, so it runs beside the
+    /// commands. Report with `heartbeat_ended` or `lost`.
     member_id heartbeat = 0;
     std::vector<sql::job> jobs;
-    std::vector<member_id> disks; ///< Measure how much room they have.
+    std::vector<member_id> disks; ///< Measure the free disk space of these servers.
     std::vector<answer> answers;
   };
 
@@ -66,25 +66,24 @@ public:
   supervisor(std::string group, std::string self, supervisor_rules rules)
       : observed_{std::move(group), std::move(self), std::move(rules)} {}
 
-  /// Whether this node has to supervise.
+  /// Tells the supervisor whether this node has to supervise. The caller performs each `output`.
   [[nodiscard]] output leads(bool yes, time_point now);
 
   // -- from the catalog
 
-  /// None: there is no such group any more.
+  /// Reports the record that was read, or nullopt if the group no longer exists.
   [[nodiscard]] output seen(std::optional<stored_record> x, time_point now);
   [[nodiscard]] output written(std::uint64_t version, time_point now);
 
-  /// Somebody else has changed the record, or it cannot be read or written, or perhaps it
-  /// has been written.
+  /// Reports a failed read or write of the record: a conflict, an error, or an unknown outcome.
   [[nodiscard]] output not_written(time_point now);
 
   // -- from the servers
 
-  /// The only connection that may send commands to the server.
+  /// Reports that this supervisor now has the only connection that may send commands to the server.
   [[nodiscard]] output connected(member_id id, time_point now);
 
-  /// @param is_refused nothing listens there.
+  /// Reports a lost or failed connection. `is_refused`: nothing listens at the address.
   [[nodiscard]] output
   lost(member_id id, bool is_refused, std::string why, time_point now);
   [[nodiscard]] output checked(member_id id, member_info info, time_point now);
@@ -100,7 +99,7 @@ public:
 
   [[nodiscard]] output finished(const sql::job& x, const error& failure, time_point now);
 
-  /// None: it is not known.
+  /// Reports a server's free disk space, or nullopt if it is unknown.
   [[nodiscard]] output
   measured(member_id id, std::optional<std::uint64_t> free_bytes, time_point now);
 
@@ -109,7 +108,7 @@ public:
   [[nodiscard]] output ask(group_change x, time_point now);
   [[nodiscard]] output tick(time_point now);
 
-  /// Call `tick` then.
+  /// Returns when to call `tick` next.
   [[nodiscard]] time_point wakes_at() const { return wakes_at_; }
 
   [[nodiscard]] const std::optional<sql::record>& record() const {

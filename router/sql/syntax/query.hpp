@@ -1,6 +1,6 @@
 /// The syntax tree of a SELECT, INSERT, UPDATE or DELETE, for plans and merges.
 ///
-/// Expressions stay ranges of words. The reader finds each table, or it gives up.
+/// Expressions stay ranges of tokens ("words"). The parser finds every table, or returns nullopt.
 #pragma once
 
 #include "router/sql/map/map.hpp"
@@ -46,7 +46,7 @@ struct table_names {
   [[nodiscard]] std::optional<named_table> at(std::size_t i) const;
 };
 
-/// Null also if the names have no capital letter.
+/// Looks up a table by its lower-cased names. Null if not found, or if they have no capitals.
 [[nodiscard]] const table_layout* find_table_in_lower_case(
   const sharding_map& map, std::string_view database, std::string_view table);
 

@@ -1,8 +1,7 @@
-/// How other parts use the ZooKeeper tree, on any node, with or without the port.
+/// The actor interface to the ZooKeeper tree for a node's modules, with or without the port.
 ///
-/// The handle `tree_client` is in the locator once the part "zookeeper" has started. A node
-/// keeps a copy of the tree while it has the port, a listener or held znodes, and for a
-/// minute after a read.
+/// Modules can look up `tree_client` once the module "zookeeper" has started. A node keeps a copy
+/// of the tree while it has the port, a listener or held znodes, and for a minute after a read.
 #pragma once
 
 #include "actors/base/time.hpp"

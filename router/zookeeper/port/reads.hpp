@@ -28,7 +28,7 @@ public:
   /// One connection may use a quarter of the bytes.
   explicit watch_table(std::size_t bytes_max) : bytes_max_{bytes_max} {}
 
-  /// Returns false if there is no room.
+  /// Adds a watch. Returns false if that would exceed the memory limit.
   [[nodiscard]] bool
   add(std::int64_t connection, const std::string& path, watch_kind kind);
   [[nodiscard]] watch_mask find(std::int64_t connection, std::string_view path) const;
@@ -38,7 +38,7 @@ public:
   /// Returns who gets the event, each once, and removes their one-time watches.
   [[nodiscard]] std::vector<std::int64_t> fire(event_kind kind, std::string_view path);
 
-  /// Pairs of a connection and a path.
+  /// Counts the watched pairs of a connection and a path.
   [[nodiscard]] std::size_t size() const { return count_; }
 
 private:
@@ -70,7 +70,7 @@ public:
   [[nodiscard]] read_result
   read(const znode_tree& tree, std::int64_t connection, const operation& x);
 
-  /// Call them when the children of a znode have changed, or those of all.
+  /// Invalidate the cached child list of one znode, or of all. Call them when children change.
   void forget(std::string_view path) { lists_.erase(std::string{path}); }
   void forget_all() { lists_.clear(); }
 

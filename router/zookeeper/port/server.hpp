@@ -23,7 +23,7 @@
 
 namespace troupe::zookeeper {
 
-/// What the key of a client permits in the tree. In rights, a znode is `zookeeper:PATH`.
+/// Whether a client's access key may read `path`. In rights, a znode is `zookeeper:PATH`.
 [[nodiscard]] bool may_read(const actors::rights_ptr& rights, std::string_view path);
 
 [[nodiscard]] bool may_execute(const actors::client_identity& who, const operation& x);
@@ -36,13 +36,13 @@ public:
   virtual void send(std::string_view bytes) = 0;
   virtual void share(const shared_bytes& bytes) { send(*bytes); }
 
-  /// If so, the client's requests wait until the next `server::receive`.
+  /// Whether output is backed up. Requests then wait until the next `server::receive`.
   [[nodiscard]] virtual bool is_congested() const { return false; }
 
   /// The server has no complete request of this client any more.
   virtual void want_input(std::size_t /*held_bytes*/) {}
 
-  /// The last call.
+  /// Closes the connection. No other call follows.
   virtual void close() = 0;
 };
 

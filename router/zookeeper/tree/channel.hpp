@@ -18,7 +18,7 @@
 
 namespace troupe::zookeeper {
 
-// The messages in a channel (docs/internals/formats/zookeeper.md).
+// docs/internals/formats/zookeeper.md specifies the messages.
 
 /// How often the leader and the followers need `tick` while they are active.
 inline constexpr auto tick_interval = std::chrono::milliseconds{250};
@@ -53,9 +53,8 @@ enum class news_kind : std::int32_t {
 
 struct packet {
   bool is_for_leader = false;
-  std::int64_t from
-    = 0;               ///< The id of the sender's end. 0: the leader has no such channel.
-  std::int64_t to = 0; ///< 0 until the follower has heard from the leader.
+  std::int64_t from = 0; ///< The sender's end. 0: the leader has no such channel.
+  std::int64_t to = 0;   ///< 0 until the follower has heard from the leader.
   std::int64_t number = 0;
   std::int64_t received_count = 0;
   std::string bytes{}; ///< Empty: only an acknowledgement.

@@ -37,17 +37,17 @@ public:
   /// @pre `x` lives as long as the follower gets events.
   void observe(tree_observer& x) { observers_.push_back(&x); }
 
-  /// None: there is no master, or this node needs no tree.
+  /// Sets the leader's node. Pass nullopt if there is none, or if this node needs no tree.
   void follow(const std::optional<node_id>& master);
   void receive(const packet& x, time_point now);
 
-  /// Call it after events, and every `tick_interval` while it follows somebody.
+  /// Returns the packets to send. Call it after events, and every `tick_interval` while following.
   [[nodiscard]] std::vector<addressed_packet> flush(time_point now);
 
-  /// Null while it has none.
+  /// Returns null while the follower has no tree.
   [[nodiscard]] const znode_tree* tree() const { return tree_ ? &*tree_ : nullptr; }
 
-  /// `done` may be null. @pre it has a tree.
+  /// Queues a proposal for the leader. `done` gets the answer, and may be null. @pre has a tree.
   void ask(const proposal& x, callback done);
 
   /// Whether the requests of clients may be added to the proposals under way.

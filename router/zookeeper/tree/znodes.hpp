@@ -14,7 +14,7 @@
 
 namespace troupe::zookeeper {
 
-/// What a znode or a watch counts beside its path and data.
+/// The memory overhead that is charged for a znode or a watch, beside its path and data.
 inline constexpr auto entry_bytes = std::size_t{256};
 
 struct znode {
@@ -106,9 +106,8 @@ public:
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-  std::int64_t zxid = 0; ///< The id of the last transaction.
-  std::int64_t restored_zxid
-    = 0; ///< The id of the last restore, which may have changed any znode.
+  std::int64_t zxid = 0;          ///< The id of the last transaction.
+  std::int64_t restored_zxid = 0; ///< The last restore, which may change any znode.
 
 private:
   znode_map::value_type& find_or_add(std::string_view path);
