@@ -1,9 +1,9 @@
-/// Rebuilds what the log of a node contains from the frames that a crash has left.
+/// Rebuilds the index of a node's write-ahead log after a crash. All replicas of the node share the
+/// log, which consists of files (*segments*) of numbered, checksummed entries (*frames*).
 ///
-/// It tells an incomplete end from damage. Each frame states which earlier ones were on
-/// disk when it was written. So if a frame is missing and a later one states that it was
-/// on disk, the disk is damaged. Otherwise the missing frame and all behind it belong to
-/// writes that were never synced, and are dropped.
+/// Recovery distinguishes a torn tail from corruption. Each frame states which earlier frames were
+/// synced when it was written. If a missing frame is known to have been synced, the disk is
+/// damaged. Otherwise that frame and all later ones were never synced, and are dropped.
 ///
 /// A missing frame damages only the replicas that it may have belonged to. A later frame
 /// of a replica shows that none of its frames is missing, because it names the checksum
@@ -36,7 +36,7 @@ struct found_log {
     uncertain, ///< A frame is missing that may have belonged to it.
     broken,    ///< A frame of it is missing.
   };
-  condition frames = condition::broken; ///< Until its first state.
+  condition frames = condition::broken; ///< `broken` until a state frame is found.
 
   [[nodiscard]] bool damaged() const {
     return frames != condition::whole || !records.complete();
@@ -51,15 +51,15 @@ public:
   /// Takes in the next frame of this segment.
   void take(const found_frame& x);
 
-  /// Call it after the last segment. Something else than the frames shows that those up to
-  /// `synced` were on disk. Returns whether the log has lost its end, because it ends earlier.
+  /// Ends recovery after the last segment. `synced` is a frame number that is known from outside
+  /// the frames to have been on disk. Returns true if the log ends earlier, and so has lost data.
   [[nodiscard]] bool finish(std::uint64_t synced);
 
   // The results, after the last segment.
 
   [[nodiscard]] const std::map<log_key, found_log>& logs() const { return logs_; }
 
-  /// Where the last frame ends that counts; none if there is no such frame.
+  /// The end of the last accepted frame; none if no frame was accepted.
   [[nodiscard]] const std::optional<log_place>& last_place() const { return last_place_; }
 
   /// The number of the next frame.

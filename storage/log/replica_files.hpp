@@ -1,13 +1,11 @@
-/// The files of a replica: how they are created, removed, and told from files that were
-/// lost.
+/// Creates, opens and removes the files of a shard's replica, and detects when they were lost.
 ///
-/// A replica that has lost its files must not look like one that is just being created,
-/// because it would vote again in epochs in which it has voted. So the node's file
-/// REPLICAS lists it as `creating` before anything else is written, and as `created`
-/// before it may vote. If something is missing after that, it is damaged, and never
-/// created again. A replica that was removed stays in the list as `removed`, because a late
-/// message may still name it as a member. REPLICAS is beside the directory of the shards,
-/// so that it remains when somebody deletes that directory.
+/// A replica that has lost its files must not look like one that is just being created, because it
+/// would vote again in epochs in which it has voted. So the node's file REPLICAS lists it as
+/// `creating` before anything else is written, and as `created` before it may vote. If something is
+/// missing after that, it is damaged, and never created again. A replica that was removed stays in
+/// the list as `removed`, because a late message may still name it as a member. REPLICAS is beside
+/// the directory of the shards, so that it remains when somebody deletes that directory.
 ///
 /// The records, the epoch and the vote are in the node's log. The directory
 /// `shard-<shard>-<replica>/` contains `IDENT`, `lost+found/` and the database.
@@ -34,19 +32,17 @@ struct founding {
   friend bool operator==(const founding&, const founding&) = default;
 };
 
-/// Creates a replica, durably, or finishes one that a crash has left incomplete. Changes
-/// nothing if it exists. Without a founding, the replica joins a shard that exists: its log
-/// is empty.
-/// Fails with `ec::invalid_argument` if the founding does not name this replica on `node`,
-/// with `ec::wrong_state` if the replica was removed, and with `ec::corrupt` if it was
-/// created once and its files are gone.
+/// Creates a replica, durably, or finishes one that a crash has left incomplete. Changes nothing if
+/// it exists. Without a founding, the replica joins a shard that exists: its log is empty. Fails
+/// with `ec::invalid_argument` if the founding does not name this replica on `node`, with
+/// `ec::wrong_state` if the replica was removed, and with `ec::corrupt` if it was created once and
+/// its files are gone.
 [[nodiscard]] error create_replica(
   disk& files, const node_log_ptr& log, const std::string& shards_directory,
   const node_id& node, const identity& who, const std::optional<founding>& with);
 
-/// Removes a replica for ever, durably, or finishes that after a crash. Only its directory
-/// remains, because its store may still be open. Call `remove_directory` afterwards, and at
-/// each start.
+/// Removes a replica for ever, durably, or finishes that after a crash. Only its directory remains,
+/// because its store may still be open. Call `remove_directory` afterwards, and at each start.
 [[nodiscard]] error remove_replica(
   disk& files, const node_log_ptr& log, const std::string& shards_directory,
   const identity& who);
@@ -93,7 +89,7 @@ public:
   [[nodiscard]] const log_key& key() const { return key_; }
   [[nodiscard]] const log_index& records() const { return own().records; }
 
-  /// What is on disk.
+  /// The last record, and the epoch and vote, that are synced to disk.
   [[nodiscard]] lsn durable() const { return own().durable; }
   [[nodiscard]] const hard_state& durable_hard() const { return own().durable_hard; }
 
@@ -105,8 +101,8 @@ public:
   /// The store that belongs to the log.
   [[nodiscard]] store_number store() const { return own().store; }
 
-  /// Continues behind `at`, with the store `store`, which has everything up to there. The
-  /// records behind `common` are saved in `lost+found` first, and then all are removed.
+  /// Switches to the snapshot `store`, which has everything up to `at`. Saves the records after
+  /// `common` in `lost+found`, removes all records, and continues the log after `at`.
   [[nodiscard]] error
   install(store_number store, const position& at, lsn common, wall_point now = {});
 
@@ -121,13 +117,13 @@ public:
   /// `now` is noted with them.
   [[nodiscard]] error truncate_after(lsn last, wall_point now = {});
 
-  /// See `node_log::read`.
+  /// Reads records from `first` on, up to about `bytes_max` bytes. See `node_log::read`.
   [[nodiscard]] expected<std::vector<record_ptr>>
   read(lsn first, std::size_t bytes_max) const {
     return log_->read(key_, first, bytes_max);
   }
 
-  /// See `read_lost_records`.
+  /// Returns the records that were saved in `lost+found`. See `read_lost_records`.
   [[nodiscard]] expected<std::vector<record_ptr>> lost() const;
 
 private:

@@ -1,4 +1,5 @@
-/// A file of the node's write-ahead log: a header, frames, then zeros or remains of an earlier use.
+/// A *segment* is one file of the node's write-ahead log: a header, checksummed entries (*frames*),
+/// then zeros or remains of an earlier use.
 ///
 /// Segments are made before they are needed and have their full length from the
 /// beginning, so that syncing an append does not change the length of the file. Old ones
@@ -60,7 +61,7 @@ void scan_frames(
 struct segment_job {
   std::optional<segment_number> make;
   std::vector<segment_number> remove; ///< Ascending. They contain nothing any more.
-  /// They leave the log, but have records of a damaged replica. So they are only renamed.
+  /// Segments that leave the log but hold records of a damaged replica. They are only renamed.
   std::vector<segment_number> keep{};
   bool bypasses_cache = false; ///< See `disk_file::bypass_cache`.
 };
@@ -70,7 +71,7 @@ struct segment_job {
 [[nodiscard]] error perform(
   disk& files, const std::string& directory, const segment_job& job, std::uint64_t bytes);
 
-/// A segment that takes frames, with those that are not in its file yet.
+/// The segment that is being appended to, with a buffer for the frames that are not written yet.
 ///
 /// It keeps the last, incomplete block of the file in memory, so that frames can be written as
 /// whole blocks. Such a write repeats the earlier bytes of its first block unchanged. So however
@@ -93,11 +94,11 @@ public:
   /// The file has the frames before this offset.
   [[nodiscard]] std::uint64_t written() const { return written_; }
 
-  /// Writes the other frames, without a sync.
+  /// Writes the buffered frames after `written()` to the file, without a sync.
   [[nodiscard]] error write();
 
-  /// Returns a write of the other frames, filled up with zeros. Call `end_blocks` after it, and
-  /// nothing else before.
+  /// Like `write`, but returns the write for the caller to perform, padded with zeros to whole
+  /// blocks. Call `end_blocks` when the write has completed, and no other method before that.
   [[nodiscard]] block_write begin_blocks();
   void end_blocks();
 

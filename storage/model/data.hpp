@@ -1,4 +1,5 @@
-/// The requests of clients to a shard, and the answers.
+/// Client requests to a shard, and the answers. *Master* and *slave* are Raft's leader and
+/// follower.
 ///
 /// Requests come from a port on the same node, or from another node through a remote
 /// reference. They are addressed to a shard's replica. Slaves answer
@@ -21,9 +22,9 @@ namespace troupe::storage {
 /// Changes rows. Executed once, however often it arrives with the same `request`.
 struct data_write {
   request_id request;
-  std::uint64_t answered_below = 0; ///< The client has the answers to all requests below.
+  std::uint64_t answered_below = 0; ///< All lower request numbers were answered.
   std::variant<conditional_write, command> what;
-  std::optional<ack_mode> mode; ///< The shard's own when none.
+  std::optional<ack_mode> mode; ///< None: the shard's default.
 };
 
 /// Reads rows, all as of the same moment.
@@ -31,8 +32,8 @@ struct data_read {
   read_level level = read_level::lease;
   std::vector<std::string> keys; ///< The keys that `what` reads.
   std::variant<command, row_fetch> what;
-  position seen{};    ///< As in `read_terms`.
-  duration lag_max{}; ///< As in `read_terms`.
+  position seen{};    ///< The newest record that the client has seen.
+  duration lag_max{}; ///< The staleness that `read_level::slave` allows.
 };
 
 /// Waits until `replica_count` slaves have the log on disk up to `at`, or until
@@ -62,8 +63,8 @@ struct data_answer {
   /// With `not_master`: the master's node, if known.
   std::optional<node_id> master;
   bool of_read = false; ///< Set for reads; not sent. A read may be repeated without harm.
-  position at_most{};   ///< As in `answer`.
-  std::uint64_t version_base = 0; ///< As in `answer`.
+  position at_most{};   ///< Bounds the position of a repeated write without `at`.
+  std::uint64_t version_base = 0; ///< Written rows have this version plus `at.seq`.
 
   friend bool operator==(const data_answer&, const data_answer&) = default;
 };

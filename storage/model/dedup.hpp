@@ -1,11 +1,10 @@
 /// Remembers which requests were executed, and their replies, so that a repeated request
 /// is not executed again.
 ///
-/// The table is part of the applied state. Every replica builds it from the log alone, so
-/// all replicas have equal tables, and a new master knows the replies that the old one
-/// gave. A client is one connection of one incarnation of a node. Its row is removed when
-/// the connection is closed or the node has started again. Later requests of that client
-/// are refused and never executed.
+/// The table is part of the applied state. Every replica builds it from the log alone, so all
+/// replicas have equal tables, and a new master knows the replies that the old one gave. A client
+/// is one connection of one incarnation of a node. Its row is removed when the connection is closed
+/// or the node has started again. Later requests of that client are refused and never executed.
 ///
 /// The bytes of all replies are bounded. A dropped reply leaves its request marked as
 /// executed. Each master writes the limits into the log (`reply_limits`), so all replicas
@@ -32,8 +31,7 @@
 
 namespace troupe::storage {
 
-/// Limits of the table. Only the master applies the two counts, before it executes a
-/// request.
+/// Limits of the table. Only the master applies the two counts, before it executes a request.
 struct dedup_limits {
   /// Clients remembered. New clients beyond them are answered with Busy. A client costs
   /// about 200 bytes.
@@ -62,7 +60,7 @@ struct kept_reply {
   friend bool operator==(const kept_reply&, const kept_reply&) = default;
 };
 
-/// What is known of a client.
+/// The deduplication state of a client. It has confirmed all replies below `answered_below`.
 struct client_row {
   std::uint64_t answered_below = 0;
   /// By request, from `answered_below` on. They come and go in ascending order, so an array

@@ -1,4 +1,5 @@
-/// What the actors of a node that use its disk tell each other about its free space.
+/// The free space (*room*) of a node's disk, as state shared by the actors that use the disk. Also
+/// tracks which stores need a compaction, and how long the log has been waiting for I/O.
 ///
 /// `storage/space` measures the disk and frees space. Replicas, the log and the applier look
 /// here when they have work anyway, so they need no messages. Thread-safe.
@@ -33,9 +34,9 @@ struct disk_plan {
   /// With this reserve or a larger one, log and stores have their usual sizes.
   static constexpr std::uint64_t usual_reserve_bytes = std::uint64_t{1} << 30U;
 
-  std::uint64_t reserve_bytes = usual_reserve_bytes; ///< With less, the level is `low`.
+  std::uint64_t reserve_bytes = usual_reserve_bytes; ///< Less free space is `low`.
 
-  /// With less, the level is `exhausted`.
+  /// With fewer free bytes than this floor, the level is `exhausted`.
   [[nodiscard]] std::uint64_t floor_bytes() const { return reserve_bytes / 8; }
 
   /// The largest piece of work that needs space before it frees some: a merge of files, or the
@@ -67,7 +68,7 @@ public:
     return is_tight_.load(std::memory_order_relaxed);
   }
 
-  /// Sets the level. It falls only when clearly more is free than its threshold.
+  /// Updates the level, with hysteresis: it improves only well above its threshold.
   void measured(std::uint64_t free_bytes, time_point now);
 
   /// Measures the disk, and returns whether new files of `bytes` would leave half of the
@@ -76,11 +77,11 @@ public:
 
   // -- garbage in stores
 
-  /// Reports that a store was opened or flushed. `has_deleted`: rows, since the last report.
+  /// Reports that a store was opened or flushed, and whether it deleted rows since the last report.
   void
   store_changed(shard_id shard, const std::shared_ptr<store>& rows, bool has_deleted);
 
-  /// Has the store of a shard compacted soon, or all stores. Returns their shards. Does not block.
+  /// Schedules a compaction of shard `only`, or of all. Returns the affected shards. Never blocks.
   [[nodiscard]] std::vector<shard_id> order_compaction(std::optional<shard_id> only);
 
   /// Returns a store that should be compacted now, or null. Stores take turns. One that was opened
@@ -95,7 +96,7 @@ public:
       .store(x.value_or(time_point::max()), std::memory_order_relaxed);
   }
 
-  /// The earliest of them; `time_point::max()` if nobody waits.
+  /// Returns when the oldest current wait began; `time_point::max()` if nobody waits.
   [[nodiscard]] time_point log_waits_since() const;
 
 private:

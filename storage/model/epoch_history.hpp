@@ -1,11 +1,10 @@
-/// Which epoch wrote which part of a log. There is one entry per epoch, also for those
-/// whose records the log has deleted.
+/// Records which epoch (Raft's term) wrote which range of a log. There is one entry per epoch, also
+/// for epochs whose records the log has deleted.
 ///
-/// It answers three questions without reading the log: the epoch of a record, whether two
-/// logs have the same record, and where two logs begin to differ. An epoch has one
-/// master, and a master only appends. So if two logs have a record of the same epoch,
-/// they are equal up to it, and comparing their histories shows where they differ, in one
-/// round trip.
+/// It answers three questions without reading the log: the epoch of a record, whether two logs have
+/// the same record, and where two logs begin to differ. An epoch has one master, and a master only
+/// appends. So if two logs have a record of the same epoch, they are equal up to it, and comparing
+/// their histories shows where they differ, in one round trip.
 ///
 /// Source: Kafka's leader epochs (KIP-101, KIP-279). Cost: O(log epochs); comparing two
 /// histories is O(epochs).

@@ -1,9 +1,9 @@
-/// Turns the write that a client asks for into changes of rows.
+/// Interfaces that turn a client's write into changes of rows: `evaluator` executes commands on a
+/// `row_view`. Optional extensions prefetch rows, reorder commands and recognize removals.
 ///
-/// The master evaluates a write when it appends it to the log. It sees the stored rows
-/// with all pending changes applied. The log has only the result, so no other replica
-/// evaluates anything. Evaluation is a pure function: the same command, rows and time of
-/// day give the same changes.
+/// The shard's master (Raft's leader) evaluates a write when it appends it to the log, on the
+/// stored rows plus all pending changes. The log has only the result, so no other replica evaluates
+/// anything. The same command, rows and time of day always give the same changes.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -38,7 +38,7 @@ public:
   using known_failure::known_failure;
 };
 
-/// A row whose bytes belong to somebody else.
+/// A non-owning view of a row.
 struct row_ref {
   std::uint8_t type = 0;
   std::uint64_t version = 0;
@@ -92,8 +92,8 @@ public:
   /// of time. The result is then discarded, and the evaluation is repeated. So it may stop early.
   [[nodiscard]] virtual bool lacks_rows() const { return false; }
 
-  /// A long evaluation asks this about every millisecond, and before a step that takes `ahead`.
-  /// After false, it must end without changes. Unless the view `lacks_rows`, that end is final.
+  /// Whether time remains for a step that takes `ahead`. Ask before such a step, and about every
+  /// millisecond. After false, end without changes; a retry follows only if `lacks_rows`.
   [[nodiscard]] virtual bool has_time(duration /*ahead*/) const { return true; }
 
   /// Visits the rows of `in` whose keys are not less than `from`, in the order of their
@@ -110,16 +110,15 @@ struct evaluation {
   std::vector<effect> effects; ///< At most one for each row.
   std::string reply;
 
-  /// The indexes of effects on rows that the evaluation has read. These may become patches.
-  /// Others stay whole, so that no replica reads a row for them.
+  /// Indexes of the effects on rows that the evaluation has read. These may be logged as deltas
+  /// (patches). Others are logged whole, so that no replica reads a row to apply them.
   std::vector<std::uint32_t> revised{};
 
-  /// For `evaluator::committed`. The log does not have them, so a failover may lose them.
+  /// Opaque data for `evaluator::committed`. Not logged, so a failover may lose it.
   std::string notes{};
 };
 
-/// A command in the encoding of a port, such as INCR or SET NX. Only its evaluator can
-/// read it.
+/// A command such as INCR, encoded by a protocol server (*port*). Only its evaluator can read it.
 struct command {
   std::string bytes;
 
@@ -136,7 +135,7 @@ public:
   [[nodiscard]] virtual evaluation evaluate(
     const command& what, slot in, const row_view& rows, std::uint64_t wall_ms) const = 0;
 
-  /// Like `evaluate`, but may write what the shard's format level allows. Masters call this.
+  /// Like `evaluate`, but may use what the shard's data format version allows. Masters call this.
   [[nodiscard]] virtual evaluation evaluate_at_level(
     std::uint32_t /*format*/, const command& what, slot in, const row_view& rows,
     std::uint64_t wall_ms) const {
@@ -154,12 +153,12 @@ public:
   /// prefetched. Empty if that is not known.
   [[nodiscard]] virtual std::string_view first_key(const command&) const { return {}; }
 
-  /// Commands for one slot keep their order only within a lane. So a command that waits for
-  /// the disk delays no other lane. All other requests are in lane 0.
+  /// Returns the command's queue (*lane*) within its slot. Order is kept only within a lane, so a
+  /// command that waits for the disk delays no other lane. All other requests are in lane 0.
   [[nodiscard]] virtual std::uint64_t lane_of(const command&) const { return 0; }
 
   /// Returns a command that deletes these rows of `space::keys` if they have expired. None:
-  /// it is enough that the master deletes them with their families.
+  /// the master just deletes them with their *families* (dependent rows, such as hash fields).
   [[nodiscard]] virtual std::optional<command>
   command_to_expire(slot /*in*/, std::span<const std::string_view> /*keys*/) const {
     return std::nullopt;
@@ -216,15 +215,13 @@ struct conditional_write {
 [[nodiscard]] evaluation
 evaluate(const conditional_write& what, slot in, const row_view& rows);
 
-// Lets a command announce rows that it is about to use.
-//
-// A read of a row in memory mostly waits until the row reaches the processor's cache. For rows
-// that are announced together, these waits overlap.
+// -- prefetching
 
 /// More rows would displace each other from the processor's cache before they are used.
 inline constexpr std::size_t announced_rows_max = 64;
 
-/// A `row_view` whose rows are in a hash table also implements this.
+/// Optional interface of a `row_view` on a hash table: lets a command announce the rows that it is
+/// about to read. CPU cache misses dominate such reads, and overlap for rows announced together.
 class row_prefetcher : public noncopyable {
 public:
   virtual ~row_prefetcher() = default;
@@ -236,10 +233,11 @@ public:
     std::span<const std::string_view> suffixes) const = 0;
 };
 
-// Lets an evaluator put some commands before others, such as the pop of a client that has waited
-// for an element. Only the order of evaluation changes, so the log knows nothing of it.
+// -- ordering of commands
 
-/// An `evaluator` may also implement this. Called in the thread of the replica; must not block.
+/// Optional interface of an `evaluator`: puts some commands first, such as the pop of a blocked
+/// client. Only the order of evaluation changes, so nothing is logged for it. Called in the thread
+/// of the replica; must not block.
 class precedence : public noncopyable {
 public:
   virtual ~precedence() = default;
@@ -260,7 +258,7 @@ public:
 // their changes. While a disk is short, the master therefore adds a mark as the last change. It
 // deletes a row that never exists, so it needs no format level.
 
-/// The key is shorter than the id of a family.
+/// Returns that mark. Its key is shorter than the id of a family, so no row has it.
 [[nodiscard]] inline effect removal_mark() {
   return {"less", std::nullopt, space::fields};
 }

@@ -1,4 +1,4 @@
-/// The records of a shard's log.
+/// The records of a shard's Raft log, and the values in them: rows, hash slots and request ids.
 ///
 /// A write is logged as the changes that it makes and the reply to its client, never as a
 /// command. So applying a record needs no clock and no random numbers.
@@ -28,7 +28,7 @@ namespace troupe::storage {
 /// Number of hash slots, as in Redis Cluster.
 inline constexpr std::uint16_t slot_count = 16'384;
 
-/// A client that writes: one connection of one incarnation of a node.
+/// A client that writes: one connection of one incarnation (process start) of a node.
 struct client_id {
   node_id node;
   troupe::incarnation incarnation;
@@ -97,11 +97,11 @@ struct row_place {
   friend auto operator<=>(const row_place&, const row_place&) = default;
 };
 
-/// Which bytes of a row stay as they are (`storage/model/patch.hpp`).
+/// Makes an effect a delta: says which bytes of the old row stay (`storage/model/patch.hpp`).
 struct row_patch {
   std::uint64_t base_version = 0; ///< Version of the row before the change.
-  std::uint32_t front = 0;        ///< So many bytes stay at the beginning,
-  std::uint32_t back = 0;         ///< and so many at the end.
+  std::uint32_t front = 0;        ///< Length of the unchanged prefix.
+  std::uint32_t back = 0;         ///< Length of the unchanged suffix.
 
   [[nodiscard]] std::size_t kept() const { return std::size_t{front} + back; }
   friend bool operator==(const row_patch&, const row_patch&) = default;
@@ -147,7 +147,7 @@ struct owned_range : slot_range {
 /// A client's write, as the master has evaluated it.
 struct write_record {
   request_id request;
-  std::uint64_t answered_below = 0; ///< The client has the answers to all requests below.
+  std::uint64_t answered_below = 0; ///< All lower request numbers were answered.
   slot in;
   std::vector<effect> effects;
   std::string reply;
@@ -216,8 +216,7 @@ struct moved_client {
   friend bool operator==(const moved_client&, const moved_client&) = default;
 };
 
-/// A part of what moves with slots: their rows, and what prevents that a write to them is
-/// executed again.
+/// One page of the data that migrates with slots: their rows and their deduplication state.
 struct slot_data {
   std::vector<slot_effects> rows;
   std::vector<moved_client> clients;
@@ -226,7 +225,7 @@ struct slot_data {
   friend bool operator==(const slot_data&, const slot_data&) = default;
 };
 
-/// The numbers are on disk and in messages. `storage/model/slot_ownership.hpp` has their order.
+/// The steps of a slot migration, ordered in `slot_ownership.hpp`. The numbers are stored and sent.
 enum class move_step : std::uint8_t {
   none = 0,    ///< In no record: the shard has never taken part in a move.
   receive = 1, ///< The target stores a page of data.
@@ -255,12 +254,12 @@ using record_payload = std::variant<
 /// Every record begins with a header of this size, whatever its format.
 inline constexpr std::size_t record_header_bytes = 28;
 
-/// Any thread may read a record.
+/// An immutable log entry: its position and its encoded bytes. Any thread may read it.
 struct record {
   /// Encodes the record.
   record(position where, record_payload what);
 
-  /// @pre `encoded` is the encoding of the rest.
+  /// @pre `encoded` is the encoding of `where` and `what`.
   record(position where, record_payload what, byte_buffer encoded);
 
   /// For `record_buffer`. @pre `encoded` is a valid write, and outlives the record.
@@ -271,8 +270,8 @@ struct record {
   record& operator=(const record&) = delete;
   ~record();
 
-  /// The first call for a write may decode it, and doubles its memory. Code that sees every
-  /// write uses `write_in` (`storage/model/record_view.hpp`) or `get_if`.
+  /// Returns the decoded content. For a write, the first call may decode it and double its memory.
+  /// Code that sees every write uses `write_in` (`storage/model/record_view.hpp`) or `get_if`.
   [[nodiscard]] const record_payload& payload() const;
 
   /// The index of the payload in `record_payload`.

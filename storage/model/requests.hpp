@@ -1,4 +1,5 @@
-/// The reads and writes that the core of a shard's replica receives, and its answers.
+/// The reads and writes that a replica's Raft state machine receives, and its answers. *Master* and
+/// *slave* are leader and follower; a *slot* is a hash slot, as in Redis Cluster.
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -19,7 +20,7 @@
 
 namespace troupe::storage {
 
-/// The host's name for a request that a client waits for.
+/// Matches an answer to its request. Chosen by the caller of the state machine.
 using ticket = strong<struct ticket_tag, std::uint64_t>;
 
 enum class answer_status : std::uint8_t {
@@ -35,8 +36,8 @@ enum class answer_status : std::uint8_t {
   behind = 10,         ///< Nothing was done; these rows are too old. Ask another replica.
   record_lost = 11, ///< Nothing was done; a failover has lost what the client has seen.
   disk_full = 12, ///< Nothing was done; the write adds data, and too few disks have room.
-  restoring
-  = 13, ///< Nothing was done; a backup is restored to the shard. Try again later.
+  /// Nothing was done; a backup is being restored to the shard. Try again later.
+  restoring = 13,
 };
 
 [[nodiscard]] const char* to_string(answer_status x);
@@ -47,25 +48,25 @@ struct answer {
   std::string reply;
   position at; ///< The record of a write, or the newest one that a read may show.
   std::optional<replica_id> hint; ///< The master, if this replica knows it.
-  position
-    at_most{}; ///< Without `at`: the write was executed before, here at the latest.
-  std::uint64_t version_base
-    = 0; ///< The rows of a write have this version plus `at.seq`.
+  /// Set instead of `at` for a repeated write: it was executed at or before this position.
+  position at_most{};
+  /// The rows of a write have this version plus `at.seq`.
+  std::uint64_t version_base = 0;
 };
 
 struct write_request {
   ticket from;
   request_id request;
-  std::uint64_t answered_below = 0; ///< The client has the answers to all requests below.
+  std::uint64_t answered_below = 0; ///< All lower request numbers were answered.
   slot in;
   std::variant<conditional_write, command> what;
   std::uint64_t wall_ms = 0;    ///< Time of day, in milliseconds since 1970.
-  std::optional<ack_mode> mode; ///< The shard's own when none.
+  std::optional<ack_mode> mode; ///< None: the shard's default.
   time_point deadline = time_point::max();
 };
 
 enum class read_level : std::uint8_t {
-  master = 1, ///< Linearizable: a round of Beats confirms it.
+  master = 1, ///< Linearizable: a round of heartbeats confirms it.
   lease = 2,  ///< Linearizable if clock rates differ by less than `drift_percent`.
 
   // Slaves answer these, too. They show committed records only.
@@ -121,12 +122,12 @@ struct exported_changes {
   bool more = false; ///< Later records are applied.
 };
 
-/// What the mover of slots asks.
+/// A request of the coordinator that migrates slots between shards.
 struct move_request {
   ticket from;
   slot_request what;
-  std::optional<exported_changes>
-    changes{}; ///< Set by the master, for a read of the store.
+  /// Set by the master, for a read of the store.
+  std::optional<exported_changes> changes{};
 };
 
 using client_request = std::variant<write_request, read_request>;

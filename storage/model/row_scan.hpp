@@ -7,8 +7,7 @@
 /// master of a version without scans answers it as an unknown command.
 /// docs/internals/formats/shard.md describes the bytes.
 ///
-/// Cost: one search for each slot and each head, and one step for each other row with the
-/// prefix.
+/// Cost: one seek for each slot and head (see `heads_only`), one step for each other matching row.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -51,7 +50,7 @@ public:
 inline constexpr auto scan_rows_max = std::uint32_t{1'000};
 inline constexpr auto scan_bytes_max = std::uint32_t{1} << 20;
 inline constexpr auto scan_slots_max = std::uint16_t{1'024};
-/// Rows that it looks at, including those that it does not return.
+/// The most rows that one request examines, including those that it does not return.
 inline constexpr auto scan_steps_max = std::size_t{4'096};
 
 /// Ordered by slot, and then by the bytes of the key.
@@ -76,8 +75,8 @@ struct row_scan {
   std::optional<std::uint8_t> type{}; ///< Returns only rows of this type.
 
   std::uint32_t count_max = scan_rows_max; ///< At least 1.
-  std::uint32_t bytes_max
-    = scan_bytes_max; ///< Limit of keys and values. One row may be larger.
+  /// Limit of keys and values. One row may be larger.
+  std::uint32_t bytes_max = scan_bytes_max;
 
   friend bool operator==(const row_scan&, const row_scan&) = default;
 };
@@ -115,7 +114,7 @@ struct scan_job {
 
 [[nodiscard]] command to_command(const row_scan& x);
 
-/// No command of a port or of the catalog begins with this byte.
+/// Whether `x` encodes a scan. No other command begins with a zero byte.
 [[nodiscard]] inline bool is_scan(const command& x) { return x.bytes.starts_with('\0'); }
 
 /// Returns none if the bytes are malformed, or ask for something that this version lacks.

@@ -1,4 +1,4 @@
-/// The CONFIG record: the replicas of a shard, and the settings that they must share.
+/// The CONFIG record: the replicas of a shard (a Raft group), and the settings they must share.
 ///
 /// The record is part of the shard's log. So a majority is always counted over the
 /// configured replicas, not over the connected ones. The timings must be shared because a

@@ -1,4 +1,5 @@
-/// What the mover of slots asks of the master of a shard, and the replies.
+/// Requests and replies for migrating hash slots from a source shard to a target shard. The mover
+/// sends them to each shard's master (leader). A format *level* is a shard's data format version.
 ///
 /// Every request may be repeated, also at another master. A master remembers nothing about an
 /// export: each request says where to continue. docs/internals/formats/shard.md describes
@@ -18,7 +19,7 @@ namespace troupe::storage {
 
 /// Asks whether the shard can take part in a move. It raises its format level if it must.
 struct prepare_move {
-  /// The level that the rows of the source need; 0 for the one that has moves. Masters of
+  /// The level that the source's rows need; 0 means the first level that supports moves. Masters of
   /// earlier versions can read only requests with 0.
   std::uint32_t format = 0;
 
@@ -54,7 +55,7 @@ struct slot_export {
   friend bool operator==(const slot_export&, const slot_export&) = default;
 };
 
-/// A record is answered when the master has applied it.
+/// The master logs a `slot_move_record`, and answers once it has applied the record.
 using slot_request = std::variant<prepare_move, slot_export, slot_move_record>;
 
 enum class slot_status : std::uint8_t {
@@ -68,8 +69,8 @@ struct slot_reply {
   slot_status status = slot_status::done;
   /// Where an export continues. Otherwise `after` is the last applied record.
   export_cursor next{};
-  bool more = false; ///< The page of an export was too small for all.
-  /// After a record, no row of its slots has a higher version. Otherwise see `format`.
+  bool more = false; ///< The export has further pages.
+  /// For a `slot_move_record`: an upper bound of the row versions in its slots. Else see `format`.
   std::uint64_t version_max = 0;
   slot_move_record page{}; ///< The exported data, without the numbers of move and page.
 

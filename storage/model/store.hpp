@@ -1,9 +1,8 @@
-/// The interface of a store: the applied state of a replica.
+/// The interface of a store: the key-value database to which a replica applies its Raft log.
 ///
-/// Only committed records are applied, on the master too, so nothing is ever undone.
-/// `apply` need not be durable, because the shard's log has the records. But after a
-/// crash the store must have the state after some applied batch, with the position of
-/// that batch.
+/// Only committed records are applied, on the master too, so nothing is ever undone. `apply` need
+/// not be durable, because the shard's log has the records. But after a crash the store must have
+/// the state after some applied batch, with the position of that batch.
 #pragma once
 
 #include "storage/model/dedup.hpp"
@@ -74,7 +73,7 @@ struct expired_rows {
   std::map<row_place, std::string> families{}; ///< Family ids of the rows that own one.
   std::uint64_t wall_ms = 0;                   ///< The time of day of the search.
   bool has_more = false;                       ///< The search has ended at its limit.
-  std::map<row_place, std::string> receipts{}; ///< Their bytes; see receipt_keys.hpp.
+  std::map<row_place, std::string> receipts{}; ///< Stored replies; see receipt_keys.hpp.
 
   void add(row_place which, const row& value) {
     if (const auto family = family_of(value); !family.empty())
@@ -100,8 +99,8 @@ struct store_file {
 /// called by one thread at a time.
 class store : public row_view {
 public:
-  /// Reads rows, faster than one by one, and returns them in the order of `places`. Ends behind
-  /// the row with which their bytes reach `bytes_max`. They may be of different batches.
+  /// Reads rows, faster than one by one, in the order of `places`. Stops after the row that brings
+  /// the total to `bytes_max`. Not a snapshot: the rows may come from different batches.
   [[nodiscard]] virtual std::vector<std::optional<row>>
   get_many(std::span<const row_place> places, std::size_t bytes_max) const {
     auto result = std::vector<std::optional<row>>{};
@@ -130,10 +129,9 @@ public:
 
   /// Returns rows that have expired at `wall_ms`, the earliest first.
   ///
-  /// The store has an index of the expiry times that rows were written with. This call
-  /// reads and returns `count_max` rows at most. It removes entries whose row was overwritten
-  /// or deleted since. An expired row is returned again by later calls until it is
-  /// deleted.
+  /// The store has an index of the expiry times that rows were written with. This call reads and
+  /// returns `count_max` rows at most. It removes entries whose row was overwritten or deleted
+  /// since. An expired row is returned again by later calls until it is deleted.
   [[nodiscard]] virtual expected<expired_rows>
   find_expired(std::uint64_t wall_ms, std::size_t count_max) = 0;
 
@@ -146,9 +144,8 @@ public:
   /// Whether `compact` would free a large part of the files. Any thread may call it.
   [[nodiscard]] virtual bool has_much_garbage() const { return false; }
 
-  /// Frees the space of deleted and overwritten rows, a part at a time. `from` is empty at
-  /// first, and then the last result. Returns an empty text after the last part. Any thread may
-  /// call it.
+  /// Frees the space of deleted and overwritten rows, one step per call. Returns the cursor to pass
+  /// as the next `from`: empty at the start, and when done. Any thread may call it.
   [[nodiscard]] virtual expected<std::string> compact(const std::string& /*from*/) {
     return std::string{};
   }
@@ -170,7 +167,7 @@ public:
   [[nodiscard]] virtual error check_file(const store_file&) const { return {}; }
 };
 
-/// The rows of the store that a replica uses at present.
+/// A view that forwards reads to a replica's current store, which `show` can replace.
 class rows_in_memory final : public row_view {
 public:
   /// @pre `from` outlives it.
@@ -195,8 +192,7 @@ private:
   const store* from_;
 };
 
-/// Opens a store in a replica's directory. 0 is the first one: it is created if it never
-/// existed.
+/// Opens a store in a replica's directory. 0 is the first one: it is created if it never existed.
 using store_opener = std::function<expected<std::shared_ptr<store>>(
   const std::string& directory, store_number number)>;
 

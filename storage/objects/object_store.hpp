@@ -47,7 +47,7 @@ public:
   [[nodiscard]] virtual expected<std::vector<listed_object>>
   list(const std::string& folder) = 0;
 
-  /// Returns the first parts of all names that have several, ascending.
+  /// Returns the names of the top-level folders, ascending.
   [[nodiscard]] virtual expected<std::vector<std::string>> top_folders() = 0;
 
   /// The URL or path, for messages. It has no secret.
@@ -55,7 +55,7 @@ public:
 };
 
 /// Where an object store is, and how to open it.
-/// All but `location` are for S3. An empty text is taken from the variable in its comment.
+/// All but `location` are for S3. Empty strings default to the environment variables named below.
 struct object_store_settings {
   std::string location{}; ///< "s3://bucket/prefix", or a folder.
   std::string endpoint{}; ///< AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or else that of AWS.
@@ -73,13 +73,13 @@ struct object_store_settings {
   /// An attempt fails after this time without progress, and after 20 times as much in any case.
   std::chrono::milliseconds timeout{30'000};
 
-  /// For so long, a request that fails is repeated.
+  /// How long a failing request is retried.
   std::chrono::milliseconds retry_for{300'000};
 
   /// Unless it is 0, it limits the attempts of a request instead of `retry_for`.
   int attempts_max = 0;
 
-  /// Is told the first failure of a request that will be repeated. May be empty.
+  /// Called with the first failure of a request that will be retried. May be empty.
   std::function<void(const std::string&)> on_retry{};
 };
 

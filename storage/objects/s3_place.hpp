@@ -1,8 +1,8 @@
 /// The URLs of the objects in a bucket.
 ///
-/// libcurl 7.88 signs path and query as they are written, but S3 signs their canonical form. So these
-/// URLs are canonical: each byte but A-Z a-z 0-9 - . _ ~ is escaped with capital hex digits, and
-/// parameters are sorted and have an equals sign.
+/// libcurl 7.88 signs path and query as they are written, but S3 signs their canonical form. So
+/// these URLs are canonical: each byte but A-Z a-z 0-9 - . _ ~ is escaped with capital hex digits,
+/// and parameters are sorted and have an equals sign.
 #pragma once
 
 #include "storage/objects/object_store.hpp"
@@ -17,8 +17,8 @@ namespace troupe::storage {
 using variable_reader = std::function<std::string(const char* name)>;
 
 struct s3_place {
-  std::string
-    origin{}; ///< "https://host:port", with the bucket if it is part of the host.
+  /// "https://host:port", with the bucket if it is part of the host.
+  std::string origin{};
   std::string bucket{};
   std::string prefix{}; ///< Empty, or it ends with '/'.
   std::string region{};
@@ -32,7 +32,7 @@ struct s3_place {
   [[nodiscard]] std::string location() const;
 };
 
-/// Fails with ec::invalid_config.
+/// Resolves the bucket's address from settings and environment. Fails with ec::invalid_config.
 [[nodiscard]] expected<s3_place>
 s3_place_of(const object_store_settings& x, const variable_reader& variable);
 

@@ -25,7 +25,7 @@ struct s3_refusal {
   std::string message{};
 };
 
-/// Both are empty if `xml` is something else.
+/// Parses an S3 error response. Code and message are empty if `xml` is something else.
 [[nodiscard]] s3_refusal parse_s3_refusal(std::string_view xml);
 
 } // namespace troupe::storage

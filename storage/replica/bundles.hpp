@@ -1,5 +1,5 @@
-/// Collects the heartbeats (*Beats*) and acknowledgements that this node's replicas send to one
-/// other node, so that they travel in one message.
+/// Batches the Raft messages from this node's replicas to one other node into *bundles*: heartbeats
+/// (*Beats*), log replication (*streams* of `ship` messages), and the acknowledgements of both.
 ///
 /// Otherwise a node with many shards would send each peer one message per shard and beat.
 /// All masters of a node beat at the same times (`send_beats`), so their Beats and the
@@ -8,7 +8,7 @@
 /// Nodes of an earlier version do not understand bundles. So a peer gets bundles only
 /// after it has sent one itself. To start this, each node sends its peers an empty
 /// bundle, and repeats it until the peer answers. Until then, messages are sent one by
-/// one. A second instance collects the messages of streams.
+/// one. A node has one `beat_bundles` for Beats and one for streams.
 ///
 /// Does no I/O and is not thread-safe. Cost: O(log peers) for each message.
 #pragma once
@@ -48,15 +48,13 @@ public:
     bool greets = false;  ///< Send the peer an empty bundle.
   };
 
-  /// Moves from `x` if it is bundled.
+  /// Queues `x`, and moves from it, if the peer understands bundles.
   [[nodiscard]] advice add(const node_id& to, message& x, time_point now);
 
-  /// A bundle came from this incarnation of the peer. Returns whether to answer with an
-  /// empty one.
+  /// A bundle came from this incarnation of the peer. Returns whether to answer with an empty one.
   [[nodiscard]] bool heard(const node_id& peer, incarnation speaking);
 
-  /// There is a link to this incarnation of the peer. A new incarnation may run another
-  /// version.
+  /// There is a link to this incarnation of the peer. A new incarnation may run another version.
   void is_up(const node_id& peer, incarnation speaking);
 
   /// Whether nothing was added since the last `take`.
@@ -104,7 +102,7 @@ struct stream_bundles {
   std::vector<ship_bundle> ships;
 };
 
-/// Acknowledgements join the records only if there are few of those.
+/// Splits messages into bundles. Acknowledgements travel with the records only if these are few.
 /// @pre all messages are of streams.
 [[nodiscard]] stream_bundles bundle_streams(std::vector<message> messages);
 

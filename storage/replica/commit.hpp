@@ -3,23 +3,20 @@
 /// This file owns `commit`, `applying`, `applied`, `apply_at` and `apply_intervals` of
 /// `replica_state`.
 ///
-/// A master commits a record when a majority of the configured voters has it on disk and
-/// the record is of the master's own epoch. A majority is not enough for a record of an
-/// older epoch: a candidate of an epoch in between could still be elected and overwrite
-/// it (Raft, section 5.4.2).
+/// A master commits a record when a majority of the configured voters has it on disk and the record
+/// is of the master's own epoch. A majority is not enough for a record of an older epoch: a
+/// candidate of an epoch in between could still be elected and overwrite it (Raft, section 5.4.2).
 #pragma once
 
 #include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 
-/// Commits as far as a majority has the log on disk, and answers the writes whose promise
-/// is kept.
+/// Commits as far as a majority has the log on disk, and answers writes whose `ack_mode` is met.
 /// @pre this replica is the master.
 void advance_commit(turn& t);
 
-/// Takes over the master's commit position, as far as the own log is known to equal the
-/// master's.
+/// Takes over the master's commit position, as far as the own log is known to equal the master's.
 void learn_commit(turn& t, lsn theirs);
 
 /// Hands committed records to the store, one batch at a time, when there are many or when

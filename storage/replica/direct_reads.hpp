@@ -1,4 +1,6 @@
-/// Reads of a master's rows from any thread, without a message and without a lock.
+/// Lease reads of the in-memory rows of a shard's master (Raft's leader) from any thread, without a
+/// message or a lock. Create a `read_batch`, and a `direct_rows` for each command: check `is_open`,
+/// read the rows, and call `finish`.
 ///
 /// A read is linearizable for these reasons:
 ///
@@ -39,7 +41,7 @@ struct read_permit {
   epoch at{};
   shard_id shard{};
   slot_ownership slots{};
-  std::optional<slot_range> moving{}; ///< Their move is appended, but not applied.
+  std::optional<slot_range> moving{}; ///< Slots whose move is logged but not applied.
   actors::wall_trust trust_min{};
   counter* reads = nullptr; ///< May be null.
   duration budget{};        ///< For the reads of a batch.

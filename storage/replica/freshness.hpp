@@ -1,4 +1,5 @@
-/// How old the rows of a slave may be, without synchronised clocks.
+/// Bounds the staleness of a slave's (Raft follower's) rows from heartbeats (*Beats*), without
+/// synchronised clocks.
 ///
 /// A slave notes when it acknowledges each Beat, by its own clock. With a later Beat the
 /// master says which acknowledgement it had before that Beat's round began, and with a still

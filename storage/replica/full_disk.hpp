@@ -1,9 +1,9 @@
 /// What a replica does when disks are nearly full.
 ///
-/// Slaves state the level of their disks in each BeatAck. The master takes a write only if a
-/// majority has room for it, so one full disk stops nothing. A slave whose disk is exhausted
-/// stops before the first record that adds data, and goes on when it has room again. A master
-/// without room leaves its role to another replica (`replica::set_reluctant`).
+/// Slaves (Raft followers) report their disk level (ample, low or exhausted) in each heartbeat
+/// reply. The master (leader) takes a write only if a majority has free space for it, so one full
+/// disk stops nothing. A slave with an exhausted disk pauses before the first record that adds
+/// data. A master without space hands over to another replica (`replica::set_reluctant`).
 ///
 /// Owns `disk`, `stream.lacks_room` and `peer::disk`.
 #pragma once
@@ -18,8 +18,8 @@ namespace troupe::storage {
 /// are marked as a removal.
 [[nodiscard]] bool only_deletes(const std::vector<effect>& changes);
 
-/// Adds the mark of `storage/model/evaluator.hpp` if the command is a removal, or if the rows get
-/// smaller. Both pointers may be null.
+/// Appends `removal_mark()`, by which slaves with full disks accept the write, if the command only
+/// removes data or the rows get smaller. Both pointers may be null.
 void mark_if_removal(
   std::vector<effect>& changes, const evaluator* commands, const command* what, slot in,
   const row_view& rows);

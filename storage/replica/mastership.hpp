@@ -1,5 +1,6 @@
-/// What a replica knows only while it is the master (Raft's leader). All of it is dropped when the
-/// mastership ends.
+/// The state that a replica has only while it is the master (Raft's leader) of its shard. *Slave*,
+/// *epoch* and *LSN* are follower, term and log index. A *round* is one numbered heartbeat (*beat*)
+/// to all slaves. The *host* is the actor that does the replica's I/O.
 #pragma once
 
 #include "storage/model/disk_room.hpp"
@@ -46,14 +47,14 @@ struct peer {
   std::uint64_t acked_round = 0;
   time_point acked_sent_at = time_point::min(); ///< When that round was sent.
   lsn match;                                    ///< Has this log on disk up to here.
-  lsn durable;                                  ///< Its own statement, shown to people.
+  lsn durable;                                  ///< Self-reported; only for display.
   lsn applied;
   std::uint32_t format_max = 0; ///< The latest format level that it supports; 0: unknown.
   bool takes_copies = false;    ///< Can replace its store by a copy.
-  bool reluctant = false;       ///< See `replica::set_reluctant`.
-  bool is_spare = false;        ///< See `spare_slaves.hpp`.
+  bool reluctant = false;       ///< Avoids becoming master.
+  bool is_spare = false;        ///< Not needed for commits (`spare_slaves.hpp`).
   disk_level disk = disk_level::ample;
-  int close_beats = 0; ///< For so many beats, it has lacked one batch at most.
+  int close_beats = 0; ///< Beats for which it has lagged by one batch at most.
   std::optional<outgoing_stream> stream;
 };
 
@@ -68,14 +69,14 @@ struct write_waiter {
   time_point deadline;
 };
 
-/// Requests that keep their order: a slot, and the result of `evaluator::lane_of`.
+/// A *lane* is a queue of requests that keep their order: a hash slot and `evaluator::lane_of`.
 using lane_id = std::pair<slot, std::uint64_t>;
 
 /// A row that is in `waiting_lane::rows`. Other lanes may write it meanwhile.
 struct watched_row {
   std::size_t lane_count = 0;
-  std::uint64_t outdated_loads
-    = 0; ///< Loads up to this number began before its last change.
+  /// Loads up to this number began before the row's last change.
+  std::uint64_t outdated_loads = 0;
 };
 
 using watched_rows = std::map<row_place, watched_row>;
@@ -101,14 +102,14 @@ struct waiting_lane {
 
 struct long_job;
 
-/// See `slot_locks.hpp`.
+/// Locks a slot while a worker thread evaluates a slow command (`slot_locks.hpp`).
 struct slot_lock {
   std::shared_ptr<const void> life = std::make_shared<char>();
   std::shared_ptr<const long_job> job; ///< Null once its record is appended.
   lsn needed;                          ///< The job begins when the store has this record.
   bool has_begun = false;
-  time_point begins_at
-    = time_point::min(); ///< Later if the workers have refused the job.
+  /// The earliest start of the job. Postponed if the workers have refused it.
+  time_point begins_at = time_point::min();
   std::optional<row_table::partial_record> adding;
   time_point since;
   time_point due; ///< The deadline of the job, or the time for the next part of `adding`.
@@ -173,10 +174,10 @@ struct commit_group {
 struct expected_clients {
   std::uint64_t count = 0; ///< 0 if nobody is expected.
   time_point since{};
-  lsn log_end;                  ///< At that time.
+  lsn log_end;                  ///< The end of the log at `since`.
   bool has_waited = false;      ///< A record has waited only for them.
-  std::uint32_t pause = 0;      ///< Grows with each wait in vain.
-  std::uint32_t pause_left = 0; ///< So many commits expect nobody.
+  std::uint32_t pause = 0;      ///< Back-off; grows with each useless wait.
+  std::uint32_t pause_left = 0; ///< Commits left before groups wait again.
 };
 
 /// The records behind `shared` are kept from the spare slaves (`spare_slaves.hpp`).
@@ -192,17 +193,17 @@ struct spared_records {
   time_point awaited_until = time_point::min();
 };
 
-/// Where this master has put the replies that are not short (`reply_rows.hpp`).
+/// Where long replies are kept for retries: the deduplication table, or rows (`reply_rows.hpp`).
 struct placed_replies {
   struct own_row {
     slot in;
     time_point expires_at;
   };
 
-  std::deque<std::pair<lsn, std::size_t>>
-    unapplied; ///< Sizes of those that the table will get.
+  /// Sizes of the replies that the table will get when their records are applied.
+  std::deque<std::pair<lsn, std::size_t>> unapplied;
   std::size_t unapplied_bytes = 0;
-  std::map<request_id, std::size_t> sizes; ///< Sizes of the larger ones for the table.
+  std::map<request_id, std::size_t> sizes; ///< Sizes of the table's larger replies.
   std::map<request_id, own_row> rows;
   time_point sweep_at = time_point::min();
 };
@@ -244,10 +245,11 @@ struct mastership {
   std::deque<write_waiter> waiters; ///< In the order of their records.
   /// Requests that came before `start` was applied, or while their slot moves.
   std::deque<client_request> early;
-  time_point rests_until = time_point::max(); ///< The largest time: it does not rest.
-  std::deque<client_request> deferred;        ///< Until then.
+  /// After a slow event, the master yields its thread until this time; `max()` if it does not.
+  time_point rests_until = time_point::max();
+  std::deque<client_request> deferred; ///< Requests that wait for `rests_until`.
   std::map<lane_id, waiting_lane> loads;
-  std::map<std::uint64_t, lane_id> lane_of_load; ///< Lanes of those under way.
+  std::map<std::uint64_t, lane_id> lane_of_load; ///< By the number of each running load.
   watched_rows watched;
   /// Lanes in `loads`, by the arrival of their first request.
   std::map<slot, std::multimap<time_point, lane_id>> held;
@@ -260,7 +262,7 @@ struct mastership {
   std::optional<pending_step> moving;
   awaited_export exporting;
 
-  /// No client's deadline is earlier. May itself be too early.
+  /// A lower bound of the deadlines of all waiting clients.
   time_point deadline = time_point::max();
 };
 

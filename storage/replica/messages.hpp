@@ -1,4 +1,6 @@
-/// The actor of a replica as its users see it: what it receives, and what it tells its listeners.
+/// The messages that the actor of a shard's replica receives, and sends to its listeners. *Master*,
+/// *slave*, *epoch* and *Beat* are Raft's leader, follower, term and heartbeat. The *store* is the
+/// database of applied records, and a *copy* is a snapshot of a store.
 ///
 /// Many sources include this header, so it includes nothing of the replica's core.
 #pragma once
@@ -37,7 +39,7 @@ struct shipment {
   message what;
 };
 
-/// A Beat, a `ship`, or an acknowledgement of either, which may be bundled with others to the same node.
+/// A Beat, a `ship` (records) or an ack of either. May be bundled with others to the same node.
 struct node_beat {
   node_id to;
   message what;
@@ -63,12 +65,12 @@ struct transfer_mastership {
 
 // -- from the log
 
-/// The log continues behind `install.at`, with the store `store`.
+/// The log has durably switched to a received copy, and continues after the copy's position.
 struct log_installed {};
 
 struct log_saved {};
 
-/// The log is on disk up to `seq`. `cut` is that of the newest job in it.
+/// The log is on disk up to `seq`. `cut` is the truncation count of the newest synced job.
 struct log_synced {
   std::uint64_t cut = 0;
   lsn seq;
@@ -98,7 +100,7 @@ struct rows_found {
   std::vector<finished_load> loads;
 };
 
-/// The answer to a `cold_read`.
+/// The answer to a read that needed rows from disk (`cold_read`).
 struct read_answered {
   answer what;
   bool of_scan = false;
@@ -137,11 +139,11 @@ struct rows_digest {
 
 enum class cut_step : std::uint8_t {
   pause = 1,  ///< Requests wait from now on, for `pause_max` at most.
-  copy = 2,   ///< They go on, and the store is copied as of the end of the log.
-  cancel = 3, ///< They go on.
+  copy = 2,   ///< Requests resume, and the store is copied as of the end of the log.
+  cancel = 3, ///< Requests resume without a copy.
 };
 
-/// One step of the cut that a backup makes through all shards.
+/// One step of a *cut*: a consistent snapshot across all shards, for a backup.
 struct cut_request {
   std::uint64_t cut = 0; ///< Also the number of the copy.
   cut_step step = cut_step::pause;
@@ -175,8 +177,8 @@ using replica_actor = caf::typed_actor<
   // From the fetcher of copies.
   caf::reacts_to<copy_arrived>, caf::reacts_to<copy_failed>,
   caf::reacts_to<copy_progress>,
-  // From people who compare replicas. Fails with ec::deadline_exceeded if the replica does not
-  // get so far in time, and with ec::wrong_state if it is further.
+  // From operators who compare replicas. Fails with ec::deadline_exceeded if the replica does not
+  // reach the record in time, and with ec::wrong_state if it has already applied later ones.
   caf::replies_to<hold_rows>::with<held_rows>,
   caf::replies_to<digest_rows>::with<rows_digest>,
   // From the node that makes a cut. Only a master takes part. `copy` fails unless the pause

@@ -31,8 +31,8 @@ struct row_load {
   std::vector<row_place> rows;
 };
 
-/// `rows` are those of `asked.rows`, in that order. The last ones may be missing, but not all.
-/// They were read after the output that has asked for them.
+/// The result of a `row_load`, read after the output that asked for it. `rows` answers a non-empty
+/// prefix of `asked.rows`, in the same order.
 struct finished_load {
   row_load asked;
   std::vector<std::optional<row>> rows;
@@ -102,8 +102,8 @@ struct replica_output {
   std::optional<lsn> truncate_after; ///< First save what is cut in lost+found.
   std::vector<record_ptr> append;
   std::uint64_t cut = 0; ///< Truncations so far; part of the report.
-  /// More records are coming. The host may keep these, and those that it has kept before, from
-  /// the disk until an output without this flag.
+  /// More records are coming. The host may buffer `append`, together with records that it has
+  /// buffered before, until an output without this flag.
   bool append_may_wait = false;
 
   /// Then replace log and store. Report with `checkpoint_installed` when it is on disk.
@@ -111,8 +111,8 @@ struct replica_output {
 
   std::vector<message> messages;
   std::vector<log_read> reads; ///< Report each with `log_was_read`.
-  std::optional<checkpoint_fetch>
-    fetch; ///< Report with `checkpoint_arrived` or `checkpoint_failed`.
+  /// Report with `checkpoint_arrived` or `checkpoint_failed`.
+  std::optional<checkpoint_fetch> fetch;
   std::vector<row_load> loads; ///< Report each with `rows_loaded`.
   /// Read them from a snapshot of the store that is taken now, and answer them.
   std::vector<cold_read> cold_reads;

@@ -35,8 +35,8 @@ private:
   };
 
   struct of_client {
-    std::uint64_t highest
-      = 0; // No entry has a higher number. Spares `find` a cache miss.
+    // No entry has a higher number. Spares `find` a cache miss.
+    std::uint64_t highest = 0;
     std::vector<entry> entries; // Ascending by number; not empty.
   };
 

@@ -30,7 +30,7 @@ public:
   /// will come. Both must outlive the replica.
   replica(replica_config self, const row_view& stored, const evaluator* commands);
 
-  /// Lets a master notice that an event takes long (`replica/rests.hpp`).
+  /// Sets the stopwatch by which a master notices that an event takes long (`replica/rests.hpp`).
   void watch_time(stopwatch x) { state_.time_since = std::move(x); }
 
   /// Starts this incarnation.
@@ -39,8 +39,7 @@ public:
 
   [[nodiscard]] replica_output received(const message& m, time_point now);
 
-  /// Does what is due. Call it at `wake_at` of the last output. An earlier call does no
-  /// harm.
+  /// Does what is due. Call it at `wake_at` of the last output. An earlier call does no harm.
   [[nodiscard]] replica_output tick(time_point now);
 
   /// The link to the master's node broke, or membership suspects the node.
@@ -53,13 +52,13 @@ public:
   /// before it and none behind it. Their records are appended and shipped together.
   [[nodiscard]] replica_output ask(std::vector<client_request> requests, time_point now);
 
-  /// `now` was read from the clock after the rows of the newest reads were read.
+  /// Checks the lease for evaluated reads. @pre `now` was taken after their rows were read.
   [[nodiscard]] replica_output confirm_reads(time_point now);
 
   /// A node says which of its connections are closed.
   [[nodiscard]] replica_output sessions_closed(dedup_trim_record closed, time_point now);
 
-  /// Appends a record that changes nothing, also if writes have to wait for the store.
+  /// Appends a no-op record as the point of a backup, even while writes must wait for the store.
   [[nodiscard]] replica_output mark_cut(time_point now);
 
   /// A request of the mover of slots. The reply of its answer is a `slot_reply`.
@@ -88,7 +87,7 @@ public:
 
   // Completions of what an output has asked for.
 
-  /// The log is on disk up to `seq`. `cut` is that of the output that asked for it.
+  /// The log is on disk up to `seq`. `cut` is the truncation count in the output that asked for it.
   [[nodiscard]] replica_output synced_to(std::uint64_t cut, lsn seq, time_point now);
 
   /// Readers of the store see everything up to `seq`.
@@ -104,12 +103,12 @@ public:
   /// stores of several replicas can be compared. Without `last`, the replica goes on.
   [[nodiscard]] replica_output hold_applying(std::optional<lsn> last, time_point now);
 
-  /// The copy that an output has asked for is complete, and not in use yet. If the output
-  /// has no `install`, the copy is not needed any more.
+  /// The snapshot of another replica's store that an output asked for is complete, and not in use
+  /// yet. If the returned output has no `install`, the snapshot is no longer needed.
   [[nodiscard]] replica_output
   checkpoint_arrived(const checkpoint_offer& x, time_point now);
 
-  /// The copy cannot be had. The replica asks its master again.
+  /// Fetching the snapshot has failed. The replica asks its master again.
   [[nodiscard]] replica_output checkpoint_failed(time_point now);
 
   /// Log and store were replaced, durably, and `stored` shows the new rows.
@@ -118,7 +117,7 @@ public:
   [[nodiscard]] replica_output
   rows_loaded(const std::vector<finished_load>& loads, time_point now);
 
-  /// Without a result, no worker could take the job.
+  /// A worker thread has evaluated a slow command. No `result`: no worker could take the job.
   [[nodiscard]] replica_output
   job_ended(const long_job& job, std::optional<job_result> result, time_point now);
 
@@ -128,7 +127,7 @@ public:
   [[nodiscard]] replica_output log_was_read(
     const log_read& asked, const std::vector<record_ptr>& records, time_point now);
 
-  /// Returns the notes of the records that were not committed when it told `became_slave`.
+  /// Returns the `evaluation::notes` of records that were uncommitted when the master stepped down.
   [[nodiscard]] std::vector<std::string> take_dropped_notes() {
     return std::exchange(state_.dropped_notes, {});
   }
@@ -146,8 +145,7 @@ private:
 /// Whether this replica may answer reads of level `lease` now.
 [[nodiscard]] bool holds_lease(const replica& x, time_point now);
 
-/// Returns a sentence that names the first broken invariant; none when all hold.
-/// O(replicas).
+/// Returns a sentence that names the first broken invariant; none when all hold. O(replicas).
 [[nodiscard]] std::optional<std::string> check_invariants(const replica_state& s);
 
 } // namespace troupe::storage

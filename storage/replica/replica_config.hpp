@@ -24,14 +24,14 @@ struct replica_config {
   /// Counts the starts of the node. Peers use it to ignore messages from earlier starts.
   troupe::incarnation incarnation{1};
 
-  /// The latest format level that this program supports. Only tests change it.
+  /// The latest format level (version of the log format) of this program. Only tests change it.
   std::uint32_t format_max = newest_format;
 
   /// A master raises the format level when all members have supported a higher one for so
   /// long. Until then, an update of the program can be taken back.
   duration format_after = std::chrono::minutes{10};
 
-  /// The first master of a shard does not wait: there is no update to take back.
+  /// Whether a shard's first master skips `format_after`, since there is no update to roll back.
   bool format_at_founding = false;
 
   /// Seed of all random decisions.
@@ -96,7 +96,7 @@ struct replica_config {
   /// reads that wait for confirmation.
   std::size_t waiting_count_max = 4'096;
 
-  /// Bounds `replica_state::turn_budget`, so that a long election timeout delays no clients.
+  /// Caps the time that a master spends on one event, so a long election timeout delays no clients.
   duration turn_max = std::chrono::milliseconds{20};
 
   /// Changes of a worker's record that enter the row table in one event.

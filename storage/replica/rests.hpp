@@ -22,8 +22,8 @@ namespace troupe::storage {
 /// @pre this replica is the master.
 void rest_if_late(turn& t);
 
-/// For requests that have waited. Begins a rest if a read would be refused, because the writes
-/// behind it would overtake it.
+/// Returns whether a queued request may be handled now. Begins a rest if a read would be refused,
+/// because later writes would overtake that read.
 [[nodiscard]] bool may_take_older(turn& t);
 
 /// Lets a request wait for the end of the rest.

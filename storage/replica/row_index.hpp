@@ -74,9 +74,9 @@ private:
   bool exists_ = true;
 };
 
-/// Not a space of the store. For the id of a family, it has a *mark*: blocks of the family's
-/// rows that are older than the mark are void. Without a mark, only those that the store lacks
-/// are known to be right. So a family of any size ends with one block.
+/// A pseudo space, not in the store, with one *mark* per family (dependent rows, such as the fields
+/// of a hash). Blocks of the family that are older than its mark are invalid, so one block deletes
+/// a family of any size. Without a mark, only blocks that the store lacks are known to be valid.
 inline constexpr auto family_marks = space{0};
 
 /// Returns the id of the family that a row belongs to; empty if there is none.
@@ -124,8 +124,8 @@ public:
   /// Appends the blocks of all rows with this hash.
   void find_all(std::uint32_t hash, std::vector<const row_block*>& out) const;
 
-  /// Drops rows until the rest takes `bytes_max`, first those that were not used lately. Keeps
-  /// those that are newer than `stored`. Returns false if it finds hardly any others.
+  /// Evicts rows, least recently used first, until the rest takes `bytes_max`. Rows newer than
+  /// `stored` must stay. Returns false if it finds hardly any row to evict.
   [[nodiscard]] bool shrink(std::size_t bytes_max, lsn stored);
 
   /// Drops all rows of these slots. Reads the whole index, but no other block.

@@ -1,8 +1,8 @@
 /// Lets requests at the master of a shard wait for rows that are only on disk.
 ///
-/// The thread of the replica must not wait for the disk. So the host loads the rows, and
-/// then the request is tried again. Later requests of the same lane wait behind it, so a
-/// client's requests keep their order. Other lanes go on, and may write the same rows. So a
+/// The replica's thread must not block. So its actor has the rows loaded, and the request is then
+/// retried. Later requests of the same *lane* (an ordered queue within a hash slot) wait behind it,
+/// so a client's requests keep their order. Other lanes go on, and may write the same rows. So a
 /// loaded row is used only if it was not written since its load began. A command that needs many
 /// rows, or many attempts, goes to a worker instead (`slot_locks.hpp`).
 ///
@@ -29,12 +29,12 @@ namespace troupe::storage {
 /// many rows from the store, because that would delay others even if all are in its cache.
 class rows_at_hand final : public row_view, public row_prefetcher {
 public:
-  /// Has all the time that a request takes.
+  /// Creates a view without a time limit.
   explicit rows_at_hand(row_table& table) : table_{&table}, budget_{nullptr} {}
   explicit rows_at_hand(replica_state& master)
       : table_{&master.master->rows}, of_{&master}, budget_{&master.time_since} {}
 
-  /// Settles the table, so that a batch of requests needs no more memory than one.
+  /// Lets the table evict rows, so that a batch of requests needs no more memory than one request.
   ~rows_at_hand() override;
 
   [[nodiscard]] std::optional<row>
@@ -98,21 +98,21 @@ void on_rows_loaded(turn& t, const finished_load& x);
 /// A hold may end without an event of the replica, so the master asks again after this time.
 inline constexpr auto held_lanes_pause = duration{std::chrono::milliseconds{1}};
 
-/// @param arrival none unless the request has been held
+/// Whether `precedence` holds the request back. `arrival` is set only if it was held before.
 [[nodiscard]] bool must_hold(
   const turn& t, const client_request& request, std::optional<time_point> arrival = {});
 
-/// @pre its lane is not loading.
+/// Makes `request` and its lane wait for `release_held_lanes`. @pre its lane is not loading.
 void hold_lane(turn& t, client_request&& request);
 
 /// Lets the held lanes of each slot go on in their order, up to one that must still wait.
 void release_held_lanes(turn& t);
 
-/// Call it for each write that the master appends.
+/// Marks loads of the rows that `x` changes as stale. Call it for each write that is appended.
 void outdate_loads(replica_state& s, const write_record& x);
 
-/// Rows that are being loaded may be outdated when the slots are served again. So their
-/// requests begin anew then.
+/// Abandons the loads for slots that are being moved, because the rows may become stale. Their
+/// requests start over when the slots are served again.
 void forget_loads(mastership& m, const slot_range& slots);
 
 } // namespace troupe::storage

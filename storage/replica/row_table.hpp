@@ -1,4 +1,5 @@
-/// The newest rows of a shard, in the memory of its master.
+/// The row cache of a shard's master (Raft's leader), in front of its database (the *store*). A
+/// *block* is one immutable version of a row.
 ///
 /// The changes of a record are here from its append until the store has them. So the master
 /// can read what the store does not have yet, and the store can get many records at once.
@@ -32,7 +33,7 @@ class row_index;
 
 class row_table {
 public:
-  /// Blocks that other threads may still read. Beyond it, the table `is_congested`.
+  /// Limits the removed blocks that other threads may still read. Beyond it, `is_congested`.
   static constexpr auto retired_bytes_max = std::size_t{64} << 20;
 
   /// The rows take about `bytes_max` bytes, unless the store lacks more. `seed` must be secret.
@@ -95,14 +96,13 @@ public:
     return x.at() > stored_ ? x.at() : lsn{0};
   }
 
-  /// Returns the newest record that changes the row and that the store lacks; 0 if there is
-  /// none.
+  /// Returns the newest record that changes the row and that the store lacks; 0 if there is none.
   [[nodiscard]] lsn pending(slot_space in, std::string_view key) const;
 
   /// Returns a record behind which the store lacks no change of the slot.
   [[nodiscard]] lsn newest_unstored(slot in) const;
 
-  // -- scans. They do not see the end of a family.
+  // -- scans. They do not notice that a family (such as the fields of a hash) was deleted.
 
   /// Counts the changes of a slot that the store lacks. O(result).
   [[nodiscard]] std::size_t unstored_count(slot in) const;
@@ -138,7 +138,7 @@ private:
   std::shared_ptr<row_index> index_;
   lsn stored_;                // The store has the records up to here.
   bool may_shrink_ = true;    // False while the store lacks nearly all rows.
-  unsigned cold_surplus_ = 0; // By so many, recent fetches of keys were cold more often.
+  unsigned cold_surplus_ = 0; // Recent fetches of keys: misses minus hits.
   unsigned skipped_count_ = 0;
 
   std::deque<change> changes_;

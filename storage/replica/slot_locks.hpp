@@ -1,4 +1,4 @@
-/// Commands that take too long for the thread of the replica.
+/// Locks a hash slot while a worker thread runs a command too slow for the replica's thread.
 ///
 /// Such a command locks its slot, and goes through three stages:
 ///
@@ -26,17 +26,17 @@ namespace troupe::storage {
   return !m.locks.empty() && m.locks.contains(in);
 }
 
-/// Whether a worker can evaluate it.
+/// Whether a worker can evaluate the request.
 [[nodiscard]] bool suits_worker(const client_request& request);
 
-/// @pre `request` suits a worker, and its slot is not locked.
+/// Locks the request's slot and begins stage 1. @pre `suits_worker`, and the slot is not locked.
 void lock_slot(turn& t, client_request&& request);
 
-/// @pre its slot is locked.
+/// Queues the request until its slot is unlocked. @pre the slot is locked.
 void wait_for_lock(turn& t, client_request&& request);
 
-/// `result` is empty if the workers have refused the job. It keeps its lock and is offered again,
-/// so that no later request overtakes it.
+/// Takes a worker's result. `result` is empty if the workers have refused the job, which then keeps
+/// its lock and is offered again, so that no later request overtakes it.
 void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result);
 
 /// Takes the next step of each lock. Returns when that is due again without another event.
@@ -46,7 +46,7 @@ time_point advance_locks(turn& t);
 /// The last record that may be committed.
 [[nodiscard]] lsn last_whole_record(const replica_state& s);
 
-/// Their requests begin anew when the slots are served again.
+/// Drops the locks of `slots`. Their requests start over when the slots are served again.
 /// @pre no lock is in the third stage.
 void forget_locks(mastership& m, const slot_range& slots);
 

@@ -1,4 +1,5 @@
-/// The Raft state of one replica of a shard, and the state of its applied data.
+/// The Raft state of one replica of a shard, and of its applied data (the *store*). *Master*,
+/// *slave*, *epoch* and *LSN* are leader, follower, term and log index. The *host* does the I/O.
 ///
 /// The rules of the protocol are functions over this state, grouped in files such as
 /// `election.hpp`. The head of each file names the fields that it owns. Nothing here
@@ -42,7 +43,7 @@ struct incoming_stream {
   bool established = false; ///< The master has answered, in this epoch.
   bool stopped = false;     ///< The last credit given was 0.
   time_point opened_at;
-  bool lacks_room = false; ///< For the next record.
+  bool lacks_room = false; ///< The disk is too full for the next record.
 };
 
 /// A complete copy of the store of another replica.
@@ -54,8 +55,8 @@ struct checkpoint_offer {
 /// How far this slave is in replacing its log and store by a copy.
 struct copying_state {
   lsn common;                             ///< Records behind it may be only here.
-  std::optional<checkpoint_offer> next{}; ///< Complete. It replaces them now.
-  bool installing = false;                ///< The host was told to do so.
+  std::optional<checkpoint_offer> next{}; ///< The complete copy, to be installed.
+  bool installing = false;                ///< The host was told to install it.
 };
 
 /// Reads at a slave that wait until its store shows enough.
@@ -63,7 +64,7 @@ struct late_reads {
   /// In the order of their arrival, each with the end of its wait.
   std::deque<std::pair<read_request, time_point>> waiting;
   lsn looked_at; ///< What was applied when they were checked last.
-  lsn asked_for; ///< The master was asked whether it is committed.
+  lsn asked_for; ///< The master was asked whether this record is committed.
   time_point wake_at = time_point::max(); ///< When one of them has waited for too long.
 };
 
@@ -87,8 +88,8 @@ struct replica_state {
   lsn applying; ///< Handed to the store up to here.
   lsn flushed;  ///< Would survive a crash up to here.
   time_point apply_at = time_point::max(); ///< When committed records have waited enough.
-  std::uint32_t apply_intervals = 0;       ///< How many will have passed at `apply_at`.
-  std::optional<lsn> apply_until;          ///< Hands nothing behind it to the store.
+  std::uint32_t apply_intervals = 0;       ///< Batching intervals passed at `apply_at`.
+  std::optional<lsn> apply_until;          ///< No later record goes to the store.
   slot_ownership slots;
   dedup_table dedup;
 
@@ -104,13 +105,13 @@ struct replica_state {
   time_point sticky_until; ///< No vote is given before this time.
   time_point election_at;
   int stand_please_count = 0; ///< Since a master was last heard.
-  bool reluctant = false;     ///< See `replica::set_reluctant`.
-  bool has_yielded = false;   ///< It has let an election timeout pass since then.
+  bool reluctant = false;     ///< Avoids becoming master (`replica::set_reluctant`).
+  bool has_yielded = false;   ///< Has skipped an election timeout out of reluctance.
   std::uint64_t reluctance_changes = 0; ///< How often a `peer::reluctant` has changed.
 
   disk_level disk = disk_level::ample; ///< The level of this node.
-  std::size_t grace_bytes
-    = 0; ///< What `makes_room_for` may still take of an exhausted disk.
+  /// Bytes of records that `makes_room_for` may still accept on an exhausted disk.
+  std::size_t grace_bytes = 0;
 
   incoming_stream stream;
   freshness age; ///< Age of a slave's rows.
@@ -154,7 +155,7 @@ struct turn {
   replica_state& s;
   replica_output& out;
   time_point now;
-  bool is_fresh = false; ///< An earlier write of this event has found that the master is.
+  bool is_fresh = false; ///< This event has already checked that a majority is heard.
   time_budget of_slave_reads{&s.time_since};
 };
 

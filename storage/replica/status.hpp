@@ -1,4 +1,5 @@
-/// The state of a replica, for people and for other actors of the node.
+/// A status report of a shard's replica, for operators and other actors. *Master*, *slave*, *epoch*
+/// and *Beat* are Raft's leader, follower, term and heartbeat. CONFIG is the membership record.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -26,9 +27,8 @@ struct peer_status {
   bool heard = false; ///< In this epoch.
 };
 
-/// The master of an epoch. A replica knows it from the first Beat, before the master has
-/// committed anything. An epoch has one master at most, so every replica that names one
-/// is right.
+/// The master of an epoch. A replica knows it from the first Beat, before the master has committed
+/// anything. An epoch has one master at most, so every replica that names one is right.
 struct shard_master {
   epoch at;
   node_id node;
@@ -59,11 +59,12 @@ struct replica_status {
   bool copying = false;        ///< Gets a copy of the store.
   bool waits = false;          ///< An operator must let it rejoin.
   std::string damage{};        ///< Why it is quarantined.
-  bool outdated = false;       ///< That is because a later version has written its log.
+  bool outdated = false;       ///< Quarantined because a later version wrote its log.
   std::vector<peer_status> peers;        ///< All members; only from a master.
   std::optional<copy_progress> resync{}; ///< While a copy of another store is fetched.
   std::optional<duration> age{};         ///< Age of the rows of a slave, if it is known.
-  std::vector<replica_id> reluctant{};   ///< Slaves that are; only from a master.
+  /// Only from a master: the slaves that avoid becoming master.
+  std::vector<replica_id> reluctant{};
   bool rolled_back = false; ///< It is quarantined because its disk has lost data.
 };
 

@@ -1,4 +1,5 @@
-/// The writes of clients at the master, and everything else that a master appends.
+/// Handles client writes at a shard's master (Raft's leader), and all else that a master appends. A
+/// `turn` holds the replica's state, the output and the time of one event.
 ///
 /// This file owns `rows`, `waiters`, `early` and `deadline` of `mastership`.
 ///
@@ -27,15 +28,15 @@ attempt(turn& t, const client_request& request, const rows_at_hand& rows);
 [[nodiscard]] record_ptr
 append_result(turn& t, const client_request& request, job_result&& result);
 
-/// Handles requests that have waited, before those that a rest has deferred.
+/// Handles requests that have waited, ahead of those deferred while the master yielded its thread.
 void handle_older(turn& t, std::deque<client_request>& waiting);
 
-/// Answers a request that does nothing.
+/// Rejects a request with the status `why`, without executing it.
 void refuse(turn& t, ticket to, answer_status why);
 
-/// A node says which of its connections are closed. Only a master does something about
-/// it.
+/// Logs which connections of a node are closed. Does nothing unless this replica is the master.
 void on_sessions_closed(turn& t, dedup_trim_record closed);
+/// Appends a no-op record as the point of a backup.
 void on_cut(turn& t);
 
 /// Appends a record of this epoch. It is shipped at the end of the event.
@@ -53,8 +54,7 @@ void early_requests_may_go(turn& t);
 /// @pre this replica is the master, and the first record of its epoch is applied.
 void delete_expired(turn& t, const read_request& read, const row_view& rows);
 
-/// Deletes rows that the store has found to be expired. Only a master does something
-/// about it.
+/// Deletes rows that the store has found to be expired. Only a master does something about it.
 void delete_expired(turn& t, const expired_rows& found);
 
 /// Deletes the rows of replies that their clients no longer need.

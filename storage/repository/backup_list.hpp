@@ -1,4 +1,5 @@
-/// What a backup in a repository consists of. docs/internals/formats/repository.md describes it.
+/// The manifest (*list*) of an incremental backup, and the index of each shard's objects.
+/// docs/internals/formats/repository.md describes them.
 #pragma once
 
 #include "storage/model/record.hpp"
@@ -35,12 +36,12 @@ struct backup_list {
   std::string name{};       ///< `commit_backup` sets it.
   std::string cluster_id{}; ///< `commit_backup` sets it.
   std::string cluster_name{};
-  std::uint64_t time_ms = 0; ///< Time of the cut, since 1970.
+  std::uint64_t time_ms = 0; ///< Time of the snapshot, since 1970.
   std::string version{};     ///< Version of the program that has written it.
   bool one_cut = true;
   bool partial = false; ///< It may lack the catalog, and slots.
   std::vector<stored_shard> shards{};
-  std::string cluster_key{}; ///< Its id. Empty: none, or not known.
+  std::string cluster_key{}; ///< The id of the cluster key. Empty: none or unknown.
 
   [[nodiscard]] std::uint64_t bytes() const;
   [[nodiscard]] std::uint64_t uploaded_bytes() const;
@@ -58,7 +59,7 @@ struct backup_list {
 /// Fails with ec::corrupt, or with ec::version_mismatch for a later format.
 [[nodiscard]] expected<backup_list> parse_backup_list(std::string_view text);
 
-/// Lists the objects that have the rows of one shard in one backup.
+/// One uploaded object with some of a shard's rows or digests.
 struct stored_piece {
   std::string sha256;      ///< Checksum of its content.
   std::uint64_t bytes = 0; ///< Size of its object.
@@ -66,7 +67,7 @@ struct stored_piece {
 
 /// The rows that differ from the layers below, and the deletions.
 struct row_layer {
-  std::string backup{};          ///< The one that has uploaded it.
+  std::string backup{};          ///< The backup that uploaded the layer.
   std::uint64_t plain_bytes = 0; ///< Size of the content of `rows`.
   std::vector<stored_piece> rows{};
 
@@ -74,6 +75,7 @@ struct row_layer {
   std::vector<stored_piece> digests{};
 };
 
+/// Lists the objects that have the rows of one shard in one backup.
 struct shard_index {
   std::uint64_t live_bytes = 0;    ///< The `plain_bytes` of one layer with all rows.
   std::vector<row_layer> layers{}; ///< The oldest first.

@@ -1,4 +1,5 @@
-/// Encrypted, incremental backups in an object store.
+/// Encrypted, incremental backups in an object store. A backup is *listed*, and so exists, once its
+/// manifest (*list*) is written. A *copy* is a RocksDB checkpoint of one shard.
 ///
 /// A backup stores rows, not the files of RocksDB. So it uploads only the rows that have changed,
 /// whichever replica has made the copy, and whatever RocksDB has compacted.
@@ -28,7 +29,7 @@ namespace troupe::storage {
 struct repository {
   std::shared_ptr<object_store> store;
   backup_key key;
-  actors::cancellation is_cancelled{}; ///< If so, functions fail with ec::cancelled.
+  actors::cancellation is_cancelled{}; ///< Makes functions fail with ec::cancelled.
 
   /// Rows are uploaded in pieces of this size. An upload holds at most 20 of them in memory.
   std::size_t piece_bytes = std::size_t{2} << 20;
@@ -47,7 +48,7 @@ struct repository {
 
 /// Continues the backup `failed`, so that its uploads count. Begins a new one if that is no longer
 /// possible, and then abandons `failed`. The other parameters are those of `begin_backup`.
-/// @pre Nobody has called `commit_backup` for `failed`, or will: a late list would replace the new.
+/// @pre `failed` is never passed to `commit_backup`: its late list would replace the new one.
 [[nodiscard]] expected<backup_run> resume_backup(
   const repository& in, const backup_run& failed, wall_point now, std::uint32_t unique,
   bool is_full = false);
@@ -55,33 +56,32 @@ struct repository {
 /// Uploads the rows of the RocksDB copy in the local directory `path` that differ from the parent
 /// backup. It uploads all rows if objects of the parent are missing or unreadable. Fails with
 /// ec::not_found, before it writes, if the store does not have the mark of the running backup.
-/// ec::corrupt means that the copy is damaged. A further call, also with a later copy, builds on what
-/// this one has uploaded.
+/// ec::corrupt means that the copy is damaged. A further call, also with a later copy, builds on
+/// what this one has uploaded.
 [[nodiscard]] expected<stored_shard> upload_copy(
   const repository& to, const backup_run& run, shard_id shard, const std::string& path);
 
 struct series_damage {
-  std::vector<std::string>
-    backups{};             ///< The listed ones that are damaged, the oldest first.
+  /// The listed backups that are damaged, the oldest first.
+  std::vector<std::string> backups{};
   error first{};           ///< Names a damaged object.
   bool spoils_run = false; ///< The running backup must be abandoned.
 };
 
-/// Downloads and checks all of a running backup, and one listed backup, chosen at random. If there is
-/// damage, it checks all listed ones and marks the damaged ones. No backup builds on these, and a
-/// pruning does not count them.
+/// Downloads and checks all of a running backup, and one listed backup, chosen at random. If there
+/// is damage, it checks all listed ones and marks the damaged ones. No backup builds on these, and
+/// a pruning does not count them.
 [[nodiscard]] expected<series_damage> verify_series(
   const repository& in, const backup_run& run, const std::vector<stored_shard>& shards);
 
-/// Checks that `list` has the catalog and all slots, and that the store has all objects. Then writes
-/// the list, which makes the backup exist. It may be repeated.
+/// Checks that `list` has the catalog and all slots, and that the store has all objects. Then
+/// writes the list, which makes the backup exist. It may be repeated.
 [[nodiscard]] error
 commit_backup(const repository& in, const backup_run& run, backup_list list);
 
 /// Ends a backup that has failed, and removes its objects. Otherwise a pruning does that, a day
-/// after its beginning. A list that arrives later does not count.
-/// It may be called at any later time, and harms no backup that was committed.
-/// It needs no `run.parent`.
+/// after its beginning. A list that arrives later does not count. It may be called at any later
+/// time, and harms no backup that was committed. It needs no `run.parent`.
 [[nodiscard]] error abandon_backup(const repository& in, const backup_run& run);
 
 struct pruning {
@@ -110,7 +110,7 @@ struct found_backup {
 [[nodiscard]] expected<std::vector<found_backup>>
 find_backups(const repository& in, const std::string& cluster_id = {});
 
-/// Is told the size of each object that was read.
+/// Called with the size of each object that was read.
 using download_progress = std::function<void(std::uint64_t)>;
 
 /// Downloads and checks all rows of a shard, without a disk. An error names the object.

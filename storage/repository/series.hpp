@@ -1,4 +1,6 @@
-/// The backups of one cluster with one key: a folder of the store, which no other series touches.
+/// Names, reads and writes the objects of a *series*: the backups of one cluster with one key, in
+/// their own folder of an object store. A *list* is the manifest that completes a backup, a *mark*
+/// is an object that flags a backup's state, and a *piece* is a chunk of a shard's data.
 #pragma once
 
 #include "storage/repository/backup_list.hpp"
@@ -36,7 +38,7 @@ make_backup_name(std::uint64_t number, wall_point now, std::uint32_t unique);
 [[nodiscard]] bool
 has_name(const std::vector<backup_name>& names, const std::string& text);
 
-/// All are ascending.
+/// The backups of a series by state, each in ascending order.
 struct series_lists {
   std::vector<backup_name> complete{};
   std::vector<backup_name> abandoned{}; ///< A list with such a name does not count.
@@ -81,12 +83,12 @@ public:
 
   // -- Objects --
 
-  /// Returns the size of the object.
+  /// Encrypts and stores `content`. Returns the size of the stored object.
   [[nodiscard]] expected<std::uint64_t>
   write(const std::string& name, std::string_view content) const;
 
-  /// An object that is missing or damaged in several downloads is ec::corrupt. So is one that
-  /// cannot be read although the store answers other requests.
+  /// Downloads and decrypts an object. Fails with ec::corrupt if it is missing or damaged in
+  /// several attempts, or is unreadable although the store answers other requests.
   [[nodiscard]] expected<std::string> read(const std::string& name) const;
   [[nodiscard]] expected<std::string>
   read_piece(const std::string& backup, shard_id shard, const std::string& sha256) const;
@@ -123,7 +125,7 @@ private:
   std::string folder_;
 };
 
-/// Whether the error is about what an object has, and not about the way to the store.
+/// Whether the error concerns the content of an object, rather than access to the store.
 [[nodiscard]] inline bool is_damage(const error& why) {
   return why == ec::corrupt || why == ec::version_mismatch;
 }

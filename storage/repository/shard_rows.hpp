@@ -1,7 +1,7 @@
 /// Stores the rows of a shard as a layer of changes on top of the layers of the parent backup.
 ///
-/// An upload reads all rows of the shard, and compares them with the digests of the parent. Both are
-/// in the order of keys, so the memory does not depend on the number of rows.
+/// An upload reads all rows of the shard, and compares them with the digests of the parent. Both
+/// are in the order of keys, so the memory does not depend on the number of rows.
 #pragma once
 
 #include "storage/repository/backup_list.hpp"
@@ -13,7 +13,7 @@
 
 namespace troupe::storage {
 
-/// Its error ends the reading.
+/// Receives one row. Returning an error stops the iteration.
 using raw_row_visitor
   = std::function<error(std::string_view key, std::string_view value)>;
 
@@ -25,12 +25,13 @@ inline constexpr auto row_layers_max = std::size_t{16};
 /// Returns how many layers of `parent` the next backup keeps. Its own layer replaces the others.
 [[nodiscard]] std::size_t layers_to_keep(const shard_index& parent);
 
-/// Sets all of the result except `at` and `slots`.
+/// Uploads the rows that differ from the parent backup. Leaves `at` and `slots` of the result
+/// unset.
 [[nodiscard]] expected<stored_shard> upload_rows(
   const repository& to, const backup_run& run, shard_id shard,
   const raw_row_source& rows);
 
-/// The checksum of all rows is compared after the last visit.
+/// Downloads and visits the shard's rows. Their total checksum is verified after the last visit.
 [[nodiscard]] error download_rows(
   const repository& from, const backup_list& of, const stored_shard& shard,
   const raw_row_visitor& visit, const download_progress& progress = {});
