@@ -1,5 +1,4 @@
-/// Client requests to a shard, and the answers. *Master* and *slave* are Raft's leader and
-/// follower.
+/// Client requests to a shard, and the answers. *Master* and *slave* mean leader and follower.
 ///
 /// Requests come from a port on the same node, or from another node through a remote
 /// reference. They are addressed to a shard's replica. Slaves answer

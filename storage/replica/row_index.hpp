@@ -124,7 +124,7 @@ public:
   /// Appends the blocks of all rows with this hash.
   void find_all(std::uint32_t hash, std::vector<const row_block*>& out) const;
 
-  /// Evicts rows, least recently used first, until the rest takes `bytes_max`. Rows newer than
+  /// Evicts rows, first those not used lately, until the rest takes `bytes_max`. Rows newer than
   /// `stored` must stay. Returns false if it finds hardly any row to evict.
   [[nodiscard]] bool shrink(std::size_t bytes_max, lsn stored);
 

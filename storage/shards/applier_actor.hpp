@@ -1,5 +1,5 @@
-/// Applies committed records to the stores of a node's replicas, makes the stores durable
-/// from time to time, and searches them for expired rows.
+/// Two actors: the applier applies committed Raft records to the stores (databases) of a node's
+/// replicas and searches them for expired rows; the flusher makes the stores durable.
 ///
 /// Both actors block on the disk, so production spawns them detached. Flushing has an
 /// actor of its own, because records must be applied while a store is flushed. An error
@@ -43,8 +43,8 @@ struct applier_config {
   /// Rows that one search looks at, unless it must keep up with writes.
   std::size_t expiry_rows_max = 1'000;
 
-  /// While it is tight, stores are flushed soon, so that the log can be deleted and deleted
-  /// rows be compacted. May be null.
+  /// The disk's free space. While space is short, stores are flushed early, so that the log can be
+  /// deleted and deleted rows be compacted. May be null.
   disk_room* room = nullptr;
 };
 
@@ -93,11 +93,11 @@ private:
     replica_actor owner;
     apply_listener feed;
     std::size_t applied_bytes = 0; // Size of records, since the last flush began.
-    std::size_t dirty_bytes
-      = 0; // `applied_bytes`, or the memory of their changes if that is more.
+    // `applied_bytes`, or the memory of their changes if that is more.
+    std::size_t dirty_bytes = 0;
     time_point dirty_since = time_point::max();
     bool flushing = false;
-    bool has_deleted = false; // Rows, since the last flush began.
+    bool has_deleted = false; // Rows were deleted since the last flush began.
     bool flushes_deletes = false;
     time_point search_at = time_point::max(); // When to search for expired rows.
     bool has_more_expired = false;            // The last search has hit its limit.
@@ -123,8 +123,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function. The actor ends with the error of the first batch that cannot be
-/// applied.
+/// Spawn function. The actor ends with the error of the first batch that cannot be applied.
 /// @pre `context` outlives the actor.
 applier_actor::behavior_type make_applier(
   applier_actor::stateful_pointer<applier_state> self,

@@ -1,8 +1,7 @@
-/// The clients that wait for an answer of a replica, and the answers on their way to
-/// them.
+/// The clients that wait for an answer of a replica, and the answers on their way to them.
 ///
-/// The core knows a waiting client only by its ticket. Answers are collected while an
-/// event is handled, and delivered at its end in one batch per caller.
+/// The replica's Raft state machine knows a waiting client only by a number, its *ticket*. Answers
+/// are collected while an event is handled, and delivered at its end in one batch per caller.
 #pragma once
 
 #include "actors/base/numbered_table.hpp"
@@ -41,7 +40,7 @@ class answer_batches {
 public:
   void add(const std::shared_ptr<answer_sink>& to, data_answer&& x);
 
-  /// So many answers are coming, probably for one caller.
+  /// A capacity hint: `count` answers are coming, probably for one caller.
   void expect(std::size_t count) { expected_count_ = count; }
 
   /// Delivers all answers, to each caller in the order in which they were added.
@@ -60,7 +59,7 @@ private:
 class replication_waits {
 public:
   struct wait {
-    position at; ///< All slaves have {0, 0}.
+    position at; ///< The awaited record. {0, 0} counts as present on all slaves.
     std::uint32_t replica_count = 0;
     time_point deadline;
   };

@@ -25,11 +25,11 @@ public:
       : alerts_{std::move(to)}, node_{std::move(node)}, files_{&files},
         shards_folder_{std::move(shards_folder)} {}
 
-  /// Why the node's replica of a shard is quarantined; none if it is not.
+  /// Reports why the node's replica of a shard is quarantined; none if the replica is healthy.
   void replica_is(shard_id shard, const std::optional<std::string>& damage);
 
-  /// `records_lost` stands while `lost+found` has records that nobody has dismissed. Blocks on
-  /// the disk. If that cannot be read, the alert stays as it is.
+  /// Raises `records_lost` if `lost+found` has records that nobody has dismissed, or else clears
+  /// it. Blocks on the disk. If the folder cannot be read, the alert stays as it is.
   void look_for_lost_records();
 
 private:

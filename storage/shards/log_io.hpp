@@ -31,10 +31,10 @@ public:
   /// Lets writes use io_uring, or returns why they cannot.
   [[nodiscard]] error open_ring();
 
-  /// @pre the last write has ended. File and bytes outlive the write.
+  /// Begins a durable write. @pre the last write has ended. File and bytes outlive the write.
   void start(const block_write& x);
 
-  /// Ends the calls of the handler. The last call on the loop.
+  /// Stops calling the handler. Must be the last method that is called on the loop.
   void leave_loop();
 
   /// Blocks until a write that is under way has ended. Any thread may call it after `leave_loop`.

@@ -1,4 +1,5 @@
-/// Messages to the actors that write and check the log of a node, and their answers.
+/// Messages to the actors that write and check a node's write-ahead log, and their answers. All
+/// Raft replicas of the node share that log. A *store* is a replica's database of applied records.
 #pragma once
 
 #include "storage/model/disk_room.hpp"
@@ -17,7 +18,7 @@
 
 namespace troupe::storage {
 
-/// Replaces a log. The store already has everything up to its beginning.
+/// Restarts a replica's log after a snapshot, which is already in the store `store`.
 struct log_install {
   checkpoint_install what;
   store_number store;
@@ -38,7 +39,7 @@ struct log_job {
   std::optional<lsn> show_behind; ///< Copy the records behind it to `lost+found`.
 };
 
-/// From now on only the log writer uses `files`.
+/// Registers a replica with the log writer, which from now on is the only user of `files`.
 struct serve_log {
   shard_id shard;
   std::shared_ptr<replica_files> files;
@@ -66,7 +67,7 @@ struct replica_removed {
   error why; ///< Why it is still there; none if it is gone.
 };
 
-/// Remove a replica that was forgotten from this node, except for its directory.
+/// Removes a replica from this node, except for its directory. Send `forget_replica` first.
 struct remove_here {
   identity who;
   caf::typed_actor<caf::reacts_to<replica_removed>> to;
@@ -95,7 +96,7 @@ struct list_records {
   record_list_listener to;
 };
 
-/// Somebody could not read this record. If the log has it still, it is damaged.
+/// Asks the log writer to check an unreadable record. If the log still has it, it is damaged.
 struct check_record {
   shard_id shard;
   lsn seq;
@@ -121,7 +122,7 @@ struct do_segments {
 
 // -- work that blocks
 
-/// The log writer continues with `then`. Without one, it ends if `why` is an error.
+/// The result of a `log_work`. The log writer calls `then`; without `then`, an error ends it.
 struct log_work_done {
   std::function<void(const error&)> then;
   error why;
@@ -130,7 +131,7 @@ struct log_work_done {
 using log_work_listener = caf::typed_actor<caf::reacts_to<log_work_done>>;
 
 struct log_work {
-  /// Owns whatever it uses, because the log writer may end meanwhile.
+  /// Blocking work for a worker. Owns whatever it uses, because the log writer may end meanwhile.
   std::function<error()> run;
   std::function<void(const error&)> then{}; ///< Without it, only a failure is answered.
   log_work_listener to{};                   ///< Null: the worker ends after this work.

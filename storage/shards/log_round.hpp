@@ -1,7 +1,7 @@
 /// One group commit (*round*) of the node's write-ahead log: the jobs of all replicas that share a
 /// sync, and their results.
 ///
-/// One thread at a time uses a round: the loop, or the worker while it has the log.
+/// One thread at a time uses a round: the log writer's event loop, or its worker for blocking I/O.
 #pragma once
 
 #include "storage/shards/log_messages.hpp"
@@ -17,11 +17,11 @@ struct served_log {
   std::shared_ptr<replica_files> files;
   replica_actor owner;
 
-  // For whoever has the round:
+  // Used by the thread that performs the round:
   std::uint64_t cut = 0;
   bool changed = false; ///< In this round.
 
-  // For the loop:
+  // Used only by the event loop:
   bool is_forgotten = false;
   std::uint64_t removal_count = 0; ///< How often the log may have lost records.
 };
@@ -43,7 +43,7 @@ struct log_round {
   /// Whether `change` waits for no disk, and is short enough for a loop.
   [[nodiscard]] bool is_quick(const node_log& log) const;
 
-  /// Performs the jobs and cleans the log. It remains to be synced.
+  /// Performs the jobs and cleans the log. The caller must sync the log afterwards.
   [[nodiscard]] error change(node_log& log, wall_point now);
 };
 

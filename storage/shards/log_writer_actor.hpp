@@ -1,9 +1,8 @@
-/// Writes the log of a node, in rounds.
+/// Writes the write-ahead log that a node's replicas share, in group commits (*rounds*).
 ///
-/// A round takes all jobs that are waiting, of all replicas. It collects their changes,
-/// writes them at once, and makes them durable with one sync. Jobs that arrive meanwhile
-/// wait for the next round. So the slower the disk is, the more records share a sync
-/// (docs/internals/decisions/0002).
+/// A round takes all jobs that are waiting, of all replicas. It collects their changes, writes them
+/// at once, and makes them durable with one sync. Jobs that arrive meanwhile wait for the next
+/// round. So the slower the disk is, the more records share a sync (docs/internals/decisions/0002).
 ///
 /// The log writer lives on a loop and never blocks. It performs a usual round in memory, and
 /// `log_io` makes the write. For all that needs the disk otherwise, it lends the log to its
@@ -29,9 +28,8 @@
 namespace troupe::storage {
 
 struct log_writer_config {
-  /// After changes, and then for as long as there are more, the log states at this
-  /// interval what it contains. With that, recovery can tell damage at the end of the log
-  /// from an unfinished write. Shorter costs a sync after each short pause.
+  /// Interval at which a summary of the log's content is appended after changes. It lets recovery
+  /// tell corruption at the end from a torn write. Shorter costs a sync after each short pause.
   duration state_after = std::chrono::milliseconds{100};
 
   /// Least time between two marks of how far the log is on disk (`storage/log/synced_mark.hpp`).

@@ -1,4 +1,5 @@
-/// The actor that owns the replicas of a node, as its users see it.
+/// The message interface of the actor that owns a node's shard replicas. A *master* is a shard's
+/// Raft leader; the *registry* spreads placements and roles through the cluster.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -49,7 +50,7 @@ using shards_actor = caf::typed_actor<
   caf::reacts_to<replica_created>, caf::reacts_to<replica_removed>,
   // Subscribes to the node's replicas.
   caf::reacts_to<subscribe_shards>,
-  // Subscribes to the messages in the shards of which this node is the master.
+  // Subscribes to the outboxes (stored, unsent messages) of the shards that this node leads.
   caf::reacts_to<subscribe_outbox>,
   // Hands over all masterships because the node is about to leave. Answers when this node
   // is master of nothing. Fails with ec::unreachable when a shard finds no other master.
@@ -64,7 +65,7 @@ using shards_actor = caf::typed_actor<
   caf::reacts_to<atom::sweep>>;
 
 /// How large the databases of this node's replicas are.
-/// Measuring waits for the disk, so `monitor/health` does it, and publishes this in the locator.
+/// Measuring blocks on the disk, so `monitor/health` does it and shares the result within the node.
 struct shard_sizes {
   std::map<shard_id, std::uint64_t> bytes;
 };

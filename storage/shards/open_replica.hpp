@@ -1,4 +1,4 @@
-/// Opens the files of a replica.
+/// Opens or creates the log and the store (database) of a shard's replica.
 #pragma once
 
 #include "storage/log/replica_files.hpp"
@@ -25,13 +25,13 @@ struct opened_replica {
   disk& files, const node_log_ptr& log, const std::string& shards_directory,
   const identity& who, const store_opener& open_store);
 
-/// Creates a replica, and reads the same, except for its store. A second step adds that,
-/// because it takes longer and does not need the log.
+/// Creates a replica and opens it like `open_replica`, but without its store. Call `add_rows` next,
+/// which is separate because it takes longer and does not need the log.
 [[nodiscard]] expected<opened_replica> create_without_rows(
   disk& files, const node_log_ptr& log, const std::string& shards_directory,
   const node_id& node, const identity& who, const std::optional<founding>& with);
 
-/// The second step. Changes nothing if the replica is damaged.
+/// Opens the store of a replica from `create_without_rows`. Changes nothing if it is damaged.
 [[nodiscard]] expected<opened_replica> add_rows(
   opened_replica created, const std::string& directory, const store_opener& open_store);
 

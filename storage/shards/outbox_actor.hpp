@@ -1,9 +1,9 @@
-/// Finds the messages that entities have stored for services, in the shards of which this
-/// node is the master.
+/// Reads the transactional outbox: messages that entities (persistent actors) have stored for
+/// services, in the shards of which this node is the master (Raft's leader).
 ///
-/// The listener gets new messages when they are committed. It reads the older ones page by
-/// page, and again those that it had no room for. It delivers and deletes them. A page shows
-/// all commits that the listener was told of before it.
+/// One listener delivers and deletes the messages. New ones are pushed to it on commit. With
+/// `read_outbox` it pages through older ones, and those it could not buffer. A page reflects all
+/// commits that were reported to the listener before the page.
 ///
 /// Reading blocks on the disk, so production spawns the actor detached. If a row cannot be
 /// read, the actor ends with the error, and with it the node. Only damage of a store is
@@ -85,7 +85,7 @@ struct read_outbox {
   std::size_t count_max = 0;
   std::size_t bytes_max = 0; ///< The last row may exceed it.
   slot last{slot_count - 1};
-  bool kept_rows = false; ///< Those with `kept_rows_mark`, instead of all others.
+  bool kept_rows = false; ///< Reads only rows with `kept_rows_mark`; false skips them.
 };
 
 struct outbox_page {
@@ -97,8 +97,7 @@ struct outbox_page {
 
 using outbox_reader = caf::typed_actor<caf::replies_to<read_outbox>::with<outbox_page>>;
 
-/// This node has become the master of a shard, or is no longer the master, or slots have
-/// moved.
+/// This node has become the master of a shard, or is no longer the master, or slots have moved.
 struct outbox_owned {
   shard_id shard;
   bool owned = false;

@@ -20,13 +20,13 @@ namespace troupe::storage {
 
 class outbox_pages {
 public:
-  /// Returns the slots that have arrived since the last call.
+  /// Sets the store and slots to read. Returns the slots that have arrived since the last call.
   std::vector<slot_range> open(const outbox_opened& x);
 
-  /// Returns the rows that the records write.
+  /// Keeps newly committed records, and returns the outbox rows that they write.
   [[nodiscard]] std::vector<outbox_row> add(const outbox_committed& x);
 
-  /// Throws `unreadable_row`, unless the store is damaged: that ends its replica soon.
+  /// Reads a page. Throws `unreadable_row`, except for a damaged store, whose replica ends soon.
   /// @pre `open` was called.
   [[nodiscard]] outbox_page read(const read_outbox& what) const;
 

@@ -1,5 +1,5 @@
-/// The parts of a node that store data: shards, their placement, disk space, and the check of
-/// clocks.
+/// The *parts* (modules) of a node that store data: shards, placement, disk space and clock checks.
+/// Parts share objects by type through the *locator*. Also has the actions of the command `shard`.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -35,11 +35,11 @@ struct shards_tools {
 /// `ballast*` in the locator, if there is one.
 [[nodiscard]] parts::part space_part();
 
-/// The actions of the shell command `shard`, such as `shard transfer`.
+/// A subcommand of the shell command `shard`, such as `shard transfer`.
 struct shard_action {
   std::string_view name;  ///< The first argument of the command.
   std::string_view usage; ///< For errors: "shard transfer SHARD [NODE]".
-  /// The arguments still begin with the name.
+  /// Runs the action. Its arguments still begin with `name`.
   parts::command_run run;
 };
 
@@ -50,8 +50,8 @@ struct shard_action {
 /// Returns the number of a shard that somebody has typed.
 [[nodiscard]] expected<std::uint32_t> shard_number(const std::string& text);
 
-/// Compares wall clocks. Needs the `guarded_clock*` that all parts read in the locator. Must
-/// start before the shards.
+/// Compares the nodes' wall clocks. Needs the shared `guarded_clock*` in the locator. Must start
+/// before the shards.
 [[nodiscard]] parts::part clocks_part();
 
 } // namespace troupe::storage

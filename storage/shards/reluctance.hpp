@@ -1,7 +1,7 @@
-/// The reasons why this node should be master of nothing, such as a wrong clock.
+/// The reasons why this node should not lead any shard, such as a wrong clock.
 ///
-/// While one stands, the node's replicas are *reluctant*: they leave the mastership to any
-/// replica that is not. They notice a change with their next Beat. Thread-safe.
+/// While any reason is set, the node's replicas are *reluctant*: they leave leadership to any
+/// replica that is not. They notice a change with their next heartbeat. Thread-safe.
 #pragma once
 
 #include "actors/parts/locator.hpp"
@@ -33,7 +33,7 @@ private:
   std::atomic<bool> any_ = false;
 };
 
-/// Returns that of the node that `values` belongs to, never null.
+/// Returns the node's instance from its shared objects `values`. Creates it on first use.
 [[nodiscard]] inline std::shared_ptr<reluctance> reluctance_of(parts::locator& values) {
   static auto creation = std::mutex{};
   const auto guard = std::lock_guard{creation};

@@ -1,5 +1,7 @@
-/// Runs the core of one replica. It passes messages, requests, timers and completions of
-/// I/O to the core, and performs the core's output in order.
+/// The actor that runs the Raft state machine (*core*) of one replica of a shard. It passes
+/// messages, requests, timers and I/O completions to the core, and performs its output in order.
+/// The *hard state* is Raft's term and vote, CONFIG the membership record, a *copy* a snapshot of a
+/// replica's database (*store*), and a *cut* a consistent snapshot of all shards for a backup.
 ///
 /// The actor lives on a data loop. RESP connections read its rows directly (`reader.hpp`).
 /// The actor must not be started twice in one incarnation of its node, because the other
@@ -53,7 +55,7 @@
 
 namespace troupe::storage {
 
-/// The stores that a replica has used. Whoever still reads one of them keeps it.
+/// The stores that a replica has used. Each stays alive while it has readers.
 using used_stores = std::vector<std::weak_ptr<const store>>;
 
 /// What the actor works with. `context` and `commands` must outlive it.
@@ -234,8 +236,8 @@ private:
   struct cut_under_way {
     std::uint64_t number = 0;
     epoch of_master;
-    time_point until; ///< When the pause ends, and then the wait for the copy.
-    std::optional<position> at{}; ///< Its record. Requests are paused until there is one.
+    time_point until;             ///< Deadline of the pause, and later of the copy.
+    std::optional<position> at{}; ///< The cut's record. Requests pause until it is set.
     std::vector<local_requests> paused{};
     std::size_t paused_count = 0;
     bool is_copying = false;
@@ -282,8 +284,8 @@ private:
   };
   std::optional<config_mark> config_mark_;
   std::set<node_id> pinned_;                // The nodes of the other members.
-  std::map<replica_id, node_id> strangers_; // Where replicas are that CONFIG lacks.
-  std::optional<position> waits_at_;        // The end of a log that only it has.
+  std::map<replica_id, node_id> strangers_; // Nodes of replicas that CONFIG lacks.
+  std::optional<position> waits_at_;        // End of records that no other replica has.
   std::optional<position> agreed_;          // An operator gives up the log up to here.
   std::vector<caf::typed_response_promise<caf::ok_atom>> transfers_; // Handovers.
 };

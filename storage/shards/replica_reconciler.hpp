@@ -44,16 +44,16 @@ public:
   /// `known` is the content of the node's file REPLICAS.
   replica_reconciler(const node_id& self, const std::vector<replica_entry>& known);
 
-  /// The catalog's entry of a shard. Earlier versions are ignored.
+  /// Reports the catalog's placement of a shard. Earlier versions are ignored.
   void placed(placement x, std::uint64_t version);
 
-  /// What a master says of its shard.
+  /// Reports what a shard's master (Raft's leader) has announced, such as the current members.
   void heard(const shard_role_entry& x);
 
-  /// The node has this replica. `damaged`: it takes part in nothing.
+  /// Reports that the node has this replica. `damaged`: the replica is quarantined.
   void opened(const log_key& which, bool damaged);
 
-  /// The end of the replica's log. Until the first call, nothing is known to be in it.
+  /// Reports the end of the replica's log. Until the first call, the log counts as empty.
   void reached(const log_key& which, const position& end);
 
   void removed(const log_key& which);

@@ -1,9 +1,8 @@
 /// Reads rows from disk for replicas, whose own thread must not wait for the disk.
 ///
-/// The actor blocks, so production spawns it detached. A node has several, because disks
-/// read faster when they have more to do. If a row cannot be read because its store is
-/// damaged, only the replica ends, with ec::corrupt. Any other error ends the actor, and
-/// with it the node.
+/// The actor blocks, so production spawns it detached. A node has several, because disks read
+/// faster when they have more to do. If a row cannot be read because its store is damaged, only the
+/// replica ends, with ec::corrupt. Any other error ends the actor, and with it the node.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -20,10 +19,10 @@ namespace troupe::storage {
 
 using load_taker = caf::typed_actor<caf::reacts_to<load_job>>;
 
-/// The jobs of all replicas of a loop in one turn.
+/// The load jobs that the replicas of an event loop have issued in one iteration (*turn*).
 ///
-/// To wake a thread costs as much as to read a row from the system's cache. So one loader takes
-/// them all, and answers at the end. If reading is slow, it passes the rest to the `helpers`.
+/// Waking a thread costs as much as reading a row from the page cache. So one loader takes all
+/// jobs, and answers at the end. If reading is slow, it passes the rest to the `helpers`.
 struct load_bundle {
   std::vector<load_job> jobs;
   std::shared_ptr<const std::vector<load_taker>> helpers; ///< May include the receiver.

@@ -1,7 +1,8 @@
-/// Reads all files of a node's replicas again and again, and compares their checksums.
+/// Periodically reads all files of a node's replicas, and verifies their checksums.
 ///
-/// This finds a damaged disk while other replicas still have the data. Each replica is checked once per interval, one after the other, with a
-/// limited rate. A damaged replica ends with ec::corrupt, and is replaced.
+/// This finds a damaged disk while other replicas still have the data. Each replica is checked once
+/// per interval, one after the other, with a limited rate. A damaged replica ends with ec::corrupt,
+/// and is replaced.
 ///
 /// In the log, it checks the records that are not deleted yet.
 ///
@@ -40,7 +41,7 @@ struct scrubber_config {
 };
 
 using scrubber_actor = caf::typed_actor<
-  // A replica introduces its files, also when it has another store.
+  // A replica registers its files, and again when its store is replaced.
   caf::reacts_to<scrub_replica>,
   // From the shards actor: a replica has ended.
   caf::reacts_to<forget_replica>,

@@ -1,15 +1,15 @@
-/// Owns the replicas of this node. It starts the existing ones, creates and removes them as
-/// the catalog says (`replica_reconciler`), and tells them which nodes are suspected. It
-/// tells the registry which shards this node is master of.
+/// Owns this node's shard replicas. It starts the existing ones, creates and removes them as the
+/// *catalog* (the cluster's metadata shard) says (`replica_reconciler`), and tells them which nodes
+/// are suspected to be down. It announces in the cluster-wide *registry* which shards this node is
+/// master (Raft leader) of.
 ///
-/// A damaged replica is started in quarantine: it takes part in nothing, and its status
-/// says why. The same happens when a replica's actor ends by a bug, because it must not
-/// be started again in the same incarnation (docs/internals/decisions/0008). The registry
-/// tells the master of the catalog, which replaces the replica by one with another id.
-/// The node's other replicas continue.
+/// A damaged replica is started in quarantine: it takes part in nothing, and its status says why.
+/// The same happens when a replica's actor ends by a bug, because it must not be started again in
+/// the same incarnation (docs/internals/decisions/0008). The registry tells the master of the
+/// catalog, which replaces the replica by one with another id. The node's other replicas continue.
 ///
-/// This actor ends, and with it the node, when replicas end too often, or when a part
-/// ends that all replicas share, for example after a disk error.
+/// This actor ends, and with it the node, when replicas fail too often, or when an actor that all
+/// replicas share fails, for example after a disk error.
 ///
 /// Opening a replica blocks on the disk, so production spawns this actor detached. The
 /// actors that it has started end with it.
@@ -71,8 +71,9 @@ struct shards_environment {
   cluster::charter charter;
   const actors::event_loops* loops = nullptr; ///< For the replicas; may be null.
   bool threads = true; ///< Whether to spawn actors that block as detached.
-  replica_observer* observer = nullptr;          ///< Sees all replicas; may be null.
-  double long_ratio = 0;                         ///< See `replica_config`.
+  replica_observer* observer = nullptr; ///< Sees all replicas; may be null.
+  /// For simulations: the share of short commands that go to a worker thread.
+  double long_ratio = 0;
   std::shared_ptr<damage_alarm> alarm;           ///< May be null.
   std::shared_ptr<const reluctance> reluctant{}; ///< May be null.
 };
@@ -145,7 +146,7 @@ private:
 
   /// Opens the replicas that the node has. The log must not be in use yet.
   [[nodiscard]] error open_existing(const node_log_ptr& log, opened_replicas& result);
-  /// Creates the replica of the catalog if the charter says that this node must have one.
+  /// Creates the catalog's replica if the founding settings (charter) assign one to this node.
   [[nodiscard]] error found_catalog(const node_log_ptr& log, opened_replicas& result);
   void start_replica(const identity& who, opened_replica opened);
   [[nodiscard]] replica_config config_of(const identity& who);

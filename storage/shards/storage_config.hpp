@@ -20,7 +20,7 @@
 
 namespace troupe::storage {
 
-/// What an earlier master does with records that only it has.
+/// What a former master (Raft leader) does with records that no other replica has.
 enum class rejoin_mode : std::uint8_t {
   automatic, ///< It gives them up, and saves them in `lost+found`.
   manual,    ///< It gives them up only after an operator has agreed.
@@ -75,19 +75,19 @@ struct storage_config {
   std::chrono::milliseconds expiry_interval{100};
   std::uint32_t expiry_rows_max = 1'000;
 
-  /// No setting: `following` lowers it to half of the stores' write buffer.
+  /// Not configurable: `following()` lowers this limit to half of the stores' write buffer.
   std::size_t unflushed_bytes_max = automatic_bytes;
 
-  /// No setting: `following` lowers it to that of the plan.
+  /// Limits the unapplied records of all shards. Not configurable: `following()` uses the plan.
   std::size_t backlog_bytes = automatic_bytes;
 
-  /// Returns `unapplied_bytes_max` for each of so many replicas.
+  /// Returns the limit of unapplied bytes for one replica, if `share_count` share the backlog.
   [[nodiscard]] std::size_t unapplied_share(std::size_t share_count) const;
 
-  /// Returns the largest that it can be.
+  /// Returns the upper bound of `unapplied_share`.
   [[nodiscard]] std::size_t unapplied_share_max() const;
 
-  /// Returns it with the sizes of `plan` in place of automatic ones.
+  /// Returns a copy of the settings in which the sizes of `plan` replace the automatic ones.
   [[nodiscard]] storage_config following(const memory_plan& plan) const;
 
   /// The settings with their descriptions and ranges.

@@ -1,4 +1,5 @@
-/// Moves slots between shards until the slot map is the wanted one, while clients go on.
+/// Migrates hash slots between shards, online, until the slot map is the wanted one. The *catalog*
+/// is the cluster's metadata shard, and a *format level* the data format version of a shard.
 ///
 /// One move takes a few slots through these steps:
 ///
@@ -66,27 +67,28 @@ public:
     slot_request what;
   };
 
-  /// At most one of the first three is set. Report `failed` if it has no answer.
+  /// The caller's next action: at most one of `read`, `write` and `ask`. If it fails, call
+  /// `failed`.
   struct output {
     bool read = false;                 ///< Read the catalog. Report with `entries_read`.
     std::optional<plan_write> write{}; ///< Report with `written`.
     std::optional<question> ask{};     ///< Ask the master. Report with `answered`.
-    std::string done{};                ///< For people: all wanted slots have moved.
+    std::string done{};                ///< A message, once all wanted slots have moved.
     time_point wake_at = time_point::max(); ///< Call `tick` then.
   };
 
   explicit slot_mover(const mover_config& config) : config_{config} {}
 
-  /// Only the mover on the node with the catalog's master begins moves or takes them over.
+  /// Reports whether this node leads the catalog. Only then does the mover begin or resume moves.
   [[nodiscard]] output mastership(bool held);
 
-  /// The catalog may have other entries than were read last.
+  /// Reports that the catalog's entries may have changed since the last read.
   [[nodiscard]] output entries_changed();
 
   [[nodiscard]] output entries_read(slot_entries x);
   [[nodiscard]] output written(std::uint64_t version, time_point now);
 
-  /// `at` is the position in the answer.
+  /// Reports the reply to `output::ask`. `at` is the log position in the shard's answer.
   [[nodiscard]] output answered(slot_reply x, const position& at, time_point now);
 
   /// The request was refused, or it is unknown whether it was executed.
@@ -143,13 +145,13 @@ private:
 
   mover_config config_;
   bool is_master_ = false;
-  bool may_have_changed_ = false; // The entries, since the last read began.
-  bool has_moved_ = false;        // Slots, since all wanted ones were in place.
+  bool may_have_changed_ = false; // The last read of the catalog may be stale.
+  bool has_moved_ = false;        // Slots moved since the map was last as wanted.
   stage stage_ = stage::idle;
   time_point wake_at_ = time_point::max();
   slot_entries known_;
-  std::optional<slot_plan>
-    writing_; // While it is set, `stage_` is the stage after the write.
+  // While it is set, `stage_` is the stage after the write.
+  std::optional<slot_plan> writing_;
   shard_id asked_;
   std::size_t failure_count_ = 0;
   std::uint32_t target_format_max_ = 0; // The latest level that its master supports.

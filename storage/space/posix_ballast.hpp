@@ -1,12 +1,12 @@
-/// What happens to a write that finds the disk full, for example because another program has
-/// taken the reserve.
+/// A ballast file, which frees space for writes that find the disk full, for example because
+/// another program has taken the reserve.
 ///
-/// The file `BALLAST` in the data directory only occupies space. The write takes some of it.
-/// When no more can be spared, the write waits until the disk has room, like one to a disk that
-/// hangs. Repeating it is safe, because unlike a failed sync it has lost nothing.
+/// The file `BALLAST` in the data directory only occupies space, and shrinks for such a write. When
+/// it can shrink no further, the write blocks until space is free, as on a hung disk. Retrying the
+/// write is safe, because unlike a failed sync it has lost nothing.
 ///
-/// Only merges of RocksDB free space, and they need some first. So other writes get the second half
-/// slowly, and it is filled again from the files that RocksDB deletes.
+/// Only RocksDB's compactions (*merges*) free space, and they need some first. So other writes get
+/// the second half of the ballast slowly, and that half regrows when RocksDB deletes files.
 ///
 /// Thread-safe. Source: TiKV's `reserve-space`, CockroachDB's ballast file.
 #pragma once
@@ -24,7 +24,7 @@ namespace troupe::storage {
 enum class write_purpose : std::uint8_t {
   usual,
   merge,    ///< Never waits, because it holds space that others may need.
-  manifest, ///< The few bytes that end a merge. They may take from what is kept for a start.
+  manifest, ///< The few bytes that end a merge. May use the reserve for a restart.
 };
 
 class ballast {
@@ -38,7 +38,7 @@ public:
   [[nodiscard]] bool
   make_room(std::uint64_t bytes, write_purpose purpose = write_purpose::usual);
 
-  /// Takes back what the second half has given, as far as the disk has room.
+  /// Regrows the file to half of its size, as far as the disk has free space.
   void take_back();
 
   /// Grows the file to its full size. Call it while the disk has room.
@@ -60,10 +60,10 @@ private:
 
   std::mutex mutex_; // Guards the file, and all below.
   std::uint64_t bytes_ = 0;
-  std::atomic<std::uint64_t> half_bytes_
-    = 0; // Less if the file was smaller at the start.
-  std::atomic<std::uint64_t> kept_bytes_
-    = 0; // For the next start, which has to write, too.
+  // Half of the full size; less if the file was smaller at the start.
+  std::atomic<std::uint64_t> half_bytes_ = 0;
+  // Reserved for the next start of the node, which has to write, too.
+  std::atomic<std::uint64_t> kept_bytes_ = 0;
 };
 
 } // namespace troupe::storage

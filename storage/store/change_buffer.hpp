@@ -34,12 +34,12 @@ inline constexpr auto all_changes = std::numeric_limits<change_number>::max();
 
 /// What a buffer knows of a key.
 struct buffered_value {
-  bool is_known = false; ///< False: older data decides.
-  std::optional<std::string_view>
-    bytes{}; ///< None: deleted. Valid as long as the buffer.
+  bool is_known = false; ///< False: look in older buffers or the files.
+  /// None: deleted. Valid as long as the buffer.
+  std::optional<std::string_view> bytes{};
 };
 
-/// Whether deleting this key deletes a family (`storage/model/families.hpp`).
+/// Whether deleting this key deletes a family: dependent rows, such as the fields of a hash.
 [[nodiscard]] bool is_family_key(std::string_view key);
 
 /// A key with its hash, so that a prefetch and the change after it compute that once.
@@ -100,7 +100,7 @@ public:
   /// Shows all changes to readers at once.
   void publish();
 
-  /// Removes and returns the earliest time that a key was put with, unless it is after
+  /// Removes and returns the entry with the earliest expiry time, unless that time is after
   /// `until_ms`. The key may have another value by now.
   [[nodiscard]] std::optional<expiring_entry> take_expiry(std::uint64_t until_ms);
   void add_expiry(const expiring_entry& x);
@@ -130,7 +130,7 @@ public:
   [[nodiscard]] static std::size_t
   lower_bound(const sorted_entries& all, std::string_view key);
 
-  /// For a caller who reads all values in order, and is at `index`.
+  /// Prefetches the values after `index`, for a caller that reads all values in order.
   static void prefetch_ahead(const sorted_entries& all, std::size_t index);
 
   [[nodiscard]] std::vector<slot_range> dropped_slots() const;

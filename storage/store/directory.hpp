@@ -1,10 +1,9 @@
-/// Finds the current store in a replica's directory.
+/// Finds, creates and switches the stores (databases) in a replica's directory.
 ///
-/// A store can be replaced by another one, so stores are numbered: `db-1`, `db-2`, and so
-/// on. The replica's log names the current one, because log and store are replaced together.
-/// Until the first replacement, the file CURRENT_DB names it: it says whether the first store
-/// was created completely. Any other `db-*` is incomplete or old, and is removed at the next
-/// start.
+/// A store can be replaced by another one, so stores are numbered: `db-1`, `db-2`, and so on. The
+/// replica's log names the current one, because log and store are replaced together. Until the
+/// first replacement, the file CURRENT_DB names it: it says whether the first store was created
+/// completely. Any other `db-*` is incomplete or old, and is removed at the next start.
 ///
 /// The file DAMAGED says that the store was found damaged while it was in use. The damage
 /// may not show at the next start, so the file prevents the store from being used.

@@ -1,4 +1,5 @@
-/// A store in memory, for tests and simulations. Not thread-safe.
+/// An in-memory store (a replica's database) and its snapshots, for tests and simulations. Not
+/// thread-safe.
 #pragma once
 
 #include "actors/base/disk.hpp"

@@ -19,24 +19,23 @@
 namespace troupe::storage {
 
 struct flushed_buffer {
-  std::optional<std::string>
-    first_expiry_key{};            ///< The least one that the index has got.
+  /// The smallest key that was added to the expiry index.
+  std::optional<std::string> first_expiry_key{};
   std::uint64_t deleted_bytes = 0; ///< An estimate, without compression.
 };
 
-/// Blocks, also while RocksDB has too many files to merge. `expiring` has the spaces with entries
-/// in the index, and gets those of the new entries.
+/// Writes `changes` to the database of `to`. Blocks, also while RocksDB has too many files to
+/// compact. `expiring` has the key spaces with entries in the expiry index; new ones are added.
 /// @pre `to` has no buffers, `changes` has at least one change and no writer, and nobody else
 /// changes the database.
 [[nodiscard]] expected<flushed_buffer>
 flush_buffer(const change_buffer& changes, const rocksdb_rows& to, space_set& expiring);
 
-// Adds a table file to a database, so that the database can be opened whichever step fails.
-//
-// If the sync of its manifest fails, RocksDB deletes the new file, although the manifest may
-// name it at the next start. So the file is kept. That start deletes it unless it is named.
+// -- ingestion that leaves a database which can be opened, whichever step fails
 
-/// Returns an environment for `ingest_file`, which is like `base` otherwise.
+/// Wraps `base` for `ingest_file`. If the sync of its manifest fails, RocksDB deletes the new file,
+/// although the manifest may name it at the next start. This environment keeps the file; that start
+/// deletes it unless it is named.
 [[nodiscard]] std::shared_ptr<rocksdb::Env> make_ingestion_env(rocksdb::Env& base);
 
 /// Moves the file into the database, durably.

@@ -1,4 +1,4 @@
-/// Merges the files of a database into its last level, in pieces that fit the free space.
+/// Compacts (*merges*) a RocksDB database into its last level, in pieces that fit the free space.
 ///
 /// A merge frees its inputs only at its end. RocksDB's `CompactRange` may take the whole database
 /// as the input of one merge, because each flushed file reaches from its first row to the store's
@@ -17,16 +17,16 @@ namespace troupe::storage {
 [[nodiscard]] rocksdb::IOStatus merge_given_up();
 [[nodiscard]] bool is_merge_given_up(const rocksdb::Status& x);
 
-/// `merge_pieces` needs a database that was opened with such options.
+/// Sets the options that let files be cut. `merge_pieces` needs a database opened with them.
 void allow_cuts(rocksdb::Options& out);
 
 struct merged_pieces {
   rocksdb::Status status{};
-  std::string next{};       ///< Empty after the last piece.
-  bool lacked_room = false; ///< For some pieces, which were left out.
+  std::string next{};       ///< The next `from`. Empty after the last piece.
+  bool lacked_room = false; ///< Some pieces were skipped for lack of disk space.
 };
 
-/// Does about a second of work on the keys behind `from`, in the calling thread.
+/// Compacts the keys after `from` for about a second, in the calling thread.
 /// @pre no other thread does so for this database.
 [[nodiscard]] merged_pieces
 merge_pieces(rocksdb::DB& files, const std::string& from, std::uint64_t free_bytes);

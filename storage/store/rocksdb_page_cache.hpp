@@ -22,7 +22,7 @@ public:
   page_cache_only();
   ~page_cache_only();
 
-  /// If so, the result of the read means nothing.
+  /// Whether a read needed the disk. The result of that read must be discarded.
   [[nodiscard]] bool has_missed() const { return has_missed_; }
 
 private:

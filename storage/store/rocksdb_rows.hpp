@@ -1,4 +1,4 @@
-/// Reads the rows of a store: its buffers, laid over its files.
+/// Reads the rows of a store: its in-memory write buffers, laid over its RocksDB files.
 ///
 /// Keys and values have the form of `storage/model/store_rows.hpp`. A read that fails notes the
 /// error as the store's failure, and throws `unreadable_row`.
@@ -48,8 +48,8 @@ struct rocksdb_rows {
 
   [[nodiscard]] std::optional<row> get_row(std::string_view key) const;
 
-  /// Asks only the files. The result is cold if the row is out of reach. Only a read
-  /// that may go to the disk fails; for the others, a damaged row is cold.
+  /// Reads only the files. Sets `is_cold` if the row cannot be read within `reach`. Only a read
+  /// that may go to the disk throws; the others report a damaged row as cold.
   [[nodiscard]] memory_read get_stored(std::string_view key, read_reach reach) const;
 
   /// Receives the index of a key, and its value if it has one. Returns whether to continue.
@@ -64,7 +64,7 @@ struct rocksdb_rows {
   [[noreturn]] void give_up(error why) const;
 };
 
-/// Walks through keys in their order. It is cheaper to seek again than to make another one.
+/// Iterates over buffers and files in key order. Seeking again is cheaper than a new iterator.
 class merged_iterator : public noncopyable {
 public:
   /// @pre `rows` outlives it, and has a snapshot unless no buffer can be flushed meanwhile.
@@ -109,7 +109,7 @@ private:
 /// The rows as of one moment.
 class rocksdb_snapshot final : public row_view {
 public:
-  /// Must be discarded if a flush of the open buffer of `rows` has begun before it returns.
+  /// Discard the snapshot if a flush of the open buffer of `rows` began during construction.
   explicit rocksdb_snapshot(rocksdb_rows rows);
 
   [[nodiscard]] std::optional<row>
@@ -128,7 +128,7 @@ private:
   rocksdb_rows rows_;
 };
 
-/// Returns the error of a read that `work` has made, or else its result.
+/// Runs `work` and returns its result. Converts an `unreadable_row` exception into an error.
 template <class Work>
 [[nodiscard]] auto unless_unreadable(const Work& work) -> decltype(work()) {
   try {

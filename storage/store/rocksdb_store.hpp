@@ -1,4 +1,5 @@
-/// A store in RocksDB.
+/// The RocksDB implementation of `store`, the database to which a replica applies its Raft log.
+/// Also has the stores' shared memory budget, and a predictor of cache hits.
 ///
 /// Applied batches go into a buffer in memory. A flush begins a new buffer, and adds the old one
 /// to the database as one file, which also has the position of its last record. RocksDB's own log
@@ -36,8 +37,8 @@ namespace troupe::storage {
 
 /// The memory that the buffers of all stores of a node share. Thread-safe.
 ///
-/// The applier has stores flushed in the background before it matters. The budget is for the time
-/// when the disk does not keep up: a store then waits for a flush before it takes more.
+/// Background flushes normally keep the stores below the budget. If the disk does not keep up, a
+/// store waits for a flush before it accepts more changes.
 class buffer_budget {
 public:
   explicit buffer_budget(std::size_t bytes_max) : bytes_max_{bytes_max} {}
@@ -75,10 +76,10 @@ private:
   std::atomic<std::size_t> share_count_ = 0;
 };
 
-/// Tells whether a look into the caches is likely to spare a read from disk.
+/// Predicts whether a cache-only lookup is likely to save a read from disk.
 ///
-/// A look that fails costs nearly half as much as the read that follows it. So while more than
-/// three of four fail, only a sample is taken. Thread-safe; a lost update does no harm.
+/// A miss costs nearly half as much as the read that follows it. So while more than three of four
+/// lookups miss, only a sample is tried. Thread-safe; a lost update does no harm.
 class cache_odds {
 public:
   [[nodiscard]] bool is_worth_a_look() {
@@ -103,8 +104,8 @@ private:
 
 class rocksdb_store final : public store {
 public:
-  /// Opens the database `name` in `directory`. `options` say whether it may be created. `env`
-  /// is theirs, and from `make_page_cache_env` over `make_ingestion_env`.
+  /// Opens the database `name` in `directory`. `options` say whether it may be created. `env` must
+  /// be `options.env`, made by `make_page_cache_env` over `make_ingestion_env`.
   [[nodiscard]] static expected<std::shared_ptr<rocksdb_store>> open(
     rocksdb::Options options, std::shared_ptr<rocksdb::Env> env,
     std::shared_ptr<buffer_budget> budget, const std::string& directory,
@@ -129,7 +130,7 @@ public:
   [[nodiscard]] expected<position> flush() override;
   [[nodiscard]] std::size_t buffered_bytes() const override { return open_bytes_; }
   [[nodiscard]] bool has_much_garbage() const override;
-  /// The last part fails with `ec::busy` if some were left out for lack of room.
+  /// Compacts one key range. The last call fails with `ec::busy` if a full disk made it skip some.
   [[nodiscard]] expected<std::string> compact(const std::string& from) override;
   [[nodiscard]] expected<store_copy> copy_to(const std::string& name) override;
   [[nodiscard]] std::function<std::uint64_t()> digest_of_now() const override;

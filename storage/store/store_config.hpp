@@ -1,5 +1,4 @@
-/// Memory and background threads that all stores of a node share. `keys()` describes the
-/// settings.
+/// Memory and background threads that all stores of a node share. `keys()` describes the settings.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -28,7 +27,7 @@ struct memory_plan {
 /// What a node needs beside its clients, caches and records.
 inline constexpr auto program_bytes = std::uint64_t{128} << 20;
 
-/// `client_bytes` is the part of the budget that clients may take.
+/// Divides a node's memory budget, of which clients may take `client_bytes`.
 [[nodiscard]] memory_plan
 plan_memory(std::uint64_t budget_bytes, std::uint64_t client_bytes);
 
@@ -39,7 +38,7 @@ inline constexpr auto automatic_bytes = std::numeric_limits<std::size_t>::max();
   return setting == automatic_bytes ? planned : setting;
 }
 
-/// Returns the key of `member` so that it also takes "auto".
+/// Extends `sized`, the configuration key of `member`, to also accept "auto".
 template <class Config>
 [[nodiscard]] config_key
 or_automatic(std::size_t Config::*member, const config_key& sized) {
@@ -67,11 +66,11 @@ struct store_config {
   std::size_t write_buffer_bytes = automatic_bytes;
   std::uint32_t background_thread_count = 2;
 
-  // No settings: they follow from the budgets of the node.
+  // Not configurable: these follow from the budgets of the node.
   std::size_t open_files_max = 256;               ///< Applies to each store.
   std::optional<std::uint64_t> merge_bytes_max{}; ///< None: RocksDB's own sizes.
 
-  /// Returns it with the sizes of `plan` in place of automatic ones.
+  /// Returns a copy of the settings in which the sizes of `plan` replace the automatic ones.
   [[nodiscard]] store_config following(const memory_plan& plan) const;
 
   /// The settings with their descriptions and ranges.
