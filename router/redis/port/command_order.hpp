@@ -4,7 +4,7 @@
 /// another slot may be on disk. But a client of "one Redis" relies on the order of all its
 /// commands, for example to release a lock after its writes.
 ///
-/// Pure. Cost: O(1). Not thread-safe; each connection owns one.
+/// Does no I/O. Cost: O(1). Not thread-safe; each connection owns one.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
@@ -32,6 +32,8 @@ enum class order_class : std::uint8_t {
 
 class command_order {
 public:
+  /// Ask before sending a command to the hash slot `in`. Then call `began`, and `ended` on its
+  /// reply.
   [[nodiscard]] bool must_wait(order_class what, slot in, overlap_mode mode) const;
 
   void began(order_class what, slot in) {
