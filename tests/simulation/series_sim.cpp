@@ -51,7 +51,7 @@ public:
     const auto now = nodes_.at(0).clock().wall_time();
     const auto window = monitor::window_of({}, now, minutes, 0, false);
     REQUIRE(window);
-    auto query = monitor::series_question{
+    auto query = monitor::series_request{
       .step = window->step,
       .first = window->first,
       .count = window->count,

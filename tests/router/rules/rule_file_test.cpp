@@ -10,7 +10,6 @@
 #include <doctest/doctest.h>
 
 using namespace troupe;
-using namespace troupe::apps;
 using namespace troupe::router;
 
 namespace {
