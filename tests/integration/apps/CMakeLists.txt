@@ -16,3 +16,6 @@ troupe_script_form(building_test 8 1500)
 troupe_script_form(examples_test 4 300)
 # It keeps all cores busy, so nothing is lost if all other results come first.
 set_property(TEST "integration: building_test LONG=1" PROPERTY COST -1)
+
+troupe_script_test(lean_build_test 4 25 LONG FOLDERS apps/node)
+troupe_script_form(lean_build_test 8 600)
