@@ -166,7 +166,7 @@ class LayeringTest(RuleTest):
             ("caf/send.hpp", "cluster/tcp/asio_dial.cpp", "actors/os/posix_file.cpp"),
             ("google/protobuf/message.h", "registry/a_wire.hpp", "registry/a.hpp"),
             ("google/protobuf/message.h", "registry/a_commands.cpp", "registry/a_actor.cpp"),
-            ("google/protobuf/message.h", "registry/a_questions.cpp", "registry/a_io.cpp"),
+            ("google/protobuf/message.h", "registry/a_rpcs.cpp", "registry/a_io.cpp"),
             ("boost/asio.hpp", "cluster/tcp/asio_dial.cpp", "cluster/tcp/dial.cpp"),
             ("boost/asio.hpp", "router/http/port_io.cpp", "apps/node/port.cpp"),
             ("boost/context/fiber.hpp", "actors/os/fiber.cpp", "registry/a_io.cpp"),
@@ -256,7 +256,8 @@ class ConventionsTest(RuleTest):
                              ("xs.splice(xs.begin(), xs, x);", "lru_map"),
                              ('fail(ec::wrong_state, "this node has not joined");', "not_joined")]:
             with self.subTest(remedy):
-                self.assert_fails(conventions.check, {"registry/a.cpp": text + "\n"}, remedy)
+                files = {"registry/a.cpp": text + "\n", "registry/README.md": "x\n"}
+                self.assert_fails(conventions.check, files, remedy)
 
     def test_a_namespace_follows_the_folder(self):
         for name, count in ("router", 0), ("sql", 0), ("apps", 1):

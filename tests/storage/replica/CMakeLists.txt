@@ -34,5 +34,5 @@ troupe_test(RING unit
 
 troupe_fuzzer(record_fuzz.cpp
   storage/model/record.cpp storage/model/record_bytes.cpp storage/model/shard_config.cpp
-  storage/model/record_bytes.cpp storage/model/record_view.cpp
+  storage/model/record_view.cpp
   storage/replica/shipment_bytes.cpp)
