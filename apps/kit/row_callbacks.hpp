@@ -1,7 +1,6 @@
-/// Owns the callbacks of a service's pending reads and writes of rows.
-///
-/// An actor destroys its response handlers after its state. So they must not own coroutines of a
-/// service, whose frames use the service until they end.
+/// Owns the callbacks of a service's pending storage reads and writes. An actor destroys its
+/// response handlers after its state, so the handlers must not own a service's coroutines, whose
+/// frames use the service until they end. The handlers get weak references instead.
 #pragma once
 
 #include "router/calls/service.hpp"
@@ -17,7 +16,7 @@ namespace troupe::apps {
 /// Declare this member after the object that the callbacks use, so that it is destroyed first.
 class row_callbacks {
 public:
-  /// Returns a function that calls `done`, unless this object has ended before.
+  /// Keeps `done`, and returns a one-shot function that calls it unless this object is destroyed.
   [[nodiscard]] router::rows_answered add(router::rows_answered done) {
     const auto number = ++last_;
     waiting_->emplace(number, std::move(done));

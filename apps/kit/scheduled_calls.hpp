@@ -1,4 +1,4 @@
-/// Stores the calls of `troupe::schedule` as jobs.
+/// Implements `troupe::schedule`: stores a call as a job, which the cluster runs at set times.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -16,11 +16,11 @@
 
 namespace troupe::apps {
 
-/// Returns the job's specification without its time.
+/// Returns the specification of a job that makes the call `what`. `read_job_time` adds its time.
 [[nodiscard]] jobs::job_spec
 order_of(const detail::job_time& when, detail::outgoing_call what);
 
-/// Sets the time of the job `to` from `when`. Fails as `jobs::read_time`.
+/// Sets the time of the job `to` from `when`. Fails if the time or its zone is invalid.
 [[nodiscard]] error read_job_time(
   const detail::job_time& when, wall_point now, jobs::time_zones& zones,
   jobs::job_spec& to);
@@ -30,6 +30,7 @@ void refuse_job(
   detail::host& host, const std::string& name, const error& why,
   const std::function<void(outcome<bool>)>& done);
 
+/// Adds (or replaces) and removes jobs for the service in `host`. Retries storing a repeating job.
 class scheduled_calls : public noncopyable {
 public:
   /// Receives whether a job was added, changed or removed.

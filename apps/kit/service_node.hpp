@@ -17,18 +17,18 @@
 
 namespace troupe::detail {
 
-/// What `troupe::sessions` uses of its node.
+/// What `troupe::sessions`, the web sessions of an app, uses of its node.
 struct session_access {
-  const parts::locator* locator = nullptr; ///< Has the actor of the sessions.
-  bool simulated = false;
+  const parts::locator* locator = nullptr; ///< Finds the node's session actor.
+  bool simulated = false;                  ///< Session ids follow from the seed.
 };
 
 } // namespace troupe::detail
 
 namespace troupe::apps {
 
-/// The random numbers of an app on one node.
-/// Thread-safe. It outlives the objects of the app, so one that starts again draws other numbers.
+/// The random source of an app on one node. Thread-safe. It outlives the app's objects, so a
+/// restarted object draws other numbers.
 class shared_random {
 public:
   explicit shared_random(std::uint64_t seed) : source_{seed} {}
@@ -45,12 +45,12 @@ private:
 
 class app_actors;
 
-/// What a service is told of its node.
+/// The environment of a service, or of an app's actor: its node and what the node provides.
 struct service_place {
-  std::string node;
+  std::string node;                               ///< The node's name.
   const actors::actor_context* context = nullptr; ///< Outlives the service.
   std::map<std::string, std::string> settings{};  ///< The app's settings.
-  std::string served_as{}; ///< With group and version. Empty: the service has neither.
+  std::string served_as{}; ///< "group/name:version". Empty: no group or version.
   std::shared_ptr<shared_random> random = std::make_shared<shared_random>(0);
   bool simulated = false;
   app_actors* actors = nullptr; ///< Outlives the service.
@@ -58,7 +58,8 @@ struct service_place {
   detail::session_access sessions{};
 };
 
-/// Not thread-safe. Each object of a service has one.
+/// Writes log lines and metrics labelled with the service's name, and looks up settings (null if
+/// unset). Each object of a service has one. Not thread-safe.
 class service_node {
 public:
   service_node(std::string service, service_place place)

@@ -1,4 +1,4 @@
-/// Connects an object of an app's service with the actor that it lives in.
+/// Creates an object of an app's service class in an actor, and passes incoming calls to it.
 #pragma once
 
 #include "apps/kit/service_node.hpp"
@@ -12,8 +12,7 @@
 
 namespace troupe::apps {
 
-/// Returns the definition of a service whose methods are those of an object that `make`
-/// creates.
+/// Returns the definition of a service whose methods are those of an object that `make` creates.
 /// @pre `methods` outlives the service.
 [[nodiscard]] router::service_definition define_service(
   const detail::method_table& methods, std::function<std::unique_ptr<service>()> make,
@@ -23,10 +22,10 @@ namespace troupe::apps {
 struct call_origin {
   router::trace_id trace;
   time_point deadline = time_point::max();
-  attachments attached;
+  attachments attached; ///< Metadata that travels with the call, as in gRPC.
 };
 
-/// Owns an object, and runs code in it.
+/// A function that owns a service object, and runs the given code on it on behalf of a request.
 using object_entrance
   = std::function<void(const call_origin&, const std::function<void(service&)>&)>;
 
@@ -35,11 +34,11 @@ using object_entrance
   router::service_runtime& runtime, const std::string& name, const service_place& place,
   const std::function<std::unique_ptr<service>()>& make);
 
-/// Creates an object of an app's class, which lives in `host`.
+/// Calls `make`, and binds the new service to `host`, its interface to the actor that runs it.
 [[nodiscard]] std::unique_ptr<service>
 create_service(detail::host& host, const std::function<std::unique_ptr<service>()>& make);
 
-/// Converts the error of a call for the code of an app.
+/// These convert between troupe's internal `error` and the `failure` that apps see.
 [[nodiscard]] failure to_failure(const error& x);
 [[nodiscard]] error to_error(const failure& x);
 

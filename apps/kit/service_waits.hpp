@@ -1,5 +1,5 @@
-/// What the methods of one object wait for besides calls and rows: the end of a pause, or a
-/// result from another thread or actor.
+/// Tracks the suspended methods of one service object that wait for the end of a `sleep`, or for a
+/// result from another thread or actor. Enforces their deadlines.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -21,8 +21,8 @@ namespace troupe::apps {
 class service_waits : public noncopyable {
 public:
   struct wait {
-    router::call_id on_behalf_of;
-    duration time_left{};
+    router::call_id on_behalf_of; ///< The call whose method waits.
+    duration time_left{};         ///< Until the wait fails.
     std::function<void(outcome<void>)> done;
   };
 
@@ -32,7 +32,7 @@ public:
   /// Completes the wait after `length`, or fails it when `what.time_left` runs out.
   void pause(duration length, wait what);
 
-  /// Returns a function that lets the wait succeed. Any thread may call it, at any time.
+  /// Starts a wait, and returns a function that completes it from any thread, at any time.
   /// @param from_thread It may be called by a thread that a simulation does not control.
   [[nodiscard]] std::function<void()> expect(wait what, bool from_thread);
 

@@ -1,4 +1,5 @@
-/// Turns the calls that an entity passes to `later` into stored messages.
+/// Converts a call that an entity (a persistent service object) defers with `service::later` into a
+/// message, which is stored with the entity's changes and delivered afterwards.
 #pragma once
 
 #include "router/entities/outgoing_message.hpp"

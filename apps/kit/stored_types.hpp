@@ -1,4 +1,4 @@
-/// Learns which types a service stores, and has them checked (router/types/type_check.hpp).
+/// Detects incompatible changes to a service's stored Protobuf types (router/types/type_check.hpp).
 #pragma once
 
 #include "actors/parts/locator.hpp"
@@ -9,7 +9,8 @@
 namespace troupe::apps {
 
 /// Makes `service` wait at its start until the stored types that its constructors declare are
-/// checked. The optional `create_sample` creates an extra object, only to declare its types.
+/// checked. `node` looks up the node's checker. The optional `create_sample` creates an extra
+/// object, only to declare its types.
 void check_stored_types(
   router::service_definition& service, const parts::locator& node,
   std::function<void()> create_sample = {});

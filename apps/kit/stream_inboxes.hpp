@@ -1,7 +1,7 @@
-/// The receive buffers of one caller's open streams. Each grants the sender credit as the app takes
-/// messages, so it holds at most one flow-control window (router/calls/stream_window.hpp).
-///
-/// Not thread-safe. Streams may outlive this object; then they fail.
+/// The receive buffers of one caller's server-streaming calls. Each grants the sender credit as the
+/// app takes messages, so it holds at most one flow-control window
+/// (router/calls/stream_window.hpp). Not thread-safe. Streams may outlive this object; then they
+/// fail.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -32,7 +32,7 @@ public:
   /// Returns the number of a new stream, and the stream.
   [[nodiscard]] std::pair<std::uint64_t, stream<std::string>> add();
 
-  // These ignore a stream that has ended.
+  // After `add`, these set the way back, buffer a message, and end a stream, unless it has ended.
   void connect(std::uint64_t number, way_back to);
   void arrived(std::uint64_t number, std::string message);
   void ended(std::uint64_t number, const outcome<void>& how);

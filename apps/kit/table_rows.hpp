@@ -1,4 +1,4 @@
-/// Reads and writes the rows of `troupe::table` for a service.
+/// Turns a service's use of `troupe::table`, a replicated key-value table, into shard requests.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -16,7 +16,7 @@
 
 namespace troupe::apps {
 
-/// An entity's changed rows, by name, which may not be stored yet. None: the row is deleted.
+/// The pending row changes of an entity (a persistent service object), by name. None: deleted.
 using unsaved_rows = std::map<std::string, std::optional<std::string>>;
 
 /// Reads the pages of `troupe::rows` and `troupe::table`. Calls `done` on behalf of the call that
@@ -25,19 +25,21 @@ struct page_source {
   detail::host& host;
   router::service_runtime& runtime;
   row_callbacks& callbacks;
-  duration time_left;
+  duration time_left; ///< The time limit of the listing.
 
   void list_table(
     const std::string& table, const detail::page_request& which,
     detail::page_receiver done) const;
 
-  /// Lists the `troupe::rows` with this name.
+  /// Lists the entity's own collection (`troupe::rows`) `name`, with `unsaved` applied on top.
   void list_rows(
     const router::entity_name& of, const std::string& name,
     const detail::page_request& which, const unsaved_rows& unsaved,
     detail::page_receiver done) const;
 };
 
+/// The storage behind all tables of one service. `host` is the service's interface to its actor,
+/// and `runtime` sends the requests. `put` yields false if its condition does not hold.
 class table_rows final : public detail::row_access {
 public:
   /// `time_left` returns how long the call that is being answered may still take.

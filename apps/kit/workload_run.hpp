@@ -1,5 +1,5 @@
-/// Runs the workloads of an app (troupe/workload.hpp) under `sim` and `chaos`: the setup, the
-/// steps of the clients, and the check, each with a deadline.
+/// Runs an app's workloads (its fault tests, troupe/workload.hpp) under the commands `sim` and
+/// `chaos`: the setup, the steps of the clients, and the check, each with a deadline.
 #pragma once
 
 #include "apps/lab/plan/workload.hpp"
@@ -10,7 +10,7 @@
 
 namespace troupe::apps {
 
-/// All of `entries` run side by side. Returns an empty function if there are none.
+/// Returns a factory of one workload that runs all `entries` side by side; empty if there are none.
 [[nodiscard]] lab::workload_maker
 workload_of(std::vector<detail::workload_entry> entries);
 

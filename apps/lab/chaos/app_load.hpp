@@ -1,4 +1,4 @@
-/// Runs the workload of an app against the real processes of `troupe chaos run`.
+/// Runs an app's workload (its test clients and checks) in `troupe chaos run`, a fault test.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -22,10 +22,8 @@
 
 namespace troupe::lab {
 
-/// The `stage` (clock, timers and calls) of a workload on real processes, in real time.
-///
-/// The functions of the workload run one at a time: on the thread of the stage, or on a
-/// thread that holds a `turn`.
+/// The `stage` (clock, timers and calls) of a workload on real processes, in real time. Workload
+/// functions run one at a time: on the stage's thread, or on a thread that holds the lock `turn`.
 class live_stage final : public stage {
 public:
   using turn = std::unique_lock<std::timed_mutex>;
@@ -76,10 +74,9 @@ private:
   std::jthread thread_;                          // Last: it uses the others.
 };
 
-/// Wraps a `workload` for one thread. Call `start`, `stop`, poll `idle`, `check`, poll `checked`.
-///
-/// A workload that does not return within `timeout` is blocked. It then counts as idle and
-/// checked, with a violation, and its thread runs until the process ends.
+/// Wraps a `workload` for one thread. Call `start`, `stop`, poll `idle`, `check`, poll `checked`. A
+/// workload that does not return within `timeout` is blocked. It then counts as idle and checked,
+/// with a violation, and its thread runs until the process ends.
 class app_load : public noncopyable {
 public:
   /// @pre `make` is not empty.
@@ -91,11 +88,11 @@ public:
 
   void start();
   void stop();
-  [[nodiscard]] bool idle();
-  void check();
+  [[nodiscard]] bool idle(); ///< Whether all calls have ended.
+  void check();              ///< Begins to read the app's data back.
   [[nodiscard]] bool checked();
-  [[nodiscard]] std::uint64_t acked_count();
-  [[nodiscard]] duration extra_time();
+  [[nodiscard]] std::uint64_t acked_count(); ///< Operations known to be done.
+  [[nodiscard]] duration extra_time(); ///< Extends the waits for `idle` and `checked`.
 
   /// Returns the workload's violations, whose texts begin with a property's name and a colon.
   [[nodiscard]] violations found();

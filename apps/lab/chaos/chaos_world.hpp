@@ -45,14 +45,14 @@ public:
   /// Truncates the node's write-ahead log. @pre the node does not run.
   [[nodiscard]] virtual error cut_log(std::size_t node, random_source& random) = 0;
 
-  /// Copies the data directory of the node, which stands still meanwhile.
+  /// Copies the node's data directory for `roll_back`. The node is paused meanwhile.
   [[nodiscard]] virtual error copy_data(std::size_t node) = 0;
 
   /// Kills the node, and replaces its data directory by the copy. Returns when the other
   /// nodes have had time to elect masters.
   [[nodiscard]] virtual error roll_back(std::size_t node) = 0;
 
-  /// Injects the fault into the node. As `heal`, waits for a node that has just started.
+  /// Makes the node fake a network, disk or clock fault. Like `heal`, waits for a starting node.
   [[nodiscard]] virtual error inject(std::size_t node, const apps::injected_fault& x) = 0;
 
   /// Ends all injected faults of the node.

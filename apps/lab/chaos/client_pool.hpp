@@ -1,4 +1,5 @@
-/// The clients of a chaos run: threads that send operations to all nodes, and record what they see.
+/// The Redis clients of `troupe chaos`, a fault test: threads that send operations to all nodes,
+/// and record the outcomes in history files for the consistency checkers.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -23,11 +24,9 @@
 
 namespace troupe::lab {
 
-/// Chooses the keys that the clients of a run use: a few at a time, each for a while.
-///
-/// A register with many operations, or many unknown outcomes, takes too long to check. So each
-/// place (index among the active keys) gets a new key after some use: "reg3.7" is the seventh key
-/// of place 3. Thread-safe.
+/// Chooses the keys that the clients use: a few at a time, each for a while. A key with many
+/// operations or unknown outcomes takes too long to check. So each place (index among the active
+/// keys) gets a new key after some use: "reg3.7" is the seventh register of place 3. Thread-safe.
 class key_supply {
 public:
   /// The limits for one key.
@@ -64,7 +63,7 @@ private:
 
 // These functions convert operations to Redis commands, and replies to outcomes.
 
-/// @pre mix.sum() > 0
+/// Picks a random kind of operation, weighted by `mix`. @pre mix.sum() > 0
 [[nodiscard]] operation_call draw_call(const operation_mix& mix, random_source& random);
 
 /// The kind of key that `call` needs. Reads work on any kind: it is drawn.
@@ -73,6 +72,7 @@ private:
 /// The value that `x` writes. It is unique in the run, because it has client and request.
 [[nodiscard]] std::string argument_of(const recorded_operation& x);
 
+/// The Redis command for `x`.
 [[nodiscard]] std::vector<std::string> words_of(const recorded_operation& x);
 
 [[nodiscard]] bool is_ok(const router::redis::resp_value& reply);
@@ -90,6 +90,7 @@ struct client_setting {
   run_clock clock;
 };
 
+/// Owns the client threads. Call `start`, `stop`, then `read_all_keys`.
 class client_pool : public noncopyable {
 public:
   explicit client_pool(client_setting what);
@@ -108,6 +109,7 @@ public:
   /// @pre stopped.
   [[nodiscard]] error read_all_keys(duration deadline);
 
+  /// The number of acknowledged operations.
   [[nodiscard]] std::uint64_t done_count() const { return done_count_; }
 
 private:

@@ -1,5 +1,5 @@
-/// Translates a cluster-wide fault of a chaos run, such as `halves`, into the faults to inject
-/// into single nodes. Pure.
+/// Translates a cluster-wide fault of the test `troupe chaos`, such as a network partition, into
+/// the faults to inject into single nodes. Does no I/O.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -16,7 +16,7 @@ namespace troupe::lab {
 /// The kinds that `make_requests` supports.
 [[nodiscard]] std::span<const fault_kind> injected_faults();
 
-/// The fault to inject into one node. The length is left open.
+/// The fault to inject into one node. The caller sets how long it lasts.
 struct fault_request {
   std::size_t node = 0;
   apps::injected_fault what;
@@ -24,11 +24,11 @@ struct fault_request {
 
 struct fault_requests {
   std::vector<std::size_t> targets;    ///< The nodes that a report names.
-  std::vector<fault_request> requests; ///< Empty: so few nodes cannot have the fault.
+  std::vector<fault_request> requests; ///< Empty: too few nodes for this fault.
 };
 
-/// The requests for the fault `kind` of the node `target`. Nodes are named by their place
-/// in `names`. `random` draws all values.
+/// Returns the requests that cause the fault `kind` at the node `target`. All node numbers are
+/// indexes into `names`. `random` chooses further nodes and the fault's strength.
 /// @pre `kind` is one of `injected_faults()`.
 [[nodiscard]] fault_requests make_requests(
   fault_kind kind, std::size_t target, const std::vector<std::string>& names,

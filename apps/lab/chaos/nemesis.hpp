@@ -1,5 +1,5 @@
-/// The fault scheduler of a chaos run, which Jepsen calls a nemesis. It causes the faults of a
-/// plan when they are due, and ends them.
+/// The fault scheduler (Jepsen's "nemesis") of `troupe chaos`, a test on real processes. It causes
+/// the faults of a plan when they are due, and ends them. A `strike` records one such fault.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -28,10 +28,10 @@ public:
   /// Gets a line for people when a fault begins or ends.
   using listener = std::function<void(const std::string&)>;
 
-  /// Refers to `world` and `clock`. `plan` is sorted by time.
+  /// `world` controls the nodes; it and `clock` must outlive this object. `plan` is sorted by time.
   nemesis(chaos_world& world, const run_clock& clock, fault_plan plan, listener tell);
 
-  /// The time of the next thing to do; none when nothing is left.
+  /// When to call `act` next, since the run's start; none when nothing is left.
   [[nodiscard]] std::optional<duration> next() const;
 
   /// Begins and ends the faults that are due. Returns the errors of `world`.

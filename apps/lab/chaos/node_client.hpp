@@ -1,5 +1,4 @@
-/// The admin rpcs that a chaos run calls on a node, from outside of the cluster.
-///
+/// The admin RPCs that the fault test `troupe chaos` calls on a node, from outside the cluster.
 /// Injected faults never disturb these connections: a node answers while it is cut off from the
 /// other nodes. Calls block, each at most for a deadline. Used by one thread.
 #pragma once
@@ -25,7 +24,7 @@ namespace troupe::lab {
 struct seen_shard {
   std::uint64_t number = 0;
   std::string master; ///< The name of its node; empty while none is known.
-  std::vector<storage::slot_range> slots;
+  std::vector<storage::slot_range> slots; ///< The hash slots that it owns.
 };
 
 class node_client {
@@ -36,7 +35,7 @@ public:
   /// Connects to `node` instead of the previous one. Call it first. Fails with ec::unreachable.
   [[nodiscard]] error connect(const apps::local_node& node);
 
-  /// founding, joining, ready or leaving.
+  /// Returns the node's lifecycle phase: "founding", "joining", "ready" or "leaving".
   [[nodiscard]] expected<std::string> phase();
 
   [[nodiscard]] expected<cluster::v1::MembersQuery::Reply> members();

@@ -1,4 +1,5 @@
-/// The nodes of a chaos run: processes of this machine on the loopback interface.
+/// Starts, kills and disturbs the nodes of the fault test `troupe chaos`: local processes on the
+/// loopback interface. Each `node` parameter is an index into `nodes()`.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -49,7 +50,7 @@ public:
   /// ec::deadline_exceeded or ec::wrong_state.
   [[nodiscard]] error wait_ready(duration timeout) const;
 
-  /// None when the node does not run.
+  /// The descriptors and memory that the node's process uses; none when it does not run.
   [[nodiscard]] std::optional<node_usage> usage(std::size_t node) const;
 
   [[nodiscard]] const std::vector<apps::local_node>& nodes() const override {
@@ -61,8 +62,9 @@ public:
   [[nodiscard]] error kill(std::size_t node) override;
   [[nodiscard]] error pause(std::size_t node) override;
   [[nodiscard]] error resume(std::size_t node) override;
-  void starve(std::size_t node) override;
+  void starve(std::size_t node) override; ///< Throttles the process until `feed`.
   void feed(std::size_t node) override { starving_.erase(node); }
+  /// Data loss: truncate the write-ahead log, copy the data directory, go back to that copy.
   [[nodiscard]] error cut_log(std::size_t node, random_source& random) override;
   [[nodiscard]] error copy_data(std::size_t node) override;
   [[nodiscard]] error roll_back(std::size_t node) override;

@@ -1,4 +1,4 @@
-/// The reports of a chaos run: text for the terminal, and an HTML page that works offline.
+/// The reports of the fault test `troupe chaos`: terminal text, and an offline HTML page.
 #pragma once
 
 #include "apps/lab/chaos/run_record.hpp"
@@ -8,7 +8,7 @@
 
 namespace troupe::lab {
 
-/// Prints counts, pauses and violations, and the verdict as the last line.
+/// Prints operation counts, write outages and violations, and the verdict as the last line.
 void print_report(const run_record& x, std::ostream& out);
 
 /// How many operations were done, refused and unknown, and what was checked.
@@ -20,7 +20,7 @@ void print_report(const run_record& x, std::ostream& out);
 /// What the page shows, as JSON. Times are in seconds since the run's start.
 [[nodiscard]] std::string report_json(const run_record& x);
 
-/// `page.html` with that JSON in it.
+/// Returns the HTML report: the template `page.html` with `report_json` embedded.
 [[nodiscard]] std::string report_page(const run_record& x);
 
 } // namespace troupe::lab

@@ -1,4 +1,4 @@
-/// The time since the start of a chaos run.
+/// A stopwatch for the fault test `troupe chaos`. Times count from its creation, the run's start.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -11,7 +11,7 @@ class run_clock {
 public:
   [[nodiscard]] duration now() const { return std::chrono::steady_clock::now() - start_; }
 
-  /// Converts a time since 1970, as nodes record it.
+  /// Converts a time since 1970, as nodes record it, to a time since the run's start.
   [[nodiscard]] duration from_wall(duration x) const { return x - wall_start_; }
 
 private:

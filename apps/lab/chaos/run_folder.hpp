@@ -1,4 +1,4 @@
-/// Where chaos runs keep their files:
+/// Where runs of the fault test `troupe chaos` keep their files. NAME is the test scenario's name:
 ///
 ///     DIR/LOCK              held by the run that works here
 ///     DIR/NAME-SEED/        one run, "NAME-SEED.2" when an earlier one was kept
@@ -16,8 +16,8 @@ namespace troupe::lab {
 
 class run_folder {
 public:
-  /// Takes `directory`, and makes a folder for this run. Fails with ec::in_use while
-  /// another run works there, or with ec::system.
+  /// Locks `directory` (DIR), and makes a folder for this run. Fails with ec::in_use while another
+  /// run works there, or with ec::system.
   [[nodiscard]] static expected<run_folder>
   make(const std::string& directory, const std::string& name, std::uint64_t seed);
 
@@ -36,7 +36,7 @@ private:
   actors::file_lock lock_;
 };
 
-/// The directory of a user who names none: below the one for temporary files.
+/// The default DIR: "troupe-chaos-UID" in the directory for temporary files.
 [[nodiscard]] std::string default_chaos_directory();
 
 } // namespace troupe::lab

@@ -1,4 +1,4 @@
-/// The result of a chaos run, from which its reports are made: faults, operations and violations.
+/// The result of the fault test `troupe chaos`, for its reports: faults, operations and violations.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -43,12 +43,12 @@ struct run_record {
   duration healed{}; ///< When all faults had ended.
   duration ended{};  ///< After the final reads.
   std::vector<strike> strikes;
-  std::vector<member_sample> members;
-  std::vector<mastership> masterships;
-  std::vector<usage_row> usages; ///< By node, in the order of `nodes`.
+  std::vector<member_sample> members;  ///< Changes in how the nodes saw each other.
+  std::vector<mastership> masterships; ///< Which node led which shard, and when.
+  std::vector<usage_row> usages;       ///< Descriptors and memory, ordered as `nodes`.
   history operations;
-  std::optional<std::uint64_t> app_operations{}; ///< Done, when there is an app.
-  checks_result checks;                          ///< With what the run itself found.
+  std::optional<std::uint64_t> app_operations{}; ///< Completed by the app's test clients.
+  checks_result checks;                          ///< All violations, and counts.
 };
 
 /// The shard that holds `key`; none when no shard does.
@@ -58,7 +58,7 @@ shard_of(const run_record& x, const std::string& key);
 /// How long a shard acknowledged no write after a fault had begun: until the first
 /// acknowledgement of a write that was sent after that.
 struct write_pause {
-  std::size_t strike = 0; ///< Its place in `strikes`.
+  std::size_t strike = 0; ///< An index into `run_record::strikes`.
   std::uint64_t shard = 0;
   std::optional<duration> length; ///< None: it never acknowledged one again.
   duration alarm{};               ///< Three times what an election should take.
@@ -71,7 +71,7 @@ struct write_pause {
 /// O(operations * strikes).
 [[nodiscard]] std::vector<write_pause> write_pauses(const run_record& x);
 
-/// The `share`-th part of `values`, 0.5 being the median; zero when there are none.
+/// The quantile `share` of `values`, 0.5 being the median; zero when there are none.
 [[nodiscard]] duration quantile(std::vector<duration> values, double share);
 
 } // namespace troupe::lab

@@ -1,5 +1,4 @@
-/// Asks every node repeatedly how it is and which members it sees, for the report of a
-/// run.
+/// Polls every node for its state and its view of the members, for the report of `troupe chaos`.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -15,9 +14,8 @@
 
 namespace troupe::lab {
 
-/// From `at` on, the node `observer` reports this state of the node `subject`: alive,
-/// suspect, dead or left. Of itself it reports its phase, or "silent" when it does not
-/// answer.
+/// From `at` on, the node `observer` reports this state of the node `subject`: alive, suspect, dead
+/// or left. Of itself it reports its phase, such as "ready", or "silent" when it does not answer.
 struct member_sample {
   duration at{};
   std::string observer;
@@ -31,7 +29,7 @@ public:
   watcher(const std::vector<apps::local_node>& nodes, const run_clock& clock);
   ~watcher();
 
-  /// Ends, and returns all changes by time.
+  /// Stops polling, and returns all changes, sorted by their time since the run's start.
   [[nodiscard]] std::vector<member_sample> stop();
 
 private:

@@ -11,9 +11,9 @@
 namespace troupe::lab {
 
 struct told_value {
-  duration when{};
+  duration when{}; ///< When a client learned `value`, since the test's start.
   std::int64_t value = 0;
-  const recorded_operation* by = nullptr;
+  const recorded_operation* by = nullptr; ///< The operation that returned `value`.
 };
 
 /// Cost: O(n log n) to make, O(log n) to ask.
@@ -21,7 +21,7 @@ class high_water {
 public:
   explicit high_water(std::vector<told_value> told);
 
-  /// The largest value known before `when`, or null. Refers to this.
+  /// The largest value known before `when`, or null. Points into this object.
   [[nodiscard]] const told_value* before(duration when) const;
 
 private:

@@ -1,5 +1,4 @@
-/// The operations of all clients of a run, as the clients saw them.
-///
+/// The operations of a fault test as its clients saw them: the input of the consistency checkers.
 /// An operation that times out is unknown, not failed: it may still take effect. So its client
 /// continues under a new client number.
 #pragma once
@@ -98,10 +97,10 @@ inline constexpr auto linearizable = "linearizable";
 inline constexpr auto nothing_lost = "nothing_lost";
 inline constexpr auto nothing_twice = "nothing_twice";
 inline constexpr auto nothing_invented = "nothing_invented";
-inline constexpr auto ordered = "ordered";
-inline constexpr auto sessions = "sessions";
-inline constexpr auto fresh = "fresh";
-inline constexpr auto one_master = "one_master";
+inline constexpr auto ordered = "ordered";   ///< Lists keep the order of their appends.
+inline constexpr auto sessions = "sessions"; ///< Read-your-writes and monotonic reads.
+inline constexpr auto fresh = "fresh";       ///< No read is staler than allowed.
+inline constexpr auto one_master = "one_master"; ///< Per shard and election term.
 } // namespace property
 
 } // namespace troupe::lab

@@ -1,7 +1,6 @@
-/// Histories on disk: a file for each client, with JSON lines, written during the run.
-///
-/// An operation has one line when it is invoked and one when it returns. So the file of a
-/// killed run shows which operations had not returned:
+/// Stores a history (one client's operations in the fault test `troupe chaos`) as JSON lines,
+/// written during the run. An operation has one line when it is invoked and one when it returns. So
+/// the file of a killed run shows which operations had not returned:
 ///
 ///     {"client":3,"request":17,"call":"write","key":"r1","argument":"c3-17",
 ///      "node":"n2","invoked":1250000000}

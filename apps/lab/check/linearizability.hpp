@@ -26,8 +26,8 @@ struct register_operation {
   std::string expected; ///< The old value that compare_and_set needs.
   /// The answer of a read, a swap (the old value) or an append.
   std::optional<std::string> read;
-  bool succeeded = true; ///< The answer of compare_and_set.
-  std::int64_t invoked = 0;
+  bool succeeded = true;    ///< The answer of compare_and_set.
+  std::int64_t invoked = 0; ///< When it was sent, in the same unit as `returned`.
   std::optional<std::int64_t> returned; ///< None: the result is unknown.
   std::size_t client = 0;               ///< For the report only.
 };
@@ -49,7 +49,7 @@ struct linearizability {
   return undecided * 100 > all;
 }
 
-/// Gives the same answer by trying all orders. Only for histories with few operations.
+/// Like `check_linearizable`, but tries all orders. Only for histories with few operations.
 [[nodiscard]] bool
 is_linearizable_by_force(const std::vector<register_operation>& history);
 

@@ -1,8 +1,7 @@
-/// Finds acknowledged writes among the records that replicas cut off their logs and
-/// stored in `lost+found`.
-///
-/// A write may be there although it is not lost: its master had no majority, and the next
-/// master executed the repeated request. Then a log has the write, too.
+/// A check of the fault test `troupe chaos`: finds acknowledged writes among the records that
+/// replicas truncated from their logs and saved in `lost+found`. A write may be there although it
+/// is not lost: its master had no majority, and the next master executed the repeated request. Then
+/// a log has the write, too.
 #pragma once
 
 #include "apps/lab/check/history.hpp"
@@ -19,22 +18,20 @@ namespace troupe::lab {
 using written_values = std::set<std::pair<std::string, std::string>>;
 
 struct replica_records {
-  written_values kept; ///< In the log of any replica.
-  written_values lost; ///< In `lost+found` of any replica.
-  /// A log no longer has its first records. So `kept` is incomplete.
-  bool shortened = false;
+  written_values kept;    ///< In the log of any replica.
+  written_values lost;    ///< In `lost+found` of any replica.
+  bool shortened = false; ///< A log lacks its first records: `kept` is incomplete.
 };
 
-/// Adds the values that `x` puts to `result`.
+/// Adds the values that the log record `x` writes to `result`.
 void add_values(const storage::record& x, written_values& result);
 
-/// Adds the records of all replicas in a node's data directory. Fails when one cannot be
-/// read.
+/// Adds the records of all replicas in a node's data directory. Fails when one cannot be read.
 /// @pre the node does not run.
 [[nodiscard]] error
 add_records(const std::string& data_directory, replica_records& result);
 
-/// Finds violations of `nothing_lost`.
+/// Reports acknowledged writes that are in `x.lost` but not in `x.kept`; nothing if `x.shortened`.
 /// @pre values are unique.
 [[nodiscard]] violations check_lost_records(const history& all, const replica_records& x);
 

@@ -12,7 +12,7 @@ namespace troupe::lab {
 
 inline constexpr auto numbered_key_count = std::uint64_t{3};
 
-/// Returns the key of a number.
+/// Returns the key to which `number` is written.
 [[nodiscard]] inline std::string key_of_number(std::uint64_t number) {
   return "number." + std::to_string(number % numbered_key_count);
 }

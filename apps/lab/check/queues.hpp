@@ -1,5 +1,4 @@
-/// A queue of jobs in Redis lists: its commands, and the check of its history.
-///
+/// A test load for simulations: a job queue in Redis lists, its commands, and a consistency check.
 /// A push appends a job to the list `waiting` and increments `count`. A pop moves the first job to
 /// the end of the list `taken`. An audit reads all three at once. So `taken` and `waiting` together
 /// are all pushes in their order, and each audit shows a part of the same sequence.
@@ -25,10 +24,10 @@ enum class queue_call : std::uint8_t { push, pop, audit };
 enum class queue_form : std::uint8_t { plain, transaction, script, blocking };
 
 struct queue_operation {
-  std::string queue; ///< Its keys begin with it.
+  std::string queue; ///< The prefix of the queue's keys.
   queue_call call{};
   queue_form form{};
-  std::int64_t invoked = 0;
+  std::int64_t invoked = 0;               ///< When it was sent.
   std::optional<std::int64_t> returned{}; ///< None: it may or may not have happened.
 
   std::string job{};      ///< The pushed or popped job; empty if a pop found none.
@@ -39,15 +38,16 @@ struct queue_operation {
 
 using command_words = std::vector<std::string>;
 
-/// Returns one command, or those between MULTI and EXEC.
+/// Returns the Redis command for `x`, or the commands to put between MULTI and EXEC.
 [[nodiscard]] std::vector<command_words> commands_of(const queue_operation& x);
 
-/// Stores the content of a reply in `x`. Returns false if it does not fit.
+/// Parses a RESP reply into `x`. Returns false if the reply does not fit the operation.
 [[nodiscard]] bool take_reply(std::string_view reply, queue_operation& x);
 
+/// Generates operations on queues, records their results, and checks them.
 class queue_histories {
 public:
-  /// `name` begins the keys of all queues. It must have a hash tag for the spread database.
+  /// `name` prefixes the keys of all queues. It needs a hash tag if the database spans shards.
   explicit queue_histories(std::string name) : name_{std::move(name)} {}
 
   /// Draws a random operation, invoked at `now`. Pass it to `add` when it has ended.
@@ -56,7 +56,7 @@ public:
   /// Adds an operation that was answered, or whose result is unknown; no refused one.
   void add(queue_operation x) { seen_[x.queue].push_back(std::move(x)); }
 
-  /// @pre all operations that may have happened were added.
+  /// Finds lost, duplicated, invented and reordered jobs. @pre all possible operations were added.
   [[nodiscard]] violations check() const;
 
 private:

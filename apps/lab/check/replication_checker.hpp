@@ -1,8 +1,9 @@
-/// Checks the invariants of a shard group (the replicas of one shard) after each simulated event.
-///
-/// The simulator reports events through the methods below, which throw `property_violated`.
-/// docs/internals/architecture.md lists the invariants; replication_clients.hpp checks I10,
-/// linearizability. Each log is mirrored as a hash chain, so one comparison covers a whole prefix.
+/// Checks the Raft-style safety invariants of one shard's replicas
+/// (docs/internals/architecture.md). The simulator reports each event through the methods below,
+/// which throw `property_violated`. replication_clients.hpp checks linearizability. Each log is
+/// mirrored as a hash chain, so one comparison covers a whole prefix. An epoch is Raft's term, an
+/// LSN a log index, and a position both. A quarantined replica is excluded because its files
+/// failed.
 #pragma once
 
 #include "storage/replica/replica.hpp"
@@ -123,7 +124,7 @@ private:
 };
 
 /// Checks that one master delays no record for longer than its settings allow, neither for a group
-/// commit nor towards a spare slave. Measures the times itself, and does not trust the replica's.
+/// commit nor towards a spare slave (one that the quorum does not need). Measures the times itself.
 class delay_checker {
 public:
   /// Call it after each event, with the replica's clock and the tick that it has asked for.

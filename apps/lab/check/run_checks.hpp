@@ -1,4 +1,4 @@
-/// Runs all checkers on what a chaos run recorded: client operations, and the terms of masters.
+/// Checks what the fault test `troupe chaos` recorded: client operations, and the terms of masters.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -16,7 +16,7 @@ namespace troupe::lab {
 /// run's start.
 struct mastership {
   std::uint64_t shard = 0;
-  std::uint64_t epoch = 0;
+  std::uint64_t epoch = 0; ///< The election's number, like Raft's term.
   std::string node;
   duration from{};
   std::optional<duration> until{}; ///< None: it lasted, or its node was killed.
@@ -25,7 +25,7 @@ struct mastership {
 /// Finds `one_master`: two nodes that were master of one shard in one epoch.
 [[nodiscard]] violations check_masterships(const std::vector<mastership>& all);
 
-/// The names in `namespace property`.
+/// The names of all properties that `run_checks` checks, such as "linearizable".
 [[nodiscard]] const std::vector<std::string>& checked_properties();
 
 struct checks_config {
@@ -36,7 +36,7 @@ struct checks_config {
   /// reads must be linearizable, as all others.
   duration lag_max{};
 
-  /// The limit of the search for one register. A step takes some microseconds.
+  /// The limit of the linearizability search for one register. A step takes some microseconds.
   std::size_t steps_max = 2'000'000;
 };
 
@@ -46,7 +46,7 @@ struct checks_result {
   std::uint64_t refused_count = 0;
   std::uint64_t unknown_count = 0;
   std::size_t key_count = 0;
-  std::size_t register_count = 0;
+  std::size_t register_count = 0;  ///< Keys that are neither lists nor counters.
   std::size_t undecided_count = 0; ///< Registers whose search gave up.
 };
 

@@ -1,8 +1,6 @@
-/// Checks the hash slots of all shards: no slot is served by two shards (invariant I12), row
-/// versions keep growing when a slot moves, and no log gets a record format that its shard has not
-/// enabled yet (its format level).
-///
-/// It sees each committed record of a shard once, when the first replica applies it.
+/// Checks the hash slots of all shards in a simulation: no slot is served by two shards (invariant
+/// I12), row versions keep growing when a slot moves, and no log gets a record format that its
+/// shard has not enabled yet. Sees each committed record once, when the first replica applies it.
 #pragma once
 
 #include "storage/replica/output.hpp"
@@ -14,10 +12,10 @@ namespace troupe::lab {
 
 class slot_checker {
 public:
-  /// Call it with each output of each replica. Throws `property_violated`.
+  /// Checks the records that `out` applies. Pass every replica output. Throws `property_violated`.
   void handled(shard_id shard, const storage::replica_output& out);
 
-  /// Whether every slot is served.
+  /// Whether every slot is served, and no move is under way.
   [[nodiscard]] bool is_settled() const;
 
   /// How often slots have got a new owner.

@@ -1,4 +1,4 @@
-/// The state machine of the shard in `troupe sim --cores-only`: it executes the clients' commands.
+/// The state machine of the replication simulator (`troupe sim --cores-only`): executes commands.
 #pragma once
 
 #include "apps/lab/check/queues.hpp"
@@ -13,17 +13,17 @@
 
 namespace troupe::lab {
 
-/// Its own write is "<key> <text>". It appends the text to the row, and replies with the
-/// whole row. So the history shows a write that is executed twice. The reply is also its note.
-///
-/// It passes the results of `queue_command` to the evaluator of Redis.
+/// The write command "<key> <text>" appends the text to the row, and replies with the whole row,
+/// which reveals a write that is executed twice. The reply is also the write's note (data for the
+/// commit callback). `in` is the key's hash slot.
 class append_evaluator final : public storage::evaluator {
 public:
-  /// The read "<key>" comes here when the row has expired, and deletes it.
+  /// Computes a write's changes and reply. For the read "<key>", deletes the row if it has expired.
   [[nodiscard]] storage::evaluation evaluate(
     const storage::command& what, slot in, const storage::row_view& rows,
     std::uint64_t wall_ms) const override;
 
+  /// Like `evaluate`, but runs a `queue_command` as Redis does, with the data format `format`.
   [[nodiscard]] storage::evaluation evaluate_at_level(
     std::uint32_t format, const storage::command& what, slot in,
     const storage::row_view& rows, std::uint64_t wall_ms) const override;
@@ -37,7 +37,7 @@ public:
   /// Returns the command's lane, within which commands keep their order: one per writing client.
   [[nodiscard]] std::uint64_t lane_of(const storage::command& what) const override;
 
-  /// Some of the single rows expire by a command.
+  /// Returns a command that deletes an expired row, for some keys. None: the master deletes it.
   [[nodiscard]] std::optional<storage::command>
   command_to_expire(slot in, std::span<const std::string_view> keys) const override;
 
@@ -45,7 +45,7 @@ private:
   router::redis::string_evaluator redis_;
 };
 
-/// Returns the command that a port would send. A blocking pop makes one attempt.
+/// Encodes the list operation `x` as the Redis server would. A blocking pop makes one attempt.
 /// @pre `lane` is not 0.
 [[nodiscard]] storage::command
 queue_command(const queue_operation& x, std::uint64_t lane);

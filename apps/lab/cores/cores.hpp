@@ -1,5 +1,5 @@
-/// The simulator of `troupe sim --cores-only`: the cores of one shard's replicas over
-/// simulated networks, disks and clocks.
+/// The simulator of `troupe sim --cores-only`. It tests the cores (replication state machines
+/// without I/O) of one shard's replicas on simulated networks, disks and clocks, under faults.
 #pragma once
 
 #include "apps/lab/plan/simulation.hpp"

@@ -1,5 +1,4 @@
-/// Clients that write and read the data of a shard group, and record what they see.
-///
+/// The clients of the replication simulator: they write and read one shard, and record the results.
 /// Each client has a session with some operations at a time, and repeats each with the
 /// same request number until it is answered. It sends some answered writes once more,
 /// late: they must get the first reply again, or be refused. When a client gives up a
@@ -56,6 +55,7 @@ private:
 
 class replication_clients {
 public:
+  /// Connects the clients to the simulator. `to` is the index of a replica.
   struct environment {
     event_queue* events = nullptr;
     random_source* random = nullptr;
@@ -63,9 +63,9 @@ public:
     std::function<void(std::size_t to, storage::write_request)> write;
     std::function<void(std::size_t to, storage::read_request)> read;
     std::function<void(std::size_t to, storage::dedup_trim_record)> close_sessions;
-    std::function<void(const std::string&)> count;
-    std::function<std::size_t()> replica_count; ///< Including those that are gone.
-    std::function<bool()> keeps_three;          ///< There are always three voters.
+    std::function<void(const std::string&)> count; ///< Increments a named statistic.
+    std::function<std::size_t()> replica_count;    ///< Including those that are gone.
+    std::function<bool()> keeps_three;             ///< There are always three voters.
   };
 
   /// Limit for the writes of one session from the oldest unanswered one to the newest.
@@ -78,7 +78,7 @@ public:
   /// From now on, clients do not begin another operation.
   void stop() { stopped_ = true; }
 
-  void answered(const storage::answer& x);
+  void answered(const storage::answer& x); ///< Call it with each answer of a replica.
 
   /// The number of acknowledged operations.
   [[nodiscard]] std::uint64_t done_count() const { return done_count_; }

@@ -28,28 +28,28 @@ class replication_host {
 public:
   enum class crash_kind { process, power };
 
-  /// Everything in it outlives the host.
+  /// Connects the host to the simulator. Everything in it outlives the host.
   struct environment {
     event_queue* events = nullptr;
     random_source* random = nullptr;
     replication_checker* checker = nullptr;
     slot_checker* slots = nullptr;
     run_trace* trace = nullptr;
-    std::function<void(storage::message)> send;
-    std::function<void(const storage::answer&)> answer;
+    std::function<void(storage::message)> send;         ///< To another replica.
+    std::function<void(const storage::answer&)> answer; ///< To a client.
     /// Called when the process has ended because of its disk.
     std::function<void(replication_host&, crash_kind)> died;
-    /// Called after each event of the core.
-    std::function<void()> after_event;
+    std::function<void()> after_event; ///< Called after each event of the core.
     std::function<const replication_host&(replica_id)> host_of;
-    std::function<void(const std::string&)> count;
+    std::function<void(const std::string&)> count; ///< Increments a named statistic.
   };
 
   replication_host(
     environment in, storage::identity who, node_id node,
     const replication_options& options);
 
-  /// Creates and syncs the replica's files. If `with` is none, the replica joins an existing group.
+  /// Creates and syncs the replica's files from a new shard's initial state. If `with` is none, the
+  /// replica joins an existing shard.
   void create(std::optional<storage::founding> with);
   void start();
 
@@ -61,7 +61,7 @@ public:
   void have_hiccups() { hiccups_ = true; }
   /// From now on, the log deletes records that only slaves need.
   void shorten_log() { shortens_log_ = true; }
-  /// Makes the store take up to `latency` for each batch until `until`.
+  /// Makes the key-value store take up to `latency` to apply each batch, until `until`.
   void slow_apply(duration latency, time_point until);
   /// Ends the process, or the power of the machine, in the middle of a change to the
   /// disk, after `changes` other ones.
@@ -76,14 +76,12 @@ public:
   [[nodiscard]] bool flip_a_bit(random_source& random);
   /// Removes the files of the replica, or the log. The node still knows that they existed.
   void lose_files();
-  void wipe();
-  /// Deletes the replica, because it is no longer a member.
-  void retire();
+  void wipe();   ///< Erases the disk. The replica is `gone`, and never returns.
+  void retire(); ///< Deletes the replica, because it is no longer a member.
 
   /// From now on, the clock runs `rate` times as fast as true time.
   void set_clock_rate(double rate);
-  /// Sets the clock forward.
-  void jump_clock(duration by);
+  void jump_clock(duration by); ///< Sets the clock forward.
 
   /// Describes an event in the trace. `what` must be a literal.
   struct cause {
@@ -106,6 +104,7 @@ public:
   [[nodiscard]] std::uint64_t crash_count() const { return crash_count_; }
   [[nodiscard]] bool up() const { return core_ != nullptr; }
   [[nodiscard]] bool gone() const { return gone_; }
+  /// Whether the replica runs, and is not quarantined (excluded because of damaged files).
   [[nodiscard]] bool healthy() const { return up() && !core_->state().quarantined; }
   [[nodiscard]] const storage::replica_state& state() const { return core_->state(); }
   [[nodiscard]] bool holds_lease() const;

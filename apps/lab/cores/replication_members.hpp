@@ -1,9 +1,7 @@
-/// Stands in for the catalog (the cluster's metadata) in the simulation of one shard. Chooses the
-/// shard's members, tells all replicas, and deletes removed ones. Each change is drawn from the
-/// seed of its fault.
-///
-/// The group always keeps so many members that it survives the loss of one, and a member
-/// whose data is lost is replaced in the end.
+/// Drives membership changes in the simulation of one shard, in place of the cluster's metadata
+/// service. Chooses the members, tells all replicas, and deletes removed ones. Each change is drawn
+/// from the seed of its fault. The shard always keeps enough members to survive the loss of one,
+/// and a member whose data is lost is replaced in the end.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -25,12 +23,12 @@ public:
     std::function<storage::member()> add; ///< Creates a replica that joins.
   };
 
-  /// Replicas are never used again, so this limits the number of changes.
+  /// The limit of hosts (simulated machines). None is reused, so this limits the number of changes.
   static constexpr std::size_t host_count_max = 14;
 
   replication_members(environment in, std::vector<storage::member> members);
 
-  /// Begins to tell the replicas and to delete removed ones.
+  /// From now on, periodically sends `wanted()` to all replicas, and deletes removed replicas.
   void start();
 
   /// Adds, removes or replaces a member. The previous change may not be finished.

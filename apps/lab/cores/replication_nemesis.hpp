@@ -1,5 +1,5 @@
-/// Causes the faults of a plan in a simulated shard group. Each fault draws its target,
-/// strength and length from its own seed when it begins.
+/// The fault injector (Jepsen's "nemesis") in the simulation of one shard's replicas, each on its
+/// own host. Each planned fault draws its target, strength and length from its seed when it begins.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -21,9 +21,9 @@ public:
     event_queue* events = nullptr;
     replication_network* network = nullptr;
     const std::vector<std::unique_ptr<replication_host>>* hosts = nullptr;
-    std::function<void(fault_kind)> struck;
-    std::function<void(random_source&)> change_members;
-    std::function<void(random_source&)> move_slots;
+    std::function<void(fault_kind)> struck; ///< Called when a fault takes effect.
+    std::function<void(random_source&)> change_members; ///< Adds or removes replicas.
+    std::function<void(random_source&)> move_slots;     ///< Moves keys to another shard.
     bool leases = false; ///< Clocks must stay within the drift that leases allow.
   };
 

@@ -1,5 +1,5 @@
-/// The network between the replicas of a simulated shard group. It delays each message.
-/// Disturbances may lose, duplicate or hold back messages.
+/// The simulated network between the replicas of one shard. It delays each message. Disturbances
+/// (injected faults) may lose, duplicate or hold back messages.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -49,10 +49,10 @@ struct disturbance {
     hold,      ///< Delivers some late, after later ones.
   };
 
-  fault_kind kind{}; ///< Counted for each message that it changes. Cuts are not counted.
+  fault_kind kind{}; ///< For `environment::struck`. Cuts are not reported.
   effect what{};
   link_set links{};
-  double ratio = 1;            ///< The part of the messages that it concerns.
+  double ratio = 1;            ///< The fraction of the messages that it affects.
   duration delay_max{};        ///< The longest delay of `hold`.
   bool elections_only = false; ///< Only messages of elections.
 };
@@ -69,8 +69,8 @@ public:
     event_queue* events = nullptr;
     random_source* random = nullptr;
     std::function<void(const std::shared_ptr<const arrival>&)> deliver;
-    std::function<void(fault_kind)> struck;
-    std::function<void(const std::string&)> count;
+    std::function<void(fault_kind)> struck;        ///< Called for each disturbed message.
+    std::function<void(const std::string&)> count; ///< Increments a named statistic.
   };
 
   explicit replication_network(environment in) : in_{std::move(in)} {}
@@ -80,7 +80,7 @@ public:
   /// Starts a disturbance, and returns the number to pass to `end`.
   std::uint64_t begin(disturbance what);
   void end(std::uint64_t number) { disturbances_.erase(number); }
-  void end_cuts();
+  void end_cuts(); ///< Ends all disturbances with `effect::cut`.
   void heal() { disturbances_.clear(); }
 
   /// Draws the delay of a client's message, including that of `hold` disturbances.

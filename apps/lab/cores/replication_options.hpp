@@ -1,4 +1,4 @@
-/// The options of one simulated run of a shard group.
+/// The options of one run of the replication simulator, which tests one shard under faults.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -17,12 +17,12 @@ struct replication_options {
   std::size_t replica_count = 3;
   std::size_t client_count = 4;
   storage::shard_timing timing{};
-  duration length = std::chrono::seconds{20}; ///< With faults on.
+  duration length = std::chrono::seconds{20}; ///< Of the phase with faults.
 
   // Clients.
-  duration think_max = std::chrono::milliseconds{80};
+  duration think_max = std::chrono::milliseconds{80}; ///< Pause between operations.
   double lease_read_ratio = 0.5; ///< The other reads use the read index.
-  double weak_write_ratio = 0;   ///< Weak writes are async or semi, to other keys.
+  double weak_write_ratio = 0;   ///< Async or semi-synchronous writes, to other keys.
 
   std::size_t operations_at_once = 1; ///< The limit for each client.
   double session_end_ratio = 0; ///< The probability that an idle client ends its session.
@@ -33,15 +33,15 @@ struct replication_options {
   /// most reads. With many, clients rarely read what another one wrote.
   std::size_t key_count = 3;
 
-  bool tiny_batches = false; ///< Small segments, batches, credit and memory.
-  bool short_limits = false; ///< For waiting requests and for sessions; a short stall.
-  bool one_by_one = false;   ///< A Ship has one record, and waits for the one before.
-  bool updates = false; ///< Each start is one of a later version, with newer formats.
+  bool tiny_batches = false; ///< Small log segments, batches, send windows and memory.
+  bool short_limits = false; ///< Low limits for queues, sessions and disk stalls.
+  bool one_by_one = false;   ///< The master has one record in flight to each slave.
+  bool updates = false;      ///< Each restart upgrades the replica to newer formats.
 
-  lab::fault_kinds fault_kinds{}; ///< Switched on.
+  lab::fault_kinds fault_kinds{}; ///< The kinds that are switched on.
   fault_plan plan{};
 
-  [[nodiscard]] bool has_fault(fault_kind kind) const;
+  [[nodiscard]] bool has_fault(fault_kind kind) const; ///< Whether `plan` has the kind.
 };
 
 /// Takes options from the request, and draws all others from its seed: a subset of the

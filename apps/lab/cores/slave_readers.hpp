@@ -1,5 +1,4 @@
-/// Clients that read from all replicas of a shard group, and check what such reads promise.
-///
+/// Simulated clients that read from all replicas of a shard, and check the reads for staleness.
 /// One client writes the numbers 1, 2, 3 and so on, each to the next of a few keys, and each only
 /// when the one before is acknowledged. So every state of the shard is known by its newest number:
 /// each other key has the last number before it that belongs there. The readers then check that
@@ -24,14 +23,14 @@ namespace troupe::lab {
 
 class slave_readers {
 public:
-  /// Everything in it outlives the readers.
+  /// Connects to the simulator, which outlives the readers. `to` is the index of a replica.
   struct environment {
     event_queue* events = nullptr;
     random_source* random = nullptr;
     std::function<std::size_t()> replica_count;
     std::function<void(std::size_t to, storage::write_request)> write;
     std::function<void(std::size_t to, storage::read_request)> read;
-    std::function<void(const std::string&)> count;
+    std::function<void(const std::string&)> count; ///< Increments a named statistic.
   };
 
   slave_readers(environment in, const replication_options& options);
@@ -39,7 +38,8 @@ public:
   void start();
   void stop() { stopped_ = true; }
 
-  /// Returns false if the answer is for another client. Throws `property_violated`.
+  /// Checks a replica's answer. Returns false if it is for other clients. Throws
+  /// `property_violated`.
   bool answered(const storage::answer& x);
 
 private:

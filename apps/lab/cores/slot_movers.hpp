@@ -1,8 +1,7 @@
 /// Simulates moving hash slots between two shards, and the catalog (metadata) that records moves.
-///
-/// Two movers take turns at random moments, as when the catalog's master changes. Writes to the
-/// catalog may be executed although they are reported as failed. The movers' requests to shards may
-/// arrive twice, and seconds late.
+/// Two movers (coordinators of a move) take turns at random moments, as when the catalog's master
+/// changes. Writes to the catalog may be executed although they are reported as failed. The movers'
+/// requests to shards may arrive twice, and seconds late.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -40,7 +39,7 @@ public:
   explicit partner_shard(environment in);
 
   using event = std::function<storage::replica_output(storage::replica&, time_point)>;
-  void handle(const event& what);
+  void handle(const event& what); ///< Runs `what` on the replica, and performs its I/O.
 
 private:
   void soon(event what);
@@ -57,8 +56,8 @@ public:
   struct environment {
     event_queue* events = nullptr;
     random_source* random = nullptr;
-    shard_id own;     ///< It has all slots at first.
-    shard_id partner; ///< It has one replica.
+    shard_id own;     ///< The shard under test. It has all slots at first.
+    shard_id partner; ///< The `partner_shard`.
     std::function<void(shard_id to, std::size_t replica, storage::move_request)> ask;
     std::function<std::size_t()> replica_count; ///< Counts the replicas of `own`.
   };
@@ -66,7 +65,7 @@ public:
   /// The slot of the clients, and two unused ones. The readers at slaves use the next one.
   static constexpr auto moved_slots = storage::slot_range{slot{40}, slot{42}};
 
-  /// Clients have smaller tickets.
+  /// The movers' tickets (request ids) start here. Clients have smaller ones.
   static constexpr auto first_ticket = std::uint64_t{1} << 42;
 
   explicit slot_movers(environment in);
@@ -77,7 +76,7 @@ public:
   /// The catalog no longer fails.
   void heal() { is_healed_ = true; }
 
-  /// Returns false if the answer is not for a mover.
+  /// Passes a shard's answer to the mover that asked. Returns false if it is not for a mover.
   bool answered(const storage::answer& x);
 
   /// The owner of a slot in the catalog's map.

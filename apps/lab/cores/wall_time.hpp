@@ -1,5 +1,4 @@
-/// The time of day in a simulated shard group. Clocks differ a little, and each reading
-/// has another error.
+/// Skewed wall clocks for the replication simulator, in milliseconds since the run's start.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -13,6 +12,7 @@ namespace troupe::lab {
 /// No clock is further ahead than this. None is behind.
 inline constexpr auto wall_skew_ms = std::uint64_t{50};
 
+/// Returns a clock reading: the true time `now` plus a new random error.
 [[nodiscard]] inline std::uint64_t draw_wall_ms(time_point now, random_source& random) {
   const auto since_start = to_milliseconds(now.time_since_epoch());
   return static_cast<std::uint64_t>(since_start) + random.below(wall_skew_ms);

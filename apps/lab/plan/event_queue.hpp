@@ -1,7 +1,5 @@
-/// Virtual time for simulations of cores: actions, performed in the order of their time.
-///
-/// Actions due at the same time run in the order in which they were planned, so that a
-/// run is the same each time.
+/// The virtual clock of the replication simulator: runs scheduled actions in the order of their
+/// time. Actions due at the same time run in the order of scheduling, so that runs repeat exactly.
 #pragma once
 
 #include "actors/base/assert.hpp"
@@ -21,8 +19,7 @@ public:
 
   [[nodiscard]] time_point now() const { return now_; }
 
-  /// Plans `what` for `when`; it may plan more.
-  /// @pre `when` is not in the past.
+  /// Schedules `what` for `when`. An action may schedule more. @pre `when` is not in the past.
   void at(time_point when, action what) {
     TROUPE_ASSERT(when >= now_);
     heap_.push_back({when, next_number_++, std::move(what)});

@@ -1,6 +1,5 @@
-/// The faults of a run as data: drawn from a seed or written in a scenario, printed, and
-/// reduced when a run has failed.
-///
+/// The fault schedule of a test run (`troupe sim` or `troupe chaos`): drawn from a seed or written
+/// in a scenario file, printed, and reduced when a run has failed.
 /// A planned fault has a time and a kind. Its target and length may be fixed. Everything else is
 /// drawn when the fault begins, from the fault's own seed and the state at that moment ("the master
 /// of shard 2"). So removing one fault does not change what the others draw.
@@ -21,11 +20,11 @@
 namespace troupe::lab {
 
 struct planned_fault {
-  std::size_t number = 0; ///< From 1, in order of time; how a replay line names it.
+  std::size_t number = 0; ///< From 1, by time; `--keep-faults` takes these numbers.
   duration at{};          ///< From the run's start.
-  fault_kind kind{};      ///< One that the simulator, or the nemesis, supports.
+  fault_kind kind{};      ///< One that the running command supports.
   std::uint64_t seed = 0; ///< Draws what is not fixed.
-  std::optional<std::string> target{}; ///< "n2", or "master:1": that of shard 1.
+  std::optional<std::string> target{}; ///< A node, "n2", or shard 1's "master:1".
   std::optional<duration> length{};    ///< Until it is undone.
 
   bool operator==(const planned_fault&) const = default;
@@ -40,7 +39,7 @@ using fault_counts = std::map<fault_kind, std::uint64_t>;
 struct fault_mix {
   fault_kinds kinds; ///< Those switched on.
   duration length{}; ///< How long the phase with faults lasts.
-  duration between_min = std::chrono::milliseconds{50};
+  duration between_min = std::chrono::milliseconds{50}; ///< Gap between two faults.
   duration between_max = std::chrono::milliseconds{900};
 };
 

@@ -1,4 +1,4 @@
-/// A file without a name, in memory: a child process writes it, and its parent reads it.
+/// An anonymous in-memory file (memfd), in which a forked simulation returns output to its parent.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -11,10 +11,10 @@ namespace troupe::lab {
 
 class memory_file {
 public:
-  /// Fails with ec::system.
+  /// Creates an empty file. Fails with ec::system.
   [[nodiscard]] static expected<memory_file> make();
 
-  /// Returns a path by which other processes and streams can open this file.
+  /// Returns "/proc/self/fd/N", by which this process and its forked children can open the file.
   [[nodiscard]] std::string path() const;
 
   [[nodiscard]] int descriptor() const { return ::fileno(file_.get()); }

@@ -1,8 +1,6 @@
-/// The trace of a simulated run: a line for each event, and the hash of all lines.
-///
-/// If two runs of one seed have different hashes, the simulation is not deterministic.
-/// The hash is the first 16 hex digits of the SHA-256 of what `--trace FILE` writes.
-/// Used by one thread.
+/// The trace of a `troupe sim` run: a line for each event, and the hash of all lines. If two runs
+/// of one seed have different hashes, the simulation is not deterministic. The hash is the first 16
+/// hex digits of the SHA-256 of what `--trace FILE` writes. Used by one thread.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -20,21 +18,20 @@ namespace troupe::lab {
 
 class run_trace : public noncopyable {
 public:
-  /// The lines that a failed run shows.
+  /// How many lines `last_lines` keeps, for the report of a failed run.
   static constexpr std::size_t last_lines_max = 200;
 
   /// Writes each line to `file`, too, unless that is null. `file` outlives this.
   explicit run_trace(std::ostream* file = nullptr);
   ~run_trace();
 
-  /// Adds "TIME NODE KIND PAYLOAD": `when` is virtual time since the run's start, written
-  /// in nanoseconds; `node` and `kind` have no spaces; a line break in `payload` becomes
-  /// a space.
+  /// Adds "TIME NODE KIND PAYLOAD": `when` is virtual time since the run's start, written in
+  /// nanoseconds; `node` and `kind` have no spaces; a line break in `payload` becomes a space.
   void add(
     duration when, std::string_view node, std::string_view kind,
     std::string_view payload = {});
 
-  /// Adds a line that `add` has made, without its line break.
+  /// Adds a line that is already formatted, as read from a trace file, without its line break.
   void add_line(std::string_view line);
 
   /// The hash of all lines so far.

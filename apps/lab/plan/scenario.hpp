@@ -1,5 +1,5 @@
-/// A scenario: a cluster, its clients, what goes wrong and what must hold, as a TOML file
-/// that `troupe sim` and `troupe chaos` read alike.
+/// A scenario describes a fault test in TOML: a cluster, its clients, the faults, and what must
+/// hold. `troupe sim` (simulated nodes) and `troupe chaos` (real processes) read it alike.
 ///
 ///     [cluster]
 ///     nodes = 3
@@ -56,16 +56,16 @@ struct scenario_cluster {
   std::uint32_t node_count = 3;
   std::uint32_t shard_count = 2;
   std::uint32_t replica_count = 3;
-  storage::ack_mode ack = storage::ack_mode::quorum;
+  storage::ack_mode ack = storage::ack_mode::quorum; ///< When a write is acknowledged.
 };
 
 /// How often clients do what, relative to each other.
 struct operation_mix {
   std::uint32_t read = 5;
   std::uint32_t write = 3;
-  std::uint32_t swap = 1;
+  std::uint32_t swap = 1; ///< Writes, and returns the old value.
   std::uint32_t append = 2;
-  std::uint32_t add = 1;
+  std::uint32_t add = 1; ///< Increments a counter.
 
   [[nodiscard]] std::uint32_t sum() const { return read + write + swap + append + add; }
   bool operator==(const operation_mix&) const = default;
@@ -75,14 +75,14 @@ struct scenario_clients {
   std::uint32_t count = 8;
   /// How many of the clients read from slaves, too (`READONLY`).
   std::uint32_t readonly_count = 0;
-  /// Keys of each kind in use at a time. Fewer keys mean more contention, and a longer check.
+  /// Registers, lists and counters in use at a time, each. Fewer: more contention, a longer check.
   std::uint32_t key_count = 4;
   operation_mix mix;
   /// After this time without an answer, the outcome of an operation is unknown.
   duration timeout = std::chrono::seconds{2};
 };
 
-/// Faults that are drawn from the seed.
+/// Random faults, drawn from the seed, with a gap of `between_min` to `between_max`.
 struct scenario_nemesis {
   fault_kinds kinds;
   duration between_min = std::chrono::seconds{1};
@@ -95,11 +95,11 @@ struct scenario {
   scenario_clients clients;
   duration length = std::chrono::seconds{15}; ///< How long the phase with faults lasts.
   std::uint64_t seed = 1;
-  fault_plan faults;                                 ///< Those written down, by time.
-  std::map<std::string, std::size_t> target_lines{}; ///< Where each target stands.
+  fault_plan faults;                                 ///< The [[fault]] entries, by time.
+  std::map<std::string, std::size_t> target_lines{}; ///< Each fault target's line.
   std::optional<scenario_nemesis> nemesis{};
-  std::optional<std::vector<std::string>> properties{}; ///< None: all.
-  growth_bounds growth; ///< What a node may hold more at the end than at the start.
+  std::optional<std::vector<std::string>> properties{}; ///< What to check. None: all.
+  growth_bounds growth; ///< How much a node's descriptors and memory may grow.
   duration lag_max{};   ///< How old a read of the readonly clients may be.
 };
 

@@ -1,4 +1,4 @@
-/// The options of `troupe sim`.
+/// The command line of `troupe sim`, which runs a deterministic fault simulation for each seed.
 #pragma once
 
 #include "apps/lab/plan/scenario.hpp"
@@ -23,21 +23,20 @@ struct seed_range {
 
 struct sim_options {
   seed_range seeds{};
-  sim_request request{};      ///< For every seed; its own seed has no meaning.
-  std::string faults = "all"; ///< As the user wrote it; `request` has the kinds.
-  std::string scenario_file{};
+  sim_request request{};       ///< For every seed; its own seed has no meaning.
+  std::string faults = "all";  ///< As the user wrote it; `request` has the kinds.
+  std::string scenario_file{}; ///< A TOML file with sizes and faults.
   std::optional<lab::scenario> scenario{}; ///< Read from `scenario_file`.
   std::string trace_file{};                ///< Empty: none.
   std::size_t job_count = 1;               ///< Seeds that run at the same time.
-  bool cores_only = false;
-  bool without_workload = false;
+  bool cores_only = false;       ///< Simulate one shard's replication, not whole nodes.
+  bool without_workload = false; ///< Leave out the app's own test clients.
   bool json = false;
   bool twice = false;  ///< Run each seed twice, and compare the hashes.
-  bool shrink = false; ///< Reduce the run if it fails.
+  bool shrink = false; ///< Minimize the faults and clients of a failed run.
 };
 
-/// The request for one of the seeds. With a scenario, the seed draws the open parts of
-/// its faults.
+/// Returns the parameters of the run with `seed`, which also draws a scenario's random faults.
 [[nodiscard]] sim_request request_of(const sim_options& options, std::uint64_t seed);
 
 /// Reads "3..17". Fails with ec::invalid_argument, also for an empty range.
@@ -49,12 +48,12 @@ struct sim_options {
 /// The opposite of `parse_seconds`.
 [[nodiscard]] std::string print_seconds(duration x);
 
-/// Reads "all", "none", or names between commas. Returns them in the order of `known`.
-/// Fails as `apps::find_fault`.
+/// Reads "all", "none", or fault names between commas. Returns the kinds in the order of `known`.
+/// Fails for other names.
 [[nodiscard]] expected<fault_kinds>
 parse_faults(std::string_view text, const fault_kinds& known);
 
-/// Reads "3,7,9" or "none". Fails with ec::invalid_argument.
+/// Reads the numbers of the faults to keep: "3,7,9" or "none". Fails with ec::invalid_argument.
 [[nodiscard]] expected<std::set<std::size_t>> parse_kept(std::string_view text);
 
 /// The opposite of `parse_kept`.

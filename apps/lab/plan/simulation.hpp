@@ -1,7 +1,7 @@
-/// The interface of simulators: a request for one run, and its result.
-///
-/// There are two simulators: of whole nodes, and of the replication cores alone. The same
-/// request has the same result in every process, to the byte of its trace.
+/// The interface of the fault simulators behind `troupe sim`: a request for one run, and its
+/// result. One simulator runs whole nodes, the other only cores (replication state machines without
+/// I/O). The same request has the same result in every process, to the byte of its trace (event
+/// log).
 #pragma once
 
 #include "apps/lab/plan/fault_plan.hpp"
@@ -30,8 +30,8 @@ struct sim_request {
 
   /// The run draws its faults from these. The simulator must support them.
   lab::fault_kinds fault_kinds{};
-  std::optional<fault_plan> plan{};            ///< A scenario's plan; none: it is drawn.
-  std::optional<std::set<std::size_t>> kept{}; ///< Faults of the plan; none: all.
+  std::optional<fault_plan> plan{};            ///< Fixed faults; none: random ones.
+  std::optional<std::set<std::size_t>> kept{}; ///< Fault numbers to run; none: all.
 
   /// Stops at this time, and does not check the end. With zero, the result only has
   /// what was drawn from the seed.
@@ -41,22 +41,22 @@ struct sim_request {
 
 struct sim_result {
   std::uint64_t seed = 0;
-  std::string hash; ///< See `run_trace`.
+  std::string hash; ///< The hash of the trace.
   std::uint64_t event_count = 0;
   std::uint64_t acked_count = 0; ///< Operations that clients know to be done.
   std::uint64_t election_count = 0;
   std::uint64_t crash_count = 0;
   fault_counts faults; ///< How often each kind really struck.
-  /// Each begins with the name of the property: "I2: ...". Empty: the run has passed.
+  /// Each begins with the name of the violated invariant and a colon. Empty: the run has passed.
   std::vector<std::string> violations;
 
-  // For people, and for the shrinker.
+  // For reports, and for minimizing a failed run.
   std::vector<std::string> options; ///< What was drawn from the seed, "name = value".
   fault_plan plan;                  ///< All planned faults, whether they struck or not.
   std::size_t client_count = 0;
   std::vector<std::string> last_events;          ///< The end of the trace.
   std::map<std::string, std::uint64_t> counters; ///< Other events, by name.
-  duration simulated{};
+  duration simulated{};                          ///< The virtual time that has passed.
 };
 
 struct simulator {

@@ -16,12 +16,12 @@ using apps::fault_kinds;
 /// The word as a POSIX shell reads it: in quotes where it needs them.
 [[nodiscard]] std::string shell_quoted(std::string_view word);
 
-/// "unknown SORT 'WORD'; did you mean NEAREST? Known: ..."
+/// Returns the error text "unknown SORT 'WORD'; did you mean NEAREST? Known: ...".
 [[nodiscard]] std::string unknown_word(
   const std::string& sort, const std::string& word,
   const std::vector<std::string>& known);
 
-/// "1.250 s"
+/// Formats `x` as "1.250 s".
 [[nodiscard]] std::string seconds_text(duration x);
 
 [[nodiscard]] std::vector<std::string> names_of(const fault_kinds& kinds);

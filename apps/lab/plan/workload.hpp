@@ -45,15 +45,16 @@ public:
   call(const std::string& service, router::call_request what, router::call_ended done)
     = 0;
 
-  /// Writes a line to the trace of the run, or to a file beside its histories.
+  /// Logs a line: to the event trace under `sim`, or to a file in the run's folder under `chaos`.
   virtual void note(const std::string& kind, const std::string& what) = 0;
 };
 
+/// Test clients and their checks. A run calls `start`, `stop`, `check` once `idle`, `violations`.
 class workload : public noncopyable {
 public:
   virtual ~workload() = default;
 
-  /// The run begins. Nodes start, and faults may strike.
+  /// Starts the load as the run begins. Nodes may still be starting, and faults may strike.
   virtual void start() = 0;
 
   /// All faults have ended, and every node is ready. Finish the calls that were made, and

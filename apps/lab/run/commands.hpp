@@ -1,5 +1,5 @@
-/// The commands that test a cluster under faults: `sim` in virtual time, and `chaos` with real
-/// processes.
+/// The subcommands that test a cluster under faults. `program` is the executable's name as people
+/// type it, and `workload` creates the app's own test clients and checks.
 #pragma once
 
 #include "apps/base/app_command.hpp"
@@ -10,12 +10,12 @@
 
 namespace troupe::lab {
 
-/// `program` is the name that people type. Its nodes have `services`.
+/// Returns the command `sim`, which simulates nodes with `services` in virtual time.
 [[nodiscard]] apps::app_command sim_command(
   const std::string& program, const apps::service_maker& services,
   const workload_maker& workload);
 
-/// `program` is the name that people type.
+/// Returns the command `chaos`, which runs the nodes as real processes.
 [[nodiscard]] apps::app_command
 chaos_command(const std::string& program, const workload_maker& workload);
 

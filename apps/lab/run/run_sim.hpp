@@ -1,4 +1,4 @@
-/// Runs `troupe sim` with parsed options.
+/// The body of `troupe sim`, which tests a cluster in deterministic simulations with faults.
 #pragma once
 
 #include "apps/lab/plan/sim_options.hpp"
@@ -8,10 +8,10 @@
 
 namespace troupe::lab {
 
-/// Prints text for people to `out`. With `options.json`, prints lines of JSON to `out`
-/// and text to `err`. `program` is its name in commands that repeat a run. Returns the
-/// exit code: 0 when all runs passed, else 1. Fails with ec::invalid_argument, or with
-/// ec::system when no process can be made.
+/// Runs `what` for each seed of `options`, and prints text to `out`; with `options.json`, JSON
+/// lines to `out` and text to `err`. `program` names the executable in replay commands. Returns the
+/// exit code: 0 when all runs passed, else 1. Fails with ec::invalid_argument, or with ec::system
+/// when no process can be made.
 /// @pre this process has a single thread.
 [[nodiscard]] expected<int> run_sim(
   const std::string& program, const simulator& what, const sim_options& options,

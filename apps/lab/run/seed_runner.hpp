@@ -1,5 +1,6 @@
-/// Runs the seeds of `troupe sim` in parallel, each in its own process, and checks that a failed
-/// seed is deterministic.
+/// Runs the fault simulations of `troupe sim` in parallel, one process per random seed, and checks
+/// that a failed seed is deterministic. A run's trace is its event log, its plan the list of
+/// faults.
 #pragma once
 
 #include "apps/lab/plan/memory_file.hpp"
@@ -14,9 +15,7 @@
 
 namespace troupe::lab {
 
-/// One run of a simulator in a process of its own. When the code under test aborts, that
-/// is a violation of this seed, and the other seeds continue.
-///
+/// One run of a simulator in its own process, so an abort fails only this seed, as a violation.
 /// Start one only while this process has a single thread.
 class seed_process {
 public:
@@ -28,7 +27,7 @@ public:
   [[nodiscard]] static expected<seed_process>
   start(const simulator& what, const sim_request& request, const std::string& trace_file);
 
-  /// Becomes readable when the process has ended.
+  /// A descriptor for `poll`, which becomes readable when the process has ended.
   [[nodiscard]] int descriptor() const;
 
   /// Whether `finish` returns at once: the process has ended, or its time is over.
@@ -78,7 +77,7 @@ run_seed(const simulator& what, const sim_request& request);
   const simulator& what, const sim_options& options,
   const std::function<void(const sim_result&)>& each);
 
-/// The beginning of the violation that two runs of a seed differ.
+/// The prefix of the violation text which reports that two runs of a seed differ.
 inline constexpr auto determinism_prefix = std::string_view{"determinism: "};
 
 /// Runs `request` again, and compares with its earlier result `first`. If they differ, reports the

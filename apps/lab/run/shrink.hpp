@@ -9,8 +9,7 @@
 
 namespace troupe::lab {
 
-/// The name before the first colon of the first violation: "I2". Empty when the run has
-/// passed.
+/// Returns the first violated invariant's name: the text before its colon. Empty if `x` has passed.
 [[nodiscard]] std::string violated_property(const sim_result& x);
 
 /// A run that still fails, and its result.
@@ -22,11 +21,10 @@ struct shrunk_run {
 /// Runs a request. Returns its result if the run fails in the same way as the first one.
 using failing_run = std::function<std::optional<sim_result>(const sim_request&)>;
 
-/// Removes faults, then clients, then time, as long as the run fails. No single fault
-/// of the returned run can be removed, but a smaller run with other faults may exist.
-/// Cost: mostly some dozens of runs; at worst, about the square of the number of
-/// faults. Source: Zeller, Hildebrandt, "Simplifying and isolating failure-inducing
-/// input" (2002), their ddmin, for the faults.
+/// Removes faults, then clients, then time, as long as the run fails. No single fault of the
+/// returned run can be removed, but a smaller run with other faults may exist. Cost: mostly some
+/// dozens of runs; at worst, about the square of the number of faults. Source: Zeller, Hildebrandt,
+/// "Simplifying and isolating failure-inducing input" (2002), their ddmin, for the faults.
 [[nodiscard]] shrunk_run shrink(shrunk_run failed, const failing_run& fails);
 
 } // namespace troupe::lab

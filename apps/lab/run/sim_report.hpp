@@ -1,4 +1,4 @@
-/// The output of `troupe sim`, as text and as JSON, and the sums of many runs.
+/// The text and JSON output of `troupe sim`, which runs one fault simulation for each seed.
 #pragma once
 
 #include "apps/lab/plan/sim_options.hpp"
@@ -17,13 +17,13 @@ struct sim_totals {
   std::uint64_t seed_count = 0;
   std::uint64_t failed_count = 0;
   std::uint64_t event_count = 0;
-  std::uint64_t acked_count = 0;
+  std::uint64_t acked_count = 0; ///< Acknowledged client operations.
   std::uint64_t election_count = 0;
   std::uint64_t crash_count = 0;
-  fault_counts faults;
+  fault_counts faults; ///< How often each kind struck, that is, took effect.
   std::map<std::string, std::uint64_t> counters;
   fault_counts planned; ///< The number of runs that planned the fault.
-  duration simulated{};
+  duration simulated{}; ///< Virtual time.
 
   void add(const sim_result& x);
 };
@@ -38,19 +38,17 @@ inline constexpr std::uint64_t seeds_for_every_fault = 200;
 /// Adds a violation to a complete run that acknowledged no operation: it proves nothing.
 void refuse_idle_run(const sim_request& request, sim_result& x);
 
-/// The kinds that were planned often enough, or switched on for enough seeds, but never
-/// struck.
+/// The kinds that were planned often enough, or switched on for enough seeds, but never struck.
 [[nodiscard]] fault_kinds
 faults_that_never_struck(const sim_options& options, const sim_totals& totals);
 
 /// One line: "seed 12 passed: ...".
 void print_short(std::ostream& out, const sim_result& x);
 
-/// Prints all that helps to find out why a run failed. `replay` is the command that
-/// repeats it.
+/// Prints all that helps to find out why a run failed. `replay` is the command that repeats it.
 void print_failure(std::ostream& out, const sim_result& x, const std::string& replay);
 
-/// Prints two lines, so that the end of a long output says what to do.
+/// Prints the violation and `replay`, so that the end of a long output says what to do.
 /// @pre `x` has a violation.
 void print_first_failure(
   std::ostream& out, const sim_result& x, const std::string& replay);
@@ -65,7 +63,7 @@ void print_totals(std::ostream& out, const sim_totals& totals, duration real);
 /// violations. Replaces bytes that are not UTF-8.
 [[nodiscard]] std::string print_line(const sim_result& x);
 
-/// The whole result, for another process of the same program.
+/// Serializes the whole result as JSON, for another process of the same program.
 [[nodiscard]] std::string print_result(const sim_result& x);
 
 /// Reads what `print_result` printed. Fails with ec::malformed.

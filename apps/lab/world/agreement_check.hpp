@@ -1,5 +1,5 @@
-/// Asks the nodes of an idle cluster which members, services, masters and settings they
-/// see, and compares that with the simulated machines.
+/// A convergence check of `troupe sim`: asks the nodes of an idle cluster which members, services,
+/// masters and settings they see, and compares that with the true state of the simulated machines.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -16,8 +16,8 @@
 
 namespace troupe::lab {
 
-/// Writes and deletes entries of the catalog. The registry of each node must have the same
-/// entries as the catalog when the cluster is idle.
+/// Writes and deletes random entries of the catalog (the shard with the cluster's metadata). When
+/// the cluster is idle, each node's registry (its local copy) must have the same entries.
 class catalog_probe {
 public:
   catalog_probe(probe_environment in, random_source random)
@@ -25,7 +25,7 @@ public:
 
   void start() { act_later(); }
 
-  /// Reads the entries from now on, and writes no more.
+  /// Stops writing, and reads the entries from now on. `idle` is true after the first read.
   void stop() { stopped_ = true; }
   [[nodiscard]] bool idle() const { return read_.has_value(); }
 
@@ -51,7 +51,7 @@ private:
 class agreement_check {
 public:
   struct environment : probe_environment {
-    const group_checks* groups = nullptr;
+    const group_checks* groups = nullptr; ///< Knows the true master of each shard.
     const catalog_probe* catalog = nullptr;
   };
 
@@ -60,7 +60,7 @@ public:
   /// A comparison ends within this time, even if a node does not answer.
   static constexpr auto length_max = duration{std::chrono::seconds{10}};
 
-  /// Asks all nodes, each of which has `service_count` services.
+  /// Starts asking all nodes, each of which has `service_count` services. Then poll `compared`.
   void compare(std::size_t service_count);
   [[nodiscard]] bool compared() const { return answers_missing_ == 0; }
 

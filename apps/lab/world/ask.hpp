@@ -1,4 +1,4 @@
-/// Sends requests to the actors of simulated nodes, from outside of the nodes.
+/// Lets the test clients of `troupe sim` send requests to the actors of simulated nodes.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -15,9 +15,8 @@
 
 namespace troupe::lab {
 
-/// Sends `request` to `whom`, and calls `answered` with the answer, or `failed` with an
-/// error. That is ec::link_lost when `whom` ends, as for a client whose connection
-/// breaks, and the error of the engine when there is no answer within `deadline`.
+/// Sends `request` to the actor `whom`, and later calls `answered` or `failed`. The error is
+/// ec::link_lost when `whom` ends, as for a broken connection, and a timeout after `deadline`.
 template <class Answer, class Handle, class Request>
 void ask(
   caf::actor_system& system, const Handle& whom, duration deadline, Request request,
@@ -44,7 +43,7 @@ void ask(
   });
 }
 
-/// Whether the node can make calls.
+/// Whether the simulated node is up, and accepts service calls from outside the cluster.
 [[nodiscard]] bool takes_calls(const machine& x);
 
 /// Calls a service through a node, as a client outside of the cluster does. Fails as

@@ -25,13 +25,13 @@ namespace troupe::lab {
 class backup_probe {
 public:
   struct environment : probe_environment {
-    const storage::memory_copies* copies = nullptr;
+    const storage::memory_copies* copies = nullptr; ///< The nodes' snapshots.
     std::size_t shard_count = 1;
   };
 
   backup_probe(environment in, random_source random);
 
-  /// Takes the backup unless there is one, and sets the catalog back after `pause`. @pre `idle()`.
+  /// Takes the backup unless there is one, and restores its catalog after `pause`. @pre `idle()`.
   void set_back(duration pause);
 
   /// Restores the backup, if there is one, while a node is killed. This undoes acknowledged
@@ -39,6 +39,7 @@ public:
   void restore();
 
   void stop() { stopped_ = true; }
+  /// Whether the steps of `set_back` and `restore`, which run in the background, have ended.
   [[nodiscard]] bool idle() const { return steps_.empty(); }
   [[nodiscard]] bool has_restored() const { return has_restored_; }
 

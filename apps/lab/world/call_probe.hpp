@@ -28,9 +28,9 @@ class call_probe {
 public:
   struct environment : probe_environment {
     run_trace* trace = nullptr;
-    /// A handler on the machine `from` answers a call that was made through `to`.
+    /// Called when a handler on the machine `from` answers a call that was made through `to`.
     std::function<void(std::size_t from, std::size_t to)> replying;
-    const quiet_periods* calm = nullptr;
+    const quiet_periods* calm = nullptr; ///< Knows since when nodes are undisturbed.
     bool busy_providers = false; ///< Providers may refuse calls because they are busy.
   };
 
@@ -39,7 +39,7 @@ public:
   /// The services that the `index`-th machine provides after its next start.
   [[nodiscard]] std::vector<router::service_definition> services_of(std::size_t index);
 
-  void start();
+  void start(); ///< Starts `caller_count` callers, which make random calls until `stop`.
   void stop() { stopped_ = true; }
   [[nodiscard]] bool idle() const { return under_way_.empty(); }
 
@@ -47,7 +47,7 @@ public:
   /// @pre the cluster is idle, and no fault is left.
   void check();
 
-  // These leave out calls with a key, because others may repeat them.
+  // Calls answered and executed, except those with an idempotency key, which may be repeated.
   [[nodiscard]] std::uint64_t answered_count() const { return answered_count_; }
   [[nodiscard]] std::uint64_t executed_count() const { return executed_count_; }
 

@@ -1,10 +1,7 @@
-/// A client's connection to a simulated node: several requests of one session may be under
-/// way at a time, as on a connection of the RESP port.
-///
-/// Some writes to other nodes are sent again long after they were answered, as a slow network would
-/// do. Their second answer must be equal to the first, or say that the write is not executed again.
-///
-/// Half of the connections send Redis commands; the others send requests as an actor does.
+/// A test client's connection to the storage of a simulated node, with pipelined requests. Half of
+/// the connections send Redis commands; the others send requests as an actor does. Some writes to
+/// other nodes are sent again long after they were answered, as by a slow network. Their second
+/// answer must equal the first, or say that the write is not executed again.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -32,12 +29,12 @@ public:
   using callback = std::function<void(expected<router::data_reply>)>;
 
   struct environment {
-    virtual_engine* engine = nullptr;
-    router::data_client_actor client; ///< Gets the requests.
+    virtual_engine* engine = nullptr; ///< The simulation's clock and scheduler.
+    router::data_client_actor client; ///< Routes the requests to the shards.
     duration deadline{};              ///< Applies to each request.
     double lease_read_ratio = 0.5;    ///< The part of the reads that use leases.
-    std::uint64_t connection = 1;
-    /// Null: the client sends only plain commands.
+    std::uint64_t connection = 1;     ///< The connection's id.
+    /// Runs Lua scripts. Null: the client sends only plain commands.
     router::redis::port_feature* scripts = nullptr;
     router::redis::pubsub_hub* hub = nullptr; ///< Null: no command blocks.
   };
@@ -47,7 +44,7 @@ public:
     environment in, const router::redis::resp_pipeline_config& config,
     random_source random);
 
-  /// Every command is answered, in order. The reply has a position only without `scripts`.
+  /// Sends a command. All are answered in order; with a log position only if `scripts` is null.
   void send(const std::vector<std::string>& words, callback done);
 
 private:
@@ -74,16 +71,17 @@ private:
   std::uint64_t first_ticket_ = 1; // The ticket of the first in `waiting_`.
 };
 
+/// One client session on the simulated machine `to`. Send through `commands()` or `client()`.
 class data_connection : public noncopyable {
 public:
   /// What the connections share. Outlives their actors.
   struct environment {
     virtual_engine* engine = nullptr;
-    std::function<void(const std::string& what)> violated;
+    std::function<void(const std::string& what)> violated; ///< Fails the run.
     duration deadline{};            ///< Applies to the commands of Redis clients.
     double lease_read_ratio = 0.5;  ///< The part of their reads that use leases.
     std::uint64_t repeat_count = 0; ///< Counts writes that were sent again.
-    std::vector<std::shared_ptr<void>> kept; ///< For the actors of connections.
+    std::vector<std::shared_ptr<void>> kept; ///< Keeps the state of their actors alive.
   };
 
   /// Whether clients can connect to the node.
@@ -100,10 +98,10 @@ public:
   /// Whether the process that it was opened to still runs.
   [[nodiscard]] bool open() const { return to_->up() && to_->life_count() == life_; }
 
-  /// Receives the requests.
+  /// The actor to which this connection's read and write requests are sent.
   [[nodiscard]] const router::data_client_actor& client() const { return client_; }
 
-  /// Receives the commands of a Redis client; null for an actor.
+  /// The pipe for Redis commands; null if this connection uses `client()` directly.
   [[nodiscard]] command_pipe* commands() const { return commands_.get(); }
 
 private:

@@ -17,14 +17,15 @@ namespace troupe::lab {
 class expiry_probe {
 public:
   struct environment : probe_environment {
-    /// Whether a node may have used a wrong clock, because it could not compare it.
+    /// Whether a node may have used a wrong clock, because it could not compare clocks with others.
+    /// Reads are then neither checked nor counted in `judged_count`.
     std::function<bool()> is_excused;
   };
 
   expiry_probe(environment in, random_source random)
       : in_{std::move(in)}, random_{random} {}
 
-  /// @pre no wall clock is wrong.
+  /// Starts random writes and reads, which continue until `stop`. @pre no wall clock is wrong.
   void start();
   void stop() { stopped_ = true; }
 

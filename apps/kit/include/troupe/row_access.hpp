@@ -19,18 +19,19 @@ namespace troupe::detail {
 
 struct row_bytes {
   std::string bytes;
-  std::uint64_t version = 0;
+  std::uint64_t version = 0; ///< Differs after each write.
 };
 using found_row = outcome<std::optional<row_bytes>>;
 
 struct row_change {
   std::optional<std::string> bytes; ///< None: the row is deleted.
-  bool always = true;
+  bool always = true;               ///< Write without a condition.
   /// Unless `always`, the version that the row must have. None: the row must not exist.
   std::optional<std::uint64_t> version;
 };
 
-/// How recent the answer to a read must be.
+/// How recent a read must be. It sees all complete writes (`latest`), what this node has seen
+/// (`own`), that and all writes older than `age_max` (`limited`), or any committed state.
 struct row_recency {
   enum class kind : std::uint8_t { latest, own, limited, any };
 
@@ -38,6 +39,7 @@ struct row_recency {
   std::chrono::milliseconds age_max{}; ///< Applies only to `limited`.
 };
 
+/// Reads and writes the shared tables. `put` yields false if its condition does not hold.
 class row_access {
 public:
   virtual void get(
@@ -69,9 +71,10 @@ protected:
   ~entity_state() = default;
 };
 
+/// The storage of one entity: its state, its own rows, its timers and deferred calls.
 class entity_access {
 public:
-  virtual void keep(entity_state& x) = 0;
+  virtual void keep(entity_state& x) = 0; ///< Registers the state to load and save.
   virtual void get(
     const std::string& row, std::function<void(outcome<std::optional<std::string>>)> done)
     = 0;
@@ -84,10 +87,10 @@ public:
   /// Defers the call with the number `call` until the entity's changes are stored.
   virtual void later(std::uint64_t call, const later_options& options) = 0;
 
-  /// See troupe/entity_base.hpp.
   [[nodiscard]] virtual const std::string& key() const = 0;
-  virtual void erase() = 0;
+  virtual void erase() = 0; ///< Deletes state, rows and timers when the method ends.
   virtual void cancel_timer(const std::string& name) = 0;
+  /// Erases the entity at `when`. None cancels the expiry.
   virtual void set_expiry(const std::optional<job_time>& when) = 0;
 
   /// Stores an event for its subscribers. `type` is the name of its message.
@@ -97,6 +100,7 @@ protected:
   ~entity_access() = default;
 };
 
+/// The failure for a row that does not parse as the Protobuf message `type`.
 [[nodiscard]] inline failure wrong_type(const std::string& row, const std::string& type) {
   return fail(
     code::internal, "the row '" + row + "' is no " + type

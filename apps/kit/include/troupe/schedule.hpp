@@ -65,10 +65,10 @@ public:
   using result<bool>::result;
 };
 
-/// Returns when the job is stored. The result is false if the same job existed already.
-/// `options.deadline` limits each attempt. Fails with `code::invalid_argument`. For a
-/// single time, it also fails as the writes of a `troupe::table`. A job that repeats is
-/// stored as soon as the cluster accepts writes.
+/// Stores the job `name`, which calls `method` with `request` at `when`. The result arrives when
+/// the job is stored, and is false if the same job existed. `options.deadline` limits each attempt.
+/// Fails with `code::invalid_argument`; a one-time job also fails if its shard does not answer in
+/// time. A repeating job is stored as soon as the cluster accepts writes.
 template <std::derived_from<client> Client, class Request, class Reply>
 scheduled schedule(
   // NOLINTNEXTLINE(performance-unnecessary-value-param): both are moved below.

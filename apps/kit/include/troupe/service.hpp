@@ -1,8 +1,7 @@
-/// The base of the services of an app, and of the clients that they call others with.
-///
-/// The generated classes derive from these two: `hello::Greeter` from `service`, and
-/// `hello::Greeter::client` from `client`. Derive your own class from `hello::Greeter` and
-/// hand it to `troupe::app` (troupe/app.hpp).
+/// The base classes of an app's RPC services and their clients. Classes generated from a .proto
+/// file derive from them: `hello::Greeter` from `service`, `hello::Greeter::client` from `client`.
+/// Derive your class from `hello::Greeter` and hand it to `troupe::app` (troupe/app.hpp). An entity
+/// is a service with one persistent object per key.
 ///
 /// Each node creates one object of the class, in an actor of its own. Its methods, timers
 /// and the answers to its calls run one at a time in this actor, so its members need no
@@ -46,8 +45,8 @@ struct method {
   using answer = std::function<void(const Message*, const failure*)>;
 
   std::string name;
-  bool idempotent = false; ///< Executing it twice is as good as once.
-  const Message* request = nullptr;
+  bool idempotent = false;          ///< Executing it twice is as good as once.
+  const Message* request = nullptr; ///< The default instance of the type, as is `reply`.
   std::function<void(service&, std::shared_ptr<const Message>, answer)> run;
   const Message* reply = nullptr;
   bool event = false; ///< Receives the published messages of the request's type.
@@ -62,11 +61,11 @@ struct method_table {
   std::string service; ///< Its full name, "hello.Greeter".
   std::vector<method> methods;
 
-  /// The request field that holds the key of an entity, a persistent object per key. Empty: one
-  /// object answers all requests.
+  /// The request field that holds the key of an entity. Empty: one object answers all requests.
   std::string entity_key{};
 };
 
+/// Wraps a member function of a service as a `method`.
 template <class Service, class Request, class Reply>
 [[nodiscard]] method describe(
   std::string name, bool idempotent, result<Reply> (Service::*what)(const Request&),
@@ -112,13 +111,14 @@ template <class Service, class Request, class Reply>
   return x;
 }
 
+/// A serialized call, as a client passes it to its `caller`.
 struct outgoing_call {
   std::string service;
   const method* what = nullptr;
   std::string request; ///< As Protobuf.
   std::optional<std::chrono::milliseconds> deadline;
   troupe::attachments attachments;
-  bool may_be_stored = false; ///< See `detail::may_be_stored`.
+  bool may_be_stored = false; ///< The app may pass this call to `service::later`.
   /// Gets the messages of a stream. Only `caller::open` sets it.
   std::shared_ptr<const std::function<void(std::string)>> each{};
 };
@@ -149,8 +149,8 @@ protected:
 
 /// A wait for what another thread or actor delivers.
 struct expectation {
-  std::optional<std::chrono::milliseconds> within;
-  bool from_thread = false;
+  std::optional<std::chrono::milliseconds> within; ///< The time limit.
+  bool from_thread = false;                        ///< A thread delivers, not an actor.
 };
 
 class actor_access;
@@ -167,21 +167,21 @@ public:
   /// Gives access to the app's actors (troupe/actor.hpp). Null if there are none.
   [[nodiscard]] virtual actor_access* actors() { return nullptr; }
 
-  /// See troupe/sessions.hpp. Null in an entity.
+  /// Gives access to the web sessions (troupe/sessions.hpp). Null in an entity.
   [[nodiscard]] virtual const session_access* sessions() const { return nullptr; }
 
   virtual void after(std::chrono::milliseconds delay, std::function<void()> what) = 0;
   [[nodiscard]] virtual const std::string& node() const = 0;
   [[nodiscard]] virtual row_access& rows() = 0;
 
-  /// See troupe/schedule.hpp.
+  /// Stores the call `what` as the job `name`, to be made at `when` (troupe/schedule.hpp).
   virtual void schedule(
     std::string name, job_time when, outgoing_call what,
     std::function<void(outcome<bool>)> done)
     = 0;
   virtual void unschedule(std::string name, std::function<void(outcome<bool>)> done) = 0;
 
-  /// Null if the service is no entity.
+  /// The entity's storage. Null if the service is no entity.
   [[nodiscard]] virtual entity_access* entity() { return nullptr; }
 
   /// Returns a function that executes code on behalf of the call that is being answered now.
@@ -202,10 +202,10 @@ protected:
 
 [[nodiscard]] host& host_of(service& x);
 
-/// Null if the service has neither a group nor a version.
+/// The name of `x` with group and version, which tell its variants apart. Null if it has neither.
 [[nodiscard]] const served_name* served_name_of(const service& x);
 
-/// Throws std::logic_error if the service is no entity.
+/// Returns the storage of the entity `x`. Throws std::logic_error if the service is no entity.
 [[nodiscard]] entity_access& entity_of(service& x);
 
 } // namespace detail
@@ -229,12 +229,13 @@ protected:
     host_.after(delay, std::move(what));
   }
 
+  /// The node's log and metrics, and the app's settings.
   [[nodiscard]] service_log log() const { return service_log{host_}; }
   [[nodiscard]] service_metrics metrics() const { return service_metrics{host_}; }
   [[nodiscard]] service_settings settings() const { return service_settings{host_}; }
 
-  /// Texts that belong to the call that is being answered, such as the name of a tenant. All
-  /// calls that the method makes get them, too.
+  /// The attachments (like gRPC metadata) of the call that is being answered, such as the name of a
+  /// tenant. All calls that the method makes get them, too.
   [[nodiscard]] const attachments& attached() const { return host_.attached(); }
 
   /// Makes a call once this method's changes are stored, and retries until it succeeds:
@@ -301,7 +302,7 @@ public:
   explicit client(service& owner) : client{owner.host_, owner.served_name_} {}
   explicit client(detail::caller& from) : from_{from} {}
 
-  /// Both throw std::invalid_argument if `to` is wrong.
+  /// These two call the group and version `to`. They throw std::invalid_argument if it is invalid.
   client(service& owner, const client_options& to) : client{owner.host_, to} {}
   client(detail::caller& from, const client_options& to)
       : from_{from}, to_{detail::checked(to)} {}

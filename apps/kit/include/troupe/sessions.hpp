@@ -1,4 +1,4 @@
-/// The sessions of visitors, which all nodes share.
+/// Web sessions for an app's services: attributes of a visitor, which all nodes share.
 ///
 ///     troupe::sessions sessions_{*this, 30min};      // A member of the service.
 ///
@@ -6,9 +6,9 @@
 ///     const auto found = co_await sessions_.find(id);       // None, or the attributes.
 ///     co_await sessions_.end(id);
 ///
-/// See docs/redis/sessions.md. The shell lists and ends sessions by their attribute `user`.
-/// Everything here fails with `code::busy` or `code::deadline_exceeded` if the shard does not
-/// answer in time, and in an entity with `code::invalid_argument`.
+/// See docs/redis/sessions.md. `troupe shell` lists and ends sessions by their attribute `user`.
+/// Calls fail with `code::busy` or `code::deadline_exceeded` if the shard does not answer in time,
+/// and with `code::invalid_argument` in an entity (a persistent service object).
 #pragma once
 
 #include <chrono>
@@ -39,7 +39,7 @@ public:
   /// Sets one attribute. Returns false if there is no such session.
   [[nodiscard]] result<bool> set(std::string id, std::string name, std::string value);
 
-  /// Does nothing if there is no such session.
+  /// Deletes the session, if it exists.
   [[nodiscard]] result<void> end(std::string id);
 
 private:

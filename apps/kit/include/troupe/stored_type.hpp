@@ -1,4 +1,5 @@
-/// How `state`, `rows` and `table` tell the node which types they store. Not for apps.
+/// How a service's storage members (`troupe::state`, `rows` and `table`) report their Protobuf
+/// types, so that the node can check them against the stored schema. Not for apps.
 #pragma once
 
 #include <concepts>
@@ -11,6 +12,7 @@ namespace troupe::detail {
 
 enum class stored_in : std::uint8_t { state, rows, table };
 
+/// Gets each `declare_stored`: the member's kind, its name, and a default instance of its type.
 class type_listener {
 public:
   virtual void declared(
@@ -24,7 +26,7 @@ protected:
 /// Not null while the thread creates the first object of a service.
 inline thread_local type_listener* listener_of_types = nullptr;
 
-/// Has no definition, because no program that calls it compiles.
+/// A placeholder for `as_message`. Has no definition, because no program that calls it compiles.
 google::protobuf::Message& no_message();
 
 /// Returns `x` as a message. For another type it compiles too, so that `declare_stored` gives
@@ -37,6 +39,7 @@ template <class T>
     return no_message();
 }
 
+/// Reports to `listener_of_types`, if there is one, that the member `name` stores a `T`.
 template <class T>
 void declare_stored(stored_in where, const std::string& name) {
   constexpr auto is_message = std::derived_from<T, google::protobuf::Message>;

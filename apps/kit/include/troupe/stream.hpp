@@ -15,7 +15,7 @@
 ///     while (const auto tick = co_await ticks.next())
 ///       use(*tick);
 ///
-/// Not thread-safe. For entities, see docs/services/streams.md.
+/// Not thread-safe. For entities (persistent service objects), see docs/services/streams.md.
 #pragma once
 
 #include <coroutine>
@@ -59,20 +59,21 @@ public:
 /// What a coroutine that yields messages shares with its reader.
 template <class T>
 struct yielded {
-  std::optional<T> message;
-  std::optional<outcome<void>> end;
-  std::shared_ptr<delivery<std::optional<T>>> wanted;
+  std::optional<T> message;                           ///< Yielded, but not yet read.
+  std::optional<outcome<void>> end;                   ///< Set when the stream has ended.
+  std::shared_ptr<delivery<std::optional<T>>> wanted; ///< A `next` that waits.
   std::unique_ptr<frame> paused; ///< Set while it waits in `co_yield`.
-  bool closed = false;
+  bool closed = false;           ///< The reader has gone.
   std::shared_ptr<const void> kept;
 
-  /// @pre there is a message, or an end.
+  /// Returns the message, or else the stream's end or failure. @pre there is a message, or an end.
   [[nodiscard]] outcome<std::optional<T>> take() {
     if (message || *end)
       return std::exchange(message, std::nullopt);
     return end->why();
   }
 
+  /// Completes the waiting `next`, if there is one.
   void offer() {
     if (const auto to = std::exchange(wanted, nullptr))
       to->deliver(take());
@@ -182,6 +183,7 @@ template <class X>
 
 } // namespace detail
 
+/// The reader's handle of a stream, and the return type of the coroutine that produces it.
 template <class T>
 class [[nodiscard]] stream {
 public:

@@ -69,10 +69,10 @@ inline constexpr auto if_absent = write_condition{std::nullopt};
 /// and also while the shard has no master.
 using recency = detail::row_recency;
 
-/// Every write that was complete before the read.
+/// The read sees every write that was complete before it.
 inline constexpr auto latest = recency{};
 
-/// Everything that services on this node have written or read before.
+/// The read sees everything that services on this node have written or read before.
 inline constexpr auto own_writes = recency{recency::kind::own, {}};
 
 /// Like `own_writes`, plus every write that was complete for longer than `age`. Clocks need not
@@ -81,7 +81,7 @@ inline constexpr auto own_writes = recency{recency::kind::own, {}};
   return {recency::kind::limited, age};
 }
 
-/// Complete writes only, but perhaps old ones.
+/// The read sees only complete writes, but may miss recent ones.
 inline constexpr auto any_age = recency{recency::kind::any, {}};
 
 namespace detail {
@@ -119,7 +119,7 @@ public:
     return result<found>{to};
   }
 
-  /// Returns a page of the rows whose keys begin with `prefix`, in no order (troupe/page.hpp).
+  /// Returns an unordered page of the rows with the key `prefix`. `cursor`: the last page's `next`.
   [[nodiscard]] result<page<listed<Row>>> list(
     std::string_view prefix = {}, std::string_view cursor = {},
     std::size_t count_max = usual_page_size) const {

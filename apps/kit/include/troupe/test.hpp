@@ -8,13 +8,12 @@
 ///       REQUIRE(reply);
 ///     }
 ///
-/// Each node provides the services that the app's `main` serves; `troupe_app(... TESTS ...)`
-/// links its sources to the test. Nodes run the code of real ones, in one thread. Time is
-/// virtual: it passes in `wait` and `run_for` only, as fast as the machine can compute. So a
-/// test needs no pauses, and has the same result each time. A service takes time and chance from
-/// `now` and `random`, and results of other threads from a `troupe::future`.
-///
-/// Test cases are those of doctest.
+/// Each node provides the services that the app's `main` serves; CMake's
+/// `troupe_app(... TESTS ...)` links the app to the test. Nodes run the code of real ones, in one
+/// thread. Time is virtual: it passes in `wait` and `run_for` only, as fast as the machine can
+/// compute. So a test needs no pauses, and has the same result each time. A service must take time
+/// and random numbers from `now` and `random`, and results of other threads from a
+/// `troupe::future`. Tests use doctest.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-/// Time, random numbers and pauses, which a simulation controls.
+/// `now`, `random` and `sleep` for an app's code. A simulation controls them, so that runs repeat.
 #pragma once
 
 #include <chrono>
@@ -17,6 +17,7 @@ namespace troupe {
 
 namespace detail {
 
+/// The clock, random source and timer behind `timed`, either real or simulated.
 class timing {
 public:
   [[nodiscard]] virtual std::chrono::system_clock::time_point wall_time() const = 0;
@@ -75,14 +76,15 @@ private:
   std::weak_ptr<const std::chrono::milliseconds> length_;
 };
 
-/// A duration alone always means the member, so that `co_await sleep(...)` works in every app.
+/// Whether the arguments are for a free function `sleep`. A duration alone always means the member,
+/// so that `co_await sleep(...)` works in every app.
 template <class File, class First, class... Rest>
 concept hides_sleep = hidden::has_sleep<File, First, Rest...> && !(
   sizeof...(Rest) == 0 && std::convertible_to<First, pause_length>);
 
 } // namespace detail
 
-/// A base of services, entities and actors.
+/// The base class that gives an app's services and actors their time, random numbers and pauses.
 class timed {
 public:
   /// The wall clock of the node. It can jump, and those of other nodes differ.

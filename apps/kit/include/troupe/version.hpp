@@ -1,10 +1,10 @@
-/// Groups and versions of a service.
+/// Groups and versions: two labels with which variants of one service run side by side.
 ///
 ///     troupe::app{"hello"}.serve<greeter>({.version = "2"});
 ///     hello::Greeter::client greeter_{*this, {.version = "2"}};
 ///
-/// A call reaches only providers of exactly its group and version. All groups and versions of
-/// an entity share its state.
+/// A call reaches only providers (nodes that offer the service) of exactly its group and version.
+/// All groups and versions of an entity (a persistent service object) share its state.
 #pragma once
 
 #include <algorithm>
@@ -25,7 +25,7 @@ struct client_options {
 
 namespace detail {
 
-/// Throws std::invalid_argument if `x` cannot be a part of the name of a service.
+/// Returns `x`. Throws std::invalid_argument if its group or version is invalid.
 inline const client_options& checked(const client_options& x) {
   constexpr auto size_max = std::size_t{64};
   const auto is_allowed = [](char c) {
@@ -51,8 +51,8 @@ full_name(const std::string& interface_name, const client_options& x) {
 
 /// A service that is served with a group or a version.
 struct served_name {
-  std::string interface_name;
-  std::string full;
+  std::string interface_name; ///< Such as "hello.Greeter".
+  std::string full;           ///< The result of `full_name`.
 };
 
 /// The name of the service that the thread is creating. Null if it has no group and no version.

@@ -1,5 +1,5 @@
-/// Clients that use the services of an app while nodes fail, and a check of what the app
-/// promises. The commands `sim` and `chaos run` of the program run it.
+/// A workload is an app's own fault test: clients that use its services while nodes fail, and a
+/// final check. The app's commands `sim` (simulated nodes) and `chaos run` (processes) run it.
 ///
 ///     class visitors final : public troupe::workload {
 ///       troupe::result<void> step(int) override {
@@ -37,11 +37,9 @@
 namespace troupe {
 
 struct workload_options {
-  /// How many steps are in progress at a time, from 1 to 1,000.
-  int clients = 4;
+  int clients = 4; ///< How many steps are in progress at a time, from 1 to 1,000.
 
-  /// The average time between two steps of a client.
-  std::chrono::milliseconds pause{200};
+  std::chrono::milliseconds pause{200}; ///< The average time between a client's steps.
 
   /// A check whose expectations do not hold is repeated for this time. Messages and timers can
   /// do their work meanwhile. With 0, they must hold at once.
@@ -73,6 +71,7 @@ protected:
   ~workload_host() = default;
 };
 
+/// A workload class that the app has registered: its factory and its options.
 struct workload_entry {
   std::function<std::unique_ptr<workload>()> make;
   workload_options options;
