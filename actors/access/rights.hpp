@@ -1,7 +1,7 @@
-/// What single people and programs may do with data, services and the cluster.
+/// Access control lists: what each user or program may do with data, services and the cluster.
 ///
-/// The role of an access key is the upper bound of its permissions, and rights narrow them. The
-/// catalog (the cluster's metadata shard) stores the rights as text, one line per name:
+/// The role of an access key (a login secret) is the upper bound of its permissions; rights narrow
+/// them. The catalog (the cluster's metadata shard) stores the rights as text, one line per name:
 ///
 ///     ann operate=* read=*
 ///     shop call=mall.* read=cart:*,order:* write=cart:*
@@ -31,11 +31,11 @@
 namespace troupe::actors {
 
 enum class right : std::uint8_t {
-  read,    ///< Keys of data.
-  write,   ///< Keys of data.
-  call,    ///< Services, written `group/interface:version`.
-  operate, ///< Methods that change the cluster, as the log shows them.
-  provide, ///< Services that a server outside of the cluster may offer.
+  read,    ///< Read data. The patterns match data keys.
+  write,   ///< Write data. The patterns match data keys.
+  call,    ///< Call services, written `group/interface:version`.
+  operate, ///< Call admin methods that change the cluster, named as in the log.
+  provide, ///< Offer services from a server outside of the cluster.
 };
 
 inline constexpr auto all_rights
@@ -46,7 +46,7 @@ inline constexpr auto all_rights
 /// The patterns granted for each right. `cover` tests whether one of them matches `what`.
 class granted_rights {
 public:
-  void grant(right x, std::vector<std::string> patterns);
+  void grant(right x, std::vector<std::string> patterns); ///< Replaces earlier patterns.
   [[nodiscard]] bool cover(right x, std::string_view what) const;
   [[nodiscard]] const std::vector<std::string>& patterns(right x) const {
     return patterns_.at(static_cast<std::size_t>(x));
@@ -56,7 +56,7 @@ private:
   std::array<std::vector<std::string>, all_rights.size()> patterns_;
 };
 
-/// Null: all rights of the role.
+/// The rights of one client. Null means all rights of its role.
 using rights_ptr = std::shared_ptr<const granted_rights>;
 
 [[nodiscard]] inline bool permits(const rights_ptr& by, right x, std::string_view what) {
@@ -66,14 +66,14 @@ using rights_ptr = std::shared_ptr<const granted_rights>;
 /// A client that has proven who it is.
 struct client_identity {
   key_role role = key_role::none;
-  std::string name{}; ///< Empty: keys are not in use, or this is the cluster key.
+  std::string name{}; ///< Empty: keys are not in use, or the key is that of the nodes.
   rights_ptr rights{};
 };
 
 /// The parsed form of the text above.
 class rights_list {
 public:
-  /// The name of the entry in the catalog.
+  /// The name under which the catalog stores the text.
   static constexpr auto document = std::string_view{"rights"};
 
   /// Fails with ec::invalid_argument, naming the line. Rights that this program does not know
@@ -82,9 +82,8 @@ public:
 
   [[nodiscard]] std::string text() const;
 
-  /// Changes one right of a name.
-  /// @param assignment `right=pattern,pattern`
-  /// Fails with ec::invalid_argument.
+  /// Replaces one right of `name`, given as `right=pattern,pattern`. Fails with
+  /// ec::invalid_argument.
   [[nodiscard]] error set(const std::string& name, std::string_view assignment);
 
   /// Removes the line of a name. Fails with ec::not_found.
@@ -109,7 +108,7 @@ class rights_store {
 public:
   void replace(rights_list x);
 
-  /// Null for an empty name: the cluster key permits everything.
+  /// Like `rights_list::of`. Returns null for an empty name: the nodes' own key permits everything.
   [[nodiscard]] rights_ptr
   of(std::string_view name, const std::vector<std::string>& groups = {}) const;
 

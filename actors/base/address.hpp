@@ -24,7 +24,7 @@ struct address {
 
 [[nodiscard]] std::string to_string(const address& x);
 
-/// For settings (base/config_value.hpp). An address without a host is written as nothing.
+/// Parse and print an address in a setting. Empty text stands for an address without a host.
 [[nodiscard]] error read_value(std::string_view text, address& result);
 [[nodiscard]] std::string print_value(const address& x);
 

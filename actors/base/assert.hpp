@@ -9,14 +9,14 @@ namespace troupe {
 /// Prints file, line and condition on stderr, then aborts.
 [[noreturn]] void assertion_failed(const char* condition, const char* file, int line);
 
-/// Lets a process report a failed assertion before it aborts.
+/// The source text and location of an assertion that has failed.
 struct failed_assertion {
   const char* condition;
   const char* file;
   int line;
 };
 
-/// Is called on the thread whose assertion failed.
+/// Reports a failed assertion before the process aborts. Runs on the failing thread.
 using assertion_handler = void (*)(const failed_assertion&);
 
 /// Replaces the handler of the process; null, the default, reports nothing. Call it while

@@ -35,20 +35,19 @@ constexpr byte_size gib(std::uint64_t n) { return {n << 30}; }
 /// "250 ms", "1500 ms", "2 min".
 [[nodiscard]] std::string to_text(duration x);
 
-/// Formats `x` in the largest unit of B, KiB, MiB, GiB, TiB that gives a whole number:
-/// "4 MiB".
+/// Formats `x` in the largest unit of B, KiB, MiB, GiB, TiB that gives a whole number: "4 MiB".
 [[nodiscard]] std::string to_text(byte_size x);
 
 [[nodiscard]] std::string to_text(double x);
 [[nodiscard]] std::string to_text(std::int64_t x);
 [[nodiscard]] std::string to_text(std::uint64_t x);
 
-/// Parse a non-negative whole number with a unit: "250 ms" or "250ms". Fail with
+/// Parse a non-negative whole number with a unit: "250 ms", "250ms" or "4 MiB". Both fail with
 /// ec::invalid_config if the unit is missing or unknown or the value is too large.
 [[nodiscard]] expected<duration> parse_duration(std::string_view text);
 [[nodiscard]] expected<byte_size> parse_size(std::string_view text);
 
-/// ec::invalid_config whose subject is the setting `key`: "key rest".
+/// Returns ec::invalid_config with the text "<key> <rest>". `subject_of` the error is `key`.
 [[nodiscard]] error invalid_setting(std::string_view key, const std::string& rest);
 
 namespace detail {

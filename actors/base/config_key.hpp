@@ -1,8 +1,6 @@
-/// Settings as data: one row for each member of a config struct.
-///
-/// The rows stand in the struct's own source file. From them follow the sections of
-/// troupe.toml, environment variables, flags, the range check, and the documentation
-/// (`--help-keys`, troupe.toml.example, docs/reference/settings.md).
+/// Describes a node's settings: one `config_key` for each member of a config struct. The struct
+/// lists them in `keys()`. That list drives troupe.toml, environment variables, flags, the range
+/// check, and the documentation (`--help-keys`, troupe.toml.example, docs/reference/settings.md).
 ///
 ///     const std::vector<config_key>& link_config::keys() {
 ///       using c = link_config;
@@ -31,7 +29,7 @@
 
 namespace troupe {
 
-/// How TOML writes a setting.
+/// The type of a setting's value, with examples in TOML.
 enum class key_kind : std::uint8_t {
   text,   ///< "n1", "127.0.0.1:7400", "lan"
   time,   ///< "250 ms"
@@ -42,22 +40,23 @@ enum class key_kind : std::uint8_t {
   list,   ///< ["a:7400", "b:7400"]
 };
 
+/// One setting. Its functions access the value in a `config_set`, which holds all config structs.
 struct config_key {
   std::string_view section;
   std::string_view name;
   key_kind kind = key_kind::text;
-  /// Whole sentences. The first one alone is shown by `--help`.
+  /// The help text, in whole sentences. `--help` shows only the first one.
   std::string_view about;
-  std::string range;     ///< "1 ms to 1 min", "text, json", or empty.
+  std::string range;     ///< Allowed values: "1 ms to 1 min", "text, json", or empty.
   std::string_view flag; ///< Its short form on the command line: "--listen"; or empty.
 
-  /// Sets it from text. Fails as `read_value` does.
+  /// Parses the text and stores the value. After an error, the value is unchanged.
   std::function<error(config_set&, std::string_view)> read;
 
-  /// Its text. `read` reads it back.
+  /// Returns the current value, as text that `read` accepts.
   std::function<std::string(const config_set&)> print;
 
-  /// None, or ec::invalid_config when the value is outside of the range.
+  /// Returns ec::invalid_config if the value is out of range. Empty if no check is needed.
   std::function<error(const config_set&)> check;
 
   /// A second section.name for this setting, also as flag and environment variable; or empty.
@@ -147,7 +146,7 @@ struct config_section {
     return result;
   }
 
-  /// One of an enumeration's values, by the name that `to_string` gives it.
+  /// Makes the key of an enum member. Users select one of `choices` by its `to_string` name.
   template <class T>
   [[nodiscard]] config_key choice(
     std::string_view key, T Config::*member, std::vector<T> choices,
@@ -169,7 +168,7 @@ struct config_section {
       .check = {}};
   }
 
-  /// A plain integer that counts bytes.
+  /// Makes the key of an integer member that users write as a size: "4 MiB".
   [[nodiscard]] config_key bytes(
     std::string_view key, std::size_t Config::*member, value_range<byte_size> allowed,
     std::string_view about) const {
@@ -194,7 +193,7 @@ struct config_section {
   }
 };
 
-/// The first value of `all` that is outside of its key's range, or none.
+/// Returns an error for the first value in `all` that is outside of its key's range, or none.
 [[nodiscard]] error
 check_ranges(const std::vector<config_key>& keys, const config_set& all);
 
@@ -229,8 +228,8 @@ template <class Config>
           }};
 }
 
-// -- User input. Unlike `read_choice` and `config_key::read`, these functions accept a choice in
-// any letter case: "HTTP" is "http".
+// -- User input ("typed" means typed by a person). Unlike `read_choice` and `config_key::read`,
+// these functions accept a choice in any letter case: "HTTP" is "http".
 
 /// Calls `read` with `text`. If that fails, tries the text in lower case and without the blanks
 /// around it. Errors quote the text as it was typed.

@@ -12,7 +12,7 @@ namespace troupe {
 
 class config_set {
 public:
-  /// The value of type `Config`. It has its defaults until somebody changes it.
+  /// Returns the struct of type `Config`, which starts with its default values.
   template <class Config>
   [[nodiscard]] Config& of() {
     auto& value = values_[typeid(Config)];

@@ -1,13 +1,11 @@
-/// Settings as text, to and from the types of the config structs.
+/// Parses (`read_value`) and prints (`print_value`) the values of a node's settings.
 ///
-/// The text is the same in the file (there quoted where TOML wants it), in an environment
-/// variable and after a flag: `250 ms`, `4 MiB`; lists are separated by commas. What is
-/// printed reads back.
+/// The text is the same in troupe.toml (quoted where TOML needs it), environment variables and
+/// flags: `250 ms`, `4 MiB`; lists are separated by commas. Printed values can be parsed again.
 ///
-/// `read_value` leaves `result` unchanged when it fails. It fails with ec::invalid_config
-/// or ec::invalid_argument, quoting the text and the expected form. A folder that has a
-/// type of its own in a config struct declares `read_value`, and `print_value` or
-/// `to_string`, beside the type.
+/// On failure, `read_value` leaves `result` unchanged and returns ec::invalid_config or
+/// ec::invalid_argument, quoting the text and the expected form. To support another type, declare
+/// `read_value`, and `print_value` or `to_string`, beside that type.
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -33,7 +31,7 @@ namespace troupe {
 [[nodiscard]] error read_value(std::string_view text, std::chrono::milliseconds& result);
 [[nodiscard]] error read_value(std::string_view text, byte_size& result);
 
-/// A whole number from 0 to `max`.
+/// Parses a whole number from 0 to `max`.
 [[nodiscard]] expected<std::uint64_t>
 read_number(std::string_view text, std::uint64_t max);
 
@@ -46,7 +44,7 @@ template <std::unsigned_integral T>
   return {};
 }
 
-/// "'x' is not one of a b c"
+/// Returns the error "'<text>' is not one of <names>".
 [[nodiscard]] error not_one_of(std::string_view text, const std::string& names);
 
 /// For enumerations: reads the one of `choices` whose `to_string` is `text`.
@@ -65,10 +63,10 @@ read_choice(std::string_view text, T& result, const std::vector<T>& choices) {
   return not_one_of(text, names);
 }
 
-/// "'x' has an empty element"
+/// Returns the error "'<text>' has an empty element", for a malformed list.
 [[nodiscard]] error empty_element(std::string_view text);
 
-/// Reads each element between commas.
+/// Parses a comma-separated list.
 template <class T>
 [[nodiscard]] error read_value(std::string_view text, std::vector<T>& result) {
   auto items = std::vector<T>{};

@@ -53,8 +53,8 @@ public:
   /// Blocks until `bytes` are durable at `offset`. Earlier writes need not become durable.
   [[nodiscard]] virtual error write_durably(std::uint64_t offset, byte_view bytes);
 
-  /// From now on, writes of whole blocks (`disk_block_bytes`) do not use the cache of the
-  /// operating system, if the file system allows that. It changes only their cost.
+  /// Switches later writes of whole blocks (`disk_block_bytes`) to direct I/O, which bypasses the
+  /// page cache, if the file system allows that. Only the cost of the writes changes.
   virtual void bypass_cache() {}
 
   /// Returns a file descriptor for direct writes of whole blocks, in place of `write_durably`.
@@ -72,7 +72,7 @@ struct block_write {
 };
 
 struct disk_space {
-  std::uint64_t bytes = 0;
+  std::uint64_t bytes = 0;      ///< The total size of the file system.
   std::uint64_t free_bytes = 0; ///< What this process may still use.
 };
 

@@ -33,14 +33,14 @@ namespace troupe {
 /// Accepts both alphabets, blanks and line breaks, with or without padding.
 [[nodiscard]] std::optional<std::string> from_any_base64(std::string_view text);
 
-/// Writes "%XX" for each byte that is no letter, no digit and not in `kept`.
+/// Writes "%XX" for each byte except letters, digits and the characters in `kept`.
 [[nodiscard]] std::string
 percent_encode(std::string_view bytes, std::string_view kept = "-._~");
 
 /// Replaces each "%XX". A "+" stays as it is.
 [[nodiscard]] std::optional<std::string> percent_decode(std::string_view text);
 
-/// Like `percent_decode`, but keeps a "%" that no two hex digits follow.
+/// Like `percent_decode`, but keeps a "%" that is not followed by two hex digits.
 [[nodiscard]] std::string percent_decode_leniently(std::string_view text);
 
 } // namespace troupe

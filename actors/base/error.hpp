@@ -4,7 +4,7 @@
 /// `caf::result<T>`. Create an error with `fail(ec::x, "text")` and print it with
 /// `render`. The text names what failed and, where there is one, the remedy.
 ///
-/// Cores (logic without I/O) may use only `caf::error` and `caf::expected` of the library CAF.
+/// Of the C++ Actor Framework (CAF), logic classes without I/O may use only `error` and `expected`.
 #pragma once
 
 #include <cstdint>
@@ -43,7 +43,7 @@ enum class ec : std::uint8_t {
   unreachable = 9,
   /// The message type has no codec, so it cannot be sent to another process. Nothing was sent.
   not_remotable = 10,
-  /// The peer has restarted: its incarnation is not the one addressed.
+  /// The peer has restarted: its incarnation (start count) is not the one addressed.
   stale_incarnation = 11,
   /// The peer belongs to another cluster, by name or by id.
   foreign_cluster = 12,
@@ -61,20 +61,19 @@ enum class ec : std::uint8_t {
   corrupt = 18,
   /// The actor or node is shutting down and accepts no new work.
   stopping = 19,
-  /// A bug in troupe or in an app: a message handler threw an exception.
+  /// A bug in troupe or in an app (the user's program): a message handler threw an exception.
   internal = 20,
   /// The answer has a type that the caller does not handle.
   unexpected_answer = 21,
-  /// A service of an app has failed the call for a reason of its own. The subject of the
-  /// error is the app's code.
+  /// The app's service has failed the call. `subject_of` returns the app's own error code.
   app_failed = 22,
   /// The caller has withdrawn the call. It may or may not have been executed.
   cancelled = 23,
   /// A rule forbids the caller to do this.
   unauthorized = 24,
-  /// The provider executes as many calls as its limits allow. The call was not executed.
+  /// The provider (the serving node) is at its concurrency limit. The call was not executed.
   provider_limit = 25,
-  /// As many nodes use the provider as its limits allow. The call was not executed.
+  /// The provider is at its limit of calling nodes. The call was not executed.
   consumer_limit = 26,
   /// The calling node has as many calls in progress as its limits allow. Nothing was sent.
   caller_limit = 27,
@@ -92,13 +91,13 @@ inline constexpr auto last_ec = ec::caller_limit;
 /// The subject is sent to other nodes only with `ec::app_failed`.
 [[nodiscard]] error fail(ec code, std::string what, std::string subject);
 
-/// The subject of `e`, or empty.
+/// Returns the `subject` that was passed to `fail`, or an empty string.
 [[nodiscard]] std::string subject_of(const error& e);
 
 /// Returns `e` with opaque bytes attached, such as the trailers of a gRPC server.
 [[nodiscard]] error with_metadata(const error& e, std::string metadata);
 
-/// Empty if `e` has none.
+/// Returns the bytes that `with_metadata` attached, or an empty string.
 [[nodiscard]] std::string metadata_of(const error& e);
 
 /// Returns the code of `e`, or `ec::internal` for an error of CAF. Actors convert those

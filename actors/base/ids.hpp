@@ -1,4 +1,4 @@
-/// Identifiers that several folders use. Each is a type of its own.
+/// Identifiers of nodes, clusters, shards and log records. `strong` makes each a distinct type.
 #pragma once
 
 #include "actors/base/strong.hpp"
@@ -34,7 +34,7 @@ using shard_id = strong<struct shard_id_tag, std::uint32_t>;
 /// Identifies a replica of a shard. Never reused: a replica that lost its disk gets a new id.
 using replica_id = strong<struct replica_id_tag, std::uint64_t>;
 
-/// A hash slot, from 0 to 16383.
+/// A hash slot: one of the partitions of the key space that shards own, from 0 to 16383.
 using slot = strong<struct slot_tag, std::uint16_t>;
 
 /// 128 random bits that identify something permanently.

@@ -7,7 +7,7 @@
 
 namespace troupe {
 
-/// "2026-12-22T21:54:26.120Z"
+/// Formats `x` as ISO 8601 in UTC, with milliseconds: "2026-12-22T21:54:26.120Z".
 [[nodiscard]] std::string iso_time(wall_point x);
 
 } // namespace troupe

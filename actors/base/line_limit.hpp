@@ -1,9 +1,5 @@
-/// Limits how many log lines of one kind are written per time window.
-///
-/// Use it for lines whose number depends on peers or load. Without a limit, logging makes
-/// an overload worse.
-///
-/// Does no I/O. Not thread-safe.
+/// Limits how many log lines of one kind are written per time window. Use it for lines whose number
+/// depends on peers or load, which would make an overload worse. Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"

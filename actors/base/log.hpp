@@ -14,7 +14,7 @@
 /// are written by a thread of their own (`log_queue.hpp`), so a slow disk or terminal does
 /// not delay the actors that log.
 ///
-/// A line has one of these formats (the first is a single line, too):
+/// Both formats, text and JSON, take one line. `part` names the module that has logged:
 ///
 ///     time=2024-01-01T00:00:00.000000Z level=info node=n1 part=cluster
 ///       msg="peer suspected" peer=n2 silence_ms=2000
@@ -52,11 +52,9 @@ enum class log_format : std::uint8_t { text, json };
 [[nodiscard]] std::string_view to_string(log_format x);
 
 struct log_config {
-  /// Lines below this level are not written.
-  log_level level = log_level::info;
+  log_level level = log_level::info; ///< Lines below this level are not written.
   log_format format = log_format::text;
-  /// The file that lines are appended to. Empty means stderr.
-  std::string file{};
+  std::string file{}; ///< The file that lines are appended to. Empty means stderr.
   /// Queue length from which lines below `warn` are dropped and counted. With 256 more lines in the
   /// queue, all levels are dropped, so that a hanging disk blocks no thread. Each entry takes about
   /// 500 bytes, allocated at startup.
@@ -88,7 +86,7 @@ public:
   /// @pre `write` is thread-safe if loggers run on several threads.
   log_sink(const log_config& config, now_function now, write_function write);
 
-  /// Writes the lines that still wait.
+  /// Writes the lines that are still queued.
   ~log_sink();
 
   [[nodiscard]] bool enabled(log_level level) const noexcept {
@@ -169,7 +167,7 @@ log_field make_field(std::string_view key, const T& x) {
 
 } // namespace detail
 
-/// Writes the log lines of one part of one node. Cheap to copy. A default-constructed
+/// Writes the log lines of one part (module) of one node. Cheap to copy. A default-constructed
 /// logger writes nothing.
 class logger {
 public:
@@ -188,7 +186,7 @@ public:
     return sink_ != nullptr && sink_->enabled(level);
   }
 
-  /// Writes a line of an app, whose text troupe does not know in advance.
+  /// Writes a line whose text is known only at run time, such as one from the user's code.
   void write_line(
     log_level level, std::string_view text, std::span<const log_field> fields) const {
     if (enabled(level))

@@ -28,7 +28,7 @@ public:
   /// Whether the reserve is used up too, so that `push` might block.
   [[nodiscard]] bool has_no_room() const;
 
-  /// Adds a line without its newline. Waits if there is no room at all.
+  /// Queues a line, given without a newline. Blocks while the queue has no free entry at all.
   void push(std::string_view line);
 
   /// Returns when the lines that were pushed before are written, or after `timeout`.

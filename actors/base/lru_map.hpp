@@ -20,7 +20,7 @@ template <class Key, class Value>
 class lru_map : public noncopyable {
 public:
   using entry = std::pair<const Key, Value>;
-  /// A string is stored once, in its entry, and the index points to it.
+  /// The key type of look-ups. It is a view for strings, so that the index needs no second copy.
   using key_view
     = std::conditional_t<std::is_same_v<Key, std::string>, std::string_view, Key>;
 

@@ -1,4 +1,4 @@
-/// Counters, gauges and histograms.
+/// A node's metrics in the style of Prometheus: counters, gauges and histograms with labels.
 ///
 /// A component declares its metrics in one struct and creates it once:
 ///
@@ -44,6 +44,7 @@ public:
   /// be quick, not throw, and not use this alarm. After `set(nullptr)` has returned, no call runs.
   void set(std::function<void()> tell);
 
+  /// Fires the alarm, if armed. Watched metrics call this.
   void changed() noexcept {
     if (is_set_.load(std::memory_order_relaxed))
       ring();
@@ -166,10 +167,11 @@ private:
 /// Label names and values, for example {{"method", "Order"}}.
 using metric_labels = std::map<std::string, std::string>;
 
+/// The value of one counter (integer), gauge (double) or histogram in a snapshot.
 struct metric_sample {
   metric_labels labels;
   std::variant<std::uint64_t, double, histogram_snapshot> value;
-  /// Changes when a metric has ended and is created again, and so begins with 0 again.
+  /// Changes when the metric is destroyed and created again, so that readers can detect the reset.
   std::uint64_t instance = 0;
 };
 
@@ -183,7 +185,7 @@ struct metric_family {
   std::vector<metric_sample> samples; ///< Ordered by labels.
 };
 
-/// Ordered by name.
+/// The values of all metrics of a registry, ordered by name.
 using metrics_snapshot = std::vector<metric_family>;
 
 /// Owns the metrics of one node.
@@ -200,7 +202,7 @@ public:
   histogram& make_histogram(
     const std::string& name, const std::string& help, metric_labels labels = {});
 
-  /// Makes a metric that ends with its last owner. Owners may outlive the registry.
+  /// Like `make_...`, but the metric ends with its last owner, which may outlive the registry.
   [[nodiscard]] std::shared_ptr<counter>
   own_counter(const std::string& name, const std::string& help, metric_labels labels);
   [[nodiscard]] std::shared_ptr<gauge>

@@ -1,4 +1,4 @@
-/// Finds the known word that is most similar to a mistyped one.
+/// Finds the known word that is most similar to a mistyped one, for "did you mean" hints.
 #pragma once
 
 #include <cstddef>
@@ -9,8 +9,7 @@
 namespace troupe {
 
 /// Returns the number of insertions, deletions and substitutions that turn `a` into `b`
-/// (Levenshtein distance).
-/// Cost: O(a.size() * b.size()).
+/// (Levenshtein distance). Cost: O(a.size() * b.size()).
 [[nodiscard]] std::size_t edit_distance(std::string_view a, std::string_view b);
 
 /// Returns the word that is most similar to `text`, or an empty string if none is similar

@@ -1,10 +1,8 @@
-/// Stores values under ascending numbers that it assigns and never reuses. A number that
-/// was erased finds nothing.
+/// A map that assigns its own keys: ascending numbers, never reused, so a stale one finds nothing.
 ///
-/// A value is stored at its number modulo the number of places, a power of two. A number
-/// whose place is occupied by an older value is skipped. Places are reused, so that a
-/// table of constant size allocates nothing. Cost: `add`, `find` and `erase` O(1);
-/// growing O(size).
+/// Values are stored in an array of "places", at their number modulo its size, a power of two. A
+/// number whose place is still occupied is skipped. Places are reused, so a table of constant size
+/// allocates nothing. Cost: `add`, `find` and `erase` O(1); growing O(size).
 #pragma once
 
 #include "actors/base/assert.hpp"
@@ -24,8 +22,8 @@ class numbered_table {
 public:
   numbered_table() : places_(PlacesMin) {}
 
-  /// Returns the new number, from 1, and its value. The reference is valid until the next
-  /// `add` or `erase`.
+  /// Adds a default-constructed value. Returns its number, from 1, and a reference that is valid
+  /// until the next `add` or `erase`.
   std::pair<std::uint64_t, T&> add() {
     if (size_ * 2 >= places_.size())
       grow();
@@ -38,7 +36,7 @@ public:
     return {last_, place.value.emplace()};
   }
 
-  /// Returns a new number without a value.
+  /// Uses up the next number and returns it, without storing a value.
   std::uint64_t skip() { return ++last_; }
 
   /// Returns null if there is no such number, or if it was erased.
@@ -71,7 +69,7 @@ public:
       places_ = std::vector<numbered>(PlacesMin); // Frees the memory of a burst.
   }
 
-  /// Ascending. Cost: O(places).
+  /// Returns the numbers of all stored values, ascending. Cost: O(places).
   [[nodiscard]] std::vector<std::uint64_t> numbers() const {
     auto result = std::vector<std::uint64_t>{};
     result.reserve(size_);

@@ -1,4 +1,4 @@
-/// Finds the control groups that limit this process, of version 1 and 2.
+/// Finds the Linux cgroups (v1 and v2) of this process, for reading its CPU and memory limits.
 #pragma once
 
 #include <filesystem>
@@ -7,9 +7,9 @@
 
 namespace troupe {
 
-/// The folders of the process's group and of all visible groups above it, in the hierarchy of
-/// `controller` ("cpu", "memory") and in that of version 2. Some may not exist. Reads /proc and
-/// names folders below `root`.
+/// Returns the directories of the process's cgroup and its visible ancestors, in the v1 hierarchy
+/// of `controller` ("cpu", "memory") and in the v2 hierarchy. Some may not exist. `root`, normally
+/// "/", is put before /proc and before the returned paths.
 [[nodiscard]] std::vector<std::filesystem::path>
 cgroup_folders(std::string_view controller, const std::filesystem::path& root);
 

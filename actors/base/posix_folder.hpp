@@ -5,8 +5,8 @@
 
 namespace troupe {
 
-/// Returns when a crash can no longer undo that files were created, renamed or removed in
-/// the folder. Returns 0 or an errno.
+/// Calls fsync on the directory `path`, so that the creation, renaming and removal of its files
+/// survive a crash. Returns 0 or an errno.
 [[nodiscard]] int sync_folder(const std::string& path);
 
 } // namespace troupe

@@ -1,4 +1,4 @@
-/// A file of log lines that other programs may rotate.
+/// Appends to a log file that tools such as logrotate may rename, and checks paths in advance.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -23,11 +23,10 @@ public:
       : path_{std::move(path)}, descriptor_{descriptor} {}
   ~log_file();
 
-  /// Opens the path again if it no longer names the open file. If that fails, the old file stays
-  /// in use.
+  /// Reopens the path if the file was renamed or removed. If that fails, the old file stays in use.
   void follow_name();
 
-  /// Fails with ec::system.
+  /// Writes all of `text`, and adds no newline. Fails with ec::system.
   [[nodiscard]] error append(std::string_view text);
 
 private:
@@ -35,13 +34,14 @@ private:
   int descriptor_;
 };
 
+/// Whether `check_log_path` accepts parent folders that are missing but could be created.
 enum class missing_folders : std::uint8_t { accept, refuse };
 
-/// Says why this process could not append to the file `path`, or create it. Changes nothing.
+/// Returns an error if this process could not append to or create the file `path`. Changes nothing.
 [[nodiscard]] error check_log_path(const std::string& path, missing_folders folders);
 
-/// Says why this process could not create files in the folder `path`. If the folder is missing,
-/// says why it could not be created. Returns a value of errno, or 0. Changes nothing.
+/// Checks that this process could create files in the folder `path`, or create the folder if it is
+/// missing. Returns 0 if so, otherwise an errno. Changes nothing.
 [[nodiscard]] int obstacle_in_folder(const std::string& path);
 
 } // namespace troupe

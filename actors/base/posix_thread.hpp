@@ -1,10 +1,10 @@
-/// Prepares the threads that troupe starts itself.
+/// Sets the name, signal mask and priority of the threads that troupe starts itself.
 #pragma once
 
 namespace troupe {
 
-/// Names the calling thread, in at most 15 characters, and leaves signals to the main
-/// thread, except those that a thread causes itself.
+/// Call this first in a new thread. Names the thread (at most 15 characters), and blocks signals so
+/// that the main thread gets them, except those that a thread causes itself, such as SIGSEGV.
 void begin_thread(const char* name);
 
 /// Lowers the scheduling priority of the calling thread, so that waking threads run first. For work

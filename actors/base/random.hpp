@@ -1,9 +1,8 @@
 /// A seeded random number generator with the same results on every machine.
 ///
-/// The distributions of `std::` differ between standard libraries, so a simulation with
-/// the same seed would take another course. Not suitable for cryptography. Not
-/// thread-safe. Source: xoshiro256** 1.0 and splitmix64 (Blackman, Vigna,
-/// prng.di.unimi.it).
+/// The distributions of `std::` differ between standard libraries, so a simulation with the same
+/// seed would take another course. Not suitable for cryptography. Not thread-safe. Source:
+/// xoshiro256** 1.0 and splitmix64 (Blackman, Vigna, prng.di.unimi.it).
 #pragma once
 
 #include "actors/base/ids.hpp"

@@ -17,14 +17,14 @@ namespace troupe {
 /// Returns `text` without the byte order mark of UTF-8 at its start.
 [[nodiscard]] std::string_view without_byte_order_mark(std::string_view text);
 
+/// The first position at which a text is not valid UTF-8.
 struct encoding_mistake {
   std::size_t line = 1;
   std::size_t column = 1; ///< Counts characters, and not the byte order mark.
-  std::string sentence;   ///< The cause and the remedy.
+  std::string sentence;   ///< The error message: the cause and the remedy.
 };
 
-/// Finds the first place that is not UTF-8.
-/// @param what The subject of the sentence: "the file".
+/// Finds the first invalid UTF-8 in `text`, if any. `what` names the text in the error message.
 [[nodiscard]] std::optional<encoding_mistake>
 find_other_encoding(std::string_view text, std::string_view what = "the file");
 
@@ -32,8 +32,8 @@ find_other_encoding(std::string_view text, std::string_view what = "the file");
 /// invalid UTF-8, because comments or secrets may have any bytes.
 [[nodiscard]] error refuse_utf16(std::string_view text, std::string_view path);
 
-/// Returns the first line of `text`, the content of `path`, without byte order mark and line break.
-/// Blanks belong to the password. Fails as `refuse_utf16` does.
+/// Extracts the password from `text`, the content of the file `path`: the first line, with its
+/// blanks, but without byte order mark and line break. Fails as `refuse_utf16` does.
 [[nodiscard]] expected<std::string>
 password_in(std::string_view text, std::string_view path);
 

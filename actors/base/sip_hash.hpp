@@ -1,7 +1,7 @@
 /// A keyed hash: an attacker who lacks the key cannot find collisions.
 ///
-/// For tables whose keys clients choose: with a plain checksum they could choose keys that
-/// all fall into one place, and make each access slow.
+/// For hash tables whose keys clients choose: with a plain checksum, clients could choose keys that
+/// all fall into one bucket, and make each access slow.
 /// Source: Aumasson, Bernstein, "SipHash: a fast short-input PRF", 2012. This is SipHash-2-4.
 #pragma once
 

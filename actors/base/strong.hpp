@@ -1,5 +1,4 @@
-/// Strong typedefs for identifiers, so that the compiler rejects a slot in place of an
-/// epoch.
+/// Strong typedefs, so that the compiler rejects one kind of identifier in place of another.
 ///
 /// `strong<Tag, Rep>` compares, hashes and prints like `Rep`, but has no implicit
 /// conversions. `value()` returns the wrapped value.
@@ -28,7 +27,7 @@ public:
   friend constexpr auto operator<=>(const strong&, const strong&) = default;
   friend constexpr bool operator==(const strong&, const strong&) = default;
 
-  /// Returns the identifier after this one, for counters such as epochs and LSNs.
+  /// Returns this value plus one, for counters such as election terms and log positions.
   [[nodiscard]] constexpr strong next() const requires std::integral<Rep> {
     return strong{static_cast<Rep>(value_ + 1)};
   }

@@ -1,4 +1,4 @@
-/// Keeps a client from waiting for ever when the actor that has its request ends.
+/// Guarantees a reply to a client, even if the actor that holds its request terminates.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -9,6 +9,7 @@
 
 namespace troupe {
 
+/// The default for `is_last`: a request has just one reply, so every reply is final.
 struct is_only_reply {
   bool operator()(const auto&...) const { return true; }
 };
@@ -36,6 +37,7 @@ template <class Reply, class Lost, class IsLast = is_only_reply>
   };
 }
 
+/// An error text for `lost` to send.
 inline constexpr auto reply_is_lost
   = "the part of the node that had this request has ended; the request may have taken effect";
 

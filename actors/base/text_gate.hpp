@@ -15,18 +15,18 @@ namespace troupe {
 struct text_limits {
   std::size_t bytes_max = std::size_t{256} << 20;
   std::size_t depth_max = 100;
-  /// This limit applies to JSON. Protobuf takes some microseconds for each value of a `Struct`.
+  /// The most values in a JSON text. Protobuf takes some microseconds for each value of a `Struct`.
   std::size_t values_max = std::numeric_limits<std::size_t>::max();
 };
 
-/// Fails with ec::invalid_argument, and names the limit.
+/// Checks JSON against the limits `most`. Fails with ec::invalid_argument, naming the exceeded one.
 [[nodiscard]] error check_json(std::string_view text, const text_limits& most = {});
 
-/// Checks TOML. Each part of a dotted key is a level. `line` gets the place of the mistake.
+/// Checks TOML likewise. Each part of a dotted key is a level. Sets `line` to the failing line.
 [[nodiscard]] error
 check_toml(std::string_view text, std::size_t& line, const text_limits& most = {});
 
-/// Returns `text` if it passes `check_json`, and otherwise an empty text, which is no JSON.
+/// Returns `text` if it passes `check_json`, otherwise an empty text, which parsers reject.
 [[nodiscard]] std::string_view gated_json(std::string_view text);
 
 } // namespace troupe

@@ -1,8 +1,8 @@
 /// Time types. A `time_point` is a reading of one node's monotonic clock.
 ///
-/// Cores (logic without I/O) receive a `time_point` with each event and never read a clock. Actors
-/// read the node's clock (`actors/engine/node_clock.hpp`): CLOCK_BOOTTIME in production, virtual
-/// time in simulation. Never compare time points of different nodes.
+/// Cores (logic classes without I/O) receive a `time_point` with each event and never read a clock.
+/// Actors read the node's clock (`actors/engine/node_clock.hpp`): CLOCK_BOOTTIME in production,
+/// virtual time in simulation. Never compare time points of different nodes.
 #pragma once
 
 #include <chrono>

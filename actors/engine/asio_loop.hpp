@@ -40,8 +40,8 @@
 
 namespace troupe::actors {
 
-/// To an actor, a loop is its execution unit. The unit of an actor is its home: CAF keeps
-/// it in the actor, and actors inherit it from the actor that spawns them.
+/// One event loop. To CAF (the C++ Actor Framework) it is an execution unit. Each actor stores its
+/// unit, and inherits it from the actor that spawns it.
 class event_loop final : public caf::execution_unit {
 public:
   using task = std::function<void()>;
@@ -52,8 +52,8 @@ public:
   /// The loop that the calling thread runs; null if it runs none.
   [[nodiscard]] static event_loop* current();
 
-  /// Sockets of this context have their handlers run by this loop.
-  /// @pre this is a data loop. Those of the app have no sockets.
+  /// Returns the Asio context whose socket handlers this loop runs.
+  /// @pre this is a data loop. App loops have no sockets.
   [[nodiscard]] boost::asio::io_context& sockets();
 
   /// Runs `what` on the loop, soon. Any thread may call this.
@@ -73,7 +73,7 @@ public:
   /// @pre not called on the loop.
   void run_and_settle(const task& what);
 
-  /// One run of an actor. Each run has a new number.
+  /// One run of an actor, which handles a batch of its messages. Each run has a new number.
   struct activity {
     std::uint64_t number = 0;
     const char* actor = nullptr; ///< Its name; null between actors.
@@ -86,23 +86,23 @@ public:
 
   // For the scheduler (`asio_scheduler.cpp`):
 
-  /// Lets the loop run actors of `system`.
+  /// Attaches the loop to `system`, whose actors it then runs. Each turn calls `fire`.
   void serve(caf::actor_system& system, timers fire);
 
-  /// Runs the actors that still have messages, and no others from then on.
+  /// Undoes `serve`, after running the actors that still have messages.
   void release();
 
-  /// Runs `job`, whose reference the caller passes on. Any thread may call this.
+  /// Queues `job`, an actor with messages, and takes over the caller's reference. Thread-safe.
   void run(caf::resumable* job);
 
-  /// Makes the loop look at its timers again. Any thread may call this.
+  /// Wakes the loop, so that it recomputes when its next timer is due. Thread-safe.
   void look_at_timers();
 
   void exec_later(caf::resumable* job) override;
 
   // For `event_loops`:
 
-  /// `of_node` is null for the node's loop itself. No thread runs the loop yet.
+  /// `of_node` is the node's loop, or null to construct that loop itself. Starts no thread.
   event_loop(event_loop* of_node, bool is_for_data);
   event_loop(const event_loop&) = delete;
   event_loop& operator=(const event_loop&) = delete;
@@ -225,7 +225,7 @@ public:
     return *all_[number % data_count_];
   }
 
-  /// Returns the loops of the app in turn. Any thread may call this.
+  /// Returns the next app loop, round-robin. Thread-safe.
   [[nodiscard]] event_loop& next_of_app();
 
   [[nodiscard]] const std::vector<std::unique_ptr<event_loop>>& all() const {

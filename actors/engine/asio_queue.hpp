@@ -1,8 +1,6 @@
-/// Looks into the queue of handlers of an Asio context.
-///
-/// Asio's `poll_one` calls `epoll_wait` whenever it has handled all events of the last such
-/// call, and no public function says when that is. So a loop could not end its turn without
-/// one more system call.
+/// Tells an event loop whether an Asio context has a handler ready, without a system call.
+/// Asio's `poll_one` calls `epoll_wait` once it has handled all events of the previous call, and no
+/// public function says when that is. Without this class, each iteration would cost an extra call.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -11,7 +9,7 @@ namespace troupe::actors {
 
 class handler_queue {
 public:
-  /// @pre `context` outlives it.
+  /// @pre `context` outlives this object.
   explicit handler_queue(boost::asio::io_context& context);
 
   /// Whether `poll_one` would run a handler without asking the system for events.

@@ -1,5 +1,5 @@
-/// Lets the loops of a process run its actors, in place of CAF's own threads.
-///
+/// Replaces the scheduler of CAF (the C++ Actor Framework), so that actors and their timers run on
+/// troupe's Asio event loops instead of CAF's own threads.
 /// Source: `scheduler::coordinator` and `detail::thread_safe_actor_clock` of CAF 0.17.6.
 #pragma once
 

@@ -17,21 +17,21 @@
 
 namespace troupe::actors {
 
+/// A thread that reports actors that block their event loop. Runs until it is destroyed.
 class turn_watchdog {
 public:
-  /// Receives the name of the actor, once for each time that it holds its loop. Called on
-  /// the watchdog's thread.
+  /// Receives the actor's name, once for each overlong run. Called on the watchdog's thread.
   using report = std::function<void(const char* actor)>;
 
   /// Reports actors that run for `turn_max` without a pause, even if they never return. Checks
   /// every 4 * `turn_max`, and reports the last such actor of each loop.
-  /// @pre `loops` outlives it.
+  /// @pre `loops` outlives the watchdog.
   turn_watchdog(const event_loops& loops, duration turn_max, report tell);
 
 private:
   struct sight {
-    std::uint64_t seen = 0; // The run of an actor that was last seen,
-    std::uint64_t told = 0; // and last reported.
+    std::uint64_t seen = 0; // The number of the actor run that was last seen.
+    std::uint64_t told = 0; // The number of the run that was last reported.
   };
 
   void watch(const std::stop_token& stop);

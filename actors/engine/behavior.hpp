@@ -1,9 +1,8 @@
-/// Default handlers for unexpected messages, errors and exceptions.
+/// Gives every actor safe default handlers for unexpected messages, errors and exceptions.
 ///
-/// With CAF's own defaults one unexpected message can end two actors: the receiver
-/// returns an error, and a sender without an error handler terminates. Therefore every
-/// `make_x` begins with `install_defaults(self, context)`, which gives the actor these
-/// handlers:
+/// With the defaults of CAF (the C++ Actor Framework), one unexpected message can end two actors:
+/// the receiver returns an error, and a sender without an error handler terminates. So every
+/// `make_x` (the function that builds an actor's behavior) begins with `install_defaults`:
 ///
 /// | event | reaction |
 /// |---|---|
@@ -40,17 +39,17 @@ struct actor_context {
   node_clock* clock = nullptr;
   metrics_registry* metrics = nullptr;
   logger log;
-  actors::workers* workers = nullptr; ///< Null in simulations.
+  actors::workers* workers = nullptr; ///< Threads for long work. Null in simulations.
 };
 
 /// Counters for all actors with the same `name()`.
 struct behavior_metrics {
   behavior_metrics(metrics_registry& registry, const std::string& actor);
 
-  counter& dropped_messages;
-  counter& errors;
-  counter& downs;
-  counter& exceptions;
+  counter& dropped_messages; ///< Messages that had no handler.
+  counter& errors;           ///< Errors that arrived outside any request.
+  counter& downs;            ///< Unhandled DOWN messages (a monitored actor has ended).
+  counter& exceptions;       ///< Exceptions that ended an actor.
 };
 
 /// Installs the handlers above. Call it first in `make_x`, so that exceptions from the
@@ -60,10 +59,9 @@ void install_defaults(caf::scheduled_actor* self, const actor_context* context);
 
 /// Does the same for an actor with a state.
 ///
-/// CAF constructs the state as `State(self)` if that compiles. In C++20 it does for an
-/// aggregate whose first member is a bool or a pointer, which then holds the actor's
-/// address. This function rejects such a state at compile time. Declare a constructor to
-/// fix it: `x_state() = default;`.
+/// CAF constructs the state as `State(self)` if that compiles. In C++20 it does for an aggregate
+/// whose first member is a bool or a pointer, which then holds the actor's address. This function
+/// rejects such a state at compile time. Declare a constructor to fix it: `x_state() = default;`.
 template <class State, class Base>
 void install_defaults(
   caf::stateful_actor<State, Base>* self, const actor_context* context) {
@@ -75,9 +73,8 @@ void install_defaults(
   install_defaults(static_cast<caf::scheduled_actor*>(self), context);
 }
 
-/// Converts an error of CAF to one with a code of `ec`. Use it in error handlers of
-/// requests and for the reason in DOWN messages. Returns other errors, and none,
-/// unchanged.
+/// Converts an error of CAF to one with a troupe code (`ec`); returns any other value unchanged.
+/// Use it in error handlers of requests and for the reason in DOWN messages.
 [[nodiscard]] error ours(const error& e);
 
 /// Returns true if an actor that ended with `reason` had finished or was told to stop.

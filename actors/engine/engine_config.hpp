@@ -1,4 +1,5 @@
-/// Settings of the threads that run actors and sockets. `keys()` describes them.
+/// Settings of a node's event loops, the threads that run actors and sockets. *Data loops* run
+/// shard replicas, Redis connections and the rest of troupe; *app loops* run the user's services.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -12,7 +13,7 @@ namespace troupe::actors {
 
 struct engine_config {
   std::uint32_t loop_count = 0;            ///< Event loops. 0: one per core.
-  std::uint32_t data_loop_count = 0;       ///< Loops that run replicas. 0: automatic.
+  std::uint32_t data_loop_count = 0;       ///< Data loops among them. 0: automatic.
   std::chrono::milliseconds turn_max{250}; ///< An actor that runs for longer is logged.
   std::chrono::milliseconds hang_max{30'000}; ///< A longer hang of a data loop is fatal.
 
@@ -21,10 +22,10 @@ struct engine_config {
   [[nodiscard]] std::size_t
   cores_for(std::size_t machine_count, std::size_t usable_count) const;
 
-  /// The number of loops on a machine with so many cores.
+  /// Returns the total number of loops: `loop_count` if set, else `core_count`, but at least 2.
   [[nodiscard]] std::size_t loops_for(std::size_t core_count) const;
 
-  /// How many of these loops are data loops.
+  /// Returns how many loops are data loops. The default is half: at most 8, or 4 with `loop_count`.
   [[nodiscard]] std::size_t data_loops_for(std::size_t core_count) const;
 
   /// The settings with their descriptions and ranges.

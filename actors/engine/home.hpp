@@ -1,8 +1,6 @@
-/// Chooses the event loop on which an actor runs.
-///
-/// Each actor has a home for its whole life: one of the loops of its process
-/// (actors/engine/asio_loop.hpp). An actor that another one spawns gets the home of its parent.
-/// Other actors live on the loop of the node, unless they are spawned by `spawn_at`.
+/// Chooses an actor's *home*: the event loop (asio_loop.hpp) on which it runs for its whole life.
+/// An actor that another one spawns gets the home of its parent. Other actors run on the node's
+/// main loop, unless they are spawned by `spawn_at`.
 #pragma once
 
 #include <cstddef>
@@ -17,12 +15,12 @@ namespace troupe::actors {
 
 class event_loops;
 
-/// Returns a home for another actor that runs code of the app. Returns null if `loops` is
+/// Returns the next of the loops that run the user's code, round-robin. Returns null if `loops` is
 /// null, as in simulations.
 [[nodiscard]] caf::execution_unit* home_for_app(event_loops* loops);
 
-/// Returns one of the data loops, always the same one for the same `number`. Returns null if
-/// `loops` is null.
+/// Returns one of the loops that run shard replicas and Redis connections: `number` modulo their
+/// count. Returns null if `loops` is null.
 [[nodiscard]] caf::execution_unit*
 home_for_data(const event_loops* loops, std::size_t number);
 

@@ -17,13 +17,14 @@ struct continuation {
   std::function<void()> run;
 };
 
-/// `in_worker` without a result. If the workers refuse, only `then` runs.
+/// Like `in_worker` below, without a result. If the queue is full or stopped, only `then` runs.
 void run_in_worker(
   caf::scheduled_actor* self, const actor_context& context, work_kind kind,
   std::function<void()> work, std::function<void()> then);
 
-/// Runs `work` on a worker, and later `then` in the actor, with an `expected<T>`: the result, or
-/// ec::busy. An exception of `work` ends the actor. In simulations, `work` runs at once.
+/// Runs `work` in the thread pool for `kind`, and later `then` in the actor `self`, with an
+/// `expected<T>`: the result, or ec::busy if the pool refuses. An exception of `work` ends the
+/// actor. In simulations, `work` runs at once.
 /// @pre `work` owns all that it uses, because the actor may end meanwhile.
 template <class T, class Work, class Then>
 void in_worker(

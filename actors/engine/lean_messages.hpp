@@ -1,4 +1,4 @@
-/// Cheaper storage for the messages that CAF never serialises.
+/// Cuts compile time by type-erasing messages that CAF (the C++ Actor Framework) never serialises.
 ///
 /// For each type of message, CAF generates three classes that print, save, load and copy it.
 /// They would be a third of all functions that the compiler optimises. The overloads here store
@@ -44,14 +44,14 @@ inline constexpr auto operations_of = type_operations{
   [](void* to, void* from) { ::new (to) T(static_cast<T&&>(*static_cast<T*>(from))); },
   [](void* x) { static_cast<T*>(x)->~T(); }};
 
-/// The value that a new message takes.
+/// A type-erased reference to the value that is copied or moved into a new message.
 struct source {
   const type_operations* operations;
   const void* value;
   bool may_move;
 };
 
-/// The source for an argument `T&& x`.
+/// Makes the `source` for a forwarded argument `T&& x`. Only non-const rvalues may be moved.
 template <class T>
 source source_of(const std::remove_reference_t<T>& x) {
   return {
@@ -61,6 +61,7 @@ source source_of(const std::remove_reference_t<T>& x) {
 
 caf::message message_of(const source& x);
 
+/// Makes a mailbox entry that holds `x`. `stages` is CAF's stack of actors to forward to.
 caf::mailbox_element_ptr element_of(
   caf::strong_actor_ptr&& sender, caf::message_id id,
   std::vector<caf::strong_actor_ptr>&& stages, const source& x);

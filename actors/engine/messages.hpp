@@ -1,8 +1,8 @@
-/// Messages of this folder. Also shows how every folder declares its messages.
+/// Messages of the actor engine, mostly for supervisors. Also shows how to declare a message.
 ///
-/// A message is a plain struct or an atom. Messages between nodes are encoded as Protobuf
-/// (`codec_wire.hpp`), not by CAF, so a struct needs neither `inspect` nor a type id.
-/// Declare that at the end of its header, outside all namespaces:
+/// A message is a plain struct or an atom (a tag type). Messages between nodes are encoded as
+/// Protobuf (`codec_wire.hpp`), not by the actor library CAF, so a struct needs neither `inspect`
+/// nor a type id. Declare that at the end of its header, outside all namespaces:
 ///
 ///     CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::transition)
 ///
@@ -20,6 +20,7 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/type_id.hpp>
 
+/// Ask a supervisor to report its tree, to crash an actor, or to restart all its children.
 CAF_ADD_ATOM(actors, troupe::actors::atom, tree, "tree")
 CAF_ADD_ATOM(actors, troupe::actors::atom, crash, "crash")
 CAF_ADD_ATOM(actors, troupe::actors::atom, renew, "renew")
@@ -32,15 +33,13 @@ struct tree_node {
   /// A `child_state` as text ("running", "stuck", ...), or "unknown" for the children of
   /// a supervisor that did not answer.
   std::string state;
-  /// How often the actor was restarted.
-  std::size_t restarts = 0;
-  /// The children of a supervisor, in start order. Empty for other actors.
-  std::vector<tree_node> children;
+  std::size_t restarts = 0;        ///< How often the actor was restarted.
+  std::vector<tree_node> children; ///< In start order. Only supervisors have children.
 
   bool operator==(const tree_node&) const = default;
 };
 
-/// Tells an actor to retry a refused `claim_room` (a reservation in a link's send queue).
+/// Tells an actor to retry a refused `claim_room`: reserving space in a send queue to another node.
 struct room_came {};
 
 } // namespace troupe::actors

@@ -25,19 +25,19 @@
 
 namespace troupe::actors {
 
-/// Whether a node that has just started may expire keys and start jobs by its wall clock. Once
-/// it is `trusted`, it stays so.
+/// Whether a newly started node may use its wall clock to expire keys and start scheduled jobs. The
+/// node first compares the clock with those of other nodes.
 enum class wall_trust : std::uint8_t {
-  comparing, ///< Other nodes may say in a moment that the clock is wrong.
+  comparing, ///< The comparison is under way, and may show that the clock is wrong.
   alone,     ///< No other node has answered for a while.
-  trusted,
+  trusted,   ///< The clock may be used. This state is final.
 };
 
 class node_clock : public noncopyable {
 public:
   virtual ~node_clock() = default;
 
-  [[nodiscard]] virtual time_point now() const = 0;
+  [[nodiscard]] virtual time_point now() const = 0; ///< Monotonic time.
 
   /// Returns a cached `now()`, read at the first call in the current run of an actor or task on an
   /// event loop. Outside of loops, it equals `now()`. The value may be older than the message being

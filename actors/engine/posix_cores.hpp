@@ -1,4 +1,4 @@
-/// How many cores this process can keep busy.
+/// Finds how many CPU cores this process may use, given its affinity mask and cgroup quota.
 #pragma once
 
 #include <cstddef>
@@ -7,12 +7,12 @@
 
 namespace troupe::actors {
 
-/// The CPU limit of the process's control group and of those above it, in cores and rounded up.
-/// None if there is no limit. Reads /proc and /sys below `root`.
+/// Returns the lowest CPU quota of the process's cgroup and its ancestors, in cores and rounded up,
+/// or none if there is no limit. Reads /proc and /sys below `root`.
 [[nodiscard]] std::optional<std::size_t>
 core_limit(const std::filesystem::path& root = "/");
 
-/// The cores on which the process may run, but no more than `core_limit`.
+/// Returns the number of cores in the affinity mask, capped by `core_limit`. At least 1.
 [[nodiscard]] std::size_t usable_core_count();
 
 } // namespace troupe::actors

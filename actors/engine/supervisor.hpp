@@ -1,7 +1,6 @@
-/// Decides when a supervisor starts, stops and restarts its children.
+/// The state machine of an Erlang-style supervisor: when to start, stop and restart child actors.
 ///
-/// Does no I/O: the caller reports events and performs the output. One instance per supervisor. Not
-/// thread-safe.
+/// Does no I/O: the caller reports events and performs the returned `output`. Not thread-safe.
 ///
 /// Children start one at a time, in order, and stop one at a time, in reverse order, so a
 /// child can rely on those before it. A child is not restarted before its previous
@@ -49,6 +48,7 @@ enum class restart_strategy {
 /// A deadline that never passes.
 inline constexpr duration no_deadline = duration::max();
 
+/// How one child is supervised.
 struct child_rule {
   std::string name;
   restart_kind restart = restart_kind::permanent;
@@ -109,7 +109,7 @@ struct child_status {
 
 class supervisor {
 public:
-  /// What the caller must do, in this order.
+  /// What the caller must do, in this order. The strings are names of children.
   struct output {
     std::vector<std::string> stuck;     ///< Log that these do not answer or do not end.
     std::vector<std::string> recovered; ///< Log that these answer again.
@@ -118,7 +118,7 @@ public:
     std::optional<std::string> stop;    ///< Tell this child to stop.
     /// Start this child, then call `started` or `start_failed`.
     std::optional<std::string> start;
-    /// End the supervisor with this error. It is none after `shutdown`.
+    /// If set, end the supervisor with this reason, which is an empty error after `shutdown`.
     std::optional<error> ended;
   };
 
@@ -126,7 +126,7 @@ public:
   supervisor(
     std::string name, supervisor_config config, const std::vector<child_rule>& children);
 
-  /// Starts the children. Call it once, before all others.
+  /// Starts the children. Call it once, before reporting any event.
   [[nodiscard]] output start(time_point now);
 
   /// Reports that the child in `output::start` runs.
@@ -147,7 +147,7 @@ public:
   /// Stops all children, then ends the supervisor. Repeated calls have no effect.
   [[nodiscard]] output shutdown(time_point now);
 
-  /// Stops all children and starts them again. That counts as no failure.
+  /// Stops all children and starts them again, without counting a failure.
   [[nodiscard]] output renew(time_point now);
 
   /// Adds a child after all others and starts it. Fails with ec::already_exists if the

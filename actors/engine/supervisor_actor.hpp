@@ -1,4 +1,4 @@
-/// The actor around `supervisor`: starts, monitors and stops child actors.
+/// An Erlang-style supervisor: an actor that starts, monitors, restarts and stops child actors.
 ///
 /// A restarted child is a new actor with a new handle. The child's `start` function must
 /// therefore publish the handle where other actors look it up.
@@ -45,7 +45,7 @@ using supervisor_actor = caf::typed_actor<
   // Ends the actors of this name anywhere in the tree, as an exception would. The name of a
   // supervisor stands for its first child.
   caf::reacts_to<atom::crash, std::string>,
-  // Lets the child supervisor of this name start its children anew. Empty: this supervisor.
+  // Makes the child supervisor of this name restart all its children. Empty name: this supervisor.
   caf::reacts_to<atom::renew, std::string>,
   // From children: the answer to a watchdog ping.
   caf::reacts_to<caf::pong_atom>,
@@ -68,15 +68,16 @@ struct child_handle {
 /// error, the supervisor tries again as if the child had crashed.
 using start_function = std::function<expected<child_handle>(caf::actor_system&)>;
 
-/// Describes a child. `child_rule` explains the values.
+/// Describes a child. The child is killed if it takes longer than `shutdown_deadline` to stop.
 struct child_spec {
   std::string name;
   start_function start;
-  restart_kind restart = restart_kind::permanent;
+  restart_kind restart = restart_kind::permanent; ///< By default, after any exit.
   duration shutdown_deadline = child_rule{}.shutdown_deadline;
-  duration watchdog{};
+  duration watchdog{}; ///< Interval of the pings that detect a stuck child. 0: no pings.
 };
 
+/// The private state of the actor. `core` makes all decisions; string keys are names of children.
 struct supervisor_state : noncopyable {
   supervisor_state() = default;
   ~supervisor_state();
@@ -90,12 +91,13 @@ struct supervisor_state : noncopyable {
   counter* restarts = nullptr;
   std::multiset<time_point> ticks; ///< Due times of the pending timers.
   error exit_reason;
-  std::function<void(const error&)> gave_up; ///< Empty once it is told to end.
-  bool is_off = false;
+  /// Called instead of exiting after too many restarts. Cleared once the actor is told to exit.
+  std::function<void(const error&)> gave_up;
+  bool is_off = false; ///< `gave_up` was called, and the children stay stopped.
 };
 
-/// @pre `context` outlives the actor; the names of the children differ; `config` is
-/// valid.
+/// Pass this to `spawn` to create a supervisor, which starts `children` in order.
+/// @pre `context` outlives the actor; the names of the children differ; `config` is valid.
 supervisor_actor::behavior_type make_supervisor(
   supervisor_actor::stateful_pointer<supervisor_state> self, const actor_context* context,
   std::string name, supervisor_config config, std::vector<child_spec> children);

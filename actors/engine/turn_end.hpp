@@ -8,12 +8,13 @@
 
 namespace troupe::actors {
 
-/// Sends `content`, without a sender, when the loop of the calling thread has no other actor
-/// left to run in this turn. Outside of loops, as in simulations, it sends at once.
+/// Sends `content`, without a sender, when the calling thread's event loop has no other actor left
+/// to run in this turn (iteration). Outside of loops, as in simulations, sends at once.
 void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content);
 
-/// Sends the message when no data loop has anything to do, or soon after `timeout`.
-/// @pre the calling thread runs the node's loop, or none.
+/// Sends `content` when all loops that run troupe itself (not user code) are idle, or soon after
+/// `timeout`.
+/// @pre the calling thread runs the node's main loop, or no loop.
 void send_when_idle(
   caf::strong_actor_ptr receiver, caf::message content, duration timeout);
 

@@ -1,5 +1,4 @@
-/// A timer that can be moved to an earlier time, for actors that wait for the next due
-/// event.
+/// A timer that can be moved to an earlier time, for actors that wait for the next due event.
 ///
 /// Timers cannot be cancelled (`node_clock.hpp`). If an actor set a new timer for every
 /// earlier event and again on every tick, the number of pending timers would grow without
@@ -28,7 +27,7 @@ public:
     clock.after(self, delay, caf::tick_atom_v, ++number_);
   }
 
-  /// Plans a tick for an actor that is known by its handle.
+  /// Does the same for an actor that is known only by its handle.
   void plan(const caf::strong_actor_ptr& actor, node_clock& clock, time_point when) {
     if (when >= planned_)
       return;
@@ -37,10 +36,10 @@ public:
     clock.schedule(actor, delay, caf::make_message(caf::tick_atom_v, ++number_));
   }
 
-  /// When it rings next; `time_point::max()` if it is not set.
+  /// Returns when the timer fires next, or `time_point::max()` if it is not set.
   [[nodiscard]] time_point planned() const { return planned_; }
 
-  /// Returns true if the tick with this `number` is the newest. Ignore all others.
+  /// Call this for each tick. Returns true and unsets the timer for the newest; ignore other ticks.
   [[nodiscard]] bool rings(std::uint64_t number) {
     if (number != number_)
       return false;

@@ -1,5 +1,4 @@
 /// Thread pools for work whose size depends on user input, and which would block an event loop.
-///
 /// Source: docs/internals/decisions/0011-one-loop.md.
 #pragma once
 
@@ -11,20 +10,21 @@
 
 namespace troupe::actors {
 
-/// Each kind has threads of its own, so that it cannot delay the others.
+/// Selects a pool. Each kind has its own threads, so that it cannot delay the others.
 enum class work_kind : std::uint8_t {
   rows,       ///< Redis commands and scripts.
-  viewers,    ///< Checks of config documents for read-only users.
+  viewers,    ///< Validation of cluster-wide config documents for read-only users.
   documents,  ///< All other work on config documents. Completes in FIFO order.
-  statements, ///< SQL.
-  cold_reads, ///< Commands that read a slave's disk.
+  statements, ///< Work on SQL statements.
+  cold_reads, ///< Commands that read the disk of a slave (follower) replica.
 };
 
+/// Returns the pool that validates a config document. A viewer is a read-only user.
 [[nodiscard]] inline work_kind kind_of_check(bool is_for_viewer) {
   return is_for_viewer ? work_kind::viewers : work_kind::documents;
 }
 
-/// Thread-safe. The threads of a kind start with its first task.
+/// Owns all pools. Thread-safe. The threads of a pool start with its first task.
 class workers : public noncopyable {
 public:
   workers();

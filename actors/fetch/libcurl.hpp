@@ -1,5 +1,5 @@
-/// libcurl, which is loaded when the first request needs it. It brings 28 further libraries, which
-/// would take a quarter of the time of each start. Thread-safe.
+/// Loads libcurl with `dlopen` when the first outgoing request needs it. Linking libcurl would load
+/// 28 further libraries, which would take a quarter of the time of each start. Thread-safe.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -39,19 +39,19 @@ struct libcurl_functions {
   decltype(&curl_free) free;
 };
 
-/// Loads the library if needed. Fails with `ec::unreachable` if that is impossible, such as
-/// without a free descriptor. The next call then tries again.
+/// Returns a new easy handle, and loads the library first if needed. Fails with `ec::unreachable`
+/// if loading fails, such as without a free descriptor. The next call then tries again.
 [[nodiscard]] expected<std::shared_ptr<CURL>> make_curl_handle();
 
-/// @pre `make_curl_handle` has succeeded.
+/// Returns the functions of the loaded library. @pre `make_curl_handle` has succeeded.
 [[nodiscard]] const libcurl_functions& libcurl();
 
 using curl_list = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
-/// @pre `make_curl_handle` has succeeded.
+/// Copies `texts`, such as HTTP headers, into a list. @pre `make_curl_handle` has succeeded.
 [[nodiscard]] curl_list make_curl_list(const std::vector<std::string>& texts);
 
-/// A refused option shows as a failed transfer.
+/// Calls `curl_easy_setopt` and ignores its result: a refused option shows as a failed transfer.
 template <class Value>
 void set_curl_option(CURL* handle, CURLoption option, Value value) {
   static_cast<void>(libcurl().easy_setopt(handle, option, value));

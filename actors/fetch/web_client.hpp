@@ -20,7 +20,7 @@ namespace troupe::actors {
 /// Returns true to cancel a request. `send` polls it at least once a second. May be empty.
 using cancellation = std::function<bool()>;
 
-/// For Signature Version 4 of AWS.
+/// The credentials and scope for signing a request with AWS Signature Version 4.
 struct aws_signer {
   std::string region;
   std::string service;
@@ -53,7 +53,7 @@ struct web_response {
   std::map<std::string, std::string> fields{};
 };
 
-/// Keeps its connections open between requests. Not thread-safe.
+/// A blocking HTTP client that keeps its connections open between requests. Not thread-safe.
 class web_client : public noncopyable {
 public:
   virtual ~web_client() = default;
@@ -65,7 +65,7 @@ public:
   [[nodiscard]] virtual expected<web_response> send(const web_request& request) = 0;
 };
 
-/// Uses libcurl. It obeys `https_proxy`, `http_proxy` and `no_proxy`, except for loopback.
+/// Makes a libcurl client. Obeys `https_proxy`, `http_proxy` and `no_proxy`, except for loopback.
 [[nodiscard]] std::unique_ptr<web_client> make_web_client();
 
 } // namespace troupe::actors

@@ -1,4 +1,4 @@
-/// The budgets of a node. `keys()` describes the settings.
+/// The settings that limit a node's use of memory and disk space (section `limits`).
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -9,9 +9,11 @@
 namespace troupe::actors {
 
 struct limits_config {
-  byte_size memory{}; ///< 0: it follows from the machine.
-  byte_size client_memory = mib(256);
-  byte_size disk_reserve{}; ///< 0: it follows from the size of the disk.
+  /// The node's memory, which sizes its caches. 0: half of the RAM, or the cgroup's limit if less.
+  byte_size memory{};
+  byte_size client_memory = mib(256); ///< For the requests and replies of all clients.
+  /// Writes that add data are refused below this free space. 0: 1/4 of the disk, at most 1 GiB.
+  byte_size disk_reserve{};
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();

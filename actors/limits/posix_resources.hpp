@@ -16,14 +16,14 @@ cgroup_memory_bytes(const std::string& root = {});
 /// Returns the machine's memory, or the limit of the cgroup if that is less.
 [[nodiscard]] std::uint64_t usable_memory_bytes();
 
-/// Returns the node's budget of memory. `wanted_bytes` is the setting. 0 is half of the machine's
-/// memory, or the limit of the cgroup if that is less.
+/// Returns the memory that the node should use: `wanted_bytes` (the setting limits.memory), or if
+/// that is 0, the smaller of half of the machine's memory and the cgroup's limit.
 [[nodiscard]] std::uint64_t memory_budget_bytes(std::uint64_t wanted_bytes);
 
-/// Raises the soft limit to the hard one, if the system allows it. Returns the limit then.
+/// Raises the soft RLIMIT_NOFILE to the hard one, if allowed. Returns the resulting limit.
 [[nodiscard]] std::size_t raise_descriptor_limit();
 
-/// Returns none without /proc. Cost: O(descriptors).
+/// Counts this process's open file descriptors. Returns none without /proc. Cost: O(descriptors).
 [[nodiscard]] std::optional<std::size_t> count_open_descriptors();
 
 } // namespace troupe::actors

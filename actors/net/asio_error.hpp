@@ -1,4 +1,4 @@
-/// Converts Asio's socket errors to the reasons that troupe's messages give.
+/// Formats Asio's socket errors for use in error messages.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace troupe::actors {
 
-/// The system's reason, to stand inside a sentence: "connection refused".
+/// Returns `code.message()` with a lower-case start, except for acronyms: "connection refused".
 [[nodiscard]] std::string reason_of(const boost::system::error_code& code);
 
 } // namespace troupe::actors

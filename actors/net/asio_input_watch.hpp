@@ -1,9 +1,7 @@
 /// Reports new input of a socket from Asio's own epoll instance, without a system call.
 ///
-/// Asio's public waits call `epoll_ctl` each time, and its reads end with one that finds
-/// nothing. So this class talks to the reactor, which is not a public interface of Asio.
-///
-/// Runs on the loop of the context.
+/// Asio's public waits call `epoll_ctl` each time, and its reads end with an extra read that finds
+/// nothing. So this class uses Asio's internal reactor. Use it on the thread that runs the context.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -17,10 +15,10 @@ namespace troupe::actors {
 
 class input_watch : public noncopyable {
 public:
-  /// Calls `arrived` each time that input has arrived, or that the connection has ended. Two
-  /// events may be reported as one. `arrived` may destroy the watch.
-  /// Returns null if the system refuses.
-  /// @pre `context` outlives the watch, and the descriptor is closed after the watch has ended.
+  /// Starts watching the socket `descriptor`; returns null if epoll refuses it. Calls `arrived` on
+  /// new input and at the end of the connection. Two events may be reported as one. `arrived` may
+  /// destroy the watch.
+  /// @pre `context` outlives the watch, and the descriptor stays open until the watch is destroyed.
   [[nodiscard]] static std::unique_ptr<input_watch>
   of(boost::asio::io_context& context, int descriptor, std::function<void()> arrived);
 

@@ -1,10 +1,9 @@
-/// Finds the IP addresses of host names without blocking anybody else.
+/// Resolves host names asynchronously, so that one slow DNS look-up delays no other.
 ///
-/// The system's resolver blocks for seconds when a name server is silent, and cannot be
-/// cancelled. Asio runs all look-ups of a context on one thread, so that one bad name
-/// would delay every dial; here each name that is being looked up has a thread of its
-/// own, which all who ask for that name share. Hanging threads are bounded by the number
-/// of different names in use. So use `name_query`, never the resolver of Asio.
+/// The system's resolver blocks for seconds when a name server is silent, and cannot be cancelled.
+/// Asio runs all look-ups of a context on one thread, so one bad name would delay every connect.
+/// Here each pending name has its own thread, shared by all its callers, so at most one thread per
+/// name can hang. Use `name_query`, never Asio's resolver.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -42,7 +41,7 @@ struct lookup_result {
   endpoints(std::uint16_t port) const;
 };
 
-/// Asks the system's resolver, and waits for it.
+/// Resolves `host` with `getaddrinfo`. Blocks.
 [[nodiscard]] lookup_result look_up(const std::string& host);
 
 /// Runs the threads that wait for the resolver. Thread-safe.
@@ -53,11 +52,11 @@ public:
 
   explicit name_lookup(resolver resolve = look_up) : resolve_{std::move(resolve)} {}
 
-  /// The one that asks the system's resolver for the whole process.
+  /// Returns the process-wide instance, which uses the system's resolver.
   [[nodiscard]] static std::shared_ptr<name_lookup> of_process();
 
-  /// Calls `done` with what `host` resolves to, on another thread. What `done` holds may
-  /// live until the resolver gives up.
+  /// Resolves `host`, and calls `done` on another thread. There is no deadline, so the captures of
+  /// `done` may live until the resolver gives up.
   void find(const std::string& host, callback done);
 
 private:

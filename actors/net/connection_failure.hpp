@@ -1,4 +1,4 @@
-/// An exception in the code of a connection closes that connection, and no other.
+/// Catches and reports exceptions in a client connection's code, so only that connection closes.
 #pragma once
 
 #include <exception>
@@ -6,13 +6,13 @@
 
 namespace troupe::actors {
 
-/// Sets the process-wide function that reports such exceptions. Call it before the first port
-/// opens, and with an empty function after the last has closed.
+/// Sets the process-wide function that `report_connection_failure` calls. Set it before the first
+/// listening port opens, and pass an empty function after the last has closed.
 void on_connection_failure(std::function<void(const char* why)> report);
 
 void report_connection_failure(const std::exception& why);
 
-/// Runs `work`. If it throws, reports the exception and returns false.
+/// Runs `work`. If `work` throws, reports that and returns false: close the connection then.
 template <class Work>
 [[nodiscard]] bool survives(const Work& work) {
   try {

@@ -1,4 +1,4 @@
-/// The memory that the requests and replies of all clients of a node may take together.
+/// Limits the memory that the requests and replies of all clients of a node take together.
 ///
 /// Each connection reports what it holds through a `memory_holder`. As the sum grows:
 ///
@@ -39,6 +39,7 @@ public:
   /// Closes connections that have stopped reading, if memory is tight. Call it periodically.
   void sweep();
 
+  /// Return the whole budget, the bytes in use, and how many connections were told to close.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] std::size_t held_bytes() const { return held_; }
   [[nodiscard]] std::uint64_t closed_count() const { return closed_count_; }
@@ -61,14 +62,14 @@ private:
   std::map<std::uint64_t, memory_holder*> holders_; // Those that hold something.
 };
 
-/// The share of one connection. One thread at a time may use it.
+/// Reports one connection's memory use to the budget. One thread at a time may use it.
 class memory_holder : public noncopyable {
 public:
-  /// Smaller amounts are not counted.
+  /// Reported sizes are rounded down to a multiple of this.
   static constexpr std::size_t grain_bytes = std::size_t{4} << 10;
 
-  /// `close` is called at most once, on any thread, while the budget is locked. So it must
-  /// only post the closing to the connection's loop.
+  /// The budget calls `close` to evict the connection: at most once, on any thread, under its lock.
+  /// So `close` must only post the closing to the connection's event loop.
   /// @pre `budget` outlives the holder.
   memory_holder(memory_budget& budget, std::function<void()> close)
       : budget_{budget}, close_{std::move(close)} {}
@@ -83,10 +84,10 @@ public:
       budget_.change(*this, held, expected);
   }
 
-  /// Says whether output waits for the peer.
+  /// Reports whether output is blocked because the peer has not read it yet.
   void set_blocked(bool x) { is_blocked_.store(x, std::memory_order_relaxed); }
 
-  /// The peer has read something.
+  /// Reports that the peer has read some output, which restarts the count for `stalled_sweeps`.
   void moved() { still_sweeps_.store(0, std::memory_order_relaxed); }
 
 private:

@@ -1,10 +1,8 @@
-/// The file descriptors and the memory that the clients of all ports of a node share.
+/// Divides a node's file descriptors and client memory among its ports (one server per protocol).
 ///
-/// Clients get the descriptors that storage and links between nodes do not need. Each open port is
-/// guaranteed a sixteenth of them, so that the clients of one port cannot lock out those of
-/// another. The rest is first come, first served.
-///
-/// Thread-safe.
+/// Clients get the descriptors that storage and links (connections between nodes) do not need. Each
+/// open port is guaranteed a sixteenth of them, so that the clients of one port cannot lock out
+/// those of another. The rest is first come, first served. Thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -21,29 +19,31 @@
 
 namespace troupe::actors {
 
+/// `link` is troupe's own protocol, `resp` is Redis, and `front` is the HTTP reverse proxy.
 enum class port_kind : std::uint8_t { link, resp, http, front, sql, zookeeper };
 
 inline constexpr auto port_kinds
   = std::array{port_kind::link,  port_kind::resp, port_kind::http,
                port_kind::front, port_kind::sql,  port_kind::zookeeper};
 
-/// The section of the port's settings.
+/// Returns the port's name, which is also its section in the settings.
 [[nodiscard]] std::string_view to_string(port_kind x);
 
 /// How a node divides its descriptors.
 struct descriptor_plan {
   std::size_t limit = 0;           ///< The limit of the whole process.
-  std::size_t files_per_store = 0; ///< That one database keeps open at most.
+  std::size_t files_per_store = 0; ///< The most open files of one RocksDB database.
   std::size_t reserved = 0;        ///< For storage, links to nodes, and the process.
 };
 
+/// Divides the process's `limit` for a node with `store_count` RocksDB databases.
 [[nodiscard]] descriptor_plan
 plan_descriptors(std::size_t limit, std::size_t store_count);
 
 class client_quota;
 class port_budget;
 
-/// The share of one port.
+/// Counts the descriptors that one port uses, and decides whether the port may take more.
 class port_account {
 public:
   /// Whether the port may take one more client.
@@ -52,7 +52,7 @@ public:
   /// Whether a proxy port may open one more backend connection. Counts a refusal if not.
   [[nodiscard]] bool admits_server();
 
-  /// Whether the port would be within its share without `count` of its descriptors.
+  /// Whether the port would be within its share after closing `count` of its descriptors.
   [[nodiscard]] bool has_room_instead_of(std::size_t count) const {
     return may_use(used_ - std::min(count, used()));
   }
@@ -85,7 +85,7 @@ private:
   std::atomic<std::uint64_t> refusal_count_ = 0;
 };
 
-/// Counts one descriptor for as long as it lives.
+/// Charges one descriptor to an account until the lease is destroyed.
 class descriptor_lease {
 public:
   descriptor_lease() = default;
@@ -119,8 +119,8 @@ public:
   /// @pre `whole` outlives the quota, and `address_count` is not 0.
   client_quota(port_account& whole, std::size_t clients_max, std::size_t address_count);
 
-  /// The account for the clients of an address. It has room if both the quota and `whole` have.
-  /// Only a lack of descriptors counts as a refusal.
+  /// Returns the account of the listen address with index `number`. It has room if both the quota
+  /// and `whole` (the port's account) have. Only a lack of descriptors counts as a refusal.
   [[nodiscard]] port_account& of(std::size_t number) { return accounts_.at(number); }
 
 private:
@@ -132,11 +132,12 @@ private:
   std::vector<port_account> accounts_;
 };
 
+/// Owns the accounts of all ports. `clients_max` and `clients_used` count their descriptors.
 class port_budget {
 public:
   port_budget(const descriptor_plan& plan, std::size_t memory_bytes);
 
-  /// Returns the account of a port, which has its guarantee from now on.
+  /// Marks a port as open, which reserves its guaranteed share, and returns its account.
   [[nodiscard]] port_account& open(port_kind kind);
   [[nodiscard]] const port_account& of(port_kind kind) const {
     return accounts_.at(static_cast<std::size_t>(kind));

@@ -1,7 +1,7 @@
-/// Accepts connections at one address, for the ports of clients and for links between nodes.
+/// Accepts TCP connections at one address, from clients or other nodes. Call `open`, then `start`.
 ///
-/// Runs on the loop of its context. When the process has no file descriptors left, it
-/// pauses: new connections wait in the system's queue, and existing ones are served.
+/// Runs on the event loop of its Asio context. When the process has no file descriptors left, the
+/// listener pauses: new connections wait in the listen backlog, and existing ones are served.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -27,7 +27,7 @@ public:
     /// Takes a new connection. `peer` is known even if the connection is broken already.
     std::function<void(tcp::socket socket, const tcp::endpoint& peer)> accepted;
 
-    /// An accept has failed. `is_repeated`: so did the one before it.
+    /// Reports a failed accept. `is_repeated` is true if the previous accept failed too.
     std::function<void(const error_code& why, bool is_repeated)> failed;
   };
 
@@ -40,19 +40,18 @@ public:
 
   struct options {
     bool is_shared = false;    ///< Other listeners have the same address (SO_REUSEPORT).
-    bool is_ipv6_only = false; ///< [::] leaves the clients of IPv4 to another listener.
+    bool is_ipv6_only = false; ///< A listener at [::] accepts no IPv4 (IPV6_V6ONLY).
   };
   [[nodiscard]] error_code open(const tcp::endpoint& where, options how);
 
-  /// Lets listeners with `options::is_shared` join this one after `open`.
+  /// Sets SO_REUSEPORT after `open`, so that listeners with `is_shared` can bind the same address.
   [[nodiscard]] error_code share();
 
-  /// Starts accepting, also after `pause`. Each pending operation keeps `owner` alive.
-  /// Without an owner, destroy the listener only after `close`, when its loop has settled.
+  /// Starts accepting, also after `pause`. Each pending operation keeps `owner` alive. Without an
+  /// owner, destroy the listener only after `close`, once the cancelled handlers have run.
   void start(std::shared_ptr<const void> owner = nullptr);
 
-  /// Lets new connections wait in the system's queue. One that is being accepted may still
-  /// arrive.
+  /// Stops accepting until the next `start`. An accept in progress may still deliver a connection.
   void pause() { paused_ = true; }
 
   /// Stops accepting for good. Repeated calls do nothing.
@@ -61,7 +60,7 @@ public:
   /// The port in use, which the system has chosen if 0 was asked for.
   [[nodiscard]] std::uint16_t port() const { return port_; }
 
-  /// Valid between `open` and `close`.
+  /// Returns the listening socket, which is valid between `open` and `close`.
   [[nodiscard]] int descriptor() { return acceptor_.native_handle(); }
 
 private:

@@ -1,5 +1,5 @@
-/// The server behind every port for clients: it listens, spreads connections over loops,
-/// runs a periodic timer, and shuts down in two phases.
+/// The TCP server behind every client port (Redis, HTTP, SQL, ...): it listens, spreads connections
+/// over event loops, runs a periodic timer, and shuts down in two phases.
 ///
 /// A protocol adds what to do with a connection, as a `port_protocol` for each loop. The
 /// server is not involved in reading or writing.
@@ -27,7 +27,7 @@ namespace troupe::actors {
 class event_loop;
 class port_account;
 
-/// The connections of a port on one loop.
+/// The interface that a protocol implements to serve a port's connections on one event loop.
 ///
 /// The server calls every function on that loop, in this order: `start`; `serve` for each
 /// connection; in a drain `leave` and perhaps `close_connections`; `close`. A server that
@@ -39,8 +39,8 @@ public:
 
   virtual void start() {}
 
-  /// Takes over a connection, whose socket belongs to this loop. `listener` tells where it
-  /// has arrived: 0 is the address of the first `port_server::listen`.
+  /// Takes over a connection, whose socket belongs to this loop. `listener` is the index of the
+  /// address that accepted it, in the order of the calls of `port_server::listen`.
   virtual void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) = 0;
 
   /// Takes a connection for which the node has no descriptors left, tells the client so, and
@@ -48,9 +48,9 @@ public:
   // NOLINTNEXTLINE(performance-unnecessary-value-param): the socket ends here.
   virtual void refuse(boost::asio::ip::tcp::socket /*socket*/) {}
 
-  /// Asked after each `serve`, on the accepting loop only. If it returns true, new
-  /// connections wait in the system's queue until `report_room`. After
-  /// `port_server::accept_on_each_loop`, it is asked before each `serve`, on all loops.
+  /// Returns true to pause accepting: new connections then wait in the listen backlog until
+  /// `report_room`. Called after each `serve`, on the accepting loop only; with
+  /// `port_server::accept_on_each_loop`, before each `serve`, on all loops.
   [[nodiscard]] virtual bool full() { return false; }
 
   /// The time between two calls of `sweep`. Zero: it is never called.
@@ -61,7 +61,7 @@ public:
 
   [[nodiscard]] virtual bool has_connections() const = 0;
 
-  /// Closes each connection when its present work is done.
+  /// Begins a graceful shutdown: closes each connection when its present work is done.
   virtual void leave() = 0;
 
   /// Closes all connections at once, because the deadline of a drain has passed. A protocol
@@ -93,8 +93,8 @@ private:
   std::function<void()> on_room_;
 };
 
-/// Set it up with `add_loop` and `listen`, and then call `start`, all on one thread. As a
-/// member, declare it after its protocols and everything that they use.
+/// Accepts connections and hands them to protocols. Call `add_loop`, `listen`, then `start`, all on
+/// one thread. As a member, declare the server after its protocols and everything that they use.
 class port_server : public noncopyable {
 public:
   /// `loop` accepts all connections, and `protocol` serves the share of that loop.
@@ -122,9 +122,9 @@ public:
   /// ec::system, naming address and remedy.
   [[nodiscard]] error listen(const address& where, std::string_view setting);
 
-  /// Refuses connections while `account` has no room. It may be null. Protocols that close
-  /// idle connections instead ask the account themselves.
-  /// @pre it outlives the server's loops.
+  /// Refuses connections while `account`, the port's quota of file descriptors, is used up.
+  /// Protocols that close idle connections instead ask the account themselves.
+  /// @pre `account` is null or outlives the server's loops.
   void limit(port_account* account) { account_ = account; }
 
   /// Starts the protocols, and accepts connections. Call it once.

@@ -1,11 +1,9 @@
-/// Tells the owners of sockets when their sockets are ready.
+/// Reports through epoll when sockets become readable or writable. Runs on its context's thread.
 ///
 /// Asio needs a system call for each wait. Here a socket is registered once. Input events come
 /// straight from the event loop's epoll instance, which does not report the end of the input. So
 /// the rare events (end of input, writable again) come from a second epoll instance, which Asio
 /// watches like a socket.
-///
-/// Runs on the loop of the context.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -27,8 +25,8 @@ class socket_owner : public noncopyable {
 public:
   socket_owner() = default;
 
-  /// New input has arrived. `ended`: it is the last, or the connection is broken. The same
-  /// input may be reported twice, first without `ended`.
+  /// Reports new input. `ended` is true if no more will follow or the connection is broken. The
+  /// same input may be reported twice, first without `ended`.
   virtual void input_arrived(bool ended) = 0;
 
   /// The socket is writable again after its send buffer was full.
@@ -47,8 +45,8 @@ public:
   /// @pre `context` outlives the poller.
   explicit socket_poller(boost::asio::io_context& context);
 
-  /// The descriptors and the memory of all streams count towards `account` from now on. It
-  /// may be null. @pre it outlives the streams.
+  /// Sets the quota to which each `socket_stream` of this poller charges its descriptor and memory.
+  /// @pre `account` is null or outlives the streams.
   void charge_to(port_account* account) { account_ = account; }
   [[nodiscard]] port_account* account() const { return account_; }
   [[nodiscard]] auto executor() { return events_.get_executor(); }
@@ -59,11 +57,10 @@ public:
   /// Schedules another `input_arrived` for the socket. It runs after this call has returned.
   void report_soon(int descriptor);
 
-  /// Call it before the descriptor is closed. No event follows, not even one that has been
-  /// received already.
+  /// Unregisters `descriptor`, and drops its pending events. Call it before closing the socket.
   void remove(int descriptor);
 
-  /// Stops. Call it before the context is left to others.
+  /// Stops all reports. Call it before destroying a poller whose context keeps running.
   void close();
 
 private:

@@ -1,4 +1,4 @@
-/// The socket of one connection, to a client or to a server.
+/// Non-blocking reads and writes, with optional TLS, on one connection to a client or a server.
 ///
 /// An idle connection holds no buffer: it waits until there is input, and then reads into
 /// a buffer that all connections of the thread share. Output goes to the socket at once.
@@ -29,17 +29,17 @@ public:
   /// There is input, or the end of it: call `read`.
   virtual void readable() = 0;
 
-  /// The end of the input has arrived while nobody awaits input.
+  /// Reports that the input has ended while no `await_input` was pending.
   virtual void end_arrived() {}
 
-  /// The socket has accepted output that had to wait.
+  /// Reports that some buffered output has been sent.
   virtual void output_moved() = 0;
 
-  /// Output cannot be sent any more, or the node needs the memory of this connection. Never
-  /// called by `send` or `holds` itself.
+  /// Tells the owner to close the connection: output cannot be sent any more, or the node needs the
+  /// connection's memory. Never called from within `send` or `holds`.
   virtual void broken() = 0;
 
-  /// Output that had to wait cannot be sent. Input may still be there.
+  /// Reports that buffered output cannot be sent. Unread input may remain.
   virtual void output_failed() { broken(); }
 
 protected:
@@ -53,9 +53,10 @@ void contain(socket_stream_owner& connection, const Work& work) {
     connection.broken();
 }
 
+/// Call `open`, then `await_input`. On `readable`, call `read`, and `await_input` again for more.
 class socket_stream final : public socket_owner {
 public:
-  /// @pre `poller` and `owner` outlive it.
+  /// @pre `poller` and `owner` outlive the stream.
   socket_stream(socket_poller& poller, socket_stream_owner& owner)
       : poller_{poller}, owner_{owner} {}
   ~socket_stream() { close(); }
@@ -66,13 +67,13 @@ public:
   [[nodiscard]] bool open(int descriptor);
   [[nodiscard]] bool is_open() const { return descriptor_ >= 0; }
 
-  /// Lets all further input and output pass through TLS.
+  /// Starts TLS as the server, for all further input and output. Call it after `open`.
   void encrypt(std::shared_ptr<const tls_certificates> keys) {
     tls_.emplace(std::move(keys), descriptor_);
   }
   /// Starts TLS as the client of a server. Takes over `ssl`.
   void encrypt_as_client(SSL* ssl) { tls_.emplace(ssl, descriptor_); }
-  /// @pre `is_encrypted()`
+  /// Lets the client choose HTTP/2 (ALPN). Call it after `encrypt`, before the first `read`.
   void offer_http2() { tls_->offer_http2(); }
   [[nodiscard]] bool is_encrypted() const { return tls_.has_value(); }
 
@@ -80,7 +81,7 @@ public:
   void await_input();
   [[nodiscard]] bool awaits_input() const { return awaits_input_; }
 
-  enum class ending { none, orderly, broken };
+  enum class ending { none, orderly, broken }; ///< Still open, end of file, or an error.
   struct input {
     std::string_view bytes; ///< Valid until the next `read` on this thread.
     ending end = ending::none;
@@ -89,10 +90,10 @@ public:
   /// Whether the end of the input has arrived. There may be input before it.
   [[nodiscard]] bool input_ends() const { return input_ends_; }
 
-  /// Reads what has arrived. Returns nothing if there is none.
+  /// Reads up to 64 KiB without blocking. `bytes` is empty if no input is available.
   [[nodiscard]] input read();
 
-  /// Returns the beginning of the input, which `read` will return too. Not with TLS.
+  /// Returns up to 1 KiB of the input without consuming it. Does not work with TLS.
   [[nodiscard]] input peek();
 
   /// Drops input that `peek` has returned.

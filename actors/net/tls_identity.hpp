@@ -1,4 +1,4 @@
-/// Reads certificates and their private keys from PEM, as people save them.
+/// Reads TLS certificates and their private keys from PEM files, and tolerates untidy formatting.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -12,11 +12,11 @@
 
 namespace troupe::actors {
 
-/// What a certificate says. All texts are printable ASCII.
+/// The main fields of an X.509 certificate. All texts are printable ASCII.
 struct certificate_summary {
   std::vector<std::string> hosts{}; ///< Its DNS names, in lower case.
-  std::int64_t begins = 0;          ///< In seconds since 1970.
-  std::int64_t ends = 0;
+  std::int64_t begins = 0;          ///< Start of validity, in seconds since 1970.
+  std::int64_t ends = 0;            ///< End of validity, likewise.
   std::string issuer{};
   std::string fingerprint{}; ///< SHA-256, as browsers show it: "3F:9C:...".
 
@@ -25,7 +25,7 @@ struct certificate_summary {
   }
 };
 
-/// Returns nothing if `der` is no certificate.
+/// Parses a DER-encoded certificate. Returns nothing if `der` is malformed.
 [[nodiscard]] std::optional<certificate_summary> summary_of(std::string_view der);
 
 /// A certificate with its chain and its key.
@@ -33,7 +33,7 @@ struct tls_identity {
   std::vector<std::string> chain{}; ///< In DER. The first one belongs to the key.
   secret key{};                     ///< In DER.
   certificate_summary summary{};
-  std::string origin{}; ///< The name of the text that has the certificate.
+  std::string origin{}; ///< The `pem_text::name` of the certificate's source.
 };
 
 struct pem_text {
@@ -48,14 +48,13 @@ struct pem_text {
 [[nodiscard]] expected<std::vector<pem_text>>
 read_pem_files(const std::vector<std::string>& paths);
 
-/// Returns an identity for each text that has certificates, in their order. Its key may be in
-/// any of the texts. Fails with ec::invalid_config, naming a text and the cause, but never its
-/// content.
+/// Returns an identity for each text that has certificates, in their order. Its key may be in any
+/// of the texts. Fails with ec::invalid_config, naming a text and the cause, but never its content.
 [[nodiscard]] expected<std::vector<tls_identity>>
 identities_in(const std::vector<pem_text>& texts);
 
-/// Removes what editors and `cat` leave: byte-order marks, carriage returns, indentation, and a
-/// missing line end between two blocks.
+/// Repairs PEM after editors and `cat`: removes byte-order marks, carriage returns and indentation,
+/// and adds a missing line end between two blocks.
 [[nodiscard]] std::string tidy_pem(std::string_view text);
 
 } // namespace troupe::actors

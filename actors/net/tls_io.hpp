@@ -1,5 +1,4 @@
-/// TLS for Redis and HTTP clients, with OpenSSL.
-///
+/// TLS with OpenSSL for Redis and HTTP connections: certificates by host name (SNI), and sessions.
 /// OpenSSL works on the socket itself and frees its buffers when they are empty, so an idle
 /// connection costs little memory.
 #pragma once
@@ -26,13 +25,13 @@ struct tls_identity;
 /// A certificate with its key, ready for handshakes.
 using tls_context = std::shared_ptr<SSL_CTX>;
 
-/// Fails with ec::invalid_config if OpenSSL refuses it, for example because its key is too weak.
+/// Loads `x` into OpenSSL. Fails with ec::invalid_config if refused, such as for a weak key.
 [[nodiscard]] expected<tls_context> make_tls_context(const tls_identity& x);
 
-/// A name of 16 bytes, a key for AES-256, and one for HMAC-SHA-256.
+/// The size of a session ticket key: a 16-byte name, an AES-256 key and an HMAC-SHA-256 key.
 inline constexpr auto ticket_key_bytes = std::size_t{80};
 
-/// What a port offers to its clients.
+/// The certificates and session ticket keys of a listening port.
 struct tls_offer {
   std::map<std::string, tls_context, std::less<>> by_host{}; ///< In lower case.
   tls_context fallback{}; ///< For other hosts. Null: their handshakes fail.
@@ -47,23 +46,23 @@ public:
   /// @pre each ticket key has `ticket_key_bytes`.
   explicit tls_certificates(tls_offer x);
 
-  /// Each path names a PEM file with a chain of certificates, a key or both, or a folder with
+  /// Loads certificates. Each path names a PEM file with a chain, a key or both, or a folder with
   /// `privkey.pem` and `fullchain.pem`. The first certificate is the fallback. Fails with
   /// ec::invalid_config, naming the file.
   [[nodiscard]] static expected<std::shared_ptr<const tls_certificates>>
   load(const std::vector<std::string>& paths);
 
-  /// From a text with a certificate, its chain, and then its key. Fails with ec::system.
+  /// Loads a PEM text with a certificate, its chain, and then its key. Fails with ec::system.
   [[nodiscard]] static expected<std::shared_ptr<const tls_certificates>>
   from_pem(std::string_view text);
 
-  /// The certificate for a host: its own, then one for `*.` of its domain, then the fallback.
+  /// Returns the certificate for `host`: an exact match, else a `*.` wildcard, else the fallback.
   [[nodiscard]] SSL_CTX* find(std::string_view host) const;
 
   /// The host names of all certificates.
   [[nodiscard]] std::vector<std::string> hosts() const;
 
-  /// A handshake begins with this context, which has no certificate.
+  /// Returns the initial context of each handshake, which has no certificate until SNI selects one.
   [[nodiscard]] SSL_CTX* entrance() const { return entrance_.get(); }
 
   [[nodiscard]] const std::vector<secret>& ticket_keys() const {
@@ -78,26 +77,25 @@ private:
 /// The state of TLS for one connection.
 class tls_session {
 public:
-  /// @param descriptor of a connected socket that does not block. Stays with the caller.
+  /// Starts the server side. `descriptor` is a connected non-blocking socket that the caller owns.
   tls_session(std::shared_ptr<const tls_certificates> keys, int descriptor);
 
-  /// The side of a client. Takes over `ssl`. `read` performs the handshake.
+  /// Starts the client side. Takes ownership of `ssl`. `read` performs the handshake.
   tls_session(SSL* ssl, int descriptor);
 
   /// Lets the client choose HTTP/2 (ALPN). Call it before the first `read`.
   void offer_http2();
 
   struct result {
-    std::size_t bytes = 0;
-    bool ended = false;  ///< The peer sends no more.
-    bool broken = false; ///< The connection cannot be used any more.
+    std::size_t bytes = 0; ///< Plaintext bytes read or written.
+    bool ended = false;    ///< The peer sends no more.
+    bool broken = false;   ///< The connection cannot be used any more.
   };
 
   /// Reads until `size` bytes are there or the socket is empty.
   [[nodiscard]] result read(char* to, std::size_t size);
 
-  /// Sends what the socket accepts. After less than the whole, the next call must begin
-  /// with the rest of `text`.
+  /// Sends what the socket accepts. After a partial write, the next call must begin with the rest.
   [[nodiscard]] result write(std::string_view text);
 
   /// Whether `read` has to wait until the socket accepts output.

@@ -1,4 +1,4 @@
-/// Memory for direct writes, which must begin at a multiple of the size of a block.
+/// A reusable buffer for O_DIRECT writes, whose memory must be aligned to the disk's block size.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -12,11 +12,11 @@ namespace troupe::actors {
 
 class aligned_blocks {
 public:
-  /// Larger writes are made in pieces.
+  /// The most bytes of one copy. Callers split larger writes.
   static constexpr std::size_t bytes_max = std::size_t{2} << 20U;
 
-  /// Returns a copy of `bytes`, which is valid until the next call.
-  /// @pre they are whole blocks, and at most `bytes_max`.
+  /// Returns an aligned copy of `bytes`, which is valid until the next call.
+  /// @pre the size of `bytes` is a multiple of `disk_block_bytes`, and at most `bytes_max`.
   [[nodiscard]] byte_view copy_of(byte_view bytes) {
     blocks_.resize(std::max(blocks_.size(), bytes.size() / disk_block_bytes));
     auto* to = reinterpret_cast<std::byte*>(blocks_.data());

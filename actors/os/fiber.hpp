@@ -1,4 +1,4 @@
-/// A function that runs on a stack of its own, and can be suspended. Not thread-safe.
+/// A stackful coroutine: a function with its own stack, which can be suspended. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -16,15 +16,14 @@ public:
   /// @pre `body` throws nothing.
   fiber(std::size_t stack_bytes, std::function<void()> body);
 
-  /// Unwinds the stack of a suspended body, by an exception from `suspend` that it must let pass.
+  /// Unwinds a suspended body: `suspend` throws an exception, which the body must not swallow.
   ~fiber();
 
   /// Runs the body until it suspends itself or ends.
-  /// @pre it has not ended, and is not the caller.
+  /// @pre the body has not ended, and is not the caller.
   void resume();
 
-  /// Lets `resume` return.
-  /// @pre the body is the caller.
+  /// Pauses the body, and returns control to the caller of `resume`. Only the body may call this.
   void suspend();
 
   [[nodiscard]] bool has_ended() const;

@@ -39,13 +39,12 @@ private:
   int descriptor_;
 };
 
-/// Whether a process holds the lock of `path`. False when the file does not exist or
-/// cannot be opened. The check itself locks the file for a moment, so `take` should be
-/// called with a timeout.
+/// Whether a process holds the lock of `path`. False when the file does not exist or cannot be
+/// opened. The check itself locks the file for a moment, so `take` should be called with a timeout.
 [[nodiscard]] bool is_locked(const std::string& path);
 
-/// Waits for at most `timeout` until nobody has a lock on `path`, not even a shared one. Returns
-/// false if somebody still has. A file that cannot be opened counts as unlocked.
+/// Waits until nobody has a lock on `path`, not even a shared one. Returns false if the file is
+/// still locked after `timeout`. A file that cannot be opened counts as unlocked.
 [[nodiscard]] bool wait_until_unlocked(const std::string& path, duration timeout);
 
 /// The process id that the last holder wrote into `path`. It does not prove who holds the

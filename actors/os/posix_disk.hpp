@@ -1,4 +1,4 @@
-/// The files in one directory, accessed through POSIX calls.
+/// The production implementation of `disk`, the file system interface for durable data, on POSIX.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -10,8 +10,8 @@
 
 namespace troupe::actors {
 
-/// Is called when a change of so many bytes has failed because the disk is full. It may block,
-/// and returns whether to repeat the change.
+/// Handles a full disk (ENOSPC) after an operation that needed `bytes` has failed. May block while
+/// space is freed. Returns true to retry the operation.
 using room_maker = std::function<bool(std::uint64_t bytes)>;
 
 /// All paths are relative to `root`, which must exist. Calls block. Different files may

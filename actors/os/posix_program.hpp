@@ -1,4 +1,4 @@
-/// Runs other programs. All functions block, except `launch`.
+/// Runs external programs and exchanges data with them. All functions block, except `launch`.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -16,10 +16,10 @@ namespace troupe::actors {
 struct program_start {
   std::vector<std::string> command; ///< The program and its arguments.
   std::string folder{};             ///< Its working directory. Empty: the present one.
-  std::int64_t user = -1;           ///< -1: the present one. The same for `group`.
-  std::int64_t group = -1;
+  std::int64_t user = -1;           ///< The uid to run as. -1: the present one.
+  std::int64_t group = -1;          ///< The gid to run as. -1: the present one.
 
-  // Descriptors. -1: /dev/null.
+  // The file descriptors that become its stdin, stdout and stderr. -1: /dev/null.
   int input = -1;
   int output = -1;
   int errors = -1;
@@ -35,7 +35,7 @@ struct program_start {
 /// is 0. The error text is read from the descriptor `errors`, the child's stderr.
 [[nodiscard]] error await_program(int process, int errors, duration deadline);
 
-/// Runs a program to its end, and returns its output.
+/// Runs a program with `input` as stdin, and returns its stdout. Fails as `await_program` does.
 [[nodiscard]] expected<std::string>
 run_program(program_start x, std::string_view input, duration deadline);
 
@@ -49,7 +49,7 @@ read_from_program(int pipe, std::size_t bytes_max, duration silence_max);
 [[nodiscard]] error
 write_to_program(int pipe, std::string_view bytes, duration silence_max);
 
-/// A file without a name, in memory.
+/// Owns an anonymous in-memory file (memfd), for use as a program's stdin, stdout or stderr.
 class memory_descriptor : public noncopyable {
 public:
   explicit memory_descriptor(std::string_view content = {});

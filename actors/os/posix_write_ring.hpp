@@ -16,20 +16,20 @@ struct io_uring;
 
 namespace troupe::actors {
 
-/// How a request to the ring has ended.
+/// The outcome of a write. The bytes are durable if neither field is set.
 struct ring_result {
   /// Not all bytes were written, for a reason that a blocking write can deal with, such as a full
   /// disk. All of them must be written again.
   bool is_declined = false;
-  error why{}; ///< The disk has failed. Nothing may be repeated.
+  error why{}; ///< Set if the disk has failed. The write must not be retried.
 };
 
-/// Interprets what the kernel has answered to a write of so many bytes.
+/// Interprets `answer`, the kernel's result (a byte count or -errno) for a write of `bytes` bytes.
 [[nodiscard]] ring_result ring_result_of(int answer, std::size_t bytes);
 
 class write_ring : public noncopyable {
 public:
-  /// Fails if the kernel lacks io_uring or forbids it, as the defaults of containers do.
+  /// Creates a ring. Fails if the kernel lacks io_uring or forbids it, as containers do by default.
   [[nodiscard]] static expected<std::unique_ptr<write_ring>> make();
 
   /// Blocks until a write that is under way has ended.
@@ -42,7 +42,7 @@ public:
   /// @pre the result of the last write was taken.
   [[nodiscard]] bool start(const block_write& x);
 
-  /// Returns the result of a write that has ended, once.
+  /// Returns the result of the finished write, once. Returns none while the write is in progress.
   [[nodiscard]] std::optional<ring_result> take_result();
 
 private:

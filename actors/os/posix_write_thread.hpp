@@ -1,5 +1,4 @@
 /// A thread that performs durable writes, one at a time, for a caller that must not block.
-///
 /// A write costs one wake-up each way. One thread at a time may call the functions.
 #pragma once
 
@@ -25,10 +24,11 @@ public:
   /// Returns a descriptor for edge-triggered epoll. When it fires, call `take_result`.
   [[nodiscard]] int descriptor() const { return ended_; }
 
-  /// @pre the result of the last write was taken. File and bytes outlive the write.
+  /// Hands `x` to the thread, which writes and syncs the bytes. Returns at once.
+  /// @pre the result of the last write was taken. The file and bytes of `x` outlive the write.
   void start(const block_write& x);
 
-  /// Returns the result of a write that has ended, once.
+  /// Returns the finished write's result once (an empty error on success), and otherwise nullopt.
   [[nodiscard]] std::optional<error> take_result();
 
 private:

@@ -1,5 +1,4 @@
-/// Starts, finds and ends processes on this machine. Started processes outlive the
-/// caller.
+/// Starts, finds and ends processes on this machine. Started processes outlive the caller.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -28,7 +27,7 @@ public:
   }
   ~process();
 
-  /// Returns nothing when no such process is alive.
+  /// Returns a handle for the process id `number`, or nothing if no such process is alive.
   [[nodiscard]] static std::optional<process> open(pid_t number);
 
   [[nodiscard]] pid_t number() const { return number_; }
@@ -72,7 +71,7 @@ struct process_spec {
 [[nodiscard]] expected<pid_t> start_detached(const process_spec& what);
 
 struct running_process {
-  pid_t number = 0;
+  pid_t number = 0;                   ///< The process id.
   std::vector<std::string> arguments; ///< Without the program.
 };
 

@@ -17,7 +17,7 @@ read_text(const std::string& what, const std::string& path);
 [[nodiscard]] expected<std::string>
 read_regular_file(const std::string& what, const std::string& path);
 
-/// The kind of a parameter of a shell command (parts::parameter) that names a file. The
+/// Marks a parameter of a `troupe shell` command as a file name, if used as `parameter::kind`. The
 /// shell reads the file, and the command gets its content.
 inline constexpr auto file_parameter = std::string_view{"file"};
 

@@ -1,7 +1,6 @@
-/// Answers the rpcs of shells, other programs and other nodes.
-///
-/// The actor finds the handler of an rpc by the name of the rpc. When the actor is
-/// restarted, only the answers in progress are lost.
+/// The admin actor serves a node's management rpcs to the operator's shell, programs and other
+/// nodes. It finds the handler by the rpc's name, and checks the caller's permission. A restart of
+/// the actor loses only the answers in progress.
 #pragma once
 
 #include "actors/base/line_limit.hpp"
@@ -26,6 +25,7 @@ public:
 
   explicit admin_state(pointer self) : self_{self} {}
 
+  /// Registers the handlers `rpcs`. Call it before `on`, which answers one request.
   void start(const environment* node, const std::vector<rpc>& rpcs);
   caf::result<admin_reply> on(const admin_request& x);
 
@@ -36,11 +36,11 @@ private:
   pointer self_;
   const environment* node_ = nullptr;
   std::map<std::string, rpc, std::less<>> rpcs_;
-  line_limit refusals_{10, std::chrono::minutes{1}}; // Lines in the log.
+  line_limit refusals_{10, std::chrono::minutes{1}}; // Limits logging of refusals.
 };
 
-/// Spawn function.
-/// @pre `node` outlives the actor.
+/// Pass this to `spawn` to create the admin actor, with the handlers `rpcs`.
+/// @pre `node`, the node's shared services that handlers use, outlives the actor.
 admin_actor::behavior_type make_admin(
   admin_actor::stateful_pointer<admin_state> self, const environment* node,
   const std::vector<rpc>& rpcs);

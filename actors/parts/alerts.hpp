@@ -1,7 +1,6 @@
-/// The alert conditions that the parts (modules) of this node report.
-///
-/// The monitor raises each reported alert, and the command `status` shows it, until the part ends
-/// it. So a part can alert without depending on the monitor, which is in a higher layer.
+/// Lets the parts (modules) of a node report problems to operators. The monitoring module raises
+/// each reported alert, and the command `status` shows it, until the part ends it. So a part can
+/// alert without depending on the monitoring module, which is in a higher layer.
 #pragma once
 
 #include "actors/parts/locator.hpp"
@@ -19,8 +18,8 @@ namespace troupe::parts {
 
 struct alert {
   std::string condition; ///< The kind, for programs: "clock_differs".
-  /// A node, shard or group. The reports of several nodes with the same condition and subject
-  /// are one alert.
+  /// What is affected: a node, a shard or a group of SQL servers. Reports of several nodes with the
+  /// same condition and subject are one alert.
   std::string subject;
   std::string text;         ///< What is wrong, and what to do.
   bool is_critical = false; ///< Otherwise a warning.
@@ -28,19 +27,19 @@ struct alert {
   friend bool operator==(const alert&, const alert&) = default;
 };
 
-/// Thread-safe.
+/// The active alerts of one node. Thread-safe.
 class alerts {
 public:
-  /// Further alerts are dropped, until one ends.
+  /// The most active alerts. Further ones are dropped until one ends.
   static constexpr std::size_t count_max = 1024;
 
-  /// Replaces the alert with the same condition and subject, if there is one.
+  /// Activates `x`. Replaces an alert with the same condition and subject.
   void raise(alert x);
 
-  /// Has no effect if there is no such alert.
+  /// Clears the alert, if it is active.
   void end(std::string_view condition, std::string_view subject);
 
-  /// Ordered by condition and subject.
+  /// Returns the active alerts, ordered by condition and subject.
   [[nodiscard]] std::vector<alert> list() const;
 
 private:
@@ -48,7 +47,7 @@ private:
   std::map<std::pair<std::string, std::string>, alert> standing_;
 };
 
-/// Returns the alerts of the node that `values` belongs to, never null.
+/// Returns the `alerts` in the node's service locator `values`, created at first use. Never null.
 [[nodiscard]] std::shared_ptr<alerts> alerts_of(locator& values);
 
 } // namespace troupe::parts

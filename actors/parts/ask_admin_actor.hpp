@@ -1,4 +1,4 @@
-/// Lets any actor call the rpcs that its node answers (rpc.hpp).
+/// Lets any actor call the management rpcs (rpc.hpp) of its own node, which the admin actor serves.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -13,7 +13,8 @@
 
 namespace troupe::parts {
 
-/// Asks the admin actor in `names`. `done` runs in `self`.
+/// Sends the Protobuf request `query` to the admin actor, found in the node's registry `names`.
+/// Calls `done` in the actor `self` with the reply or an error: ec::wrong_state during startup.
 template <class Query, class Self>
 void ask_admin(
   Self* self, const actors::directory& names, const Query& query, duration deadline,

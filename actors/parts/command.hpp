@@ -1,4 +1,4 @@
-/// Describes the shell commands of a node as data. Each part defines its own commands.
+/// Describes the commands of `troupe shell`, the operator's CLI. Each module defines its own.
 ///
 /// A typical command calls one rpc and shows the reply:
 ///
@@ -22,6 +22,7 @@
 
 namespace troupe::parts {
 
+/// A positional argument of a command.
 struct parameter {
   std::string_view name; ///< Shown in the help: SERVICE.
   /// The kind of the `name_source` that completes the argument. Empty: no completion.
@@ -41,7 +42,7 @@ struct invocation {
   std::map<std::string, std::string, std::less<>> flags; ///< Names and values.
   std::string user{}; ///< Who has typed it, according to the shell: "ann@desk". Or empty.
 
-  [[nodiscard]] std::string first_argument() const;
+  [[nodiscard]] std::string first_argument() const; ///< Empty if there is none.
   [[nodiscard]] bool has_flag(std::string_view name) const;
   [[nodiscard]] std::string value_of(std::string_view flag) const; ///< Or empty.
 };
@@ -57,8 +58,7 @@ struct shown {
 using command_run
   = std::function<error(const rpc_context&, const invocation&, receiver<shown> done)>;
 
-/// What a command changes. Commands that change something are never repeated
-/// automatically.
+/// What a command changes. Commands that change something are never repeated automatically.
 enum class command_effect {
   none,    ///< Nothing. If the node fails, the shell repeats the command on another node.
   cluster, ///< The cluster. Any node can execute the command.
@@ -72,14 +72,13 @@ struct command {
   std::string_view about;     ///< One line without a full stop.
   std::string_view details{}; ///< Whole sentences, or empty.
   command_effect effect = command_effect::none;
-  /// Question for confirmation, without the node's name before it: "will end. Continue?"
+  /// Asked before running, after the node's name: "will end. Continue?" Empty: no confirmation.
   std::string_view confirmation{};
-  bool ends_node = false;
+  bool ends_node = false; ///< The command shuts a node down.
   command_run run{};
 };
 
-/// Makes a `command_run` that sends the rpc returned by `ask`, and converts the
-/// reply with `view`.
+/// Makes a `command_run` that sends the rpc returned by `ask`, and converts the reply with `view`.
 template <class Query, class Shown>
 [[nodiscard]] command_run showing(
   expected<Query> (*ask)(const invocation&),
@@ -106,7 +105,7 @@ showing(Shown (*view)(const typename Query::Reply&, const invocation&)) {
     [](const invocation&) { return expected<Query>{Query{}}; }, view);
 }
 
-/// Provides the names of one kind for completion.
+/// Provides tab completion for parameters of one `kind`. `typed` is the user's input so far.
 struct name_source {
   std::string_view kind;
   std::function<void(
@@ -134,12 +133,11 @@ template <class Query>
     }};
 }
 
-/// Handlers for the rpcs of the service `Shell`: list the commands, run a command,
-/// complete a name.
+/// Handlers for the rpcs of the service `Shell`: list the commands, run a command, complete a name.
 [[nodiscard]] std::vector<rpc>
 shell_rpcs(std::vector<command> commands, std::vector<name_source> names);
 
-/// As `flag::value`: the shell reads the file, and the command gets its content in Base64.
+/// A `flag::value` that marks a file name: the shell reads the file, and passes it on in Base64.
 inline constexpr auto binary_file_value = std::string_view{"FILE.pb"};
 
 } // namespace troupe::parts

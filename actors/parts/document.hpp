@@ -1,8 +1,7 @@
-/// A document is a versioned configuration text for all nodes, such as the rules for calls. It is
-/// stored in the catalog, the cluster's metadata shard.
-///
-/// The part (module) that uses a document describes it in `part::documents`. The part `documents`
-/// stores the versions, records their authors in the journal (audit log), and delivers them.
+/// A document is a versioned configuration text for all nodes, such as the rules for service calls.
+/// It is stored in the catalog, the cluster's metadata shard. The part (module) that uses a
+/// document declares it in `part::documents`. The part `documents` stores the versions, records
+/// their authors in the journal (audit log), and delivers them.
 #pragma once
 
 #include "actors/parts/locator.hpp"
@@ -31,8 +30,8 @@ struct document_text {
   std::function<void(const error&)> done;
 };
 
-/// Calls `done` with the reason why this node could not use `text`, or with no error. Runs
-/// in the admin actor.
+/// Validates `text`: calls `done` with the reason why this node could not use it, or with no error.
+/// Runs in the admin actor, which serves the node's management rpcs.
 using document_check = std::function<void(
   const rpc_context&, const std::string& text,
   const std::function<void(const error&)>& done)>;
@@ -54,15 +53,17 @@ struct document_form {
   error (*check_stored)(const std::string& stored) = nullptr;
 };
 
+/// Declares one document: its name, and how it is validated and applied.
 struct document {
   std::string_view name;         ///< The key of its entry in the catalog.
-  std::string_view journal_kind; ///< The `journal_note::kind` of a change.
+  std::string_view journal_kind; ///< The category of the journal entries for changes.
 
-  /// Empty: people cannot set the text, because its part writes it.
+  /// Validates a new text. Empty: people cannot set the text, because its part writes it.
   document_check check{};
 
   /// Returns the receiver of new versions, or an empty function if this node needs none. Called
-  /// when the part's actors have started. Null: no node needs one, or the part reads the registry.
+  /// when the part's actors have started. Null: no node needs one, or the part itself reads the
+  /// text from the registry (metadata that is copied to all nodes).
   document_apply (*apply)(const locator&) = nullptr;
 
   /// Whether the history of the document says which version this node uses.
@@ -71,16 +72,16 @@ struct document {
   document_warnings warnings{};        ///< Empty: there are none.
   const document_form* form = nullptr; ///< Null: it is stored as it is written.
 
-  /// Returns a text as viewers and the journal see it. Null: it has no secrets.
+  /// Redacts a text for read-only users and the journal. Null: the document has no secrets.
   std::string (*without_secrets)(const std::string& text) = nullptr;
 };
 
-/// The documents of all parts of a node. Published in the locator.
+/// The documents of all parts of a node. Published in `locator`, the node's service locator.
 struct document_list {
   std::vector<document> all;
 };
 
-/// Makes a check that runs on a worker.
+/// Wraps `check` so that it runs on a worker thread.
 [[nodiscard]] document_check checked_by(std::function<error(const std::string&)> check);
 
 /// Makes the check from a function that takes a text and returns an `expected`.

@@ -1,6 +1,6 @@
 /// Lets every part (module) of a node add entries to the journal, the cluster's audit log.
-///
-/// The journal is in a higher layer (`monitor/journal`), which publishes a `journal_writer`.
+/// The journal is in a higher layer (`monitor/journal`), so it publishes a `journal_writer` in
+/// `locator`, the node's service locator.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -13,12 +13,12 @@
 namespace troupe::parts {
 
 struct journal_note {
-  std::string kind; ///< As `journal --kind` of the shell takes it.
-  std::string text;
-  std::string author{}; ///< Empty: nobody, or unknown.
-  std::string node{};   ///< The affected node. Empty: the whole cluster.
-  std::string subject{};
-  wall_point time{}; ///< The default means now.
+  std::string kind;      ///< The category, by which the command `journal --kind` filters.
+  std::string text;      ///< What has happened, for people.
+  std::string author{};  ///< Who has caused the event. Empty: nobody, or unknown.
+  std::string node{};    ///< The affected node. Empty: the whole cluster.
+  std::string subject{}; ///< The name of the affected object, if any.
+  wall_point time{};     ///< The default means now.
 };
 
 /// Writes an entry asynchronously.

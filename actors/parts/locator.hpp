@@ -1,5 +1,4 @@
-/// A service locator: the parts of a node share values through it, at most one of each type.
-///
+/// A service locator: the parts (modules) of a node share values through it, one of each type.
 /// A part publishes the handles of its actors here, and other values that later parts
 /// need. Values are found by type, so there is no common struct that lists them all.
 /// Thread-safe: readers get copies.
@@ -22,8 +21,7 @@ public:
     values_[typeid(T)] = std::move(value);
   }
 
-  /// Returns the value of type `T`, or `T{}` (a null handle or pointer) if there is none
-  /// yet.
+  /// Returns the value of type `T`, or `T{}` (a null handle or pointer) if there is none yet.
   template <class T>
   [[nodiscard]] T get() const {
     auto guard = std::lock_guard{mutex_};
@@ -31,8 +29,7 @@ public:
     return found == values_.end() ? T{} : *std::any_cast<T>(&found->second);
   }
 
-  /// Removes all values. Call it before the actor system ends, which handles must not
-  /// outlive.
+  /// Removes all values. Call it in time: actor handles must not outlive the actor system.
   void clear() {
     auto guard = std::lock_guard{mutex_};
     values_.clear();

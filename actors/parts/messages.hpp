@@ -1,4 +1,4 @@
-/// The messages of a node's admin actor.
+/// The messages of the admin actor, which serves a node's management rpcs (rpc.hpp).
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -13,17 +13,17 @@
 
 namespace troupe::parts {
 
-/// An rpc to a node, in serialized form (see rpc.hpp).
+/// A call of one rpc.
 struct admin_request {
-  std::string method;
-  std::string body;
-  duration deadline{};
-  /// The authenticated caller; none for a node. Not sent: the receiving link sets it.
+  std::string method;  ///< The full name of the Protobuf method.
+  std::string body;    ///< The serialized Protobuf request.
+  duration deadline{}; ///< How long the caller waits for the reply.
+  /// The authenticated caller; none for a node. Not sent: the receiving connection sets it.
   std::optional<actors::peer_proof> who{};
 };
 
 struct admin_reply {
-  std::string body;
+  std::string body; ///< The serialized Protobuf reply.
 };
 
 using admin_actor = caf::typed_actor<
@@ -35,7 +35,7 @@ using admin_actor = caf::typed_actor<
 inline constexpr auto admin_name = "admin";
 
 /// A suffix for `admin_request::method`. It restricts the request, and its nested rpcs, to the rpcs
-/// that a read-only user may call. Replies still show all that the caller's key may see.
+/// that a read-only user may call. Replies still show all that the caller's own role may see.
 inline constexpr auto read_only_mark = std::string_view{"?read-only"};
 
 } // namespace troupe::parts

@@ -1,5 +1,5 @@
-/// Small values that the node or a part publishes in the service locator (locator.hpp), for parts
-/// that cannot include the publisher's folder.
+/// Small values that the parts (modules) of a node share by type, through the service locator
+/// (locator.hpp). They are declared here for parts that may not include the publisher's headers.
 #pragma once
 
 #include <atomic>
@@ -10,37 +10,37 @@
 
 namespace troupe::parts {
 
-/// The name of this node, in the locator, for parts that cannot see the folder `cluster`.
+/// The configured name of this node, for parts that may not depend on `cluster/`.
 struct own_name {
   std::string text;
 };
 
-/// Where the node stores its data. Published in the locator.
+/// The node's data directory.
 struct data_path {
   std::string folder;
 };
 
-/// Returns true while a restarted node still waits for the current rights, revoked keys and call
-/// rules, which may have changed while it was down. Client ports check it. Thread-safe.
+/// Returns true while a restarted node waits for the current access control data (rights, revoked
+/// keys, call rules), which may have changed while it was down. Client ports check it. Thread-safe.
 struct awaited_rules {
   [[nodiscard]] bool operator()() const { return have_arrived && !*have_arrived; }
 
   std::shared_ptr<std::atomic<bool>> have_arrived; ///< Null: the node awaits none.
 };
 
-/// The certificate files of ports, whose expiry the monitor watches.
+/// The TLS certificate files of the listening ports. Monitoring watches their expiry.
 struct certificate_files {
   std::vector<std::string> paths;
 };
 
-/// A database server behind a port, as this node sees it.
+/// The state of one backend server of the SQL proxy, as this node sees it.
 struct database_health {
   std::string server;
   std::string state; ///< "master", "slave", or why the server is not used.
-  std::string group;
+  std::string group; ///< The server's replication group: a master with its slaves.
 };
 
-/// Lists the servers for the monitor's alerts. Null if the node has no such port.
+/// Lists the backend servers, for alerts. Null if the node runs no SQL proxy.
 using database_health_source = std::function<std::vector<database_health>()>;
 
 } // namespace troupe::parts

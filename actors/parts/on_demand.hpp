@@ -1,4 +1,5 @@
-/// Lazy start: a part (module) that only answers rpcs can start its actors at the first rpc.
+/// Lazy start: a part (module) that only answers management rpcs can start its actors at the first
+/// rpc. The state is kept in `of`, the node's service locator, which stores shared values by type.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -9,13 +10,13 @@
 
 namespace troupe::parts {
 
-/// The parts that have not started yet, by name. The node fills in the start functions. Use it only
-/// on the node's event loop.
+/// The start functions of the parts that have not started yet, by part name. The node fills in the
+/// functions. Use this struct only on the node's main event loop.
 struct unused_parts {
   std::map<std::string, std::function<void()>> starts;
 };
 
-/// Defers the start of the actors of `part` until `demand`. Call it in `part::children`.
+/// Defers the start of `part` until `demand`. Call it in `part::children`, which lists the actors.
 inline void start_on_demand(locator& of, const std::string& part) {
   auto all = of.get<unused_parts>();
   all.starts.try_emplace(part);
