@@ -1,6 +1,5 @@
-/// A node consists of parts: links, registry, shards, the RESP port and others. Each part
-/// describes itself in one value of the type `part`.
-///
+/// Defines `part`, the description of one module of a node (a server process): its connections to
+/// other nodes, service registry, shards, Redis port, and so on.
 /// From these descriptions the node derives its settings, supervisor tree, message
 /// codecs, rpcs, shell commands and documents. apps/node/parts.cpp lists all parts. A
 /// new feature is a folder with a part in it, and one line in that list.
@@ -35,9 +34,9 @@ namespace troupe::parts {
 /// What a part can use on its node. Each part has its own object, which outlives its actors.
 struct environment {
   caf::actor_system* engine = nullptr;
-  actors::actor_context context;      ///< Its log lines contain the part's name.
+  actors::actor_context context;      ///< Clock, metrics, and the part's logger.
   actors::directory* names = nullptr; ///< Actors that other nodes can address by name.
-  parts::locator* locator = nullptr;  ///< Values that the parts share.
+  parts::locator* locator = nullptr;  ///< Values that the parts share, keyed by type.
   const config_set* config = nullptr;
   random_source random{0}; ///< Used by this part only.
   /// The threads of the process. Null in simulations, where no actor has its own thread.
@@ -108,7 +107,7 @@ T rpc_context::get() const {
 /// The state of the node. Published in the locator.
 struct health {
   std::string phase = "starting"; ///< Shown by the shell command `status`.
-  bool ready = false;
+  bool ready = false;             ///< Whether `phase` is "ready".
 };
 
 /// The running program.
@@ -134,6 +133,7 @@ enum class part_stage {
   member,  ///< When the node knows its cluster.
 };
 
+/// The description of a module. The node calls the hooks that are not null.
 struct part {
   std::string_view name;
   part_stage stage = part_stage::process;
@@ -142,10 +142,10 @@ struct part {
   std::vector<std::string_view> needs{};
 
   /// Names of parts whose restart also restarts this part, because it holds handles of their actors
-  /// or subscribes to them. Lists only parts outside of the node's core.
+  /// or subscribes to them. Omits core parts, whose failure ends the whole node.
   std::vector<std::string_view> restarts_with{};
 
-  std::vector<config_schema> config{};
+  std::vector<config_schema> config{}; ///< The part's settings.
 
   /// Registers codecs for the messages that the part sends to other nodes.
   void (*register_codecs)(actors::message_codecs&) = nullptr;
@@ -161,13 +161,12 @@ struct part {
   /// processes only, before any actor starts.
   expected<std::unique_ptr<port>> (*open_port)(environment&) = nullptr;
 
-  std::vector<rpc> rpcs{};
-  std::vector<command> commands{};
-  std::vector<name_source> names{};
-  std::vector<document> documents{};
+  std::vector<rpc> rpcs{};           ///< Admin rpcs that the part answers.
+  std::vector<command> commands{};   ///< Commands for the operator's shell.
+  std::vector<name_source> names{};  ///< Tab completion for their arguments.
+  std::vector<document> documents{}; ///< Cluster-wide config texts that it uses.
 
-  /// Whether the part delivers `documents` (cluster-wide config texts), and so starts after all
-  /// parts that have some.
+  /// Whether the part delivers the `documents` of other parts, and so starts after those parts.
   bool serves_documents = false;
 
   /// Returns the key of the setting that has switched the part's port on, or an empty text.

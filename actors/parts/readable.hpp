@@ -1,4 +1,4 @@
-/// Formats values for people. Scripts get JSON with plain numbers instead.
+/// Formats and sorts values for people, in the output of commands. Scripts get plain JSON instead.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-/// Finds out what a client of this node may do.
+/// Access control: looks up the permissions that restrict a client within the role of its key.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -9,9 +9,9 @@
 
 namespace troupe::parts {
 
-/// Looks up a client in the `rights_store` of `on`, which may be null. A null result means all
-/// rights of the client's role. `name` is the authenticated name; it is empty if the client needs
-/// no key or has the cluster key.
+/// Returns the rights of the client with the authenticated `name`; null means all rights of its
+/// role. `name` is empty if the client needs no key or has the cluster key (the nodes' secret).
+/// `on` is the node's service locator, which holds the `rights_store`; it may be null.
 [[nodiscard]] inline actors::rights_ptr
 rights_of(std::string_view name, const locator* on) {
   const auto book
@@ -19,7 +19,7 @@ rights_of(std::string_view name, const locator* on) {
   return book ? book->of(name) : nullptr;
 }
 
-/// Also considers the groups that the client's token has.
+/// Returns the rights of the authenticated client `who`, considering the groups in its token too.
 [[nodiscard]] inline actors::rights_ptr
 rights_of(const actors::peer_proof& who, const locator* on) {
   const auto book

@@ -1,7 +1,7 @@
 /// Defines the admin rpcs of a node, which shells, the HTTP API and other nodes call.
 ///
-/// An admin rpc belongs to a Protobuf service that a part declares. Its request has a
-/// nested message `Reply`. The part provides a handler for each request:
+/// An admin rpc belongs to a Protobuf service that a part (a module of the node) declares. Its
+/// request has a nested message `Reply`. The part provides a handler for each request:
 ///
 ///     void members(
 ///       const rpc_context& in, const v1::MembersQuery& x, answer<v1::MembersQuery> to);
@@ -61,7 +61,7 @@ private:
 /// @pre the request's file declares such an rpc, and it returns the nested `Reply`.
 [[nodiscard]] std::string method_of(const google::protobuf::Descriptor* request);
 
-/// Returns false when `bytes` cannot be parsed as a message of that type.
+/// Parses Protobuf `bytes` into `result`. Returns false if they are malformed.
 [[nodiscard]] bool parse(std::string_view bytes, google::protobuf::MessageLite& result);
 [[nodiscard]] std::string serialize(const google::protobuf::MessageLite& x);
 
@@ -78,10 +78,10 @@ struct rpc_context {
   const environment* node = nullptr;   ///< The environment of the admin actor.
   duration deadline{};                 ///< How long the caller waits for the answer.
   rpc_router others;                   ///< Answers other rpcs of this node.
-  std::string who{}; ///< The name in the asker's key. Empty: the key is that of a node.
+  std::string who{};      ///< The name in the caller's access key. Empty for a node.
   bool is_viewer = false; ///< A read-only user: reveal no tokens, nothing about files.
 
-  /// Returns the `T` that a part has published, or `T{}`. Needs part.hpp.
+  /// Returns the `T` that a part has published in the service locator, or `T{}`. Needs part.hpp.
   template <class T>
   [[nodiscard]] T get() const;
 
@@ -131,16 +131,17 @@ struct rpc_context {
   }
 };
 
+/// An rpc with its handler `run`, which takes and answers serialized messages. See `answering`.
 struct rpc {
-  std::string method;
+  std::string method; ///< The full name, from `method_of`.
   std::function<void(const rpc_context&, const std::string& body, receiver<std::string>)>
     run;
   /// The request as text, for the log.
   std::function<std::string(const std::string& body)> print{};
 
   // Nodes and operators may call all rpcs, with the exception of those for nodes only.
-  bool for_viewers = false;
-  bool for_apps = false;
+  bool for_viewers = false; ///< Read-only users may call it.
+  bool for_apps = false;    ///< Programs with the role `app` may call it.
   bool for_nodes_only = false;
   bool for_tokens = false; ///< Only keys with the role `join` may ask it, and no other.
 };
@@ -210,7 +211,7 @@ read_only(void (*handler)(const rpc_context&, const Query&, const answer<Query>&
 template <class State>
 struct gathering {
   State state;
-  std::size_t missing = 0;
+  std::size_t missing = 0; ///< The number of outstanding answers.
   std::function<void(State&)> done;
 
   [[nodiscard]] static std::shared_ptr<gathering>
@@ -218,6 +219,7 @@ struct gathering {
     return std::make_shared<gathering>(gathering{{}, count, std::move(done)});
   }
 
+  /// Counts one answer as received.
   void one_less() {
     if (--missing == 0)
       std::exchange(done, nullptr)(state);

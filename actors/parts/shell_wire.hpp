@@ -12,8 +12,7 @@
 
 namespace troupe::parts {
 
-/// What a shell has to know about `x`: its arguments and help, what it changes, and what
-/// to ask the person before it runs.
+/// Converts `x` for a shell: its arguments, help, what it changes, and its confirmation prompt.
 [[nodiscard]] v1::Command describe(const command& x);
 
 [[nodiscard]] text_table table_from_wire(const v1::Table& in);
@@ -24,8 +23,7 @@ namespace troupe::parts {
 /// Returns the usage without the flags.
 [[nodiscard]] std::string short_usage_of(const v1::Command& x);
 
-/// Returns the parameter to which the argument with this index belongs. Null when there
-/// are too many arguments.
+/// Returns the parameter that takes the argument with this index. Null: too many arguments.
 [[nodiscard]] const v1::Parameter*
 find_parameter(const v1::Command& what, std::size_t argument);
 

@@ -1,4 +1,4 @@
-/// A table that a command returns. The shell formats it.
+/// The result of an admin command as a table of text, which the operator's shell formats.
 #pragma once
 
 #include <concepts>
@@ -49,10 +49,8 @@ struct table_field {
 ///       text.add({{"SERVICE", x.name()}, {"READY", x.ready(), tone::good}});
 struct text_table {
   std::vector<table_column> columns;
-  /// Each row has one cell per column.
-  std::vector<std::vector<table_cell>> rows;
-  /// Printed instead of the table when it has no rows.
-  std::string when_empty;
+  std::vector<std::vector<table_cell>> rows; ///< Each has one cell per column.
+  std::string when_empty;                    ///< Printed instead of a table without rows.
   /// Lines below the table, which do not widen its columns.
   std::vector<table_cell> notes{};
 

@@ -1,4 +1,4 @@
-/// Helpers for showing replies: sorting rows, and messages for empty lists.
+/// Helpers for the output of admin shell commands: sorting rows, and messages for empty lists.
 #pragma once
 
 #include "actors/base/nearest.hpp"
@@ -33,8 +33,8 @@ template <class Rows, class Wanted, class KeyOf>
   return result;
 }
 
-/// The message for an empty list: "no provider of x; did you mean y?", or "no providers"
-/// when `wanted` is empty.
+/// Returns the message for an empty list: "no `what` `of` `wanted`", with a similar name of `known`
+/// as a hint: "no provider of x; did you mean y?". If `wanted` is empty: "no providers".
 [[nodiscard]] inline std::string none_of(
   const std::string& what, const std::string& of, const std::string& wanted,
   const std::set<std::string>& known) {

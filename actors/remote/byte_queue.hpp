@@ -1,8 +1,5 @@
-/// A queue of bytes: buffers are pushed at the back, any number of bytes is taken from
-/// the front.
-///
+/// A FIFO of bytes for network I/O: push whole buffers, take any number of bytes. Not thread-safe.
 /// Pushing does not copy. Taking does not copy if it removes exactly one whole buffer.
-/// Not thread-safe.
 #pragma once
 
 #include "actors/base/bytes.hpp"

@@ -1,9 +1,8 @@
 /// The codecs that turn messages into bytes for other processes, and back.
 ///
-/// Messages within a process are never serialised. A type that is sent to another process
-/// needs a codec: a name, two functions, and the lane that its messages take. Sending a
-/// type without a codec fails at once with ec::not_remotable. `codec_wire.hpp` registers
-/// codecs for Protobuf.
+/// Messages within a process are never serialised. A type that is sent to another process needs a
+/// codec: a name, two functions, and the lane that its messages take. Sending a type without a
+/// codec fails at once with ec::not_remotable. `codec_wire.hpp` registers codecs for Protobuf.
 ///
 /// One `message_codecs` serves a whole process. It is filled before the first link starts
 /// and read-only afterwards, so any thread may use it.
@@ -31,12 +30,10 @@
 
 namespace troupe::actors {
 
-/// The two connections of a link. Messages stay in order within a lane, not across lanes.
+/// A link between two processes has two connections, its lanes. Order holds only within a lane.
 enum class lane : std::uint8_t {
-  /// Small and urgent messages: membership, registry, elections, heartbeats, credit.
-  control,
-  /// All others: calls, log shipping, data.
-  bulk,
+  control, ///< Small and urgent: membership, registry, elections, heartbeats, credit.
+  bulk,    ///< All other messages: calls, log shipping, data.
 };
 
 inline constexpr auto all_lanes = {lane::control, lane::bulk};
@@ -54,10 +51,9 @@ public:
   message_codecs();
   message_codecs(message_codecs&&) = default; // A copy's `by_type_` would dangle.
 
-  /// Registers the codec of `T`. `name` identifies it on the wire and must never change.
-  /// `to_bytes` takes a `const T&` and returns a string. `from_bytes` takes a
-  /// `std::string_view`, which may come from an untrusted peer, and returns
-  /// `expected<T>`.
+  /// Registers the codec of `T`. `name` identifies it on the wire and must never change. `to_bytes`
+  /// takes a `const T&` and returns a string. `from_bytes` takes a `std::string_view`, which may
+  /// come from an untrusted peer, and returns `expected<T>`.
   /// @pre neither `T` nor `name` was added before.
   template <class T, class Encode, class Decode>
   void add(const std::string& name, lane lane, Encode to_bytes, Decode from_bytes) {
@@ -89,8 +85,8 @@ public:
     };
   }
 
-  /// Lets people and programs send messages of type `T`, and not only nodes. `sign` notes in
-  /// the message who has sent it; it takes (`T&`, `const peer_proof&`).
+  /// Lets clients send messages of type `T`, and not only nodes. `sign` takes (`T&`,
+  /// `const peer_proof&`) and writes the authenticated sender into the message; it is no signature.
   /// @pre `T` was added.
   template <class T, class Sign>
   void accept_from_clients(Sign sign) {
@@ -99,8 +95,8 @@ public:
     };
   }
 
-  /// A message of type `T` that does not parse ends the link. Otherwise it is only dropped, and
-  /// the sender of a note would wait in vain.
+  /// Makes a malformed message of type `T` close the link. By default it is only dropped, and the
+  /// sender of a note would wait in vain.
   /// @pre `T` was added.
   template <class T>
   void end_link_if_malformed() {
@@ -110,17 +106,15 @@ public:
   /// Whether `end_link_if_malformed` was called for this type.
   [[nodiscard]] bool ends_link(const std::string& type) const;
 
-  /// Notes in a decoded message that `who` has sent it. Returns false if only nodes may send
-  /// this type.
+  /// Records `who` as the sender of the decoded `x`. False if only nodes may send this type.
   [[nodiscard]] bool
   sign(const std::string& type, caf::message& x, const peer_proof& who) const;
 
-  /// Fails with ec::not_remotable unless `x` holds exactly one value, of a registered
-  /// type.
+  /// Serialises `x`. Fails with ec::not_remotable unless it holds one value of a registered type.
   [[nodiscard]] expected<encoded_message> encode(const caf::message& x) const;
 
-  /// Fails with ec::not_remotable for an unknown `type` and with ec::malformed for bytes
-  /// that its codec rejects.
+  /// Parses `payload` with the codec named `type`. Fails with ec::not_remotable for an unknown
+  /// `type` and with ec::malformed for bytes that the codec rejects.
   [[nodiscard]] expected<caf::message>
   decode(const std::string& type, std::string_view payload) const;
 

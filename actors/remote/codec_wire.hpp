@@ -31,12 +31,11 @@ parse_wire(std::string_view bytes, google::protobuf::MessageLite& out) {
          && out.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
-/// Lets `T` cross links on `lane` as the Protobuf message `Wire`.
-///
-/// `to_wire` fills an empty `Wire`. `from_wire` fills a default-constructed `T` and
-/// returns false for a value that `to_wire` cannot have written; the receiver then gets
-/// ec::malformed. Overloaded functions need no cast. A `from_wire` that takes `Wire&` may
-/// move values out of it.
+/// Registers a codec that sends `T` to other nodes as the Protobuf message `Wire`. `lane` selects
+/// one of the two connections between nodes: control (small and urgent) or bulk. `to_wire` fills an
+/// empty `Wire`. `from_wire` fills a default-constructed `T` and returns false for a value that
+/// `to_wire` cannot have written; the receiver then gets ec::malformed. Overloaded functions need
+/// no cast. A `from_wire` that takes `Wire&` may move values out of it.
 ///
 /// `name` identifies the codec on the wire and must never change. Give one only when two
 /// types share a `Wire`.

@@ -1,9 +1,7 @@
 /// Delivers messages from other nodes and reports when the receiver has processed them.
-///
-/// CAF's mailboxes are unbounded. To bound what other nodes can put into them, a link
-/// returns credit to the sending node only for messages that have left the mailbox. It
-/// learns this from the mailbox element, which reports its size in bytes when it is
-/// destroyed.
+/// The mailboxes of CAF, the actor library, are unbounded. To bound what other nodes put into them,
+/// a connection returns flow-control credit to the sender only for messages that have left the
+/// mailbox. Each mailbox element reports its size in bytes when it is destroyed.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -17,6 +15,7 @@
 
 namespace troupe::actors {
 
+/// The observer that `deliver` reports to, so that it can return the credit.
 class consumption : public noncopyable {
 public:
   virtual ~consumption() = default;

@@ -1,4 +1,4 @@
-/// The Protobuf form of errors (actors.proto).
+/// Serializes errors as Protobuf (actors.proto), so that they can be sent to other processes.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -8,11 +8,11 @@
 
 namespace troupe::actors {
 
-/// Errors without a code of `ec` are sent as ec::internal, with `render(x)` as their
-/// text.
+/// Serializes `x`. An error whose code is not one of troupe's (`ec`) becomes ec::internal, with
+/// `render(x)` as its text.
 [[nodiscard]] std::string encode_error(const error& x);
 
-/// Returns false and leaves `result` unchanged if `bytes` do not hold an error.
+/// Parses `bytes` into `result`. If they are malformed, returns false and changes nothing.
 [[nodiscard]] bool decode_error(std::string_view bytes, error& result);
 
 } // namespace troupe::actors

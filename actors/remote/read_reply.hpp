@@ -1,6 +1,5 @@
 /// The answer to a `connection::read`. A transport creates it while it holds a lock and
 /// sends it after releasing the lock.
-///
 /// Sending and releasing `to` under the lock could deadlock: `to` may be the last
 /// reference to its actor. The actor is then destroyed with the connections it holds, and
 /// their destructors lock the transport again.
@@ -15,7 +14,7 @@
 namespace troupe::actors {
 
 struct read_reply {
-  connection_owner to; ///< Null if there is nothing to send.
+  connection_owner to; ///< The reading actor. Null if there is nothing to send.
   connection_id from;
   byte_buffer bytes; ///< Empty if the connection has ended, for the reason `why`.
   error why;

@@ -1,4 +1,4 @@
-/// The two tables with which a link maps actors to addresses on the wire and back.
+/// Maps actors to addresses on the wire and back, for one link (the connection to a peer process).
 #pragma once
 
 #include "actors/remote/codec.hpp"
@@ -28,12 +28,11 @@ private:
   std::size_t sweep_at_ = 1'024;
 };
 
-/// The remote references to actors of one peer. There is at most one per target at a
-/// time. Holds weak references, except to those that are monitored. Not thread-safe.
+/// The remote references (local proxy actors) for the actors of one peer, at most one per target.
+/// Holds weak pointers, except to proxies that are monitored. Not thread-safe.
 class reference_table {
 public:
-  /// Returns the existing reference to `target`, or creates one that sends through
-  /// `carrier`.
+  /// Returns the existing reference to `target`, or creates one that sends through `carrier`.
   [[nodiscard]] caf::strong_actor_ptr get(
     caf::actor_system& system, const std::shared_ptr<remote_carrier>& carrier,
     const message_codecs& codecs, const remote_target& target);
@@ -41,7 +40,7 @@ public:
   /// Keeps `reference` alive until `end` or `end_all`, because an actor monitors it.
   void keep(const remote_target& target, caf::strong_actor_ptr reference);
 
-  /// Ends the reference to `target` with `why`. Call it when the remote actor has ended.
+  /// Terminates the proxy of `target` and sends `why` to its monitors. Call it when `target` ends.
   void end(const remote_target& target, const error& why);
 
   /// Ends all references with `why`. Call it when the peer is gone.

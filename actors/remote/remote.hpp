@@ -12,7 +12,7 @@
 /// data and must not lose any reserves queue space first (`claim_room`), sends what fits,
 /// and keeps the rest until it receives `room_came`.
 ///
-/// References pass messages to a `remote_carrier`; the one in production is a link.
+/// References pass messages to a `remote_carrier`: in production a link, the connection to a node.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -41,7 +41,7 @@ using remote_target = std::variant<caf::actor_id, std::string>;
 struct outgoing {
   remote_target to;
   caf::strong_actor_ptr from; ///< The sender, or null if it expects no answer.
-  caf::message_id mid;
+  caf::message_id mid;        ///< Matches a response to its request.
   encoded_message content;
   std::size_t claimed_bytes = 0; ///< Queue space reserved for it by `claim_room`.
   /// Becomes true when the reference ends. The message must then be dropped, because its sender may
@@ -100,8 +100,8 @@ inline constexpr auto local_link_version = std::numeric_limits<std::uint32_t>::m
 /// Repeated calls have no effect.
 void end_reference(const caf::strong_actor_ptr& reference, error why);
 
-/// Reserves space in the send queue for a message of about `bytes` bytes. Only for
-/// messages of `lane::bulk` (`actors/remote/codec.hpp`).
+/// Reserves space in the send queue for a message of about `bytes` bytes. Only for messages of
+/// `lane::bulk`, the link's connection for calls and data (`actors/remote/codec.hpp`).
 ///
 /// - `granted`: the caller must call `send_claimed`, which uses the reservation.
 /// - `refused`: `waiter` receives `room_came` when the caller should try again, or when

@@ -1,7 +1,7 @@
 /// The interface of the network: listeners, dials, and connections that carry ordered bytes.
 ///
-/// Links (docs/internals/decisions/0001) use this interface, so frames, lanes and
-/// heartbeats work the same over TCP (`cluster/tcp/asio_transport.hpp`) and in the simulator
+/// The protocol between nodes ("links", docs/internals/decisions/0001) uses this interface, so it
+/// works the same over TCP (`cluster/tcp/asio_transport.hpp`) and in the simulator
 /// (`actors/sim/transport.hpp`).
 ///
 /// Thread-safe. No call blocks, except `listen` while it resolves a host name. Later
@@ -32,7 +32,7 @@ using connection_ptr = std::shared_ptr<connection>;
 /// Identifies a connection within its transport. Never reused.
 using connection_id = strong<struct connection_id_tag, std::uint64_t>;
 
-/// Identifies a dial. The caller chooses it and gets it back with the result.
+/// Identifies a dial (an attempt to connect). The caller chooses it, and the result repeats it.
 using dial_id = strong<struct dial_id_tag, std::uint64_t>;
 
 /// A peer dialled one of our listeners.
@@ -67,6 +67,7 @@ struct disconnected {
   error why;
 };
 
+/// The actors that receive the results of `read`, `listen` and `dial`.
 using connection_owner
   = caf::typed_actor<caf::reacts_to<received>, caf::reacts_to<disconnected>>;
 using listener_owner = caf::typed_actor<caf::reacts_to<accepted>>;
@@ -83,11 +84,11 @@ public:
   /// The peer's address, for logs and error texts.
   [[nodiscard]] virtual const std::string& peer() const = 0;
 
-  /// Who the peer is, as far as it has proven that.
+  /// Returns the authenticated identity of the peer.
   /// @pre at least one `received` has come.
   [[nodiscard]] virtual peer_proof proof() const = 0;
 
-  /// Why the peer's key is not valid any more. None while it is.
+  /// Returns why the peer's access key is no longer valid, or no error while the key is valid.
   [[nodiscard]] virtual error refusal() const { return {}; }
 
   /// Requests the next bytes. `owner` gets exactly one `received` or `disconnected`, or
@@ -152,7 +153,7 @@ public:
 
 [[nodiscard]] error listen_in_use(const address& where);
 
-/// `peer` is the `peer()` of the connection.
+/// Return ec::link_lost for a connection that was closed or has broken. `peer` is its `peer()`.
 [[nodiscard]] error closed_by(const std::string& peer);
 [[nodiscard]] error broken(const std::string& peer, std::string_view reason);
 

@@ -1,5 +1,4 @@
 /// The clock of a simulated node.
-///
 /// All nodes of a simulation share one actor system with one virtual time. Each node's
 /// clock derives its time from that, with an offset, a rate and jumps. Not thread-safe,
 /// because a simulation runs on one thread.
@@ -20,12 +19,11 @@ struct clock_config {
   /// Seconds on the node's clock per second of virtual time. Greater than 0.
   double rate = 1.0;
 
-  /// The error of the node's wall-clock time.
-  duration wall_offset{};
+  duration wall_offset{}; ///< The error of the node's wall-clock time.
 };
 
 /// Returns the virtual time since the start of `system`.
-/// @pre `system` has stepped scheduling.
+/// @pre `system` has stepped scheduling: the simulation runs its actors and advances its time.
 [[nodiscard]] duration virtual_time(caf::actor_system& system);
 
 class virtual_clock final : public actors::node_clock {
@@ -38,20 +36,19 @@ public:
   /// Starts at 2024-01-01 and runs at the rate of virtual time.
   [[nodiscard]] wall_point wall_time() const override;
 
+  /// Sends `content` to `receiver` when `delay` has passed on this clock.
   void
   schedule(caf::strong_actor_ptr receiver, duration delay, caf::message content) override;
 
   /// Returns how much virtual time passes while this clock advances by `delay`.
   [[nodiscard]] duration engine_delay(duration delay) const;
 
-  /// Moves `now()` by `distance`, like the clock of a machine that was suspended. Pending
-  /// timers keep their due time, as on a real machine. A negative distance makes the
-  /// clock run backwards, which real ones never do; use it only to test that the code
-  /// detects it.
+  /// Moves `now()` by `distance`, like the clock of a machine that was suspended. Pending timers
+  /// keep their due time, as on a real machine. A negative distance makes the clock run backwards,
+  /// which real ones never do; use it only to test that the code detects it.
   void jump(duration distance);
 
-  /// Changes the rate from now on. `now()` does not jump, and pending timers keep their
-  /// due time.
+  /// Changes the rate from now on. `now()` does not jump, and pending timers keep their due time.
   void set_rate(double rate);
 
   void set_wall_offset(duration offset) { wall_offset_ = offset; }

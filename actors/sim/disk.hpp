@@ -30,7 +30,7 @@ namespace troupe::sim {
 
 inline constexpr std::size_t sector_bytes = 512;
 
-/// Chooses what a power loss leaves of the changes that were not synced.
+/// Chooses what a power loss keeps. `durable` is the state at the last sync, `present` the latest.
 class survivors : public noncopyable {
 public:
   virtual ~survivors() = default;
@@ -109,14 +109,14 @@ public:
   /// Returns the number of file syncs so far. Tests use it to check that writes are grouped.
   [[nodiscard]] std::uint64_t sync_count() const { return sync_count_; }
 
-  /// Called for each change. Returns an error if `fail_after` makes it fail.
+  /// For the disk's open files: counts a change. Returns an error if `fail_after` makes it fail.
   [[nodiscard]] error count_change();
   /// Returns an error if a file of `old_size` bytes has no room to grow to `size`.
   [[nodiscard]] error check_room(std::uint64_t old_size, std::uint64_t size) const;
   /// Called for each sync of a file. Returns an error if `fail_next_sync` makes it fail.
   [[nodiscard]] error count_sync();
 
-  struct node;
+  struct node; ///< A file or a directory.
 
 private:
   [[nodiscard]] std::shared_ptr<node> find(const std::string& path) const;

@@ -1,5 +1,4 @@
 /// The faults of the simulated network, as values that schedules and traces can contain.
-///
 /// Faults between two hosts affect one direction: `cut{"a", "b"}` blocks only what a
 /// sends to b. The exception is `reset`.
 #pragma once
@@ -11,8 +10,8 @@
 
 namespace troupe::sim {
 
-/// Blocks all traffic from one host to another until `heal`. Dials run into their
-/// deadline. Connections stay open.
+/// Blocks all traffic from one host to another until `heal`. Attempts to connect (dials) time out.
+/// Connections stay open.
 struct cut {
   std::string from, to;
 };
@@ -23,7 +22,7 @@ struct heal {
   std::string from, to;
 };
 
-struct heal_all {};
+struct heal_all {}; ///< Ends every `cut`, `stall` and `delay`.
 
 /// A `cut` that ends after `length`.
 struct stall {
@@ -43,17 +42,15 @@ struct reset {
   std::string one, other;
 };
 
-/// Kills the process, but not the machine. Its listeners close, and its peers get resets
-/// after the latency. Combine it with cuts in both directions to simulate a power
-/// failure.
+/// Kills the process, but not the machine. Its listeners close, and its peers get resets after the
+/// latency. Combine it with cuts in both directions to simulate a power failure.
 struct crash {
   std::string host;
 };
 
-/// Suspends the process until `resume`. Until then it sends nothing and its actors
-/// receive nothing from the network; `resume` delivers what was held back, in order. The
-/// machine still answers handshakes, so dials to it succeed. Timers go on, unless the
-/// test also holds back the clock.
+/// Suspends the process until `resume`. Until then it sends nothing and its actors receive nothing
+/// from the network; `resume` delivers what was held back, in order. The machine still answers
+/// handshakes, so dials to it succeed. Timers go on, unless the test also holds back the clock.
 struct pause {
   std::string host;
 };

@@ -1,8 +1,7 @@
-/// A simulated TCP network between named hosts.
+/// A simulated TCP network between named hosts, for deterministic tests with network faults.
 ///
-/// Logic without I/O or a clock: the caller passes the time, and delivers the events that
-/// the calls return. With the same seed, the same calls return the same events. Not
-/// thread-safe.
+/// Logic without I/O or a clock: the caller passes the time, and delivers the events that the calls
+/// return. With the same seed, the same calls return the same events. Not thread-safe.
 ///
 /// Each direction of a connection is a queue of segments. As in TCP, a late segment
 /// delays all that follow. Handshakes, window updates and the end of the connection are
@@ -47,8 +46,7 @@ struct network_config {
   duration latency_min = std::chrono::microseconds{100};
   duration latency_max = std::chrono::milliseconds{1};
 
-  /// The bandwidth from one host to another, shared by their connections. 0 means
-  /// unlimited.
+  /// The bandwidth from one host to another, shared by their connections. 0 means unlimited.
   std::uint64_t bytes_per_second = 0;
 
   /// How many unread bytes a sender may have under way.
@@ -58,22 +56,21 @@ struct network_config {
   /// bandwidth more evenly, at the cost of more events.
   std::size_t segment_bytes_max = 64U << 10;
 
-  /// After a `heal`, blocked traffic is sent again within this time, like TCP
-  /// retransmissions.
+  /// After a `heal`, blocked traffic is sent again within this time, like TCP retransmissions.
   duration retransmit_max = std::chrono::milliseconds{200};
 
   /// How long a closed end may take to send its queued bytes.
   duration linger = std::chrono::seconds{1};
 };
 
-/// How often faults had an effect. A fault whose counter is 0 was not tested by the run.
+/// How often faults (fault.hpp) had an effect. A counter of 0 means the run did not test the fault.
 struct fault_counters {
   std::uint64_t segments_stalled = 0; ///< By cuts and stalls. Counts each segment once.
   std::uint64_t segments_delayed = 0;
   std::uint64_t connections_reset = 0;
   std::uint64_t connections_crashed = 0;
   std::uint64_t events_paused = 0; ///< Events and segments held back by `pause`.
-  std::uint64_t dials_expired = 0;
+  std::uint64_t dials_expired = 0; ///< Attempts to connect that timed out.
 
   bool operator==(const fault_counters&) const = default;
 };
@@ -103,8 +100,7 @@ public:
     error why;
   };
   using event = std::variant<accepted, connected, dial_failed, received, disconnected>;
-  /// In the order of delivery.
-  using output = std::vector<event>;
+  using output = std::vector<event>; ///< In the order of delivery.
 
   /// Called when a segment is sent (`kind` is "syn", "bytes", "fin", ...), arrives
   /// ("arrived") or is blocked ("stalled"), and when a fault is applied ("cut", ...). For
@@ -125,6 +121,7 @@ public:
   /// connections. The host gets no further events.
   [[nodiscard]] output stop_host(const std::string& name, time_point now);
 
+  /// Lets `host` listen on `where`. Returns the listener and its address; port 0 picks a free port.
   [[nodiscard]] expected<std::pair<listener_id, actors::address>>
   listen(const std::string& host, actors::address where);
   void stop_listening(listener_id id);
@@ -134,6 +131,7 @@ public:
     const std::string& host, const actors::address& where, duration deadline,
     time_point now);
 
+  /// Requests the next bytes. This or a later call returns a `received` or a `disconnected`.
   [[nodiscard]] output read(end_id end, time_point now);
   [[nodiscard]] output write(end_id end, byte_buffer bytes, time_point now);
   [[nodiscard]] output close(end_id end, time_point now);

@@ -1,5 +1,4 @@
-/// The transport of simulated nodes. It runs a `network` in the virtual time of the actor
-/// system.
+/// Connects simulated nodes: implements `actors::transport` on a simulated TCP `network`.
 ///
 /// A simulation has one `fabric`, and one `transport` per node. A transport is bound to
 /// the node's host name (`n1`) and can listen only there. Not thread-safe, because a
@@ -25,18 +24,19 @@ namespace troupe::sim {
 
 class fabric_state;
 
+/// The network that all transports share. It runs in the virtual time of the actor system.
 class fabric : public noncopyable {
 public:
-  /// @pre `system` has stepped scheduling and outlives the fabric.
+  /// @pre `system` has stepped scheduling (the simulation drives it) and outlives the fabric.
   fabric(caf::actor_system& system, network_config config, std::uint64_t seed);
   ~fabric();
 
-  /// Applies a fault.
+  /// Applies a network fault, such as a partition or the crash of a host.
   void strike(const fault& what);
 
-  [[nodiscard]] const fault_counters& counters() const;
+  [[nodiscard]] const fault_counters& counters() const; ///< How often faults had effect.
 
-  void set_trace(network::trace_hook hook);
+  void set_trace(network::trace_hook hook); ///< `hook` sees each segment and fault.
 
 private:
   friend class transport;

@@ -1,4 +1,4 @@
-/// Reads the TOML files that people write: settings, rules, routes, issuers, scenarios.
+/// Reads TOML files that people write, such as settings and routes, with precise error messages.
 ///
 /// `read_toml` parses a text and hands its root to a function, which asks for the values
 /// that it needs. The first mistake ends that function, and becomes an error that names
@@ -36,7 +36,7 @@ namespace troupe {
 
 enum class key_kind : std::uint8_t; // See actors/base/config_key.hpp.
 
-/// Both count from 1. A column is a character, not a byte.
+/// A position in the file. Lines and columns count from 1. A column is a character, not a byte.
 struct toml_place {
   std::size_t line = 1;
   std::size_t column = 1;
@@ -78,14 +78,14 @@ public:
   // -- Values --
 
   [[nodiscard]] std::string text() const;
-  [[nodiscard]] bool truth() const;
+  [[nodiscard]] bool truth() const; ///< Returns a boolean value.
   [[nodiscard]] std::int64_t whole_number() const;
   [[nodiscard]] std::int64_t whole_number(std::int64_t low, std::int64_t high) const;
 
-  /// A list of at least one text.
+  /// Returns a list of strings. Rejects an empty list.
   [[nodiscard]] names texts() const;
 
-  /// The value in the form that `config_key::read` parses; nothing if it is not of `kind`.
+  /// Returns the value as a string for `config_key::read`, or nothing if its type is not `kind`.
   [[nodiscard]] std::optional<std::string> as_setting(key_kind kind) const;
 
   /// Like `as_setting`, but rejects a value of another kind. The error calls the setting `name`.
@@ -118,7 +118,7 @@ public:
   [[nodiscard]] std::optional<toml_entry> find(std::string_view name) const;
   [[nodiscard]] bool has(std::string_view name) const { return find(name).has_value(); }
 
-  /// Rejects a table without `name`.
+  /// Returns the entry `name` of this table. Rejects the table if the entry is missing.
   [[nodiscard]] toml_entry need(std::string_view name) const;
 
   /// The table [name], or all tables [[name]]. Empty if the key is absent.
@@ -137,10 +137,10 @@ public:
 
   // -- Mistakes --
 
-  /// Reports `sentence` at the value.
+  /// Ends the reading with the error message `sentence`, located at the value.
   [[noreturn]] void reject(std::string_view sentence) const;
 
-  /// Reports `sentence` at the key.
+  /// Like `reject`, but locates the error at the key.
   [[noreturn]] void reject_key(std::string_view sentence) const;
 
   /// Reports the error of a parser that has counted from `content_place`, and whose text
@@ -174,7 +174,7 @@ private:
 /// `text` without a byte order mark, and with LF for each CRLF.
 [[nodiscard]] std::string normalised_text(std::string_view text);
 
-/// Prepares a file for another parser. Refuses encodings as `read_toml` does, with the same errors.
+/// Returns `normalised_text(text)` for another parser. Refuses encodings as `read_toml` does.
 [[nodiscard]] expected<std::string>
 checked_text(std::string_view text, const toml_report& report);
 

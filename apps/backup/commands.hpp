@@ -1,5 +1,5 @@
-/// `troupe backup` and `troupe restore`: copies all data of a cluster to a directory, and writes
-/// it to a cluster.
+/// Defines the flags, help and actions of two sub-commands. `troupe backup` copies all data of a
+/// cluster to a directory or to S3, and `troupe restore` writes such a backup to a cluster.
 #pragma once
 
 #include "apps/base/app_command.hpp"

@@ -1,4 +1,4 @@
-/// The files of a backup: their checksums, and how they become durable. All functions block.
+/// File helpers of `troupe backup`: checksums, temporary directories, syncing. All functions block.
 #pragma once
 
 #include "apps/backup/manifest.hpp"
@@ -23,20 +23,20 @@ sha256_of_file(const std::string& path, progress& shown);
 /// Returns the files in a directory with their sizes, but without checksums.
 [[nodiscard]] expected<std::vector<listed_file>> files_in(const std::string& directory);
 
-/// Succeeds if `path` does not exist.
+/// Removes `path` recursively. Succeeds if it does not exist.
 [[nodiscard]] error remove_tree(const std::string& path);
 
-/// Calls `use` with a new private directory in TMPDIR, and removes that afterwards, also if this
-/// process is killed. Removes those that a crash of the machine has left.
+/// Calls `use` with a new private directory in TMPDIR, and removes the directory afterwards, even
+/// if this process is killed. Also removes directories that a crash of the machine has left.
 /// @param place replaces TMPDIR unless it is empty
 [[nodiscard]] error with_scratch_directory(
   const std::function<error(const std::string&)>& use, const std::string& place = {});
 
-/// Returns the absolute path, for the journal and for alerts.
+/// Returns the absolute path, which names a backup in the cluster's event log and in alerts.
 [[nodiscard]] std::string full_path(const std::string& path);
 
-/// Completes a backup: lists the files of its shards in `x`, and makes them private and durable.
-/// Then writes the manifest.
+/// Completes the backup in `directory`: records its files and their checksums in `x`, restricts the
+/// files to their owner and syncs them. Then writes `x` as the manifest, `backup.json`.
 [[nodiscard]] error seal(const std::string& directory, manifest& x);
 
 } // namespace troupe::apps::backup

@@ -10,7 +10,7 @@
 
 namespace troupe::apps::backup {
 
-/// Format 1 has nothing but the numbers and positions of the shards.
+/// The current version of the file format. Format 1 has only the shards' numbers and log positions.
 inline constexpr auto manifest_format = std::uint64_t{2};
 
 struct listed_file {
@@ -37,11 +37,11 @@ struct manifest {
   std::string version{}; ///< The version of the program that wrote the backup.
   bool one_cut = false;  ///< All shards are snapshots of the same moment.
   bool partial = false;  ///< Lacks `missing_slots`, and perhaps shard 0 (metadata).
-  std::vector<storage::slot_range> missing_slots{};
-  std::vector<listed_shard> shards{}; ///< Ascending.
-  std::string cluster_key{};          ///< The key's id. Empty: none, or not known.
+  std::vector<storage::slot_range> missing_slots{}; ///< Hash slots that no shard has.
+  std::vector<listed_shard> shards{};               ///< Ascending.
+  std::string cluster_key{}; ///< Id of the nodes' secret. Empty: none or unknown.
 
-  [[nodiscard]] std::uint64_t bytes() const;
+  [[nodiscard]] std::uint64_t bytes() const; ///< The total size of all files.
   [[nodiscard]] bool has(shard_id shard) const;
 
   friend bool operator==(const manifest&, const manifest&) = default;
@@ -49,13 +49,13 @@ struct manifest {
 
 [[nodiscard]] std::string to_json(const manifest& x);
 
-/// Fails with ec::corrupt, or with ec::version_mismatch for a later format.
+/// Parses the JSON `text`. Fails with ec::corrupt, or with ec::version_mismatch for a later format.
 [[nodiscard]] expected<manifest> parse_manifest(const std::string& text);
 
 [[nodiscard]] std::string manifest_path(const std::string& directory);
 [[nodiscard]] std::string shard_path(const std::string& directory, shard_id shard);
 
-/// Returns "0-99, 200".
+/// Formats ranges of hash slots: "0-99, 200".
 [[nodiscard]] std::string slots_text(const std::vector<storage::slot_range>& x);
 
 /// Returns one line for people, without a full stop.

@@ -22,7 +22,7 @@ public:
   progress(std::string doing, std::uint64_t total)
       : doing_{std::move(doing)}, total_{total} {}
 
-  void add(std::uint64_t amount);
+  void add(std::uint64_t amount); ///< Counts `amount` more of `total` as done.
 
 private:
   std::string doing_;

@@ -1,5 +1,5 @@
 /// Uploads, lists, verifies and downloads the backups of a repository, which keeps them encrypted
-/// in S3 or in a folder.
+/// in S3 or in a folder. An `order` is the parsed command line of `troupe backup` or `restore`.
 #pragma once
 
 #include "apps/backup/orders.hpp"
@@ -26,7 +26,7 @@ namespace troupe::apps::backup {
   const std::string& location);
 
 /// If `to` is the cluster's own repository, asks the nodes to make the backup, and waits for it.
-/// Returns nothing if this process must make the backup itself.
+/// Returns the backup's listing, or nothing if this process must make the backup itself.
 [[nodiscard]] expected<std::optional<storage::backup_list>>
 let_cluster_back_up(const order& x, const storage::repository& to);
 
@@ -34,9 +34,9 @@ let_cluster_back_up(const order& x, const storage::repository& to);
 [[nodiscard]] error back_up_to_repository(const order& x);
 
 struct finished_backup {
-  std::string place;
+  std::string place; ///< Where the backup is stored.
   std::uint64_t bytes = 0;
-  std::optional<std::uint64_t> uploaded_bytes{};
+  std::optional<std::uint64_t> uploaded_bytes{}; ///< Set only for a repository.
 };
 
 /// The last step of each backup, whose shards are in `x.directory`: writes the manifest, or uploads
@@ -44,6 +44,7 @@ struct finished_backup {
 [[nodiscard]] expected<finished_backup>
 finish_backup(const order& x, manifest& made, std::uint64_t time_ms);
 
+/// Run `troupe backup list` and `troupe backup verify`, and print the results.
 [[nodiscard]] error list_repository(const order& x);
 [[nodiscard]] error verify_repository(const order& x);
 

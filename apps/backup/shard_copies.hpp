@@ -63,13 +63,14 @@ ask_patiently(admin_client& client, const Query& query, duration timeout) {
 /// A snapshot that a node keeps for a minute after the last request for it.
 struct remote_copy {
   shard_id shard;
-  std::string node; ///< Its link address.
-  std::uint64_t number = 0;
-  storage::copy_list list;
+  std::string node;         ///< The host:port of the node that has the snapshot.
+  std::uint64_t number = 0; ///< A random id that names the snapshot in requests.
+  storage::copy_list list;  ///< The snapshot's files and log position.
 
   [[nodiscard]] std::uint64_t bytes() const;
 };
 
+/// Takes and downloads snapshots ("copies"). Blocks. The destructor releases them on the nodes.
 class shard_copies : public noncopyable {
 public:
   /// @pre `client` outlives the object.
@@ -82,11 +83,11 @@ public:
   [[nodiscard]] expected<std::uint64_t> cut(
     const shard_places& cluster, const std::vector<shard_id>& shards, duration pause_max);
 
-  /// Copies all shards without a cut, which nodes of earlier versions support. Each copy has at
-  /// least what was committed in `cluster`.
+  /// Replaces `cut` for older nodes: takes a snapshot of each shard in turn. Each snapshot has at
+  /// least the records that `cluster` reports as committed.
   [[nodiscard]] error copy_each(const shard_places& cluster);
 
-  /// The copies that were made last, ascending.
+  /// Returns the snapshots of the last `cut` or `copy_each`, ordered by shard.
   [[nodiscard]] const std::vector<remote_copy>& made() const { return made_; }
 
   /// Downloads a copy to the directory `path`, reusing matching files of an earlier copy. Calls

@@ -1,4 +1,4 @@
-/// Checks the target cluster of a restore, before the slow steps begin.
+/// Checks the target cluster of `troupe restore` before the slow steps. `x` is the command line.
 #pragma once
 
 #include "apps/backup/manifest.hpp"
@@ -11,9 +11,9 @@ namespace troupe::apps::backup {
 /// Connects to the cluster once, to detect a wrong address or access key early.
 [[nodiscard]] error check_connection(const order& x);
 
-/// Warns if the backup was made under another cluster key. Fails if the cluster could not decrypt
-/// the TLS certificates in the backup, unless `x.other_cluster_key` is set. The backup in
-/// `directory` needs to contain only the catalog (shard 0).
+/// Warns if the backup `of` was made under another cluster key (the nodes' shared secret). Fails if
+/// the cluster could not decrypt the backup's TLS certificates, unless `x.other_cluster_key` is
+/// set. The backup in `directory` needs to contain only shard 0, which has the cluster's metadata.
 [[nodiscard]] error
 check_cluster_key(const order& x, const manifest& of, const std::string& directory);
 

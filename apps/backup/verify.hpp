@@ -16,16 +16,17 @@ using slot_sources = std::vector<std::optional<shard_id>>;
 
 /// Chooses the shard for each slot. At the end of a slot migration two shards own the slot, and the
 /// target wins: it has the higher versions and all rows. Before that, the source has all rows, even
-/// if it has frozen the slot.
+/// if it has stopped serving the slot.
 [[nodiscard]] slot_sources
 sources_of(const std::map<shard_id, storage::slot_ownership>& ownerships);
 
+/// Returns the slots that no shard has.
 [[nodiscard]] std::vector<storage::slot_range> slots_without(const slot_sources& x);
 
-/// What the databases of a backup say about themselves.
+/// The slots that each shard of a backup owns, as read from the shards' databases.
 struct shard_contents {
-  std::map<shard_id, storage::slot_ownership> ownerships; ///< Without the catalog.
-  bool is_half_restored = false; ///< A restore to the cluster had not ended.
+  std::map<shard_id, storage::slot_ownership> ownerships; ///< Not shard 0 (metadata).
+  bool is_half_restored = false; ///< The backup was taken during an unfinished restore.
 };
 
 /// Reads the database of each shard, verifies its checksums, and compares its log position with
@@ -34,17 +35,17 @@ struct shard_contents {
 check_shards(const std::string& directory, const std::vector<listed_shard>& listed);
 
 struct verified_backup {
-  manifest listed;
-  std::string id; ///< The SHA-256 of the manifest, or of the list in a repository.
+  manifest listed; ///< The backup's table of contents.
+  std::string id;  ///< The SHA-256 of the manifest, or of the list in a repository.
   slot_sources sources;
   std::string directory; ///< Contains the databases of the shards.
-  std::string origin;    ///< Names the backup in the journal and in alerts.
+  std::string origin;    ///< Names the backup in the cluster's event log and alerts.
 };
 
-/// Reads all files, and changes none. An error names the file that is wrong.
+/// Checks all files of a backup against its manifest, read-only. An error names the wrong file.
 [[nodiscard]] expected<verified_backup> verify(const std::string& directory);
 
-/// Tells the user if the backup lacks something, or is not of one moment.
+/// Prints warnings if the backup is incomplete, or its shards were copied at different moments.
 void warn_of_limits(const manifest& x);
 
 } // namespace troupe::apps::backup

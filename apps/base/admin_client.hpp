@@ -1,6 +1,5 @@
 /// The interface through which the shell and other tools call the admin rpcs of a node, such as
 /// `cluster::v1::MembersQuery`.
-///
 /// `connection` implements it for real clusters; tests have their own implementations.
 #pragma once
 
@@ -23,18 +22,18 @@ public:
   /// The node that answers. Changes after `connect`, and when the client switches nodes.
   [[nodiscard]] virtual cluster::peer_identity node() const = 0;
 
-  /// Connects to the node whose link port is `address` (host:port). An empty address
-  /// means any known node, and does nothing while a connection exists. Fails with
-  /// ec::unreachable, ec::invalid_argument, or the node's reason for refusing. Blocks.
+  /// Connects to the node whose node-to-node port is `address` (host:port). An empty address means
+  /// any known node, and does nothing while a connection exists. Fails with ec::unreachable,
+  /// ec::invalid_argument, or the node's reason for refusing. Blocks.
   [[nodiscard]] virtual error connect(const std::string& address, duration deadline) = 0;
 
   /// Returns another client, connected to the node at `address`. Fails as `connect` does.
   [[nodiscard]] virtual expected<std::unique_ptr<admin_client>>
   at(const std::string& address, duration deadline) const = 0;
 
-  /// Fails with ec::deadline_exceeded, with ec::link_lost when the connection breaks
-  /// before the reply, or with the error of the request. Blocks. Only one thread may
-  /// call it at a time.
+  /// Calls the rpc whose Protobuf request is `x`, and blocks until the reply. Fails with
+  /// ec::deadline_exceeded, with ec::link_lost when the connection breaks before the reply, or with
+  /// the error of the request. Only one thread may call it at a time.
   template <class Query>
   [[nodiscard]] expected<typename Query::Reply> ask(const Query& x, duration deadline) {
     return reply_of<Query>(

@@ -44,8 +44,8 @@ public:
 
   [[nodiscard]] error read(const std::string& text) const { return read_(text); }
   [[nodiscard]] const std::string& default_text() const { return default_; }
-  [[nodiscard]] bool is_switch() const { return is_switch_; }
-  [[nodiscard]] bool repeats() const { return repeats_; }
+  [[nodiscard]] bool is_switch() const { return is_switch_; } ///< Takes no value.
+  [[nodiscard]] bool repeats() const { return repeats_; } ///< May be given many times.
 
 private:
   template <class T>
@@ -89,8 +89,8 @@ struct app_flag {
 };
 
 struct app_command {
-  std::string name; ///< Unique in the program.
-  std::string about;
+  std::string name;  ///< Unique in the program.
+  std::string about; ///< One line for the help.
   std::vector<app_flag> flags{};
 
   /// Runs in the main thread after all flags were read. Returns the exit code. An error

@@ -1,9 +1,7 @@
-/// Connects a program to a cluster. Shells, `troupe up` and load generators use it.
-///
-/// The program is a client of the link protocol, not a member of the cluster. Each
-/// connection has its own actor system and transport. It is connected to one node at a
-/// time; connection_actor.hpp describes when it switches to another node. Its keys are those of
-/// the environment (own_keys.hpp).
+/// A client for the admin rpcs of a cluster. Shells, `troupe up` and load generators use it.
+/// The program speaks the node-to-node protocol, but is not a member of the cluster. Each
+/// connection has its own actor system and transport, and talks to one node at a time (see `reach`
+/// and connection_actor.hpp). Environment variables name its access keys (own_keys.hpp).
 #pragma once
 
 #include "apps/base/admin_client.hpp"
@@ -24,6 +22,7 @@ enum class reach {
   one_node, ///< Only the node that `connect` reached.
 };
 
+/// Call `connect`, then the blocking `ask` or `ask_later`. `at` opens a second connection.
 class connection final : public admin_client {
 public:
   explicit connection(reach asked = reach::cluster);
@@ -37,9 +36,8 @@ public:
   [[nodiscard]] expected<std::unique_ptr<admin_client>>
   at(const std::string& address, duration deadline) const override;
 
-  /// Like `ask`, but returns at once. `done` runs exactly once, on a thread of the
-  /// connection, and must not block. Any number of requests may be in progress. Safe
-  /// from any thread.
+  /// Like `ask`, but returns at once. `done` runs exactly once, on a thread of the connection, and
+  /// must not block. Any number of requests may be in progress. Safe from any thread.
   template <class Query>
   void ask_later(
     const Query& x, duration deadline, parts::receiver<typename Query::Reply> done) {

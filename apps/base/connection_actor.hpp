@@ -1,10 +1,8 @@
 /// Keeps a program outside the cluster connected to one of the cluster's nodes.
-///
-/// Requests go to the current node. When that node announces that it is leaving, the
-/// actor connects to another node and sends new requests there. The old link stays open
-/// until the pending requests on it are answered. When a link breaks, its pending
-/// requests fail, because the client cannot know whether they were executed. The next
-/// request then connects to another node first.
+/// Admin requests go to the current node. When that node announces that it is leaving, the actor
+/// connects to another node and sends new requests there. The old link (connection) stays open
+/// until its pending requests are answered. When a link breaks, its pending requests fail, because
+/// the client cannot know whether they were executed. The next request connects to another node.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -46,6 +44,7 @@ using connection_actor = caf::typed_actor<
   // Sent by the links actor.
   caf::reacts_to<cluster::link_news>>;
 
+/// The actor's state and message handlers.
 class connection_state {
 public:
   static inline constexpr const char* name = "connection";
@@ -53,7 +52,7 @@ public:
 
   explicit connection_state(pointer self) : self_{self} {}
 
-  /// The actor calls `moved` when the current node changes.
+  /// Initializes the state with the arguments of `make_connection`.
   void start(
     const actors::actor_context* context, cluster::links_actor links, bool moves,
     std::function<void(const connected_node&)> moved);
@@ -96,8 +95,8 @@ private:
   time_point learned_at_;
 };
 
-/// Spawn function. `moves`: whether the actor may switch to another node when the current
-/// node leaves or is lost.
+/// The actor's body, for `spawn`. `links` is the actor that opens connections. `moves` allows
+/// switching nodes when the current one leaves or is lost. `moved` is called with each new node.
 /// @pre `context` outlives the actor.
 connection_actor::behavior_type make_connection(
   connection_actor::stateful_pointer<connection_state> self,

@@ -1,14 +1,14 @@
-/// `troupe key`: makes the keys of a cluster, and of people and programs.
+/// `troupe key`: creates the secret that a cluster's nodes share, and access keys for clients.
 #pragma once
 
 #include "apps/base/app_command.hpp"
 
 namespace troupe::apps {
 
-/// `others` are its further sub-commands.
+/// Returns the command, with the sub-commands `init`, `make` and `others`.
 [[nodiscard]] app_command key_command(std::vector<app_command> others);
 
-/// The flag `--key-file`. The keys apply to this process and to the nodes that it starts.
+/// Returns the flag `--key-file`, which selects the keys of this process and of nodes it starts.
 [[nodiscard]] app_flag key_file_flag();
 
 } // namespace troupe::apps

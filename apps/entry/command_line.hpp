@@ -1,4 +1,4 @@
-/// Reads the command line of a program from the descriptions of its commands.
+/// Parses a program's command line, given the descriptions of its sub-commands, and runs one.
 #pragma once
 
 #include "apps/base/app_command.hpp"

@@ -1,4 +1,4 @@
-/// Entry point of every program that is built on troupe.
+/// The body of `main` for programs built on troupe. Adds troupe's sub-commands, such as `node`.
 #pragma once
 
 #include "apps/base/app_command.hpp"
@@ -20,8 +20,8 @@ struct app {
   /// Additional sub-commands. One with the name of a command of troupe replaces it.
   std::vector<app_command> commands{};
 
-  /// The load and the checked properties for `sim` and `chaos`. Empty: troupe's own load.
-  /// The app's services run in both cases.
+  /// Creates the test load and its checks for the fault-testing commands `sim` and `chaos`. Empty:
+  /// troupe's own load. The app's services run in both cases.
   lab::workload_maker workload{};
 };
 

@@ -1,4 +1,4 @@
-/// The texts of a flag that help, manual and completion share.
+/// Formats a command-line flag for `--help`, the manual page and the completion scripts.
 #pragma once
 
 #include "apps/base/app_command.hpp"
@@ -8,11 +8,10 @@
 
 namespace troupe::apps {
 
-/// "-c" and "--config" for the flag "-c,--config". None for an argument, which is known by
-/// its place.
+/// Returns "-c" and "--config" for the flag "-c,--config". Empty for a positional argument.
 [[nodiscard]] std::vector<std::string> flag_names(const app_flag& x);
 
-/// What the help says about a flag: its line, and its default in brackets.
+/// Returns the flag's description, followed by its default in brackets if it has one.
 [[nodiscard]] std::string flag_help(const app_flag& x);
 
 } // namespace troupe::apps

@@ -8,7 +8,7 @@
 
 namespace troupe::apps {
 
-/// The page for section 1, in the macros of man(7). It leaves hidden flags out.
+/// Returns the roff source of the page for section 1, in man(7) macros. Omits hidden flags.
 [[nodiscard]] std::string manual_page(
   const std::string& program, const std::string& version,
   const std::vector<app_command>& commands);

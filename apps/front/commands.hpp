@@ -10,6 +10,7 @@
 
 namespace troupe::apps {
 
+/// Returns the command `troupe front`. Its sub-commands `import` and `compare` are declared below.
 [[nodiscard]] app_command front_move_command();
 
 } // namespace troupe::apps
@@ -22,17 +23,17 @@ struct import_options {
   bool is_partial = false; ///< Print routes even if some locations cannot be converted.
 };
 
-/// Prints the routes for an nginx configuration. Returns the exit code.
+/// Converts an nginx configuration to load balancer routes, and prints them. Returns the exit code.
 [[nodiscard]] expected<int> import_file(const import_options& x);
 
 struct compare_options {
-  std::string nginx; ///< The addresses of the two proxies.
-  std::string troupe;
+  std::string nginx;                       ///< HOST:PORT or https://HOST:PORT of nginx.
+  std::string troupe;                      ///< The same for troupe's load balancer.
   std::string log;                         ///< The path of the access log.
   std::string host;                        ///< The Host header of the requests.
   std::vector<std::string> ignored_fields; ///< HTTP headers that may differ.
   std::uint32_t requests_max = 1'000;
-  std::chrono::milliseconds deadline{10'000};
+  std::chrono::milliseconds deadline{10'000}; ///< For each response.
   bool compares_bodies = false;
   bool is_insecure = false; ///< Do not verify TLS certificates.
 };

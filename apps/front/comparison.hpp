@@ -14,9 +14,9 @@ namespace troupe::apps::front {
 
 struct logged_request {
   std::string method;
-  std::string target;
-  std::string referer{}; ///< Empty if the log has none. So is `agent`.
-  std::string agent{};
+  std::string target;    ///< The path with the query.
+  std::string referer{}; ///< Empty if the log has none.
+  std::string agent{};   ///< The User-Agent. Empty if the log has none.
 };
 
 /// Reads a line in the format `combined` or `common`. Nothing if it has no request that can be
@@ -33,8 +33,8 @@ struct seen_response {
 };
 
 struct comparison_rules {
-  std::string origin; ///< "http://shop.example"
-  std::set<std::string> ignored_fields{};
+  std::string origin; ///< Scheme and host of the requests: "http://shop.example".
+  std::set<std::string> ignored_fields{}; ///< Lower-case headers that may differ.
   bool compares_bodies = false;
 };
 
@@ -44,7 +44,7 @@ struct comparison_rules {
   std::string_view location, const std::string& origin, const std::string& target,
   std::uint16_t own_port);
 
-/// One line for each difference.
+/// Compares the two responses to `request`. Returns one line of text for each difference.
 [[nodiscard]] std::vector<std::string> differences_of(
   const logged_request& request, const seen_response& nginx, const seen_response& ours,
   const comparison_rules& rules);

@@ -1,5 +1,5 @@
-/// The injected faults that are active on a node, and their effect on each link and the disk.
-///
+/// Fault injection: tracks the test faults that are active on a node, and computes their effect on
+/// the disk, the clock and each link (the connection to another node).
 /// Does no I/O. With several faults, a direction of a link is cut if any fault cuts it, and the
 /// largest delay and probability apply. Every fault expires after the longest allowed length.
 #pragma once
@@ -19,10 +19,10 @@ struct link_conditions {
   bool cut_in = false;    ///< Arriving data waits.
   double reset_ratio = 0; ///< The probability that a chunk breaks the connection.
   double loss_ratio = 0;  ///< The probability that a chunk must be sent again.
-  duration delay{};
-  duration jitter{};
+  duration delay{};       ///< Added in each direction.
+  duration jitter{};      ///< The maximum of a further, random delay.
 
-  [[nodiscard]] bool calm() const { return *this == link_conditions{}; }
+  [[nodiscard]] bool calm() const { return *this == link_conditions{}; } ///< No fault.
   friend bool operator==(const link_conditions&, const link_conditions&) = default;
 };
 
@@ -54,6 +54,7 @@ public:
   /// When the next fault ends.
   [[nodiscard]] std::optional<time_point> next_end() const;
 
+  /// Return the combined effect of the active faults on the link to `peer`, and on the disk.
   [[nodiscard]] link_conditions over(const node_name& peer) const;
   [[nodiscard]] disk_conditions disk() const;
 

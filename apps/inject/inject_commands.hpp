@@ -1,7 +1,6 @@
-/// The commands `inject` and `heal`, which can concern several nodes.
-///
-/// Whoever runs them connects to each node directly, as a client. Injected faults never affect
-/// connections of clients, so they also reach nodes that cannot reach each other.
+/// The shell commands `inject` and `heal`, which start and end test faults in running nodes. The
+/// caller connects to each node directly, as a client. Injected faults never affect client
+/// connections, so the commands also reach nodes that cannot reach each other.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -18,16 +17,16 @@ namespace troupe::apps {
 
 [[nodiscard]] bool is_inject_command(std::string_view name);
 
-/// Returns an error if the arguments are wrong, or none.
+/// Validates the arguments `given` of the command `name`, without contacting a node.
 [[nodiscard]] error check_inject(std::string_view name, const parts::invocation& given);
 
-/// Runs `inject` or `heal`.
+/// Runs the command `name`, `inject` or `heal`. Returns its output, as JSON and as a table.
 /// @pre `client` is connected, and `check_inject` returns none.
 [[nodiscard]] expected<parts::shown> run_inject(
   admin_client& client, duration deadline, std::string_view name,
   const parts::invocation& given);
 
-/// Candidates for the first argument of `inject`.
+/// Returns the tab completions for the first argument of `inject`: fault names and "list".
 [[nodiscard]] std::vector<std::string> fault_words();
 
 } // namespace troupe::apps

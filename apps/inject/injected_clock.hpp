@@ -1,4 +1,4 @@
-/// A clock whose wall time the injected fault `wall_jump` can shift. Thread-safe.
+/// Wraps a node's clock so that the test fault `wall_jump` can shift its time of day. Thread-safe.
 #pragma once
 
 #include "actors/engine/node_clock.hpp"
@@ -11,9 +11,10 @@ namespace troupe::apps {
 
 class injected_clock final : public actors::node_clock {
 public:
-  /// @pre `inner` outlives it.
+  /// @pre `inner` outlives this clock.
   explicit injected_clock(actors::node_clock& inner) : inner_{&inner} {}
 
+  /// Sets the offset that `wall_time` adds. The monotonic `now` and timers are not affected.
   void set_wall_error(duration x) { wall_error_.store(x, std::memory_order_relaxed); }
 
   [[nodiscard]] time_point now() const override { return inner_->now(); }

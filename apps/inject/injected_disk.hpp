@@ -1,7 +1,6 @@
-/// A wrapper of the node's disk that injected faults make slow, stalled or full.
-///
-/// RocksDB has its own files, which are not disturbed. A node writes to its log first, so that the
-/// fault is met before RocksDB's files matter.
+/// Fault injection for tests: wraps the node's disk to make it slow, stalled or full. RocksDB's
+/// files are not affected. But a node writes to its replication log first, and so meets the fault
+/// before those files matter.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -15,13 +14,11 @@
 
 namespace troupe::apps {
 
-/// What `injected_disk` asks before each change: whether the disk is full, and how long a sync
-/// must wait.
-///
-/// Thread-safe. The injector sets the conditions, other threads use the disk.
+/// Holds the active disk faults, which `injected_disk` checks before each change. Thread-safe: the
+/// fault injector sets them while other threads use the disk.
 class stall_gate {
 public:
-  /// Applies from now on, also to the syncs that wait.
+  /// Replaces the active faults. Also affects syncs that are waiting in `pass`.
   void set(const disk_conditions& conditions);
 
   /// Blocks for the injected delay or stall of one sync.
@@ -42,6 +39,7 @@ private:
   disk_conditions conditions_;
 };
 
+/// Forwards all operations to `inner`, subject to the faults in `gate`.
 class injected_disk final : public disk {
 public:
   /// @pre `inner` and `gate` outlive this disk and the files that it opens.

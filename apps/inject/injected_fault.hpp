@@ -1,7 +1,6 @@
 /// A fault that the shell's `inject` causes in a running node: its values and their ranges.
-///
-/// A fault belongs to one node. It disturbs the links of that node to other nodes, its disk, its
-/// clock, or the whole process. Shells and Redis clients are never cut off.
+/// A fault belongs to one node. It disturbs that node's links (connections to other nodes), its
+/// disk, its clock, or the whole process. Shells and Redis clients are never cut off.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -17,8 +16,7 @@
 
 namespace troupe::apps {
 
-/// The faults that a live node can get by injection, in the order in which help lists
-/// them. Beneath links is TCP, which decides what they look like there:
+/// The faults that can be injected, in the order of the help. Links use TCP, so:
 ///
 /// - `reset`: each time bytes leave or arrive, the connection breaks with the given
 ///   probability, and data in transit is lost.
@@ -32,9 +30,10 @@ inline constexpr auto injectable_faults
                fault_kind::stall_disk, fault_kind::full_disk, fault_kind::pause,
                fault_kind::disk_fills, fault_kind::wall_jump, fault_kind::end_actor};
 
-/// Names a fault within one life of its node; never reused there.
+/// Identifies a fault. Unique until the node restarts.
 using injection_id = strong<struct injection_id_tag, std::uint64_t>;
 
+/// A fault with its parameters. The comments name the kinds that use each field.
 struct injected_fault {
   fault_kind kind = fault_kind::partition;
   std::vector<node_name> peers; ///< Whose links it disturbs. Empty: all other nodes.
@@ -49,7 +48,7 @@ struct injected_fault {
   friend bool operator==(const injected_fault&, const injected_fault&) = default;
 };
 
-/// A fault that has not ended.
+/// An active fault, with the time until it ends.
 struct standing_fault {
   injection_id id;
   injected_fault what;
@@ -58,7 +57,7 @@ struct standing_fault {
   friend bool operator==(const standing_fault&, const standing_fault&) = default;
 };
 
-/// The longest `delay` and `stall`. A partition has the effect of a longer one.
+/// The longest `delay` and `stall`. For a longer delay, use a partition.
 inline constexpr auto injected_delay_max = std::chrono::minutes{1};
 
 /// The farthest `jump`, in each direction.
@@ -71,7 +70,7 @@ inline constexpr auto injected_jump_max = std::chrono::hours{365 * 24};
 /// the length. A pause must have a length.
 [[nodiscard]] error check(const injected_fault& x, duration longest);
 
-/// Its values for people: "50 ms, up to 10 ms more"; empty when it has none.
+/// Formats the parameters of `x`: "50 ms, up to 10 ms more". Empty if `x` has none.
 [[nodiscard]] std::string parameters_of(const injected_fault& x);
 
 } // namespace troupe::apps

@@ -1,4 +1,5 @@
-/// The transport of a node that allows faults. All connections go through the injector.
+/// Fault injection for tests: wraps a node's real network transport (`below`), and routes all
+/// connections through the injector, the actor that delays, blocks or breaks them.
 #pragma once
 
 #include "actors/remote/transport.hpp"
@@ -12,12 +13,12 @@ namespace troupe::apps {
 /// Thread-safe. Before `attach` and after `detach`, `dial` and `listen` fail.
 class injected_transport final : public actors::transport {
 public:
-  /// @pre `below` outlives it.
+  /// @pre `below` outlives this object.
   explicit injected_transport(actors::transport& below) : below_{&below} {}
 
   void attach(injector_actor injector);
 
-  /// Forgets the injector, because its handle must not outlive the engine.
+  /// Drops the injector's handle, which must not outlive the actor system.
   void detach() { attach({}); }
 
   [[nodiscard]] actors::transport& below() const { return *below_; }

@@ -1,5 +1,5 @@
-/// Causes injected faults. It sits between the links and the transport of a node.
-///
+/// The actor that applies the test faults of the shell's `inject` to a node's network, disk, clock
+/// and process. It sits between the node-to-node protocol and the network transport.
 /// Only nodes that allow faults have this actor. All their connections pass through it, but only
 /// those to nodes are disturbed; the first handshake frame names the peer. A connection that is
 /// closed during a partition stays open in the real transport ("below") until the partition ends,
@@ -38,9 +38,7 @@
 
 namespace troupe::apps {
 
-/// A queue in which the fault injector delays the bytes of one direction of a connection.
-///
-/// Bytes keep their order, because they belong to a stream.
+/// Delays the bytes of one direction of a connection until they are due, and keeps their order.
 class held_bytes {
 public:
   void push(byte_buffer bytes, time_point due) {
@@ -100,10 +98,10 @@ struct faults_reply {
 struct heal_command {};
 
 struct heal_reply {
-  std::uint32_t ended = 0; ///< How many there were.
+  std::uint32_t ended = 0; ///< The number of faults that were active.
 };
 
-/// Requests of `injected_transport` and its connections.
+/// `injected_transport` and its connections forward their calls as the next five messages.
 struct injected_listen {
   actors::listener_owner owner; ///< Gets all connections from now on.
 };
@@ -156,20 +154,20 @@ using injector_actor = caf::typed_actor<
 /// The parts of the node that faults disturb.
 struct injector_config {
   actors::transport* transport = nullptr; ///< The real transport.
-  stall_gate* disk = nullptr;
-  /// Stops the process for this time.
-  std::function<error(duration)> pause;
-  duration longest{};              ///< The maximum length of a fault.
-  injected_clock* clock = nullptr; ///< May be null.
+  stall_gate* disk = nullptr;             ///< Delays or fails disk writes.
+  std::function<error(duration)> pause;   ///< Suspends the process for this time.
+  duration longest{};                     ///< The maximum length of a fault.
+  injected_clock* clock = nullptr;        ///< May be null.
 };
 
 struct injector_metrics {
   explicit injector_metrics(metrics_registry& registry);
 
-  gauge& standing;
-  counter& injected;
+  gauge& standing;   ///< Faults that are active now.
+  counter& injected; ///< Faults injected so far.
 };
 
+/// The actor's state and message handlers. `make_injector` calls `start` first.
 class injector_state : public noncopyable {
 public:
   static inline constexpr const char* name = "injector";
@@ -197,7 +195,7 @@ public:
   void on(actors::received& x);
   void on(const actors::disconnected& x);
   void pause(duration length);
-  void tick(std::uint64_t plan);
+  void tick(std::uint64_t plan); ///< Handles the timer with the number `plan`.
 
 private:
   struct stream {
@@ -255,7 +253,7 @@ private:
   std::uint64_t plan_ = 0; ///< The number of the last `wakes_at_`.
 };
 
-/// Spawn function.
+/// The actor's body, for `spawn`. `random` decides on losses, resets and jitter.
 /// @pre `context`, and what `config` points to, outlive the actor.
 injector_actor::behavior_type make_injector(
   injector_actor::stateful_pointer<injector_state> self,

@@ -12,8 +12,8 @@ namespace troupe::apps {
 
 class members {
 public:
-  /// Returns all members that have not left, in natural order. Includes dead members,
-  /// because they may be running behind a network partition.
+  /// Fetches the members that have not left, sorted by name (n2 before n10). Includes dead members,
+  /// which may be running behind a network partition. `client` must outlive the result.
   static expected<members> of(admin_client& client, duration deadline) {
     auto reply = client.ask(cluster::v1::MembersQuery{}, deadline);
     if (!reply)
@@ -28,12 +28,13 @@ public:
 
   [[nodiscard]] const std::vector<cluster::v1::MemberRow>& rows() const { return rows_; }
 
+  /// @pre `rows()` has a member with this name.
   [[nodiscard]] const cluster::v1::MemberRow& find(const node_name& name) const {
     return *std::ranges::find(rows_, name.value(), &cluster::v1::MemberRow::name);
   }
 
-  /// Asks the node `row`. Opens a new connection unless the client is connected to that
-  /// node.
+  /// Sends the admin request `x` to the node `row`, and blocks for the reply. Opens a new
+  /// connection unless the client is connected to that node.
   template <class Query>
   [[nodiscard]] expected<typename Query::Reply>
   ask(const cluster::v1::MemberRow& row, const Query& x) const {

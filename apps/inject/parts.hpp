@@ -1,4 +1,4 @@
-/// The part (module) of a node that injects faults.
+/// The part (module) of a node that causes test faults on request of the shell command `inject`.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -13,14 +13,14 @@
 namespace troupe::apps {
 
 struct inject_config {
-  bool allow = false;
-  std::chrono::milliseconds longest{10 * 60 * 1'000};
+  bool allow = false; ///< Whether the node accepts injected faults.
+  std::chrono::milliseconds longest{10 * 60 * 1'000}; ///< The maximum length of a fault.
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
 };
 
-/// Where injected faults take effect, in a node that accepts them.
+/// The wrappers of network, disk, process and clock through which injected faults take effect.
 struct fault_seams {
   injected_transport* transport = nullptr; ///< Also the node's transport.
   stall_gate* disk = nullptr;              ///< Delays or fails the node's disk writes.
@@ -28,7 +28,8 @@ struct fault_seams {
   injected_clock* clock = nullptr;         ///< Also the node's clock.
 };
 
-/// Needs `std::optional<fault_seams>` in the locator; publishes `injector_actor`.
+/// Returns the module's description. The module needs `std::optional<fault_seams>` in the locator
+/// (the node's shared values, keyed by type), and publishes its `injector_actor` there.
 [[nodiscard]] parts::part inject_part();
 
 /// Ends all injected faults of a node, so that they cannot delay its shutdown.

@@ -1,4 +1,4 @@
-/// Stops this process for a while, as if its machine were stuck.
+/// Implements the test fault `pause`: suspends this process, as if its machine were stuck.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -6,8 +6,7 @@
 
 namespace troupe::apps {
 
-/// Returns when the process continues: after `length`, or earlier after a SIGCONT.
-/// Fails with ec::system when it cannot stop.
+/// Suspends all threads for `length`, or until a SIGCONT. Fails with ec::system if it cannot.
 [[nodiscard]] error pause_process(duration length);
 
 } // namespace troupe::apps

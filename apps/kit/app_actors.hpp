@@ -1,7 +1,5 @@
-/// The actors of an app on one node: finds them by class and name, starts and stops them.
-///
-/// Each actor has its own supervisor below the supervisor "actors", so a crash loop ends only that
-/// actor.
+/// Runs the `troupe::actor` objects of an app (the user's program) on one node. Each has its own
+/// supervisor (which restarts it) below the supervisor "actors", so a crash loop ends only one.
 #pragma once
 
 #include "actors/base/line_limit.hpp"
@@ -34,15 +32,15 @@ namespace troupe::apps {
 class mailbox {
 public:
   struct message {
-    detail::actor_message what;
-    call_origin from;
+    detail::actor_message what; ///< The method call to run.
+    call_origin from;           ///< The sender's trace, deadline and metadata.
   };
 
   /// @param label Names the actor in failures.
   mailbox(std::string label, std::size_t count_max)
       : label_{std::move(label)}, count_max_{count_max} {}
 
-  // For senders.
+  /// Queues `x`. Fails if the mailbox is full (`code::busy`), sealed or closed.
   [[nodiscard]] outcome<void> put(message x);
 
   /// Takes no more messages, and calls `done` once all are finished.
@@ -53,7 +51,7 @@ public:
 
   // For the actor.
 
-  /// `wake` is called, under a lock, when there is a message after `take` has found none.
+  /// Registers `wake`, which is called under a lock when a message arrives for the idle actor.
   void attach(std::function<void()> wake);
   void detach();
 
@@ -75,10 +73,11 @@ private:
   std::function<void()> emptied_;
 };
 
-/// Thread-safe.
+/// Starts, finds and stops the actors. An address is a class and a name; a plan adds the options
+/// and a factory. Thread-safe.
 class app_actors {
 public:
-  static constexpr std::size_t count_max = 1000;
+  static constexpr std::size_t count_max = 1000; ///< Actors per node.
   static constexpr std::size_t name_bytes_max = 256;
 
   /// Adds the supervisor of the actors to `node.children`, and lets it start `declared`.
@@ -89,9 +88,11 @@ public:
 
   app_actors(const service_environment& node, service_place place);
 
+  /// Starts the actor, unless one with its address exists.
   [[nodiscard]] outcome<void> spawn(const detail::actor_plan& what);
   [[nodiscard]] outcome<void>
   send(const detail::actor_address& to, mailbox::message what);
+  /// Frees the address at once, and ends the actor after its queued messages.
   [[nodiscard]] outcome<void> stop(const detail::actor_address& which);
 
   /// Drops the actor handles, which must not outlive the actor system.
@@ -122,7 +123,7 @@ private:
   line_limit lines_{10, std::chrono::seconds{1}};
 };
 
-/// Returns why the node cannot start these actors, if it cannot.
+/// Validates the actors that start with the node: names, mailbox sizes, and one actor per class.
 [[nodiscard]] error check_actors(const std::vector<detail::actor_plan>& declared);
 
 } // namespace troupe::apps

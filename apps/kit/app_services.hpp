@@ -1,4 +1,4 @@
-/// Turns a `troupe::app` into the services that a real or simulated node starts.
+/// Turns a `troupe::app` (the user's program) into the RPC services of a real or simulated node.
 #pragma once
 
 #include "apps/node/service_environment.hpp"
@@ -7,10 +7,10 @@
 
 namespace troupe::apps {
 
-/// Creates the services that `x` serves.
+/// Returns the factory that a node calls to create the services of `x`.
 [[nodiscard]] service_maker services_of(const troupe::app& x);
 
-/// If not null, `app::run` puts the services of the app here and returns 0.
+/// Lets tests get the services from an app's `main`: if set, `app::run` stores them and returns 0.
 inline service_maker* wanted_services = nullptr;
 
 } // namespace troupe::apps

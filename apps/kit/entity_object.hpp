@@ -31,6 +31,7 @@ public:
   entity_calls(detail::host& host, std::string mark, std::function<void()> after)
       : host_{host}, mark_{std::move(mark)}, after_{std::move(after)} {}
 
+  /// Buffers a call until `send`, and returns its number. `done` receives the reply.
   std::uint64_t add(detail::outgoing_call what, detail::caller::reply done);
   void cancel(std::uint64_t call);
 
@@ -69,6 +70,8 @@ private:
   std::map<std::uint64_t, std::uint64_t> sent_;
 };
 
+/// Owns the app's object and acts as its runtime: collects writes, timers and deferred calls for
+/// `take_changes`, and forwards the rest to the hosting actor. Rows are the entity's own records.
 class entity_object final : public detail::host,
                             public detail::entity_access,
                             public router::entity_cache {
@@ -79,7 +82,7 @@ public:
 
   struct tools {
     detail::host& host;  ///< The actor in which all entities live.
-    std::string service; ///< Its full name.
+    std::string service; ///< The full name of the entity's service.
     std::string mark;    ///< Attached to the entity's calls, to detect calls back to it.
     /// Returns an earlier call's change to `row` that is not stored yet, or null.
     std::function<const std::optional<std::string>*(const std::string& row)> unsaved;
@@ -90,12 +93,12 @@ public:
       const std::string& name, const detail::page_request& which, unsaved_rows own,
       detail::page_receiver done)>
       list;
-    std::string key;
-    timer_tools& timers;
-    entity_timers::table_reader stored_timers;
+    std::string key;                           ///< The entity's key.
+    timer_tools& timers;                       ///< Shared by the entities of the service.
+    entity_timers::table_reader stored_timers; ///< Returns the timers of earlier calls.
   };
 
-  /// Creates the object with this state. Throws if the state has another type.
+  /// Creates the object with `make`, and loads the serialized `state`. Throws if parsing fails.
   entity_object(
     tools with, const std::function<std::unique_ptr<service>()>& make,
     const std::string& state);
@@ -110,7 +113,7 @@ public:
   [[nodiscard]] expected<router::entity_changes> take_changes(const router::call_id& by);
 
   // The interfaces that the app's object calls.
-  void keep(detail::entity_state& x) override;
+  void keep(detail::entity_state& x) override; ///< Registers the state member.
   void get(
     const std::string& row,
     std::function<void(outcome<std::optional<std::string>>)> done) override;

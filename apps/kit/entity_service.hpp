@@ -1,4 +1,4 @@
-/// Runs the entities of a service: an object of the app's class for each key that is called.
+/// Runs a service as entities (virtual actors): one object with durable state for each key.
 #pragma once
 
 #include "apps/kit/service_object.hpp"
@@ -12,7 +12,8 @@
 
 namespace troupe::apps {
 
-/// Like `define_service`, for methods with an `entity_key`.
+/// Returns the definition from which a node runs such a service. Each of `methods` has an
+/// `entity_key`. `make` creates one object. `place` has the node's name and the app's settings.
 /// @pre `methods` outlives the service.
 [[nodiscard]] router::service_definition define_entities(
   const detail::method_table& methods, std::function<std::unique_ptr<service>()> make,

@@ -1,6 +1,5 @@
 /// Collects the changes that a method of an entity (a virtual actor with durable state) makes to
 /// the entity's own timers, and to jobs (cluster-wide scheduled calls).
-///
 /// The row of a job is in another shard, so it cannot be part of the entity's write. A change of a
 /// job is stored as a timer that is due at once and has the job's name. So a later change replaces
 /// an earlier one that is still on its way. `change_job` performs the change.
@@ -20,8 +19,8 @@ namespace troupe::apps {
 
 /// What the timers of all entities of a service have in common.
 struct timer_tools : router::timer_terms {
-  jobs::row_tools rows{};
-  jobs::time_zones zones{};
+  jobs::row_tools rows{};   ///< Reads and writes the stored jobs.
+  jobs::time_zones zones{}; ///< For the schedules of jobs.
 };
 
 class entity_timers {
@@ -36,14 +35,15 @@ public:
       : with_{with}, host_{host}, plan_{with, std::move(key)}, stored_{
                                                                  std::move(stored)} {}
 
-  /// These throw std::invalid_argument if the timer could never take effect.
+  /// `set` plans to send `what` at `when`, replacing a timer with the same name. `set_expiry` plans
+  /// to erase the entity; none cancels that. Both throw std::invalid_argument for an invalid timer.
   void set(
     const std::optional<std::string>& name, const detail::job_time& when,
     router::outgoing_message what);
   void set_expiry(const std::optional<detail::job_time>& when);
   void cancel(const std::string& name);
 
-  /// Like `troupe::schedule` and `troupe::unschedule`. The change applies even if not awaited.
+  /// Set or remove a job, like `troupe::schedule` and `troupe::unschedule`, even if not awaited.
   void schedule(
     const std::string& name, const detail::job_time& when, detail::outgoing_call what,
     answered done);
@@ -76,7 +76,7 @@ private:
 /// Two nodes may run the entity, and one of them may have an outdated change. So each reads the
 /// job, then checks that the entity still has this change, and then writes the job if it is
 /// unchanged. A newer change writes the row in any case, so the outdated one cannot follow it.
-/// Calls `done` later, with none if the change is performed or outdated. May be repeated.
+/// Calls `done` later, without an error if the change is performed or outdated. Idempotent.
 /// @pre `with` lives until then, or drops its callbacks.
 void change_job(
   timer_tools& with, const router::v1::DueTimer& change, wall_point now,

@@ -1,5 +1,5 @@
-/// A lint: finds free functions of an app that a service's member of the same name silently hides.
-///
+/// A build-time lint for programs that use troupe. Finds their free functions that a member of a
+/// service's base class, such as `now` or `key`, silently hides.
 /// It scans the source text, without expanding macros. Other ways fail: C++ cannot look up a hidden
 /// function that has no arguments, and object files omit unused inline and static functions.
 #pragma once

@@ -16,9 +16,9 @@
 ///     counter_.tell(&counter::add, 3);
 ///     auto total = co_await counter_.ask(&counter::total);
 ///
-/// Methods run one at a time, and begin in the order in which they were sent. One that returns a
-/// `result` can wait in a `co_await`, and others may run meanwhile. If a method throws, a new
-/// object replaces the actor's, and takes the messages that wait. Nothing is stored.
+/// Methods run one at a time, and begin in the order in which they were sent. A method that returns
+/// a `result` can wait in a `co_await`, and others may run meanwhile. If a method throws, a new
+/// object replaces the old one and takes the queued messages. Actors have no durable state.
 #pragma once
 
 #include <chrono>
@@ -41,7 +41,7 @@
 namespace troupe {
 
 struct actor_options {
-  /// Messages that wait or whose methods have not ended. Further ones fail with `code::busy`.
+  /// The limit for queued and running messages. Further messages fail with `code::busy`.
   std::size_t mailbox_max = 10'000;
 
   /// Gives the actor a thread, so that its methods may block. In tests it has none.
@@ -55,6 +55,7 @@ struct actor_address {
   std::string name;
 };
 
+/// How to start an actor: its class and name, its options, and the factory of its object.
 struct actor_plan {
   actor_address at;
   actor_options options;
@@ -65,12 +66,13 @@ struct actor_message {
   /// Receives the failure of the method, or null.
   using ending = std::function<void(const failure*)>;
 
-  std::function<void(service&, const ending&)> run;
+  std::function<void(service&, const ending&)> run; ///< Calls the method on the actor.
   /// Receives why the method will not run. Empty if nobody waits for it.
   std::function<void(const failure&)> refuse{};
-  std::optional<std::chrono::milliseconds> within{};
+  std::optional<std::chrono::milliseconds> within{}; ///< The timeout of `ask`.
 };
 
+/// The node's implementation of `actor_ref`. `own_name` is the name of the calling actor.
 class actor_access {
 public:
   virtual outcome<void> spawn(const actor_plan& what) = 0;
@@ -136,8 +138,8 @@ method_facts<C, true, R, Ps...> facts_for(R (C::*)(Ps...) const);
 template <class Method>
 using facts_of = decltype(facts_for(std::declval<Method>()));
 
-/// Returns access to the node's actors, or fails if `from` may not use them. An entity (a durable
-/// virtual actor) may only read, because its methods can run twice.
+/// Returns access to the node's actors, or fails if `from` has none. For an entity (a durable
+/// virtual actor) it throws unless `reads_only`, because an entity's methods can run twice.
 [[nodiscard]] outcome<actor_access*> actors_for(host& from, bool reads_only);
 
 } // namespace detail

@@ -1,4 +1,4 @@
-/// A program that provides services.
+/// The builder with which `main` declares a program's RPC services and actors, and runs it.
 ///
 ///     int main(int argc, char** argv) {
 ///       return troupe::app{"hello"}.serve<greeter>().serve<lobby>().run(argc, argv);
@@ -31,7 +31,7 @@
 namespace troupe {
 
 struct serve_options {
-  /// Objects on each node. Each has an actor of its own, so that they use several cores.
+  /// Objects of the service per node. Each runs in its own actor, so they can use several cores.
   std::uint32_t instances = 1;
 
   /// Gives each object a thread, so that its methods may block. In tests it has none.
@@ -97,8 +97,8 @@ public:
       actor_options{}, std::forward<First>(first), std::forward<Arguments>(arguments)...);
   }
 
-  /// `sim` and `chaos run` run this workload (troupe/workload.hpp), beside any others. The
-  /// arguments are as for `serve`.
+  /// Adds a test load (troupe/workload.hpp) for the fault-testing commands `sim` and `chaos run`.
+  /// The arguments are as for `serve`.
   template <class Workload, class... Arguments>
   app& workload(workload_options options = {}, Arguments&&... arguments) {
     workloads_.push_back(detail::workload_entry_of<Workload>(
@@ -124,12 +124,13 @@ public:
     return *this;
   }
 
-  /// Registers a predicate on providers, which routing rules select by name as their `type`.
+  /// Registers a predicate on the nodes that offer a service. Routing rules name it as `type`.
   app& rule(std::string name, keep_provider keep) {
     rules_.emplace_back(std::move(name), std::move(keep));
     return *this;
   }
 
+  /// A service that `serve` has registered.
   struct served {
     const detail::method_table* methods;
     std::function<std::unique_ptr<service>()> make;
@@ -143,7 +144,7 @@ public:
   [[nodiscard]] const auto& workloads() const { return workloads_; }
   [[nodiscard]] const auto& balancers() const { return balancers_; }
   [[nodiscard]] const auto& filters() const { return filters_; }
-  [[nodiscard]] const auto& modes() const { return modes_; }
+  [[nodiscard]] const auto& modes() const { return modes_; } ///< From `cluster`.
   [[nodiscard]] const auto& rules() const { return rules_; }
 
   /// Runs the command that the arguments name. Returns the exit code of the program.

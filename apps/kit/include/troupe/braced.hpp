@@ -1,5 +1,4 @@
 /// Wrappers of `std::string` and `std::map` for option structs. They avoid a double free in g++ 12.
-///
 /// For a struct in braces inside a `co_await` expression, g++ 12.2 constructs each member as a
 /// temporary, copies its bytes into the struct, and destroys both at the end of the expression.
 /// A wrapper remembers where it was constructed, and only the object at that address frees memory.
@@ -18,6 +17,7 @@
 
 namespace troupe::detail {
 
+/// A `T` whose bytewise copy can be destroyed safely. `original()` is the object that owns memory.
 template <class T>
 class braced : public T {
 public:
@@ -49,8 +49,8 @@ private:
 
 using text_map = std::map<std::string, std::string, std::less<>>;
 
-/// Takes a map, or pairs in braces. For g++ 12 they are up to 16 parameters, because it cannot
-/// compile a `std::initializer_list` inside a `co_await` expression.
+/// A string map built from a map or from `{{"a", "1"}, {"b", "2"}}`. For g++ 12 the pairs are up to
+/// 16 parameters, because it cannot compile a `std::initializer_list` in a `co_await` expression.
 class braced_map : public braced<text_map> {
 public:
   struct entry {

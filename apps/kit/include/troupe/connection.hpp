@@ -8,9 +8,9 @@
 ///     else
 ///       std::cerr << reply.why().why;
 ///
-/// The address is the link port of any node. The connection learns the addresses of the
-/// others. It moves to another node before its own leaves the cluster, or when its own is
-/// lost. Then calls of idempotent methods are repeated, and others fail with `link_lost`.
+/// The address is the node-to-node port of any node. The connection learns the other addresses, and
+/// switches nodes before its node leaves the cluster, or when that node is lost. Then calls of
+/// idempotent methods are repeated, and other calls fail with `link_lost`.
 ///
 /// Any number of calls can be under way. Their answers arrive while `wait` runs, in the same
 /// thread. Not thread-safe: use a connection and its clients in one thread.
@@ -31,8 +31,8 @@ public:
   explicit connection(std::string address);
   ~connection();
 
-  /// Waits until the outcome is known. Other answers that arrive until then are passed to
-  /// the functions that were given to `then`.
+  /// Blocks until the call `x` ends, and returns its reply or failure. Meanwhile runs the
+  /// `result::then` callbacks of other calls that end.
   template <class T>
   [[nodiscard]] outcome<T> wait(result<T> x) {
     while (x.now() == nullptr)
@@ -41,11 +41,13 @@ public:
     return std::move(x).take();
   }
 
+  /// For generated clients: starts a call, and returns its number for `cancel`.
   std::uint64_t call(detail::outgoing_call what, reply done) override;
 
+  /// For generated clients: starts a call that returns a stream of serialized messages.
   [[nodiscard]] stream<std::string> open(detail::outgoing_call what) override;
 
-  /// Ends the call. Its provider is told, and may stop working on it.
+  /// Cancels the call. The node that executes it is told, and may stop working on it.
   void cancel(std::uint64_t call) override;
 
 private:

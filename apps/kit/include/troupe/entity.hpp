@@ -53,7 +53,7 @@
 
 namespace troupe {
 
-/// The state of an entity. An entity has at most one.
+/// The durable state of an entity, a Protobuf message. An entity has at most one such member.
 template <class State>
 class state final : detail::entity_state {
 public:
@@ -85,8 +85,8 @@ private:
   bool changed_ = false;
 };
 
-/// Rows that belong to an entity and are stored together with its state. Use them for what
-/// grows, because the state is read and written as a whole.
+/// A durable map from string keys to Protobuf messages, which belongs to one entity and is stored
+/// with its state. Use it for data that grows, because the state is read and written as a whole.
 template <class Row>
 class rows {
 public:

@@ -15,11 +15,11 @@ protected:
   /// The key of this entity. The constructor can use it, too.
   [[nodiscard]] const std::string& key() const { return entity_access_.key(); }
 
-  /// Deletes the state, rows and timers when the method ends, even those that it has just changed.
-  /// The method's messages and job changes still take effect. A later call starts with empty state.
+  /// Deletes the entity's stored data and timers when the method ends, even what it has just set.
+  /// Its deferred calls and changes of scheduled jobs still take effect. A later call starts empty.
   void erase() { entity_access_.erase(); }
 
-  /// Does nothing if the entity has no timer with this name.
+  /// Cancels the timer (a stored, delayed call) that `later` has set under `name`, if there is one.
   void cancel_timer(const std::string& name) { entity_access_.cancel_timer(name); }
 
   /// Erases the entity at this time: `set_expiry(troupe::in(1h))`. Replaces an earlier expiry.

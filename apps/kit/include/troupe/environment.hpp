@@ -1,4 +1,4 @@
-/// What a service can use of its node besides calls: log, metrics and settings.
+/// Logging, metrics and settings for the code of a user's service, provided by the node it runs on.
 #pragma once
 
 #include <chrono>
@@ -20,10 +20,11 @@ using attachments = std::map<std::string, std::string, std::less<>>;
 namespace detail {
 
 enum class log_severity : std::uint8_t { debug, info, warning, error };
-enum class measurement : std::uint8_t { count, level, time };
+enum class measurement : std::uint8_t { count, level, time }; ///< Counter, gauge, timing.
 
 using log_pairs = std::vector<std::pair<std::string, std::string>>;
 
+/// The node's implementation of the three public classes below.
 class node_access {
 public:
   node_access() = default;
@@ -33,7 +34,7 @@ public:
   virtual void log(log_severity how, std::string_view text, const log_pairs& pairs) = 0;
   virtual void measure(measurement what, const std::string& name, double value) = 0;
 
-  /// Null if it is not set.
+  /// Returns the text of the app's setting `name`, or null if it is not set.
   [[nodiscard]] virtual const std::string* setting(const std::string& name) const = 0;
 
 protected:
@@ -119,17 +120,17 @@ class service_metrics {
 public:
   explicit service_metrics(detail::node_access& node) : node_{node} {}
 
-  /// Counts events.
+  /// Adds `events` to the counter `name`.
   void count(const std::string& name, std::uint64_t events = 1) const {
     node_.measure(detail::measurement::count, name, static_cast<double>(events));
   }
 
-  /// A value that goes up and down.
+  /// Sets the gauge `name`, a value that goes up and down.
   void set(const std::string& name, double value) const {
     node_.measure(detail::measurement::level, name, value);
   }
 
-  /// One of many durations. The node shows their percentiles.
+  /// Adds a sample to the durations `name`. The node shows their percentiles.
   void record(const std::string& name, std::chrono::nanoseconds took) const {
     node_.measure(
       detail::measurement::time, name, std::chrono::duration<double>{took}.count());
@@ -149,10 +150,9 @@ class service_settings {
 public:
   explicit service_settings(detail::node_access& node) : node_{node} {}
 
-  /// Returns `otherwise` if the setting is missing. The result has its type: bool, a number,
+  /// Returns the setting `name`, or `otherwise` if it is missing. `T` is bool, a number,
   /// std::chrono::milliseconds or std::string. Throws std::invalid_argument if the setting has
-  /// another type. In the constructor of a service, this keeps the service from starting, and
-  /// the log says why.
+  /// another type. In a service's constructor, that prevents the start, and the log says why.
   template <class T>
   [[nodiscard]] auto get(const std::string& name, T otherwise) const {
     if constexpr (std::same_as<T, bool>)

@@ -21,16 +21,16 @@ namespace troupe {
 
 /// A provider (a node that offers the service) that can get a call.
 struct provider_facts {
-  std::string name; ///< The name of its node.
-  std::uint32_t weight = 0;
-  std::uint32_t calls = 0; ///< In progress, of all callers on this node.
+  std::string name;         ///< The name of its node.
+  std::uint32_t weight = 0; ///< Its relative share of the calls.
+  std::uint32_t calls = 0;  ///< In progress, of all callers on this node.
   std::chrono::nanoseconds response_time{};
   double failure_ratio = 0; ///< From 0 to 1.
 };
 
 /// A balancer: returns the index of the provider that gets the call. With an index that is too
 /// large, the provider is drawn at random. Called from several threads at once, for each call.
-/// @param key The same for calls with the same routable fields; else a random number.
+/// @param key The same for requests whose fields marked as routable are equal; else random.
 using pick_provider = std::function<std::size_t(
   const std::vector<provider_facts>& from, std::uint64_t key)>;
 
@@ -47,11 +47,11 @@ enum class next_step : std::uint8_t {
   reply_empty ///< The caller gets an empty reply.
 };
 
-/// A cluster mode: says what follows on a failed attempt. Called from several threads at once, and
-/// perhaps twice for the same attempt. Must not block.
+/// A retry policy ("cluster mode"): decides what follows a failed attempt. Called from several
+/// threads at once, and perhaps twice for the same attempt. Must not block.
 using after_failure = std::function<next_step(const failed_attempt&)>;
 
-/// One end of a call.
+/// The caller or the provider of a call, as routing rules see it.
 struct call_end {
   std::string service;
   std::string node;
@@ -66,7 +66,7 @@ struct routed_call {
   call_end caller; ///< Its service is empty if the call comes from outside.
 };
 
-/// A type of rules: returns true if the call may use the provider. `argument` is that of the rule.
+/// A routing predicate: true if `call` may use `provider`. `argument` is configured in the rule.
 /// Called from several threads at once, for each call and provider. Must not block.
 using keep_provider = std::function<bool(
   const routed_call& call, const call_end& provider, const std::string& argument)>;
@@ -76,7 +76,7 @@ struct incoming_call {
   std::string method;
   std::string caller; ///< The service, person or program that calls; empty: unknown.
   std::string node;   ///< The calling node.
-  std::map<std::string, std::string, std::less<>> attachments;
+  std::map<std::string, std::string, std::less<>> attachments; ///< Like gRPC metadata.
 };
 
 /// A filter: providers ask it before they execute a call. If it returns a failure, the call ends

@@ -38,7 +38,7 @@ struct failed_message {
   std::string method;
   std::string content; ///< The request, as Protobuf.
 
-  /// Throws std::invalid_argument if the content is no `Request`.
+  /// Parses `content`. Throws std::invalid_argument if it is not a `Request`.
   template <class Request>
   [[nodiscard]] Request request() const {
     auto result = Request{};
@@ -49,8 +49,8 @@ struct failed_message {
   }
 };
 
-/// Returns the message whose failure has led to the call that `receiver` answers. Returns none
-/// if the method was called in another way.
+/// Call it in a method of `receiver`. Returns the failed message if `on_failure` has caused the
+/// current call, and none otherwise.
 [[nodiscard]] std::optional<failed_message> failed_message_of(service& receiver);
 
 } // namespace troupe

@@ -1,4 +1,4 @@
-/// Why a call failed.
+/// The error type of service calls, and its codes. A provider is a node that offers the service.
 #pragma once
 
 #include <string>
@@ -26,11 +26,11 @@ inline constexpr auto unreachable = std::string_view{"unreachable"};
 inline constexpr auto cancelled = std::string_view{"cancelled"};
 /// A rule forbids the caller to call this method.
 inline constexpr auto unauthorized = std::string_view{"unauthorized"};
-/// The providers execute as many calls of the method as its limits allow.
+/// The providers have reached the method's limit of concurrent calls.
 inline constexpr auto provider_limit = std::string_view{"provider_limit"};
-/// As many nodes use the providers as the limits of the method allow.
+/// The providers have reached the method's limit of calling nodes.
 inline constexpr auto consumer_limit = std::string_view{"consumer_limit"};
-/// This node has as many calls of the method in progress as its limits allow.
+/// The calling node has reached its limit of concurrent calls of the method.
 inline constexpr auto caller_limit = std::string_view{"caller_limit"};
 /// The method threw an exception, or never answered.
 inline constexpr auto internal = std::string_view{"internal"};
@@ -38,7 +38,7 @@ inline constexpr auto internal = std::string_view{"internal"};
 } // namespace code
 
 struct failure {
-  std::string code;
+  std::string code;    ///< One of `troupe::code`, or a code of the app.
   std::string why;     ///< A sentence for people.
   bool thrown = false; ///< The method itself threw an exception.
 

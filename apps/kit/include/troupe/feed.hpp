@@ -1,4 +1,4 @@
-/// Sends messages of a service to all streams that have subscribed at this object.
+/// Publish-subscribe for streaming RPCs: a service's `feed` sends each message to all its readers.
 ///
 ///     troupe::stream<News> Follow(const Request&) override { return news_.subscribe(); }
 ///
@@ -10,7 +10,7 @@
 ///     troupe::feed<News> news_{*this};
 ///
 /// `send` never waits. So the stream of a reader that is too far behind fails with `code::busy`.
-/// Each provider has its own feed, in memory.
+/// A feed is in memory, and is not shared with the same service on other nodes.
 #pragma once
 
 #include <chrono>
@@ -58,7 +58,7 @@ public:
     }
   }
 
-  /// Ends all present streams, after their messages.
+  /// Ends all current streams. Their readers still receive the queued messages.
   void close() {
     forget_ended();
     for (const auto& x : std::exchange(all_, {})) {

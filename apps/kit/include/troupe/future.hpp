@@ -63,8 +63,8 @@ private:
 
 } // namespace detail
 
-/// Can be copied, and used in any thread at any time, also after the service has ended. Only
-/// the first delivery counts.
+/// Completes a `future` with a value or a failure; only the first delivery counts. Can be copied,
+/// and used in any thread at any time, even after the service has ended.
 template <class T>
 class promise {
 public:
@@ -85,6 +85,7 @@ private:
   std::shared_ptr<detail::handover<T>> to_;
 };
 
+/// The side that a method of the service `owner` awaits. Give `promise()` to the other thread.
 template <class T>
 class future final : public result<T> {
 public:

@@ -1,19 +1,19 @@
-/// A member hides all free functions with its name. So the members of services and entities pass
-/// calls with other arguments on to the app's functions, which they find by argument-dependent
-/// lookup. Not for apps.
+/// Internal workaround for C++ name hiding. A user's class inherits members such as `now` and `key`
+/// from troupe, which hide the user's free functions of those names. So the members forward calls
+/// with other arguments to the free functions, which they find by argument-dependent lookup (ADL).
 #pragma once
 
 #include <utility>
 
 namespace { // NOLINT(cert-dcl59-cpp,google-build-namespaces)
 
-/// Leads the lookup into the unnamed namespace. As an argument of a template it also keeps the
+/// A tag that makes ADL search the unnamed namespace. As a template argument it also keeps the
 /// linker from merging instances of two files, which may call different functions.
 struct troupe_this_file;
 
 } // namespace
 
-/// Leads the lookup into the global namespace, and into that of `File`.
+/// Wraps an argument so that ADL also searches the global namespace, and the namespace of `File`.
 template <class File, class T>
 struct troupe_global_argument {
   T&& value;
@@ -21,7 +21,7 @@ struct troupe_global_argument {
   operator T&&() const { return std::forward<T>(value); }
 };
 
-/// Defines the concept `has_NAME`, and `call_NAME`, which needs it.
+/// Defines `has_NAME` (whether a free NAME takes the arguments) and `call_NAME` (calls it).
 #define TROUPE_FIND_HIDDEN(NAME)                                                         \
   void NAME();                                                                           \
   template <class... Ts>                                                                 \

@@ -1,4 +1,4 @@
-/// Reads JSON that comes from outside, such as the body of a web request.
+/// Parses untrusted JSON, such as the body of a web request, into a Protobuf message.
 #pragma once
 
 #include <string>
@@ -11,9 +11,8 @@ class Message;
 namespace troupe {
 
 /// Parses `text` into `result`. Returns an error message, or an empty string on success.
-///
-/// Use it instead of Protobuf's own parser, which takes seconds for 40 kB of nested lists. This one
-/// refuses more than 100 levels at once.
+/// Use it instead of Protobuf's own parser, which takes seconds for 40 kB of nested lists. This
+/// function immediately rejects nesting deeper than 100 levels.
 [[nodiscard]] std::string
 parse_json(std::string_view text, google::protobuf::Message& result);
 

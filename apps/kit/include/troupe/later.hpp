@@ -1,5 +1,5 @@
-/// Due times for timers and jobs, and the options of `later`, which stores a call for deferred
-/// delivery (troupe/entity.hpp).
+/// Due times for timers (delayed calls) and jobs (cluster-wide scheduled calls), and the options of
+/// `later`, which stores a call for deferred delivery (troupe/entity.hpp).
 #pragma once
 
 #include <chrono>
@@ -16,21 +16,21 @@ namespace detail {
 /// When a job or a timer is due.
 struct job_time {
   std::string text; ///< The schedule, such as "in 500 ms".
-  std::string zone; ///< Empty: UTC.
+  std::string zone; ///< The time zone. Empty: UTC.
   bool repeats = false;
   std::optional<std::chrono::milliseconds> delay{};            ///< The delay in `text`.
   std::optional<std::chrono::system_clock::time_point> time{}; ///< Instead of `text`.
 };
 
-/// The number of the call to make if the deferred call fails (troupe/failed_message.hpp).
+/// Identifies the call to make if the deferred call fails (troupe/failed_message.hpp).
 struct failure_option {
   std::uint64_t call = 0;
 };
 
 struct later_options {
-  std::optional<job_time> when{};
-  std::optional<std::string> name{};
-  std::optional<std::uint64_t> on_failure{}; ///< The number of a call.
+  std::optional<job_time> when{};    ///< If set, the call is a timer.
+  std::optional<std::string> name{}; ///< Names the timer, to replace or cancel it.
+  std::optional<std::uint64_t> on_failure{}; ///< See `failure_option`.
 };
 
 inline void add_option(later_options& to, job_time when) { to.when = std::move(when); }
@@ -49,12 +49,12 @@ inline const bool is_stored = (may_be_stored<Reply> = true);
 
 } // namespace detail
 
-/// Once, when `length` has passed.
+/// Returns a one-time due time, `length` from now: `later(client.F(x), troupe::in(10min))`.
 [[nodiscard]] inline detail::job_time in(std::chrono::milliseconds length) {
   return {"in " + std::to_string(length.count()) + " ms", {}, false, length};
 }
 
-/// Once, at this time.
+/// Returns a one-time due time at the wall-clock `time`.
 [[nodiscard]] inline detail::job_time at(std::chrono::system_clock::time_point time) {
   return {{}, {}, false, std::nullopt, time};
 }

@@ -1,4 +1,4 @@
-/// Creates the objects of an app's classes. Not for apps.
+/// Internal: builds the factories with which a node creates a user's service and actor objects.
 #pragma once
 
 #include <concepts>

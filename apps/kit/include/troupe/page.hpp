@@ -1,4 +1,4 @@
-/// Listings come in pages: the rows of an entity, those of a table, and the keys of entities.
+/// Pagination for listing stored rows, or the keys of entities (virtual actors with durable state).
 ///
 ///     auto cursor = std::string{};
 ///     do {
@@ -43,8 +43,8 @@ struct listed {
 namespace detail {
 
 struct page_request {
-  std::string prefix;
-  std::string cursor;
+  std::string prefix; ///< Lists only keys that begin with it.
+  std::string cursor; ///< The `next` of the previous page; empty for the first.
   std::size_t count_max = usual_page_size;
 };
 

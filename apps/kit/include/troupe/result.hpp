@@ -1,4 +1,4 @@
-/// What a method returns: a reply, a failure, or one of them later.
+/// `result<T>`, which service methods return: a reply or a failure, available now or later.
 ///
 ///     troupe::result<Reply> Buy(const Request& request) override {
 ///       if (request.count() == 0)
@@ -92,7 +92,7 @@ using value_of = std::conditional_t<std::is_void_v<T>, std::monostate, T>;
 
 class canceller {
 public:
-  /// Ignored if the call has ended.
+  /// Cancels the call with this number, unless it has ended.
   virtual void cancel(std::uint64_t call) = 0;
 
 protected:
@@ -122,6 +122,7 @@ public:
 
   [[nodiscard]] const std::optional<outcome<T>>& what() const { return what_; }
 
+  /// Makes `cancel` call `by.cancel(call)`.
   void cancel_with(canceller& by, std::uint64_t call) {
     by_ = &by;
     call_ = call;
@@ -186,6 +187,7 @@ struct returns<void> {
 
 } // namespace detail
 
+/// A move-only future of an `outcome<T>`. Consume it once: with `co_await`, `then` or `take`.
 template <class T>
 class [[nodiscard]] result {
 public:
@@ -239,7 +241,7 @@ public:
       true};
   }
 
-  /// @pre the outcome is known.
+  /// Moves the outcome out. @pre `now()` is not null.
   [[nodiscard]] outcome<T> take() && {
     auto got = std::optional<outcome<T>>{};
     std::move(*this).then([&](outcome<T> x) { got.emplace(std::move(x)); });
@@ -353,7 +355,7 @@ private:
 
 } // namespace detail
 
-/// A result can be awaited once. The second time, it fails.
+/// Awaits the reply; a failure ends the coroutine. Awaiting the same result again fails.
 template <class T>
 [[nodiscard]] detail::reply_awaiter<T> operator co_await(result<T>&& x) {
   return detail::reply_awaiter<T>{x.once()};
