@@ -1,6 +1,5 @@
-/// The entries of the service registry that describe the providers of services.
-///
-/// The registry stores values as bytes; `registry_wire.hpp` encodes these structs.
+/// The entries of the service registry (service discovery) that describe *providers*, the running
+/// instances of services. The registry stores bytes; `registry_wire.hpp` encodes these structs.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -16,8 +15,8 @@
 
 namespace troupe::registry {
 
-/// The name of the entries by which reverse proxies tell each other and the journal of failed
-/// servers. The instance is the name of a server. The value says why it is not used, or is empty.
+/// The name of the entries by which reverse proxies report failed servers to each other and to the
+/// event log. The key's `instance` names the server. The value says why it is unused, or is empty.
 inline constexpr auto down_servers_name = std::string_view{"front.down"};
 
 /// Identifies a service. Calls never cross groups or versions.
@@ -37,14 +36,14 @@ struct service_name {
 /// may be left out. Fails with ec::invalid_argument.
 [[nodiscard]] expected<service_name> parse_service_name(const std::string& text);
 
-/// What a field contains. The values are on the wire.
+/// The type of a request field; `truth` is bool. The values are on the wire.
 enum class field_kind : std::uint8_t { text = 1, number = 2, truth = 3 };
 
 /// A field of the requests of a method that routing rules and balancers can use.
 struct routable_field {
   std::string method;
   std::string name;
-  std::uint32_t number = 0; ///< In the message.
+  std::uint32_t number = 0; ///< The Protobuf field number.
   field_kind kind = field_kind::text;
 
   friend bool operator==(const routable_field&, const routable_field&) = default;
@@ -58,7 +57,7 @@ struct provider_entry {
   service_name service;
   node_id node;
   troupe::incarnation incarnation;  ///< Identifies the node's process.
-  std::string actor;                ///< The provider's name in its node's directory.
+  std::string actor;                ///< The actor's registered name on its node.
   std::vector<std::string> methods; ///< Empty: all methods of the interface.
   std::uint32_t weight = 100;       ///< Relative to other providers; 0: no calls.
   wall_time started;                ///< When it began to serve.
@@ -69,7 +68,7 @@ struct provider_entry {
   /// The number of the request field with the key of an entity (a virtual actor), in all requests
   /// of the service. 0: the service has no entities.
   std::uint32_t entity_field = 0;
-  /// The provider drops stored replies by `invocation::answered_below`. Commit 0c2b9207 does not.
+  /// The provider drops its stored replies once callers confirm them. Commit 0c2b9207 does not.
   bool trims_replies = false;
   std::vector<routable_field> routable{};
 
@@ -83,7 +82,7 @@ struct provider_entry {
   std::string server_name{};
   std::string server_address{};
 
-  /// Changes with the description of the service. 0: the two lists below are unknown.
+  /// A hash of the service's .proto description. 0: the two lists below are unknown.
   std::uint64_t description_hash = 0;
   std::vector<std::string> idempotent_methods{};
   std::vector<std::string> stream_methods{};
@@ -95,7 +94,7 @@ struct provider_entry {
   friend bool operator==(const provider_entry&, const provider_entry&) = default;
 };
 
-/// The key of the entry.
+/// Returns the key under which the registry stores `x`.
 [[nodiscard]] entry_key key_of(const provider_entry& x);
 
 } // namespace troupe::registry

@@ -1,6 +1,5 @@
-/// The key, the owner and the version of a registry entry.
-///
-/// Only the owner writes an entry, and the highest version of an owner wins.
+/// The key, owner and version of an entry in the service registry, a key-value table that gossip
+/// copies to all nodes. Only the owner writes an entry, and the highest version of an owner wins.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -39,7 +38,7 @@ struct entry_key {
 
 [[nodiscard]] std::string to_string(const entry_key& key);
 
-/// The only writer of an entry: a node, or the catalog (shard 0). The catalog sorts first.
+/// The only writer of an entry: a node, or the catalog (metadata shard 0), which sorts first.
 class owner_id {
 public:
   /// The catalog.
@@ -65,9 +64,9 @@ private:
 
 /// A point in an owner's history of writes, ordered by era, then by number.
 ///
-/// For a node: (incarnation, number of writes in this incarnation). A new incarnation starts
-/// without entries. For the catalog: (epoch, LSN) of shard 0. A new epoch keeps all entries,
-/// and LSNs that change no entry are skipped. {0, 0} is before every write.
+/// For a node: (incarnation = count of its starts, writes since that start). A new incarnation has
+/// no entries. For the catalog: (election term, log position) of shard 0. A new term keeps all
+/// entries, and positions that change no entry are skipped. {0, 0} is before every write.
 struct version {
   std::uint64_t era = 0;
   std::uint64_t number = 0;
@@ -80,8 +79,7 @@ struct version {
 
   [[nodiscard]] constexpr bool is_end() const { return *this == end_of(era); }
 
-  /// The smallest version after this one.
-  /// @pre Not an end.
+  /// Returns the smallest version after this one. `is_end()` must be false.
   [[nodiscard]] constexpr version next() const { return {era, number + 1}; }
 
   friend constexpr auto operator<=>(const version&, const version&) = default;

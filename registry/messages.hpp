@@ -1,4 +1,5 @@
-/// The messages of the registry actor.
+/// The requests that local actors send to the service registry, a key-value table that is copied to
+/// all nodes. Each node writes its own entries. The atom `withdraw` removes all of this node's.
 #pragma once
 
 #include "registry/registry_core.hpp"
@@ -33,11 +34,10 @@ struct lookup {
   std::string name;
 };
 
-/// A subscriber on this node. It first receives a snapshot, and must answer each push with
-/// the push's number.
+/// A local subscriber. Gets a snapshot, then changes, and answers each `push` with its number.
 using registry_listener = caf::typed_actor<caf::replies_to<push>::with<std::uint64_t>>;
 
-/// Subscribes an actor to a pattern. It can have several.
+/// Subscribes `listener` to the entries of a kind and name. An actor may subscribe to several.
 struct subscribe_entries {
   pattern wanted;
   registry_listener listener;

@@ -1,4 +1,5 @@
-/// A hook that adds providers and consumers from outside the registry to the list of services.
+/// A hook that extends the admin rpc which lists services. It adds servers and clients that
+/// troupe's own service registry does not know, such as those of Apache Dubbo.
 #pragma once
 
 #include "actors/parts/rpc.hpp"
@@ -8,7 +9,7 @@ namespace troupe::registry {
 
 /// The Dubbo registry publishes this hook in the node's service locator.
 struct outside_rows {
-  /// Adds its rows to the reply, and answers with it. May be null.
+  /// Gets the query and the reply so far, adds rows, and sends the reply by `answer`. May be null.
   void (*add)(
     const parts::rpc_context&, const v1::ServicesQuery&, v1::ServicesQuery::Reply,
     const parts::answer<v1::ServicesQuery>&)

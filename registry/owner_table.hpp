@@ -1,5 +1,5 @@
-/// One node's copy of the registry entries that one owner, a node or the catalog, has written.
-///
+/// One node's copy of the service registry entries that one *owner* (a node, or the metadata shard)
+/// has written. Copies converge by exchanging *deltas*: the writes between two versions.
 /// The copy has a version v, which never decreases. For each key whose newest write is at
 /// most v, the copy contains that write, except for tombstones at or before `floor`.
 /// Not thread-safe. Cost: O(log entries) for a write, O(entries sent) for a delta.
@@ -63,9 +63,8 @@ public:
   void write(
     const entry_key& key, std::optional<byte_buffer> value, version at, time_point now);
 
-  /// What a copy with version `have` lacks, in at most `bytes_max`. May be cut between two
-  /// versions, unless it is a full delta. None if nothing is missing, or if not even one
-  /// version fits.
+  /// Returns the writes that a copy at version `have` lacks, cut between versions to fit
+  /// `bytes_max`. A full delta (all entries) is never cut. None if nothing is missing or fits.
   [[nodiscard]] std::optional<owner_delta>
   delta_since(version have, std::size_t bytes_max) const;
 

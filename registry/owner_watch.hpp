@@ -1,11 +1,11 @@
-/// Decides which nodes' registry entries are served, from membership's reports and from probes.
+/// Decides which nodes' entries the service registry *serves* (shows to readers). An *owner* is a
+/// node that writes entries; its *incarnation* counts its starts. A provider is a service instance.
 ///
-/// Normally the entries of an owner are served while membership reports its incarnation as
-/// alive. Reports of deaths are verified first if more than `vanished_ratio_max` of all
-/// providers, or the last provider of a service, disappear within `detection_window`: this
-/// node may be the one that is cut off. The owners that were lost in that window become
-/// unconfirmed; their entries are still served, and they are probed directly. Only evidence
-/// ends this state (a probe, membership, a deregistration), never time.
+/// Entries are served while membership (the failure detector) reports their owner as alive. If more
+/// than `vanished_ratio_max` of all providers, or a service's last one, vanish within
+/// `detection_window`, this node may be the one that is cut off. The owners lost in that window
+/// then become unconfirmed: still served, and probed directly. Only evidence ends this state (a
+/// probe, membership, a deregistration), never time.
 ///
 /// Does no I/O. Not thread-safe. Cost: O(log owners); O(providers) for a death.
 /// Source: Eureka's self-preservation.
@@ -57,7 +57,7 @@ public:
     }
   };
 
-  struct probe {
+  struct probe { ///< Asks the caller to contact the node, and to call `probed`.
     node_id node;
     troupe::incarnation incarnation;
     friend bool operator==(const probe&, const probe&) = default;
@@ -65,8 +65,8 @@ public:
 
   explicit owner_watch(const registry_config& config) : config_{config} {}
 
-  // Each event returns the nodes whose state has changed. Reports about an older incarnation
-  // are ignored.
+  // `up`, `down` and `left` take membership's reports. They and `probed` return the nodes whose
+  // state has changed. Reports about an older incarnation are ignored.
 
   /// Entries of the node have arrived. Its state is `unknown` until membership reports it.
   void heard_of(const node_id& node, troupe::incarnation incarnation, time_point now);

@@ -1,7 +1,5 @@
-/// What people have set for single providers of services: that one gets no new calls, or a
-/// different weight.
-///
-/// All nodes apply it. It is the text of an entry in the catalog, with a line for each provider:
+/// Operators' overrides for single providers (a service on a node): no new calls, or another
+/// load-balancing weight. All nodes read them from a text in the catalog (the cluster's metadata):
 ///
 ///     n1 hello.Greeter drain
 ///     n2 hello.Greeter weight=50
@@ -21,7 +19,7 @@
 namespace troupe::registry {
 
 enum class admin_mode : std::uint8_t {
-  ready,
+  ready, ///< The provider gets calls as usual.
   drain, ///< It gets no new calls. Those in progress end normally.
   maint, ///< As if it had failed: calls in progress are repeated elsewhere, or fail.
 };
@@ -42,12 +40,12 @@ public:
 
   static constexpr auto weight_max = std::uint32_t{1'000'000};
 
-  /// Fails with ec::invalid_argument, naming the line.
+  /// Parses the format above, which `text` writes. Fails with ec::invalid_argument and the line.
   [[nodiscard]] static expected<provider_controls> parse(std::string_view text);
 
   [[nodiscard]] std::string text() const;
 
-  /// @param service `group/interface:version`
+  /// Returns a provider's overrides, or the defaults. `service` is `group/interface:version`.
   [[nodiscard]] provider_control
   of(const std::string& node, const std::string& service) const;
 

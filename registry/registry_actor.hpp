@@ -1,5 +1,6 @@
-/// The actor around the node's `registry_core`. It connects the core with the registries of
-/// other nodes, with membership, and with the writers and subscribers of this node.
+/// The actor of the service registry, a key-value table that is copied to all nodes. Each node and
+/// the *catalog* (the metadata shard) write their own entries. The actor connects the logic,
+/// `registry_core`, with other nodes, with membership, and with local writers and subscribers.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -20,7 +21,7 @@
 
 namespace troupe::registry {
 
-/// Its name in the node's directory.
+/// The name by which other nodes address the actor.
 inline constexpr auto registry_name = "registry";
 
 using registry_actor = caf::typed_actor<
@@ -38,13 +39,13 @@ using registry_actor = caf::typed_actor<
   caf::replies_to<catalog_delta>::with<caf::ok_atom>,
   // The whole catalog. Fails as `registry_core::catalog_snapshot`.
   caf::replies_to<catalog_state>::with<caf::ok_atom>,
-  // The entries that are served now.
+  // Returns the matching entries, without those of nodes known to be dead.
   caf::replies_to<lookup>::with<std::vector<view_entry>>,
   // Subscribes to a pattern. Fails as `registry_core::subscribe`.
   caf::replies_to<subscribe_entries>::with<caf::ok_atom>,
-  // Unknown subscriptions are ignored. A push may still be on its way.
+  // Ends a subscription, if it exists. A notification may still be on its way.
   caf::reacts_to<unsubscribe_entries>,
-  // Resends this node's entries. Returns how many consumers have not confirmed; repeat until 0.
+  // Resends own entries. Returns how many subscribed nodes have not confirmed; repeat until 0.
   caf::replies_to<remind_consumers>::with<std::size_t>,
   // Removes all entries of this node, because it leaves.
   caf::replies_to<atom::withdraw>::with<caf::ok_atom>,
@@ -102,8 +103,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Starts the actor; pass it to `spawn`. `context` must outlive the actor.
 registry_actor::behavior_type make_registry(
   registry_actor::stateful_pointer<registry_state> self,
   const actors::actor_context* context, cluster::links_actor links,

@@ -1,7 +1,7 @@
-/// The registry of one node: entries, their replication, and subscriptions to them.
+/// The logic of one node's service registry: key-value entries, replication and subscriptions.
 ///
-/// Each node and the catalog write their own entries. Every node has a copy of all entries;
-/// the highest version of an owner wins. A change reaches other nodes in two ways:
+/// Each *owner* (a node, or the *catalog*: metadata shard 0) writes its own entries. Every node has
+/// a copy of all; an owner's highest version wins. A change reaches other nodes in two ways:
 /// - Push: the writer sends it directly to the nodes that want it. Each node has an entry of
 ///   kind `consumer` for each pattern that a local subscriber wants; `subscribe` and
 ///   `unsubscribe` write and remove it. Consumer entries themselves are pushed only to the
@@ -65,7 +65,7 @@ public:
     time_point wake; ///< Call `tick` then.
   };
 
-  /// @param incarnation of this node's process: higher than all earlier ones.
+  /// @param incarnation The count of this node's starts: higher than all earlier ones.
   /// @param seed for the random choice of peers.
   /// @pre `config.validate()` finds nothing, and `incarnation` is at least 1.
   registry_core(
@@ -79,7 +79,7 @@ public:
   put(const entry_key& key, byte_buffer value, time_point now);
   /// Removes an entry. ec::not_found: there is none.
   [[nodiscard]] expected<output> erase(const entry_key& key, time_point now);
-  [[nodiscard]] output deregister_all(time_point now);
+  [[nodiscard]] output deregister_all(time_point now); ///< Erases all own entries.
 
   // The catalog, from a replica of shard 0 on this node.
 
@@ -94,6 +94,7 @@ public:
 
   // Other nodes.
 
+  /// Handles a push or gossip message from the registry of `peer`.
   [[nodiscard]] output
   heard(const node_id& peer, const sync_message& message, time_point now);
   /// Exchanges versions with `peer`; each then sends what the other lacks.
@@ -106,6 +107,7 @@ public:
   /// Removes the owner's entries of this and of earlier incarnations.
   [[nodiscard]] output
   owner_left(const node_id& node, troupe::incarnation incarnation, time_point now);
+  /// Reports whether a node that membership declared dead has answered a probe.
   [[nodiscard]] output probed(
     const node_id& node, troupe::incarnation incarnation, bool answered, time_point now);
 
@@ -115,16 +117,16 @@ public:
 
   // Local subscribers.
 
-  /// Errors: see `subscriptions::add`.
+  /// Adds a subscriber and pushes it a snapshot. Errors: see `subscriptions::add`.
   [[nodiscard]] expected<output>
   subscribe(subscriber_id id, const pattern& wanted, time_point now);
   /// Unknown subscribers are ignored.
   [[nodiscard]] output unsubscribe(subscriber_id id, time_point now);
-  /// Errors: see `subscriptions::acked`.
+  /// Confirms the pushes up to `number`. Fails for an unknown subscriber or push.
   [[nodiscard]] expected<output>
   acked(subscriber_id id, std::uint64_t number, time_point now);
 
-  /// Advances time.
+  /// Runs the gossip, probes and cleanup that are due.
   [[nodiscard]] output tick(time_point now);
 
   // Reading.
@@ -143,7 +145,7 @@ public:
   }
   [[nodiscard]] owner_state state_of(const node_id& node) const;
   [[nodiscard]] const table& state() const { return table_; }
-  [[nodiscard]] digest whole_digest() const;
+  [[nodiscard]] digest whole_digest() const; ///< The version held of each owner.
 
   /// Cost: O(all entries).
   void check_invariants() const;

@@ -1,5 +1,4 @@
-/// Encodes and decodes the registry's messages and the values of entries.
-///
+/// Protobuf encoding of the service registry's gossip messages and entries for service instances.
 /// Decoding fails with ec::malformed for bytes that no encoder of this or a later version
 /// writes. Input may come from any process that reaches the port: no length is trusted.
 #pragma once
@@ -14,11 +13,11 @@ namespace troupe::registry {
 [[nodiscard]] byte_buffer encode(const sync_message& x);
 [[nodiscard]] byte_buffer encode(const provider_entry& x);
 
-/// All deltas of the result satisfy `check_shape`.
+/// Parses a gossip message, and validates each of its deltas (runs of writes) with `check_shape`.
 [[nodiscard]] expected<sync_message> decode_sync(byte_view bytes);
 [[nodiscard]] expected<provider_entry> decode_provider(byte_view bytes);
 
-/// Lets this folder's messages cross links.
+/// Adds the registry's encoders and decoders to `codecs`, so that its messages can cross nodes.
 void register_codecs(actors::message_codecs& codecs);
 
 } // namespace troupe::registry

@@ -1,4 +1,5 @@
-/// Tracks the registry's local subscribers: what each wants, and which pushes it has acknowledged.
+/// Notifies local subscribers of changes in the service registry. A *push* is one notification.
+/// Parameters `now` are the registry's current entries, and `out` collects the pushes to send.
 ///
 /// A subscriber receives a snapshot, then changes. Its pushes are numbered from 1 without
 /// gaps. A subscriber with `unacked_max` unacknowledged pushes receives nothing more until it
@@ -55,8 +56,7 @@ public:
   [[nodiscard]] error
   add(subscriber_id id, const pattern& wanted, const view& now, std::vector<push>& out);
 
-  /// Returns the subscriber's pattern if no other subscriber wants it. Unknown subscribers
-  /// are ignored.
+  /// Removes a subscriber, if known. Returns its pattern if no other subscriber wants that.
   std::optional<pattern> remove(subscriber_id id);
 
   /// Appends pushes of `changes` to `out` for their subscribers. Update the view first.

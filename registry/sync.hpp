@@ -1,5 +1,6 @@
-/// The message between two registries: digests (what the sender has) and deltas (what the
-/// receiver lacks).
+/// The gossip message that replicates the service registry: digests (what the sender has) and
+/// deltas (what the receiver lacks). Each entry has one *owner*, its only writer: a node, or the
+/// *catalog* (shard 0, which stores the cluster's metadata).
 ///
 /// Source: Scuttlebutt (van Renesse, Dumitriu, Gough, Thomas: Efficient Reconciliation
 /// and Flow Control for Anti-Entropy Protocols, 2008).
@@ -47,7 +48,7 @@ struct owner_delta {
 /// The version that the sender has of each owner.
 struct digest {
   enum class scope : std::uint8_t {
-    all,    ///< The sender does not know other owners. Request deltas, and send deltas.
+    all,    ///< Lists all owners that the sender knows. Request and send deltas.
     listed, ///< A request for deltas of the listed owners.
   };
 
@@ -75,8 +76,7 @@ struct sync_message {
 inline constexpr std::size_t owner_delta_bytes = 128;
 [[nodiscard]] std::size_t wire_bytes(const owner_delta& delta);
 
-/// Checks the rules that every delta follows. ec::malformed names the first one that is
-/// broken. Cost: O(entries log entries).
+/// Validates the version range, order and keys of `delta`, in O(n log n). Fails with ec::malformed.
 [[nodiscard]] error check_shape(const owner_delta& delta);
 
 // -- The messages from this node's replica of the catalog to the registry.

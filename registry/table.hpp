@@ -1,5 +1,4 @@
 /// This node's copy of the service registry: the entries of all owners (writers), within limits.
-///
 /// Merging is commutative, associative and idempotent, and the version of an owner never
 /// decreases. Liveness and subscribers are handled elsewhere. Not thread-safe.
 /// Source: Scuttlebutt (van Renesse et al., 2008).
@@ -14,7 +13,7 @@
 
 namespace troupe::registry {
 
-/// Deltas for one message.
+/// The deltas (each a run of one owner's writes) for one gossip message.
 struct offer {
   std::vector<owner_delta> deltas;
   bool more = false; ///< Something did not fit.
@@ -29,8 +28,7 @@ public:
   /// The version of `owner`'s copy; {0, 0} if the owner is unknown.
   [[nodiscard]] version current(const owner_id& owner) const;
 
-  /// Adds `owner`, without entries, at version `start`.
-  /// @pre `owner` is unknown.
+  /// Creates ("founds") an empty table for `owner`, which must be unknown, at version `start`.
   void found(const owner_id& owner, version start);
 
   /// Writes a value. ec::invalid_argument: the key has no name or no kind. ec::too_large: the
@@ -49,8 +47,8 @@ public:
   /// ec::too_large and ec::busy: it exceeds a limit.
   [[nodiscard]] expected<merge_result> merge(const owner_delta& delta, time_point now);
 
-  /// What the sender of `have` lacks, in at most delta_bytes_max. Starts with owner `first`
-  /// and wraps around. Skips owners for which `offered` returns false.
+  /// Returns the writes that a peer with the versions `have` lacks, in at most delta_bytes_max.
+  /// Starts with owner `first` and wraps around. Skips owners for which `offered` returns false.
   [[nodiscard]] offer lacking(
     const digest& have, const owner_id& first,
     const std::function<bool(const owner_id&)>& offered) const;

@@ -1,6 +1,5 @@
-/// The registry entries that readers see: the live entries of all owners that are served, by name.
-///
-/// `registry_core` keeps it equal to its table and its owner watch. Cost: O(log entries).
+/// The index that answers look-ups in the service registry. It omits deleted entries and those of
+/// dead owners (the nodes that wrote them). `registry_core` keeps it current. Cost: O(log entries).
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -36,7 +35,7 @@ struct view_change {
 
 class view {
 public:
-  /// Sorted by kind, then name, so that the entries of a name or a kind are a range.
+  /// The index key. Sorts by kind, then name, so that the entries of a name or a kind are a range.
   struct place {
     entry_kind kind{};
     std::string name;

@@ -1,4 +1,4 @@
-/// The settings of the journal. `keys()` describes them.
+/// The settings of the journal, the cluster's log of events and of operators' actions.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -9,8 +9,9 @@
 namespace troupe::monitor {
 
 struct journal_config {
-  std::chrono::milliseconds keep{std::chrono::days{30}};
+  std::chrono::milliseconds keep{std::chrono::days{30}}; ///< Hides older events.
 
+  /// Returns the name, description and valid range of each setting.
   [[nodiscard]] static const std::vector<config_key>& keys();
 };
 

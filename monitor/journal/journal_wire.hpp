@@ -1,4 +1,5 @@
-/// The stored form of the journal; docs/internals/formats/catalog.md describes it.
+/// Encodes pages (numbered batches of events) of the journal, the cluster's event log, as Protobuf
+/// for storage. docs/internals/formats/catalog.md describes the format.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -11,7 +12,7 @@ namespace troupe::monitor {
 
 [[nodiscard]] std::string encode(const journal_page& x);
 
-/// Fails with ec::corrupt.
+/// Parses what `encode` has written. Fails with ec::corrupt.
 [[nodiscard]] expected<journal_page> decode_journal_page(std::string_view bytes);
 
 } // namespace troupe::monitor

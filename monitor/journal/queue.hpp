@@ -1,8 +1,5 @@
-/// The queue of journal events that a node has yet to store.
-///
-/// Combines events of one kind when there are many at a time: if 100 nodes die at once,
-/// the journal has one event that names them.
-///
+/// Buffers the events that a node has yet to write to the journal, the cluster's event log. Merges
+/// bursts of one kind: if 100 nodes die at once, the journal has one event that names them.
 /// Does no I/O. Not thread-safe. Its memory is bounded: further events are only counted.
 #pragma once
 
@@ -16,8 +13,8 @@ namespace troupe::monitor {
 
 class journal_queue {
 public:
-  static constexpr auto waiting_max = std::size_t{1'000};
-  /// More events of one kind are combined.
+  static constexpr auto waiting_max = std::size_t{1'000}; ///< Capacity, in events.
+  /// If a batch would have more events of one kind than this, they become one event.
   static constexpr auto alike_max = std::size_t{10};
 
   void add(journal_event x);
@@ -26,7 +23,7 @@ public:
   /// repeated write can be recognised. Empty if there is nothing to do.
   [[nodiscard]] const std::vector<journal_event>& batch();
 
-  void stored() { batch_.clear(); }
+  void stored() { batch_.clear(); } ///< Call it when `batch()` is written.
 
   [[nodiscard]] bool empty() const { return batch_.empty() && waiting_.empty(); }
 

@@ -1,7 +1,6 @@
-/// Records a node's request counts and latencies per second in a `live_history`. One per node.
-///
-/// While there are requests, it reads their metrics at the end of each second of the wall clock.
-/// After a second without any, it sets no timer, and the next request wakes it.
+/// The actor that records a node's request counts and latencies per second, for the command `live`.
+/// One per node. It copies them to one other node, the *backup node*, so they survive a crash. It
+/// reads the metrics after each wall-clock second. After an idle second, it sleeps until a request.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -22,7 +21,7 @@
 namespace troupe::monitor {
 
 struct seconds_query {
-  unix_second first = 0;
+  unix_second first = 0; ///< The earliest second to return.
 };
 
 struct known_seconds {
@@ -38,16 +37,16 @@ struct requests_began {};
 using live_actor = caf::typed_actor<
   // Returns the per-second figures of this node, and the copies that it keeps for others.
   caf::replies_to<seconds_query>::with<known_seconds>,
-  // Keeps a copy for another node.
+  // Stores a copy of another node's figures.
   caf::replies_to<foreign_seconds>::with<caf::ok_atom>,
-  // Private: from the alarm of the metrics.
+  // Private: the metrics have counted a new request.
   caf::reacts_to<requests_began>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom>>;
 
 struct live_environment {
   const actors::actor_context* context = nullptr; ///< Outlives the actor.
-  std::string source;                             ///< Names this run of the node.
+  std::string source;                             ///< Identifies this node's process.
 
   /// Sends a copy to the backup node. Calls `done` in the actor, with the name of the backup node.
   std::function<void(
@@ -56,6 +55,7 @@ struct live_environment {
     pass;
 };
 
+/// The actor's state. Only its message handlers call these functions.
 class live_state : public noncopyable {
 public:
   static inline constexpr const char* name = "live";
@@ -65,8 +65,8 @@ public:
   ~live_state();
 
   void start(live_environment environment);
-  void wake();
-  void tick();
+  void wake(); ///< Sets the timer for the end of this second, unless it is set.
+  void tick(); ///< Records the second that has ended, and sends the copy.
   [[nodiscard]] live_history& book() { return *history_; }
 
 private:
@@ -80,7 +80,7 @@ private:
   std::optional<time_point> counting_since_; // Set while the timer is.
 };
 
-/// Spawn function.
+/// Starts the actor; pass it to `spawn`.
 live_actor::behavior_type
 make_live(live_actor::stateful_pointer<live_state> self, live_environment environment);
 

@@ -1,7 +1,7 @@
-/// The per-second request figures that a node has: its own, and copies from a few other nodes.
-///
-/// A node passes its seconds to one other node, its *backup node*, so they outlast its crash. A new
-/// backup node gets all of them again, the newest first. After a failure the next member is tried.
+/// Keeps recent per-second request counts and latencies for the command `live`: this node's own,
+/// and copies from a few other *sources* (node processes). A node copies its figures to one other
+/// node, its *backup node*, so they outlast its crash. A new backup node gets all of them again,
+/// the newest first. After a failure the next cluster member is tried.
 ///
 /// Does no I/O: the caller supplies figures and time, and sends the copies. Not thread-safe.
 ///
@@ -29,6 +29,7 @@ public:
   /// More than the charts cover, which end a moment before now.
   static constexpr std::size_t stored_seconds_max = live_seconds_max + 10;
 
+  /// `source` identifies this node's process, which records from `now` on.
   live_history(std::string source, unix_second now) : own_{std::move(source), now} {}
 
   /// Records `x`, counted in the `length` seconds up to and including `last`. Several seconds, as
@@ -37,17 +38,17 @@ public:
 
   struct copy {
     node_seconds what;
-    std::uint32_t skip = 0; ///< So many candidates for the backup node are passed over.
+    std::uint32_t skip = 0; ///< How many candidates for the backup node to skip.
   };
 
   /// Returns what to send to the backup node now. Pass that node's name or the error to `copied`.
   [[nodiscard]] std::optional<copy> next_copy();
   void copied(const expected<std::string>& keeper);
 
-  /// Whether `next_copy` is worth a timer. After some failures in a row it is not.
+  /// Whether unsent seconds remain for `next_copy`. False after five failed copies in a row.
   [[nodiscard]] bool has_more_to_copy() const;
 
-  /// Takes in a copy from another node.
+  /// Stores a copy from another node. May evict the source that has been silent longest.
   void keep(node_seconds x);
 
   /// Returns all sources with their seconds from `first` on.

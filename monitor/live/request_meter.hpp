@@ -1,4 +1,5 @@
-/// Reads the requests of a node from the metrics that its ports and callers record anyway.
+/// Derives a node's request counts, errors and latencies (service calls, Redis, HTTP and SQL) from
+/// its existing metrics, for the per-second charts of the command `live`.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -11,7 +12,7 @@ namespace troupe::monitor {
 
 class request_meter {
 public:
-  /// Connects the metrics that it reads to the alarm of `metrics`, which must outlive it.
+  /// Makes each new request trigger the callback `metrics.alarm()`. `metrics` must outlive this.
   explicit request_meter(metrics_registry& metrics);
 
   /// Returns what was counted since the previous call, or since the construction.
@@ -22,7 +23,7 @@ private:
     std::uint64_t requests = 0;
     std::uint64_t errors = 0;
     histogram_snapshot times;
-    std::uint64_t intended = 0; // The part of `errors` that a sound system gives.
+    std::uint64_t intended = 0; // Deliberate `errors`, such as those of the app.
     std::uint64_t ahead = 0;    // The part of `intended` that `errors` lacked so far.
   };
 

@@ -1,5 +1,4 @@
 /// The requests, errors and latencies that nodes count in each second, for the command `live`.
-///
 /// All figures are sums, so those of several nodes can be added, and a percentile of the
 /// result is that of all their requests.
 #pragma once
@@ -40,7 +39,7 @@ struct time_spread {
 
   void add(const time_spread& x);
 
-  /// At most 1/8 too high. None if nothing was counted.
+  /// Returns the latency at quantile `q` (0 to 1), at most 1/8 too high. None if empty.
   [[nodiscard]] std::optional<duration> quantile(double q) const;
 
   friend bool operator==(const time_spread&, const time_spread&) = default;
@@ -56,7 +55,7 @@ struct request_figures {
   friend bool operator==(const request_figures&, const request_figures&) = default;
 };
 
-struct second_figures {
+struct second_figures { ///< The requests of one second.
   /// Calls, Redis, HTTP and SQL. Nodes exchange them in this order.
   std::array<request_figures, 4> kinds{};
 
@@ -68,8 +67,8 @@ struct second_figures {
 
 /// The per-second figures of one node, from one start of its process.
 struct node_seconds {
-  std::string source; ///< Names the run.
-  unix_second since = 0;
+  std::string source;                              ///< Identifies the node's process.
+  unix_second since = 0;                           ///< When that process began to record.
   std::map<unix_second, second_figures> seconds{}; ///< Only those that are not empty.
 
   friend bool operator==(const node_seconds&, const node_seconds&) = default;
@@ -89,7 +88,7 @@ public:
 
   [[nodiscard]] unix_second first() const { return first_; }
 
-  /// Has each second in which some source was running, also the empty ones.
+  /// Returns the totals of each second in which some node was running, including idle seconds.
   [[nodiscard]] const std::map<unix_second, second_figures>& sums() const {
     return sums_;
   }

@@ -1,8 +1,7 @@
-/// The metrics of a node for one minute or hour, as the time series store them.
-///
-/// All figures are sums. So the figures of several minutes, nodes and incarnations are added
-/// to each other, and a percentile of the result is that of all their values. Percentiles are
-/// never averaged.
+/// The metrics of a node for one minute or hour, as the cluster's built-in time series store them.
+/// A *figure* is a counter or a histogram. Figures of several minutes and nodes can be added, and a
+/// percentile of the result is that of all their values. Percentiles are never averaged. A gauge is
+/// stored as its value times milliseconds: divide by `covered_ms` for the average.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -16,12 +15,12 @@ namespace troupe::monitor {
 
 /// What a figure measures. The numbers are stored on disk: never reuse one.
 enum class measure : std::uint8_t {
-  /// The latency of calls. Subject: the method, or the service in the row of the node.
+  /// Client-side latency of service calls. Subject: the method, or the service in the node's row.
   caller_time = 1,
   caller_failures = 2,
-  caller_refusals = 3,
-  caller_errors = 4, ///< Failures and refusals, by error code.
-  provider_time = 5,
+  caller_refusals = 3, ///< Calls rejected before they began.
+  caller_errors = 4,   ///< Failures and refusals, by error code.
+  provider_time = 5,   ///< `provider_*`: the same four, on the serving side.
   provider_failures = 6,
   provider_refusals = 7,
   provider_errors = 8,
@@ -31,7 +30,7 @@ enum class measure : std::uint8_t {
   writes = 12,    ///< Subject: the shard.
   reads = 13,
   write_time = 14,
-  lag = 15, ///< Records times milliseconds.
+  lag = 15, ///< Replication lag: log records times milliseconds.
   redis_time = 16,
   redis_connections = 17, ///< Connections times milliseconds.
   http_time = 18,
@@ -40,8 +39,8 @@ enum class measure : std::uint8_t {
 
 struct figure_key {
   measure what{};
-  std::string subject{};
-  std::string code{}; ///< The code of an error, or an HTTP status.
+  std::string subject{}; ///< The method, service or shard measured; may be empty.
+  std::string code{};    ///< The code of an error, or an HTTP status.
 
   friend auto operator<=>(const figure_key&, const figure_key&) = default;
 };
@@ -57,14 +56,13 @@ struct figure {
   /// Returns the number of values in a distribution.
   [[nodiscard]] std::uint64_t count() const;
 
-  /// As `histogram_snapshot::quantile`.
-  /// @pre 0 <= q <= 1.
+  /// Returns the upper bound of the bucket at quantile `q`, which must be 0 to 1; 0 if empty.
   [[nodiscard]] std::uint64_t quantile(double q) const;
 
   friend bool operator==(const figure&, const figure&) = default;
 };
 
-/// @pre `x` has counted something.
+/// Converts a histogram, which must not be empty.
 [[nodiscard]] figure figure_of(const histogram_snapshot& x);
 
 using figures = std::map<figure_key, figure>;

@@ -1,9 +1,6 @@
-/// Finds the rows that answer a query about the metrics of the cluster, and adds them up.
-///
-/// 1. `directories` names the rows that say which nodes were running, and
-///    `directories_read` takes them.
-/// 2. `next` returns one request after the other, and `rows_read` takes their rows.
-///
+/// Plans the reads for a query of the cluster's stored metrics (time series), and sums up the rows.
+/// 1. Read the keys of `directories` (which nodes ran), and pass the rows to `directories_read`.
+/// 2. Send each request from `next`, and pass its rows to `rows_read`. `table` has the result.
 /// Does no I/O: the caller sends the requests, in any order and several at a time.
 #pragma once
 
@@ -24,23 +21,23 @@ namespace troupe::monitor {
 
 struct series_request {
   series_step step{};
-  std::uint32_t first = 0; ///< The number of the first minute or hour.
-  std::uint32_t count = 0;
-  bool summed = false;   ///< The table has one cell, with the sum of the whole time.
-  std::string service{}; ///< Selects this service's methods. Empty: node totals.
-  std::string node{};    ///< Selects the node with this name. Empty: all.
-  series_selection what;
+  std::uint32_t first = 0; ///< The first minute or hour, counted from 1970.
+  std::uint32_t count = 0; ///< The number of minutes or hours.
+  bool summed = false;     ///< The table has one cell, with the sum of the whole time.
+  std::string service{};   ///< Selects this service's methods. Empty: node totals.
+  std::string node{};      ///< Selects the node with this name. Empty: all.
+  series_selection what;   ///< Which metrics, and how to group them.
 };
 
 class series_query {
 public:
   /// Asks for rows of one node, at consecutive times.
   struct request {
-    slot in;
+    slot in; ///< The hash slot that has the keys.
     std::vector<std::string> keys;
-    bool without_bytes = false;
-    std::size_t run = 0;
-    std::uint32_t first = 0;
+    bool without_bytes = false; ///< Fetch no values: only check which rows exist.
+    std::size_t run = 0;        ///< Index of the node process that wrote the rows.
+    std::uint32_t first = 0;    ///< The minute or hour of `keys[0]`.
   };
 
   explicit series_query(series_request x);
@@ -49,10 +46,12 @@ public:
   [[nodiscard]] std::vector<std::string> directories() const;
   void directories_read(const std::vector<std::optional<storage::row>>& rows);
 
+  /// Returns the next read, or none when all have been handed out.
   [[nodiscard]] std::optional<request> next();
   void rows_read(const request& x, const std::vector<std::optional<storage::row>>& rows);
 
   [[nodiscard]] const series_table& table() const { return table_; }
+  /// Returns the name of the node whose rows `x` reads.
   [[nodiscard]] const std::string& node_of(const request& x) const {
     return runs_.at(x.run).name;
   }
@@ -71,7 +70,7 @@ struct series_window {
   series_step step{};
   std::uint32_t first = 0; ///< The number of the first minute or hour.
   std::uint32_t count = 0;
-  std::uint32_t seconds = 0;
+  std::uint32_t seconds = 0; ///< The length of the whole window.
 
   friend bool operator==(const series_window&, const series_window&) = default;
 };

@@ -1,9 +1,7 @@
-/// Cuts the metrics of a node into minutes, and sums these up in hours.
-///
-/// The minutes are those of the clock on the wall, so that those of all nodes are the same.
-/// If the clock goes back, the running minute lasts until the clock has passed it: a minute
-/// is never recorded twice, and no event is lost. But if the clock was more than an hour
-/// ahead when the node started, the minutes continue with the right time.
+/// Turns a node's cumulative metrics into increases per minute and hour, for stored time series.
+/// Minutes follow the wall clock, so they match on all nodes. If the clock goes back, the current
+/// minute lasts until the clock has passed it: no minute is recorded twice, and no event is lost.
+/// But if the clock was over an hour ahead at the node's start, recording follows the new time.
 ///
 /// Does no I/O. Not thread-safe. Cost: a minute is O(metrics). The memory is that of one snapshot
 /// and of the figures of one hour.
@@ -30,22 +28,21 @@ struct process_usage {
   std::uint64_t memory_bytes = 0; ///< At the moment.
 };
 
-/// What the metrics of the node do not say.
+/// Measurements that a `metrics_snapshot` lacks.
 struct node_load {
   process_usage process;
-  /// By shard, from its master: the records that the last slave does not have on disk.
+  /// Replication lag by shard that this node leads: log records not on the slowest follower's disk.
   std::map<std::string, std::uint64_t> lags;
 };
 
 struct recorded_minute {
   struct rows {
     series_row minute;
-    series_row hour; ///< The sum of this incarnation's minutes in the hour so far.
+    series_row hour; ///< This process's sum for the hour so far.
   };
 
   std::uint32_t number = 0; ///< Minutes since 1970.
-  /// By service. That of the node itself has the name "", and is always there. Services that
-  /// were not called are missing.
+  /// By service, only those that were called. "" has the node's totals, and is always present.
   std::map<std::string, rows> groups;
 };
 

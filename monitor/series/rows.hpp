@@ -1,12 +1,12 @@
-/// Where the metrics of nodes are stored: their rows in the space `storage::space::app`.
+/// The keys and encodings of the rows that store nodes' metrics over time, in `space::app`:
 ///
 ///     minute    = "mm" node:16 incarnation:u64 minute:u32 service
 ///     hour      = "mh" node:16 incarnation:u64 hour:u32 service
 ///     directory = "md" day:u32
 ///
-/// Numbers are big-endian and count from 1970. `service` is empty for the node itself. All
-/// rows of a node are in one slot, so that one request writes or reads many. The directory
-/// names the nodes and incarnations of a day. So a reader knows all keys, and scans nothing.
+/// Numbers are big-endian; times count from 1970. `incarnation` counts a node's starts. `service`
+/// is empty for node totals. A node's rows share a hash slot, so one request writes or reads many.
+/// The directory lists a day's nodes and incarnations, so a reader knows all keys without a scan.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -28,7 +28,7 @@ enum class series_step : std::uint8_t { minute, hour };
   return x == series_step::minute ? 1 : minutes_of_hour;
 }
 
-/// A node from one start to its end, on one day.
+/// An entry of a day's directory: one process of a node.
 struct series_run {
   node_id node;
   std::string name;
@@ -38,31 +38,32 @@ struct series_run {
   friend bool operator==(const series_run&, const series_run&) = default;
 };
 
+/// Return the hash slot (partition of the key space) of a node's rows, and that of the directories.
 [[nodiscard]] slot series_slot(const node_id& node);
 [[nodiscard]] slot directory_slot();
 
-/// @param number The minute or hour.
+/// Returns the key of a minute or hour row. `number` is that minute or hour.
 [[nodiscard]] std::string series_key(
   series_step step, const node_id& node, incarnation at, std::uint32_t number,
   std::string_view service);
 [[nodiscard]] std::string directory_key(std::uint32_t day);
+/// Whether `key`, in the key namespace `in`, belongs to one of these rows.
 [[nodiscard]] bool is_of_series(storage::space in, std::string_view key);
 
-/// The row of the node in its last minute has this `storage::row::type`, if the node has ended
-/// cleanly; all others have 0.
+/// The `storage::row::type` of a node's last totals before a clean shutdown. Other rows have 0.
 inline constexpr std::uint8_t last_minute_type = 1;
 
-/// A minute that is to be written.
+/// The metrics of a minute that wait to be stored.
 struct unwritten_minute {
-  struct rows {
+  struct rows { ///< Each is an encoded `series_row`.
     std::string minute;
     std::string hour;
   };
 
   troupe::incarnation incarnation;
-  std::uint32_t number = 0;
-  bool last = false;
-  std::map<std::string, rows> groups;
+  std::uint32_t number = 0;           ///< Minutes since 1970.
+  bool last = false;                  ///< The last minute before a clean shutdown.
+  std::map<std::string, rows> groups; ///< By service; "" for the node's totals.
 
   [[nodiscard]] std::size_t bytes() const;
 };

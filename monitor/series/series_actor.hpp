@@ -1,7 +1,5 @@
-/// Writes the metrics of its node to the shards, once a minute.
-///
-/// `series_recorder` decides what, and `series_writer` how. What cannot be written before the
-/// node ends is stored in a file of the node, and written after the next start.
+/// The actor that stores its node's metrics as time series in the shards, once a minute. What it
+/// cannot write before shutdown goes to a local file, and is written after the next start.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -29,7 +27,7 @@
 
 namespace troupe::monitor {
 
-/// The node has finished its calls, and will end.
+/// Sent at shutdown, after the node has finished its service calls.
 struct finish_series {};
 
 using series_actor = caf::typed_actor<
@@ -39,20 +37,20 @@ using series_actor = caf::typed_actor<
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
-/// Outlives a restart of the actor, which would otherwise count all events once more.
+/// State that survives a restart of the actor, which would otherwise count all events twice.
 struct series_memory {
   std::optional<series_recorder> recorder;
   std::optional<series_writer> writer;
-  bool has_file = false;
+  bool has_file = false; ///< The file of unwritten minutes may exist.
 };
 
-/// What the actor needs of its node. Outlives it.
+/// The actor's dependencies.
 struct series_environment {
   const actors::actor_context* context = nullptr;
   troupe::disk* disk = nullptr;
   cluster::stored_identity self;
-  router::data_client_actor data;
-  storage::shards_actor shards;
+  router::data_client_actor data; ///< Reads and writes rows in the shards.
+  storage::shards_actor shards;   ///< Reports the replication lag.
   series_config config;
   process_usage (*usage)() = nullptr; ///< Null in simulations.
   mutable series_memory memory{};
@@ -67,7 +65,7 @@ public:
   void start(const series_environment* environment, random_source random);
 
   caf::result<caf::ok_atom> finish();
-  void tick(std::uint64_t number);
+  void tick(std::uint64_t number); ///< Ends a minute and writes, if due.
 
 private:
   void load();
@@ -95,7 +93,7 @@ private:
   std::optional<caf::typed_response_promise<caf::ok_atom>> ending_;
 };
 
-/// Spawn function. The actor may block on the disk, at its start and end.
+/// Starts the actor; pass it to `spawn`. It may block on the disk, at its start and end.
 /// @pre `environment` outlives the actor.
 series_actor::behavior_type make_series(
   series_actor::stateful_pointer<series_state> self,

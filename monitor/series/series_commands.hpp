@@ -1,4 +1,4 @@
-/// What the commands `series` and `usage` have in common.
+/// Helpers for the shell commands `series` and `usage`, which show the cluster's stored metrics.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -15,18 +15,18 @@ namespace troupe::monitor {
 
 inline constexpr auto flag_minutes = std::string_view{"--minutes"};
 inline constexpr auto flag_hours = std::string_view{"--hours"};
-inline constexpr auto flag_side = std::string_view{"--side"};
+inline constexpr auto flag_side = std::string_view{"--side"}; ///< "caller" or "provider".
 
-/// Asks the reader of the node.
+/// Runs the query `what` in this node's `series_reader_actor`, and passes the result to `done`.
 void read_rows(
   const parts::rpc_context& in, series_request what,
   const std::function<void(const expected<series_answer>&)>& done);
 
-/// Returns the number after a flag, and 0 if the flag is missing.
+/// Returns the value of `flag` in the command line `x`; 0 if absent. Fails unless it is 1 to 65535.
 [[nodiscard]] expected<std::uint32_t>
 number_of(const parts::invocation& x, std::string_view flag);
 
-/// Sets the time of a query.
+/// Copies --minutes and --hours from the command line `x` to the Protobuf request `to`.
 template <class Query>
 [[nodiscard]] error set_times(const parts::invocation& x, Query& to) {
   const auto minutes = number_of(x, flag_minutes);
@@ -38,13 +38,13 @@ template <class Query>
   return {};
 }
 
-/// Returns the measure that shows `x` on one side of the calls.
+/// Returns the stored metric behind series `x`. For calls, `provider` selects the server side.
 [[nodiscard]] measure measure_of(const series_definition& x, bool provider);
 
 /// Returns the names of the columns in natural order.
 [[nodiscard]] std::vector<std::string> sorted_names(const series_table& x);
 
-/// Adds a row for each problem.
+/// Adds each problem to the table as a warning note.
 void add_problems(const std::vector<std::string>& problems, parts::text_table& to);
 
 } // namespace troupe::monitor

@@ -1,4 +1,4 @@
-/// Answers queries about the metrics of the cluster from the rows in the shards.
+/// The actor that answers queries for the cluster's metrics over time, which the shards store.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -17,21 +17,19 @@ namespace troupe::monitor {
 
 struct read_series {
   series_request what;
-  duration within{};
+  duration within{}; ///< The time limit.
 };
 
 struct series_answer {
-  series_table table;
+  series_table table;                ///< The metrics, summed by minute or hour.
   std::vector<std::string> problems; ///< Why the table is not complete. For people.
 };
 
 using series_reader_actor = caf::typed_actor<
-  // Answers in time, with what the shards have answered by then. Fails if they do not even say
-  // which nodes there are.
+  // Replies by the time limit, with partial data if need be. Fails if it cannot list the nodes.
   caf::replies_to<read_series>::with<series_answer>>;
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Starts the actor; pass it to `spawn`. `data` reads the shards. `context` must outlive the actor.
 series_reader_actor::behavior_type make_series_reader(
   series_reader_actor::pointer self, const actors::actor_context* context,
   const router::data_client_actor& data);

@@ -1,6 +1,5 @@
-/// Adds up the rows of many nodes: a column for each node, service or method, and a cell for
-/// each minute or hour.
-///
+/// The result of a query for metrics over time. Adds up the stored rows of many nodes: a column for
+/// each node, service or method, and a cell for each minute or hour.
 /// Does no I/O. Not thread-safe. Rows may arrive in any order.
 #pragma once
 
@@ -16,16 +15,16 @@
 
 namespace troupe::monitor {
 
-enum class series_by : std::uint8_t {
-  total, ///< One column, with the name "".
+enum class series_by : std::uint8_t { ///< What the columns are grouped by.
+  total,                              ///< One column, with the name "".
   node,
   subject, ///< The service, method or shard.
 };
 
 struct series_selection {
-  std::set<measure> measures;
+  std::set<measure> measures; ///< The metrics to include.
   series_by by = series_by::total;
-  std::string subject{}; ///< Only this one. Empty: all.
+  std::string subject{}; ///< Only this service, method or shard. Empty: all.
 };
 
 class series_table {
@@ -36,9 +35,10 @@ public:
   /// @param cell The length of a cell.
   series_table(series_selection what, series_step cell, std::size_t cell_count);
 
-  /// A node was running in this cell. `last`: it has ended cleanly then.
+  /// Notes that the node process `by` has a row for `cell`. `last`: it shut down cleanly then.
   void reported(const series_run& by, std::size_t cell, bool last);
 
+  /// Adds the selected metrics of `x`, a row of `node`, to the cell with this index.
   void add(const std::string& node, std::size_t cell, const series_row& x);
 
   [[nodiscard]] const std::map<std::string, column>& columns() const { return columns_; }
@@ -46,8 +46,7 @@ public:
   /// Whether no node has reported anything.
   [[nodiscard]] bool empty() const { return nodes_.empty(); }
 
-  /// Returns for each cell of a column whether a node has reported all of it. The others are
-  /// gaps.
+  /// Returns for each cell of a column whether some node has reported it fully. False is a gap.
   [[nodiscard]] std::vector<bool> known_cells(const std::string& column_name) const;
 
   /// Returns the cells that lack a minute of some node: it has crashed, or could not write

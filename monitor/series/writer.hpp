@@ -1,8 +1,7 @@
 /// Writes the per-minute metrics of a node to the shards, in order and each once.
 ///
-/// A minute is written together with the sum of its hour, on the condition that it was not
-/// written before. So a write can be repeated when its answer is lost. Before the first
-/// minute of a day, the writer adds the node to the directory of the day.
+/// Each minute is stored with the sum of its hour, and only if absent, so retries are safe. Before
+/// a day's first minute, the writer adds the node to the *directory*, the row of that day's nodes.
 ///
 /// Does no I/O: the caller sends the requests, one at a time, and repeats `next` after a failure.
 /// Not thread-safe.
@@ -29,11 +28,11 @@ class series_writer {
 public:
   /// A read of the row with this key, or a write.
   struct request {
-    slot in;
+    slot in; ///< The hash slot of the rows.
     std::variant<std::string, storage::conditional_write> what;
   };
 
-  /// @pre `config` is valid.
+  /// `self` and `name` identify this node. `config` must be valid.
   series_writer(node_id self, std::string name, const series_config& config)
       : self_{self}, name_{std::move(name)}, config_{config} {}
 
@@ -43,7 +42,7 @@ public:
   /// Returns the request to send now; none if everything is written.
   [[nodiscard]] std::optional<request> next();
 
-  /// Takes the reply to the last request.
+  /// Handles the shard's reply to the last request from `next`.
   void answered(std::string_view reply);
 
   [[nodiscard]] const std::deque<unwritten_minute>& unwritten() const { return waiting_; }

@@ -1,10 +1,6 @@
-/// Stores by how much the counters and histograms of a node increased in each of the last
-/// minutes.
-///
-/// The caller supplies a snapshot of all metrics every minute. Gauges are ignored,
-/// because they have no rate.
-///
-/// Does no I/O. Not thread-safe.
+/// Keeps in memory how much each counter and histogram of a node grew in each recent minute, so
+/// that recent rates and percentiles can be shown. The caller supplies a snapshot of all metrics
+/// every minute. Gauges are ignored, because they have no rate. Does no I/O. Not thread-safe.
 ///
 /// Invariants: the stored minutes have no gaps. There are at most `minutes_max`, and they
 /// take at most `bytes_max`. Cost: a metric takes memory only for the minutes in which it
@@ -52,7 +48,7 @@ struct metrics_window {
     metric_increase added;
   };
 
-  duration length{};
+  duration length{};     ///< The time that the window covers.
   std::vector<row> rows; ///< Ordered by name and labels. Includes unchanged metrics.
 };
 

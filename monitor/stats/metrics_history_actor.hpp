@@ -1,4 +1,5 @@
-/// The actor around `metrics_history`. There is one per node.
+/// The actor that snapshots a node's metrics every minute, and reports how much its counters and
+/// histograms have grown in the last minutes. One per node.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -30,7 +31,7 @@ struct metrics_history_state {
   std::optional<metrics_history> core;
 };
 
-/// Spawn function. The history starts with the actor.
+/// Starts the actor with an empty history; pass it to `spawn`.
 /// @pre `context` outlives the actor; `config` is valid.
 metrics_history_actor::behavior_type make_metrics_history(
   metrics_history_actor::stateful_pointer<metrics_history_state> self,

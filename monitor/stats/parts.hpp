@@ -1,4 +1,5 @@
-/// The parts (modules) of a node that monitor it and its cluster: metrics, journal, alerts, health.
+/// Creates the monitoring *parts* of a node: modules that bundle settings, actors, rpcs and shell
+/// commands. A part *publishes* an actor in the node's service locator, for other parts to find.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -27,16 +28,17 @@ namespace troupe::monitor {
 /// Raises alerts and posts them. Publishes `alerts_actor`.
 [[nodiscard]] parts::part alerts_part();
 
-/// Adds the command `alerts` and its rpcs to that part.
+/// Adds the shell command `alerts` and its rpcs to `to`, the part that `alerts_part` builds.
 void add_alerts_command(parts::part& to);
 
-/// Publishes `data_check_actor`. Simulated nodes, which have no HTTP port, get no actors.
+/// Checks that each shard's master is reachable. Publishes `data_check_actor`, except on simulated
+/// nodes, which have no HTTP port.
 [[nodiscard]] parts::part health_part();
 
 /// Probes the capacity of services. Publishes `capacity_actor`.
 [[nodiscard]] parts::part capacity_part();
 
-/// Answers the rpcs of the service `cluster::v1::MemberFacts`.
+/// Reports facts about nodes, such as the Git `commit` of the build (`cluster::v1::MemberFacts`).
 [[nodiscard]] parts::part inventory_part(const std::string& commit);
 
 struct node_setting;
@@ -44,10 +46,10 @@ struct node_setting;
 /// Returns all settings with their plain values. Only the program knows all of its parts.
 using settings_lister = std::vector<node_setting> (*)(const config_set&);
 
+/// Reports this node's settings, and compares them with those of the other nodes.
 [[nodiscard]] parts::part settings_part(settings_lister list);
 
-/// The node's metrics: over time, for people, and on the HTTP port, which also reports
-/// `parts::health`.
+/// Serves the node's metrics: as recent history, for people, and over HTTP with `parts::health`.
 [[nodiscard]] parts::part monitor_part();
 
 } // namespace troupe::monitor

@@ -1,6 +1,7 @@
-/// Maintains a node's cluster key, in its data directory and key file, and applies what the catalog
-/// (the cluster's metadata) says about clients: revoked keys, rights and token issuers. Stores
-/// those on disk too, because they must apply after a restart, before other nodes are reached.
+/// The actor that maintains a node's cluster key (the members' shared secret), in its data
+/// directory and key file. It applies the *documents* (texts) of the catalog (cluster metadata)
+/// about clients: revoked keys, rights and JWT issuers. It stores those on disk too, because they
+/// must apply after a restart, before other nodes are reached.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -34,8 +35,8 @@ inline constexpr auto revoked_keys = std::string_view{"revoked-keys"};
 
 /// What this node checks clients with.
 struct client_checks {
-  std::shared_ptr<actors::rights_store> rights;
-  std::shared_ptr<cluster::client_gate> gate;
+  std::shared_ptr<actors::rights_store> rights; ///< What each client may do.
+  std::shared_ptr<cluster::client_gate> gate;   ///< Knows the trusted token issuers.
 };
 
 /// Reads the rights and issuers of an earlier start. Fails if that is impossible. Then nobody but
@@ -46,7 +47,7 @@ using keys_actor = caf::typed_actor<
   // Replaces the cluster keys, given the content of a key file. Fails if it has none, or lacks
   // the one in use.
   caf::replies_to<caf::put_atom, std::string>::with<caf::ok_atom>,
-  // Revoked keys, rights or issuers.
+  // Applies and stores a new version of the revoked keys, rights or issuers.
   caf::reacts_to<parts::document_text>>;
 
 struct keys_files {
@@ -54,7 +55,7 @@ struct keys_files {
   cluster::key_file_path keys;
 };
 
-/// Spawn function. The actor blocks on the disk.
+/// Starts the actor, which blocks on the disk; pass it to `spawn`.
 /// @param is_founder The node founded the cluster, so its catalog began empty. Any other node
 /// without stored rights grants none until it gets them from the catalog.
 /// @pre `context`, `files.data` and `keys` outlive the actor.

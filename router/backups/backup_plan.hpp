@@ -22,16 +22,15 @@ parse_backup_times(std::string_view text, jobs::time_zone_ptr zone);
   return wall_point{std::chrono::milliseconds{x}};
 }
 
-/// The members are as in `backup_config`.
+/// The timing rules. Its functions take `x`, the stored record of past and running backups.
 struct backup_plan {
-  std::optional<jobs::schedule> times{};
-  duration old_after{};
-  duration retry_after = std::chrono::seconds{10};
+  std::optional<jobs::schedule> times{}; ///< None: backups run only on request.
+  duration old_after{}; ///< Age at which a backup is too old; 0: follows from `times`.
+  duration retry_after = std::chrono::seconds{10}; ///< Doubles after each failure.
   duration retry_after_max = std::chrono::minutes{10};
-  duration timeout = std::chrono::hours{12};
+  duration timeout = std::chrono::hours{12}; ///< For a whole backup.
 
-  /// Returns when the next run is due, which may have passed. One run serves all times that were
-  /// missed.
+  /// Returns when the next backup is due, maybe in the past. One backup covers all missed times.
   [[nodiscard]] std::optional<wall_point>
   next_run(const schedule_state& x, wall_point now) const;
 

@@ -1,5 +1,6 @@
-/// Follows what the catalog says about backups: exports the figures of the last one, and raises
-/// the alerts `restore_unfinished` and `restore_drill`.
+/// The actor that watches the records of backups and restores in the catalog (cluster metadata). It
+/// exports metrics of the last backup, and raises an alert for a stalled restore
+/// (`restore_unfinished`), and while the cluster runs as a trial restore (`restore_drill`).
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -17,14 +18,14 @@
 
 namespace troupe::router {
 
-/// A restore that runs writes its entry more often than this.
+/// A restore counts as stalled if it has not updated its record for this long.
 inline constexpr auto restore_silence_max = duration{std::chrono::seconds{10}};
 
 /// The gauge of failed backups. Every node exports it; only nodes with a schedule set it.
 [[nodiscard]] gauge& backup_failures_gauge(metrics_registry& metrics);
 
 using backups_actor = caf::typed_actor<
-  // From the registry.
+  // Changed records, from the registry (the local copy of metadata). Replies with the push number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // Private: a timer that detects a stalled restore. Carries the change count when it was set.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
@@ -55,8 +56,7 @@ private:
   std::string restored_from_;
 };
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Starts the actor; pass it to `spawn`. `context` must outlive the actor.
 backups_actor::behavior_type make_backups(
   backups_actor::stateful_pointer<backups_state> self,
   const actors::actor_context* context, const registry::registry_actor& entries,

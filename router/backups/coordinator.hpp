@@ -27,10 +27,10 @@
 
 namespace troupe::router {
 
-/// The entry of the catalog has room for so many backups. The store may keep more.
+/// The catalog entry lists at most this many backups. The store (S3 or a folder) may keep more.
 inline constexpr auto listed_backups_max = std::size_t{200};
 
-struct backup_moment {
+struct backup_moment { ///< The current time, on the monotonic and the wall clock.
   time_point now;
   wall_point wall;
 };
@@ -45,14 +45,14 @@ struct backup_request {
 struct made_cut {
   std::uint64_t number = 0;
   std::uint64_t time_ms = 0;
-  std::map<shard_id, node_id> copies{};
+  std::map<shard_id, node_id> copies{}; ///< The node with each shard's snapshot.
 };
 
 struct pruned_store {
   std::size_t removed_count = 0;
   std::vector<kept_backup> kept{};    ///< The newest first.
   std::string failure{};              ///< Why something was not removed.
-  std::vector<std::string> damaged{}; ///< As in `schedule_state`.
+  std::vector<std::string> damaged{}; ///< The ids of kept backups that are damaged.
 };
 
 class backup_coordinator {
@@ -60,10 +60,10 @@ public:
   // The steps for the caller to perform. Each comment names the method that takes the result.
   struct read_entry {};                       ///< `was_read`
   struct write_entry : versioned_schedule {}; ///< `was_written`
-  struct check_cluster {                      ///< `was_checked`
+  struct check_cluster { ///< `was_checked`. Compares nodes' settings.
     std::uint64_t run = 0;
   };
-  struct begin_run {      ///< `was_begun`
+  struct begin_run {      ///< `was_begun`. Marks the run in the store.
     std::string failed;   ///< An earlier run, or empty.
     bool resumes = false; ///< Otherwise that run is abandoned first.
     bool is_full = false;
@@ -71,7 +71,7 @@ public:
   struct cut_shards {}; ///< `was_cut`
   struct verify_run {   ///< `was_verified`
     storage::backup_run backup;
-    std::vector<std::string> stored;
+    std::vector<std::string> stored; ///< Describes each uploaded shard.
   };
   struct commit_run { ///< `was_committed`
     storage::backup_run backup;
@@ -86,7 +86,7 @@ public:
     read_entry, write_entry, check_cluster, begin_run, cut_shards, verify_run, commit_run,
     prune_store>;
 
-  struct node_order { ///< `reported`, unless it is withdrawn.
+  struct node_order { ///< An upload request. Reply to `reported`, unless withdrawn.
     node_id node;
     upload_order what;
   };
@@ -104,7 +104,7 @@ public:
     std::vector<node_order> orders{};
     std::optional<step> next{};
     std::optional<error> started{}; ///< The answer to those who have called `wanted`.
-    std::vector<news> told{};       ///< For the journal.
+    std::vector<news> told{};       ///< For the cluster's event log.
   };
 
   /// `name` is that of this node.
@@ -122,7 +122,7 @@ public:
 
   [[nodiscard]] output
   was_read(std::uint64_t ticket, expected<versioned_schedule> x, backup_moment at);
-  /// `x` is the new version.
+  /// Reports the result of `write_entry`. `x` is the entry's new version.
   [[nodiscard]] output
   was_written(std::uint64_t ticket, expected<std::uint64_t> x, backup_moment at);
   [[nodiscard]] output
@@ -131,6 +131,7 @@ public:
   was_begun(std::uint64_t ticket, expected<storage::backup_run> x, backup_moment at);
   [[nodiscard]] output
   was_cut(std::uint64_t ticket, expected<made_cut> x, backup_moment at);
+  /// Takes a node's reply to a `node_order`: the status of its uploads.
   [[nodiscard]] output reported(
     std::uint64_t ticket, const node_id& node, expected<upload_report> x,
     backup_moment at);

@@ -1,5 +1,6 @@
-/// Runs a `backup_coordinator` on each node that has the setting `backup.to`, and raises the alerts
-/// of its `backup_plan`. The core is idle unless the node has the master of the catalog.
+/// The actor that runs scheduled backups, and alerts on failed or overdue ones. It does the I/O for
+/// `backup_coordinator`. Each node with the setting `backup.to` has one, but only the master of the
+/// catalog (the metadata shard) starts backups.
 #pragma once
 
 #include "actors/engine/wake_timer.hpp"
@@ -24,13 +25,13 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::backup_request)
 namespace troupe::router {
 
 using backup_coordinator_actor = caf::typed_actor<
-  // Answered when the run has begun. Fails with ec::in_use during another one.
+  // Starts a backup now, and replies when it has begun. Fails with ec::in_use during another one.
   caf::replies_to<backup_request>::with<caf::ok_atom>,
-  // From the registry: the entry of the catalog.
+  // The catalog's record of backups has changed. Replies with the push's number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // From the `snapshot_cell`: masters may have changed.
+  // The masters of shards may have changed.
   caf::reacts_to<caf::update_atom>,
-  // From the worker.
+  // The worker thread has finished a blocking step.
   caf::reacts_to<backup_work_ended>,
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
@@ -45,7 +46,7 @@ public:
   void start(const parts::environment* node, random_source random);
   caf::result<caf::ok_atom> on(const backup_request& x);
   std::uint64_t on(const registry::push& x);
-  void follow_master();
+  void follow_master(); ///< Coordinates if, and only if, this node leads the catalog.
   void tick(std::uint64_t number);
 
 private:
@@ -91,8 +92,8 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
-/// @pre `node` outlives the actor, and its locator has a `backup_worker` and a `backup_plan`.
+/// Starts the actor; pass it to `spawn`.
+/// @pre `node` outlives the actor, and its service locator has a `backup_worker` and `backup_plan`.
 backup_coordinator_actor::behavior_type make_backup_coordinator(
   backup_coordinator_actor::stateful_pointer<backup_coordinator_state> self,
   const parts::environment* node, random_source random);

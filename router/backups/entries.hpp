@@ -12,23 +12,23 @@
 
 namespace troupe::router {
 
-/// A complete backup in the store.
+/// A complete backup in the *store*: the S3 bucket or folder. A *run* is one attempt at a backup.
 struct kept_backup {
   std::string id{};
   std::uint64_t time_ms = 0; ///< When its snapshot was taken.
   std::uint64_t bytes = 0;
-  std::uint64_t uploaded_bytes = 0;
-  std::uint64_t duration_ms = 0; ///< 0: unknown.
+  std::uint64_t uploaded_bytes = 0; ///< What it added to the store; the rest is reused.
+  std::uint64_t duration_ms = 0;    ///< 0: unknown.
 
   friend bool operator==(const kept_backup&, const kept_backup&) = default;
 };
 
 struct running_backup {
-  std::string id{}; ///< Empty until the run is registered in the store.
-  std::string node{};
+  std::string id{};   ///< Empty until the run is registered in the store.
+  std::string node{}; ///< The node that coordinates the run.
   std::uint64_t started_ms = 0;
-  std::string author{};   ///< Empty: the schedule.
-  bool is_stored = false; ///< Only the pruning is left.
+  std::string author{};   ///< Who asked for it. Empty: the schedule.
+  bool is_stored = false; ///< Only pruning (deleting old backups) is left.
 
   friend bool operator==(const running_backup&, const running_backup&) = default;
 };
@@ -44,20 +44,20 @@ struct backup_failure {
 
 /// The state of scheduled backups. Only their coordinator writes it, by compare-and-set.
 struct schedule_state {
-  std::uint64_t since_ms = 0;  ///< When the cluster first had the settings.
+  std::uint64_t since_ms = 0;  ///< When backups were first configured.
   std::uint64_t served_ms = 0; ///< Due times up to here need no run.
   std::optional<running_backup> running{};
   std::optional<backup_failure> failure{};
   std::string prune_failure{};        ///< Why the last pruning has failed.
   std::vector<kept_backup> backups{}; ///< The newest first.
-  std::vector<std::string> damaged{}; ///< The ids of kept backups, the oldest first.
+  std::vector<std::string> damaged{}; ///< The ids of damaged backups, the oldest first.
 
   /// The id of a run whose commit no coordinator has begun, so the next run may continue it.
   std::string resumable{};
 
   /// The options of a `backup_request`. They apply to each run until one succeeds.
-  bool is_full = false;
-  bool keeps_all = false;
+  bool is_full = false;   ///< Reuse no object of earlier backups.
+  bool keeps_all = false; ///< Skip the pruning.
 
   friend bool operator==(const schedule_state&, const schedule_state&) = default;
 };
@@ -67,13 +67,14 @@ struct versioned_schedule {
   std::uint64_t version = 0; ///< 0: the catalog has no entry.
 };
 
-inline constexpr auto backup_entry_key = "backup";
+inline constexpr auto backup_entry_key = "backup"; ///< The last manual backup.
 inline constexpr auto restore_entry_key = "restore";
 inline constexpr auto schedule_entry_key = "backup-schedule";
 
 /// Decodes the last manual backup, which has no id. Its time is 0 if there is none.
 [[nodiscard]] kept_backup backup_of_entry(std::string_view entry);
 
+/// Encode and decode the value of the entry `schedule_entry_key`.
 [[nodiscard]] std::string entry_of(const schedule_state& x);
 [[nodiscard]] expected<schedule_state> schedule_of_entry(std::string_view entry);
 

@@ -1,8 +1,6 @@
-/// Decides what a restore changes in the catalog, by the rules of router/data/entry_kinds.hpp.
-///
-/// Catalog (metadata) entries that the backup lacks stay. A *drill* is a trial restore: entries
-/// that make nodes use external servers are parked below `drill/`, unused until `plan_release`.
-///
+/// Plans how the restore of a backup changes the catalog (the cluster's key-value metadata), by the
+/// rules of router/data/entry_kinds.hpp. Entries that the backup lacks stay. A *drill* is a trial
+/// restore: entries that make nodes use external servers wait below `drill/` until `plan_release`.
 /// Does no I/O. After an interruption, planning again leads to the same result.
 #pragma once
 
@@ -19,9 +17,9 @@ namespace troupe::router {
 using backup_entries = std::map<std::string, std::string>;
 
 struct entry_plan {
-  /// What people must know of the result.
+  /// A message for operators about the result.
   struct note {
-    std::string journal_kind;
+    std::string journal_kind; ///< Its category in the cluster's event log.
     std::string text;
   };
 
@@ -30,7 +28,7 @@ struct entry_plan {
   std::vector<note> notes;
 };
 
-/// Returns the key under which an entry of a backup is restored. It may be that of a drill.
+/// Returns the key under which a backup's entry is restored: `key` without a prefix `drill/`.
 [[nodiscard]] std::string_view key_to_restore(std::string_view key);
 
 /// Fails with ec::version_mismatch if an entry is of no known kind.
@@ -47,7 +45,7 @@ struct entry_plan {
 /// Describes what the restored cluster would do to external systems, such as order certificates.
 [[nodiscard]] std::vector<std::string> outside_actions(const backup_entries& backup);
 
-/// Whether the change `x` would make SQL tables reuse ids.
+/// Whether the row write `x` in hash slot `in` would lower an SQL id counter, so that ids repeat.
 [[nodiscard]] bool
 sets_ids_back(const storage::effect& x, slot in, const storage::row_view& present);
 

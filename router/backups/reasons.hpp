@@ -1,4 +1,4 @@
-/// Texts that say why a backup has failed. They go to the catalog, the journal and alerts.
+/// Sanitizes the error texts of failed backups, for cluster metadata, the event log and alerts.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -8,11 +8,11 @@
 
 namespace troupe::router {
 
-/// Returns at most 1000 bytes of UTF-8, without control characters and without a full stop. A store
-/// may answer with anything, and Protobuf refuses a message with other bytes in a text.
+/// Cuts `text` to 1000 bytes, replaces control characters and invalid UTF-8 by '?', and drops a
+/// final full stop. An object store may answer with anything, and Protobuf refuses invalid UTF-8.
 [[nodiscard]] std::string storable_text(std::string_view text);
 
-/// The sentence of `why`, as `storable_text` returns it.
+/// Returns the message of `why`, sanitized by `storable_text`.
 [[nodiscard]] std::string reason_of(const error& why);
 
 } // namespace troupe::router

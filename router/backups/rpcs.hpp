@@ -17,17 +17,17 @@ struct restore_client {
   data_client_actor actor;
 };
 
-[[nodiscard]] std::vector<parts::rpc> cut_rpcs();
+[[nodiscard]] std::vector<parts::rpc> cut_rpcs(); ///< Consistent snapshots of shards.
 [[nodiscard]] std::vector<parts::rpc> restore_rpcs();
-[[nodiscard]] std::vector<parts::rpc> schedule_rpcs();
+[[nodiscard]] std::vector<parts::rpc> schedule_rpcs(); ///< Scheduled backups.
 
-/// Returns the id of the cluster key in use. Empty: there is none.
+/// Returns the id of the cluster key (the members' shared secret) in use. Empty: there is none.
 [[nodiscard]] std::string cluster_key_id(const parts::environment& node);
 
 /// Lets the node check the files of its replica soon. A damaged replica is replaced.
 void scrub_soon(const parts::environment& node, shard_id shard);
 
-/// Reaches the catalog through the `restore_client`. Writes wait for a majority.
+/// Returns a client of the catalog (metadata shard) via `restore_client`. Writes await a majority.
 [[nodiscard]] inline catalog_access
 catalog_for_backups(const parts::rpc_context& in, duration timeout) {
   return catalog_access{

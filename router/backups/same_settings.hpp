@@ -8,7 +8,7 @@
 
 namespace troupe::router {
 
-/// What a node has answered: its settings by name, which are empty without `backup.to`.
+/// A node's reply: its backup settings by name; empty if it has no destination (`backup.to`).
 /// ec::not_found: it runs an earlier version. ec::invalid_config: it cannot read its files.
 using told_settings = expected<std::map<std::string, std::string>>;
 

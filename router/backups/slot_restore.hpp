@@ -6,11 +6,11 @@
 /// - A Redis hash gets a new *family* (the id that groups its rows), and the old family ends. So do
 ///   other values with a family. A small hash stays one row if the shard's format level (storage
 ///   format version) allows that.
-/// - A database that lives in this slot loses the keys that the backup does not have, because its
+/// - A numbered Redis database in this slot loses the keys that the backup lacks, because its
 ///   index and its counts are those of the backup.
 /// - An entity (virtual actor) loses the rows, replies and unsent messages that the backup lacks.
-/// - The ZooKeeper tree gets only persistent znodes, and each such write empties its head.
-/// - A job loses the unsent messages that the backup does not have.
+/// - The ZooKeeper tree gets only persistent znodes; each write empties its head (fencing) row.
+/// - A scheduled job loses the unsent messages that the backup does not have.
 ///
 /// Each row is changed once at most, so the changes may be executed in any order and repeated.
 /// After an interruption, the plan for the rows as they are then leads to the same values.
@@ -27,13 +27,13 @@
 
 namespace troupe::router {
 
-/// Receives the changes of one write. An error ends the plan.
+/// Executes one batch of row puts and deletes. An error stops `restore_slot`.
 using restore_writer = std::function<error(std::vector<storage::effect>)>;
 
 struct slot_restore {
   slot in;
   const storage::row_view* backup = nullptr;
-  const storage::row_view* present = nullptr; ///< Does not change during the plan.
+  const storage::row_view* present = nullptr; ///< Current rows; must not change.
 
   /// Replies of entities expire no earlier. A message in the backup may have been executed
   /// already, and only the reply prevents that it is executed again.

@@ -1,5 +1,4 @@
 /// The steps of a scheduled backup that use local files or the object store. All of them block.
-///
 /// Each step reads the key and the credentials again, so they can be replaced while the node runs.
 #pragma once
 
@@ -19,19 +18,21 @@ namespace troupe::router {
 /// can start during an S3 outage.
 [[nodiscard]] error check_backup_files(const backup_config& x);
 
-/// Fails if the snapshot `cut` lacks a shard, such as a new one, of its catalog copy at `path`.
+/// Fails if the copy of the metadata shard at `path` lists a shard that the snapshot `cut` lacks.
 [[nodiscard]] error
 check_cut_has_all_shards(const std::string& path, const std::vector<shard_id>& cut);
 
 /// What must be equal on all nodes, by the names of the settings. It has no secret.
 using shared_settings = std::map<std::string, std::string>;
 
-struct store_work {
+struct store_work { ///< Order of calls: begin, upload, verify, commit, prune.
   backup_config config;
   actors::cancellation is_cancelled{};
 
+  /// Returns this node's values, with the id of the encryption key in place of its file.
   [[nodiscard]] expected<shared_settings> settings() const;
 
+  /// Marks a new or resumed backup of this cluster id as running. `unique` is a random number.
   [[nodiscard]] expected<storage::backup_run> begin(
     const std::string& cluster, const backup_coordinator::begin_run& x, wall_point now,
     std::uint32_t unique) const;
@@ -40,6 +41,7 @@ struct store_work {
   [[nodiscard]] upload_report
   upload(const upload_order& order, const std::string& path) const;
 
+  /// Downloads and checks the uploads, if `config.verify`. Returns the damage found in backups.
   [[nodiscard]] expected<storage::series_damage>
   verify(const backup_coordinator::verify_run& x) const;
 
@@ -47,6 +49,7 @@ struct store_work {
   [[nodiscard]] expected<kept_backup>
   commit(const backup_coordinator::commit_run& x, storage::backup_list list) const;
 
+  /// Deletes the backups beyond `config.keep`, unless `step.keeps_all`, and lists the rest.
   [[nodiscard]] expected<pruned_store>
   prune(const backup_coordinator::prune_store& step) const;
 };

@@ -1,9 +1,7 @@
-/// Decides which copies of shards a node uploads for a scheduled backup, one after the other.
-///
-/// The coordinator repeats its request, an `upload_order`, to learn the outcome. Orders may be
-/// lost, late or duplicated. A node works for one order at a time: it gives one up for a later one,
-/// or when the coordinator has been silent for `order_lease`. Each copy is removed as soon as it is
-/// no longer needed.
+/// Decides which *copies* (local snapshots of shards) a node uploads for a scheduled backup, one at
+/// a time. The node that coordinates the backup repeats its `upload_order` to learn the outcome.
+/// Orders may be lost, late or duplicated. A node gives an order up for a later one, or when the
+/// coordinator has been silent for `order_lease`. Each copy is removed once it is no longer needed.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -22,7 +20,7 @@ namespace troupe::router {
 inline constexpr auto order_lease = duration{std::chrono::seconds{30}};
 
 struct order_number {
-  std::uint64_t run = 0;     ///< The version of the catalog entry that began the run.
+  std::uint64_t run = 0;     ///< Identifies a backup run; later runs are higher.
   std::uint32_t attempt = 0; ///< Counts the run's cuts (cluster snapshots), from 1.
 
   friend auto operator<=>(const order_number&, const order_number&) = default;
@@ -34,12 +32,12 @@ struct upload_order {
   storage::backup_run backup{};
   std::vector<shard_id> shards{};     ///< Those whose copies this node has.
   std::vector<shard_id> all_shards{}; ///< All shards of the cut.
-  bool is_withdrawn = false;
+  bool is_withdrawn = false;          ///< The coordinator cancels the order.
 };
 
 struct upload_report {
   bool has_ended = false;
-  std::vector<std::string> stored{}; ///< The text of each `stored_shard`, after the end.
+  std::vector<std::string> stored{}; ///< Each uploaded shard, serialized; at the end.
   std::string failure{};             ///< Empty: none.
   bool needs_new_cut = false;        ///< A retry with a new cut may succeed.
   bool is_copy_damaged = false;      ///< Local; not sent to the coordinator.
@@ -58,7 +56,7 @@ public:
   struct output {
     bool cancels = false; ///< Stop the upload that is under way.
     std::vector<copy> remove{};
-    std::vector<copy> keep{}; ///< Tell their source that they are still needed.
+    std::vector<copy> keep{};            ///< Renew these copies, which otherwise expire.
     std::optional<upload_order> start{}; ///< Upload its first shard, and call `ended`.
     upload_report report{};              ///< The answer to `ordered`.
   };
@@ -72,7 +70,7 @@ public:
   /// Reports that the upload of the copy `of` has ended. `result` covers only that shard.
   [[nodiscard]] output ended(const copy& of, upload_report result);
 
-  [[nodiscard]] output tick(time_point now);
+  [[nodiscard]] output tick(time_point now); ///< Call it at `wake_at()`.
   [[nodiscard]] time_point wake_at() const;
 
 private:

@@ -1,4 +1,5 @@
-/// Uploads this node's copies of shards for a scheduled backup. Runs an `upload_queue`.
+/// The actor that uploads this node's shard snapshots to S3 or a shared folder, for a scheduled
+/// backup. The node that coordinates the backup sends the orders; `upload_queue` has the logic.
 #pragma once
 
 #include "actors/engine/wake_timer.hpp"
@@ -15,12 +16,12 @@
 namespace troupe::router {
 
 struct backup_run_began {
-  std::uint64_t run = 0;
+  std::uint64_t run = 0; ///< Identifies the backup attempt; later ones are higher.
 };
 
 struct own_backup_settings {
   std::map<std::string, std::string> settings{};
-  std::string failure{}; ///< Why the files that they name cannot be read.
+  std::string failure{}; ///< Why the key or credential files cannot be read.
 };
 
 } // namespace troupe::router
@@ -33,11 +34,11 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::upload_report)
 namespace troupe::router {
 
 using backup_uploader_actor = caf::typed_actor<
-  // Ends the uploads of earlier runs.
+  // Cancels the uploads of earlier runs. Returns the settings that must match on all nodes.
   caf::replies_to<backup_run_began>::with<own_backup_settings>,
-  // Answers at once.
+  // Starts, polls or withdraws an upload. Replies at once, with the status.
   caf::replies_to<upload_order>::with<upload_report>,
-  // From the worker.
+  // The worker thread has finished a blocking step.
   caf::reacts_to<backup_work_ended>,
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
@@ -66,8 +67,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
-/// @pre `node` outlives the actor, and its locator has a `backup_worker`.
+/// Starts the actor. `node` must outlive it, and have a `backup_worker` in its service locator.
 backup_uploader_actor::behavior_type make_backup_uploader(
   backup_uploader_actor::stateful_pointer<backup_uploader_state> self,
   const parts::environment* node);

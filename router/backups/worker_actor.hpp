@@ -1,4 +1,4 @@
-/// The thread on which a node uses the store of backups. It does one thing at a time.
+/// A worker thread for the blocking I/O of backups (S3 or a folder). Runs one task at a time.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -21,7 +21,7 @@ struct backup_work {
   std::function<void()> run;
 };
 
-/// The actor that has ordered some work must call `resume`.
+/// Tells the actor that submitted a task that it is done. That actor must call `resume`.
 struct backup_work_ended {
   std::function<void()> resume;
 };
@@ -37,12 +37,11 @@ using backup_worker_actor = caf::typed_actor<
   // Blocks. Use `backup_worker::run`.
   caf::reacts_to<backup_work>>;
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Starts the actor; pass it to `spawn`. `context` must outlive the actor.
 backup_worker_actor::behavior_type make_backup_worker(
   backup_worker_actor::pointer self, const actors::actor_context* context);
 
-/// The handle of the worker, in the locator.
+/// The handle through which actors submit tasks. They find it in the node's service locator.
 struct backup_worker {
   /// Limits the queued tasks, because a dead network file system can block the thread for ever.
   static constexpr auto waiting_max = 16;

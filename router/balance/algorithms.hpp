@@ -1,5 +1,5 @@
-/// The built-in load-balancing algorithms. Each is a `balancer`: it returns the index of the target
-/// for one request, or nothing if the request allows no target.
+/// The built-in load-balancing algorithms. Each returns the index in `from` of the target (a server
+/// or service instance) for request `x`, or nothing if the request allows no target.
 #pragma once
 
 #include "router/balance/balancer.hpp"
@@ -12,9 +12,7 @@ namespace troupe::router {
 pick_random(const target_set& from, pick_request& x);
 
 /// Picks the targets in turn, each as often as its weight says, without bursts.
-///
-/// Weights of 3, 1 and 1 give exactly 3, 1 and 1 of every 5 requests. Each caller has its own
-/// turn.
+/// Weights of 3, 1 and 1 give exactly 3, 1 and 1 of every 5 requests. Each caller rotates alone.
 [[nodiscard]] std::optional<std::size_t>
 pick_round_robin(const target_set& from, pick_request& x);
 
@@ -53,11 +51,9 @@ pick_p2c(const target_set& from, pick_request& x);
 [[nodiscard]] std::optional<std::size_t>
 pick_consistent_hash(const target_set& from, pick_request& x);
 
-/// Places keys on targets: the same key on the same target, for all callers.
-///
-/// The targets of the node that has the data are preferred (`pick_request::near`). Among equal
-/// ones, it is the one with the highest hash for the key. So only the keys of a target move
-/// when it leaves.
+/// Rendezvous hashing: all callers send the same key to the same target. Prefers the targets on the
+/// node that has the data (`pick_request::near`), then the highest hash of target and key. So when
+/// a target leaves, only its keys move.
 /// Source: D. Thaler, C. Ravishankar, "Using name-based mappings to increase hit rates", 1998.
 ///
 /// Unlike `consistent_hash`, it ignores load, weights and the time since a target started: two

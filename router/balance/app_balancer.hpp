@@ -14,7 +14,7 @@
 
 namespace troupe::router {
 
-/// A target that can get the request.
+/// A server or service instance that can get the request.
 struct target_info {
   std::string name;
   std::uint32_t weight = 0;
@@ -23,21 +23,20 @@ struct target_info {
   double failure_ratio = 0; ///< From 0 to 1.
 };
 
-/// Returns the index of a target. If there is none with this index, the target is drawn at
-/// random. Called from several threads at once.
+/// Returns the index in `from` of the target for one request. An index out of range means a random
+/// target. Called from several threads at once.
 /// @param key The hash of the request's key; a random number if it has none.
 using app_balancer
   = std::function<std::size_t(const std::vector<target_info>& from, std::uint64_t key)>;
 
 /// Lets settings use `pick` by this name. Replaces an app's balancer with the same name.
 /// Thread-safe, but nodes that run already may still use the former one.
-/// @pre No balancer of troupe has this name, except as its `name_in_routes`, and there are not
-/// more than `app_balancers_max`.
+/// @pre `name` is no built-in name (an alias is fine); at most `app_balancers_max` are added.
 void add_balancer(const std::string& name, app_balancer pick);
 
 inline constexpr auto app_balancers_max = std::size_t{16};
 
-/// None if no app has added it.
+/// Returns the balancer that `add_balancer` has registered under `name`, or none.
 [[nodiscard]] std::optional<balancer> find_app_balancer(std::string_view name);
 
 } // namespace troupe::router

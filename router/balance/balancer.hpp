@@ -1,9 +1,7 @@
 /// Load balancing: picks one of several targets (providers of a service, or upstream servers).
-///
-/// A balancer is a function. All of them respect weights, ejections, and the growing share
-/// of targets that have started or recovered. `algorithms.hpp` has the built-in ones;
-/// `find_balancer` knows their names. What a balancer learns is in the targets' loads, which
-/// all callers share; report there how requests end (`active_request`).
+/// A balancer is a function (built-in ones: `algorithms.hpp`). All respect weights, *ejections*
+/// (unhealthy targets are suspended) and the slow start of new or recovered targets. Measurements
+/// are in each `target_load`, which all callers share; report results with `active_request`.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -22,7 +20,7 @@ namespace troupe::router {
 
 /// What a caller remembers about one set of targets.
 struct balance_memory {
-  std::uint64_t turn = 0;  ///< Where it is in the rotation; 0: begin anywhere.
+  std::uint64_t turn = 0;  ///< The round-robin position; 0: begin anywhere.
   time_point next_trial{}; ///< Do not look for ejected targets before this.
 };
 
@@ -36,8 +34,8 @@ struct pick_request {
   /// Targets that have not succeeded with this request. Others are preferred.
   std::span<const std::shared_ptr<target_load>> tried{};
 
-  bool pinned = false; ///< Use ejected targets like others.
-  bool allow_tried = false;
+  bool pinned = false;      ///< Use ejected targets like others.
+  bool allow_tried = false; ///< Targets in `tried` may be picked.
   bool allow_ejected = false;
   bool ramping = true; ///< Give targets that have just started less than their weight.
 
@@ -58,11 +56,10 @@ using balancer = std::optional<std::size_t> (*)(const target_set& from, pick_req
 /// with ec::invalid_config for an unknown name.
 [[nodiscard]] expected<balancer> find_balancer(std::string_view name);
 
-/// The other name of a balancer, which the load balancer shows: "two_choices" for "p2c".
-/// Returns `name` itself if there is none.
+/// Returns the alias that HTTP routes use ("two_choices" for "p2c"), or `name` if there is none.
 [[nodiscard]] std::string_view name_in_routes(std::string_view name);
 
-/// Targets, and those that replace them when none can be used.
+/// Splits targets into ordinary ones and backups, which serve when no ordinary one can.
 struct target_list {
   explicit target_list(const std::vector<target>& all, const balance_config& config);
 
@@ -82,6 +79,7 @@ struct picked_target {
 [[nodiscard]] std::optional<picked_target> pick_target(
   balancer how, const target_list& from, pick_request& x, const target_list& otherwise);
 
+/// Picks in the same way, but without a fallback list, and on a copy of `x`.
 [[nodiscard]] std::optional<picked_target>
 pick_target(balancer how, const target_list& from, const pick_request& x);
 

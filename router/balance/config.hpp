@@ -1,4 +1,5 @@
-/// Settings of load balancing, and of the ejection of targets that fail or are slow.
+/// Settings of load balancing among *targets* (servers or service instances), and of the *ejection*
+/// (temporary exclusion) of targets that fail or are slow.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -21,7 +22,7 @@ struct balance_config {
   /// Larger spreads requests better, smaller prefers fast targets more.
   double equal_within = 0.1;
 
-  /// `p2c`: a target that fails all requests counts as this many times slower.
+  /// `p2c` (power of two choices): a target that always fails counts as this many times slower.
   double failure_cost = 10;
 
   /// `consistent_hash`: points on the ring for each target of weight 100. More make the
@@ -65,7 +66,7 @@ struct health_config {
   /// avoids ejecting a target for bad luck.
   std::uint32_t answers_min = 20;
 
-  /// Time between two looks at all targets of a group.
+  /// Time between two health checks of a group: the targets that share the same requests.
   std::chrono::milliseconds interval{500};
 
   /// Time until an ejected target is tried again. Doubles after each failed trial, up to

@@ -1,8 +1,5 @@
-/// Limits retries to a share of the requests, so that retries cannot overload targets that
-/// already have too much to do.
-///
-/// Shared by all callers of a group on a node. Thread-safe. Source: the retry budget of
-/// Twitter's Finagle.
+/// Limits retries to a share of the requests, so that they cannot swamp overloaded servers. A
+/// node's callers of one group of servers share a budget. Thread-safe. Source: Twitter's Finagle.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -33,7 +30,7 @@ public:
   /// @pre `config` is valid.
   explicit retry_budget(retry_budget_config config);
 
-  /// A request was sent for the first time.
+  /// Earns `ratio` retries. Call it for the first attempt of each request.
   void request_sent();
 
   /// Returns true and counts the retry, if one is allowed at `now`.

@@ -77,7 +77,7 @@ private:
   std::map<std::uint64_t, duration> typical_by_kind_; // Guarded, too.
 };
 
-/// Keeps what was measured about targets when their list changes.
+/// Owns the `target_load` (measurements) of each target, and keeps it when the target list changes.
 /// `Key` identifies a target until it restarts. Afterwards it has another key.
 template <class Key>
 class load_pool {
@@ -87,10 +87,10 @@ public:
 
   struct member {
     Key key;
-    ramp warm_up{};
+    ramp warm_up{}; ///< The slow-start period, if the target is new.
   };
 
-  /// Returns the load of each member, in their order. Loads of former members are dropped.
+  /// Replaces the members, and returns their loads in order. Drops the loads of former members.
   [[nodiscard]] std::vector<std::shared_ptr<target_load>>
   members_are(const std::vector<member>& members) {
     auto result = std::vector<std::shared_ptr<target_load>>{};

@@ -1,6 +1,5 @@
-/// Measures the load, latency and failures of one target of a load balancer, for all callers on a
-/// node.
-///
+/// Measures the load, latency and failures of one load-balanced target (server), for all callers on
+/// a node. Its group *ejects* (suspends) an unhealthy target until single *trial* requests succeed.
 /// Thread-safe. When two threads report at the same moment, the averages may lose one of the
 /// answers; the number of active requests is always exact.
 #pragma once
@@ -158,7 +157,7 @@ public:
       release();
   }
 
-  /// Reports how it ended. Only the first report counts.
+  /// Records the result and latency of the request. Only the first call counts.
   /// @param kind A hash of its method. Only response times of the same kind are compared.
   void end(request_result result, time_point now, std::uint64_t kind = 0);
 

@@ -1,7 +1,5 @@
-/// The targets among which a balancer picks, with all that can be prepared for it.
-///
-/// Immutable, and so shared by all callers. What only some balancers need is prepared when it
-/// is first asked for.
+/// The targets among which a load balancer picks. Immutable, and so shared by all callers. The
+/// round-robin order and the consistent-hash ring are built on first use.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -18,13 +16,13 @@
 
 namespace troupe::router {
 
-/// A place that can take requests.
+/// A server or service instance that can take requests.
 struct target {
-  std::string name;           ///< Places it on the ring of `consistent_hash`.
-  std::size_t number = 0;     ///< The owner's index for it.
-  std::uint32_t weight = 100; ///< Its share, compared with others; 0: no requests.
-  bool backup = false;        ///< Used only when no other target can be.
-  std::shared_ptr<target_load> load;
+  std::string name;                  ///< Places it on the ring of `consistent_hash`.
+  std::size_t number = 0;            ///< Its index in the list of whoever built the set.
+  std::uint32_t weight = 100;        ///< Its share, compared with others; 0: no requests.
+  bool backup = false;               ///< Used only when no other target can be.
+  std::shared_ptr<target_load> load; ///< Its active requests, latency and health.
 };
 
 /// Returns a hash that is equal on all nodes.
@@ -48,8 +46,7 @@ public:
   /// The weight of a target divided by the average weight.
   [[nodiscard]] double relative_weight(std::size_t i) const;
 
-  /// Indexes in an order in which each target appears as often as its weight says, evenly
-  /// spread.
+  /// Returns the round-robin order: target indexes, repeated by weight and evenly spread.
   [[nodiscard]] const std::vector<std::uint32_t>& rotation() const;
 
   struct ring_point {
@@ -57,8 +54,7 @@ public:
     std::uint32_t index;
   };
 
-  /// Points in the order of their positions. Where a target has its points depends on
-  /// nothing but its name and weight.
+  /// Returns the hash ring, sorted. A target's points depend only on its name and weight.
   [[nodiscard]] const std::vector<ring_point>& ring() const;
 
 private:

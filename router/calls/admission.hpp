@@ -1,4 +1,5 @@
-/// Load shedding: decides whether a provider accepts a call, on arrival and again at its turn.
+/// Load shedding: decides whether a *provider* (the actor that executes a service's calls) accepts
+/// a call, on arrival and again when the call leaves the queue.
 ///
 /// Calls wait in the order of their arrival. An overloaded provider that executed them all would
 /// begin each one shortly before its deadline, and finish none in time. So it refuses a call whose
@@ -6,9 +7,9 @@
 /// each method has kept the provider's thread lately. An idle provider accepts every call, so a
 /// wrong estimate is corrected.
 ///
-/// For each call: `arrive`, `take` at its turn, then `begins` and `returned`. `arrive` and the
-/// destructor of `place` are thread-safe; only the provider (the serving actor) calls the rest.
-/// `method` is an index into the constructor's `methods`. Cost: O(1).
+/// For each call: `arrive`, `take` when dequeued, then `begins` and `returned`. `arrive` and the
+/// destructor of `place` are thread-safe; only the provider calls the rest. `method` is an index
+/// into the constructor's `methods`. Cost: O(1).
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -51,7 +52,7 @@ private:
 
 class admission {
 public:
-  /// Counts a call towards the limits until it is destroyed. Must not outlive the admission.
+  /// A permit: counts a call towards the limits until destroyed. Must not outlive the admission.
   class place {
   public:
     place() = default;
@@ -126,10 +127,7 @@ private:
   time_point began_;
 };
 
-/// The nodes that use a method of a provider, for a limit on their number.
-///
-/// A node counts for a minute after its last call.
-///
+/// Limits how many nodes may call one method. A node counts for a minute after its last call.
 /// Does no I/O. Not thread-safe. Cost: O(log nodes), or O(nodes) for a node that is refused.
 class consumer_nodes {
 public:

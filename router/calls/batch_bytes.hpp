@@ -1,7 +1,6 @@
-/// Batches of calls and of results, to bytes and back: a fixed header for each, and the names of
-/// services, methods and callers once per batch. docs/internals/formats/link.md has the format.
-///
-/// A batch refers to no other message, so it can wait in a queue while a link is opened again.
+/// Encodes batches of service calls or results for a *link* (connection between nodes): a fixed
+/// header for each, and the names of services, methods and callers once per batch. A batch is
+/// self-contained, so it can wait while a link reconnects. Format: docs/internals/formats/link.md.
 #pragma once
 
 #include "router/calls/call.hpp"
@@ -19,7 +18,7 @@ inline constexpr std::size_t batch_count_max = 128;
 /// smallest `link.frame_bytes_max`, so only a single call can be too large for a link.
 inline constexpr std::size_t batch_bytes_max = std::size_t{32} << 10;
 
-/// What `x` adds to a batch, at most.
+/// Returns an upper bound of the bytes that `x` adds to an encoded batch.
 [[nodiscard]] std::size_t batched_bytes(const invocation& x);
 [[nodiscard]] std::size_t batched_bytes(const invocation_result& x);
 

@@ -1,5 +1,5 @@
-/// Collects the calls and results that an actor sends in a turn, and sends one message to each
-/// receiver. What goes to one receiver stays in order.
+/// Batches the service calls and results that an actor sends, into one message for each receiver,
+/// in order. A `batcher` is no actor itself, but a member of its owning actor.
 ///
 /// When it buffers the first item, the batcher sends `send_held` to its owning actor. So the owner
 /// first handles the messages already in its mailbox (a *turn*), and then calls `end_turn`.
@@ -32,23 +32,23 @@ public:
   /// Enables the timer for an owner that may block. `clock` must outlive the owner.
   void guard_with(actors::node_clock* clock) { clock_ = clock; }
 
-  /// The owner begins to handle a message. Unless more work follows, the first few things that
-  /// it sends leave at once, so a lone call costs neither a further message nor a timer.
+  /// Call it before the owner handles a message. Unless more work follows, the first few items are
+  /// sent at once, so a lone call costs neither a further message nor a timer.
   void begin_event(bool more_follows) { at_once_ = more_follows ? 0 : at_once_max; }
 
-  /// @param now When `x.remaining` was computed.
+  /// Sends or buffers a call. `now` is when its time left, `x.remaining`, was computed.
   void send(const caf::strong_actor_ptr& to, invocation&& x, time_point now);
 
-  /// @pre the call had `takes_batches`.
+  /// Sends or buffers a result. Its call must have had `takes_batches` set.
   void send(const caf::strong_actor_ptr& to, invocation_result&& x);
 
-  /// Sends what is held. Call it before any other message that must not overtake it.
+  /// Sends all buffered items. Call it before sending a message that must not overtake them.
   void flush();
 
-  /// Handles `send_held`.
+  /// Flushes. Call it on the message `send_held`.
   void end_turn();
 
-  /// Handles `held_too_long`. Any thread may call it.
+  /// Flushes for a blocked owner. Call it on the message `held_too_long`. Thread-safe.
   void flush_overdue();
 
 private:

@@ -1,5 +1,4 @@
 /// The messages between the caller of a service method and a provider (an instance of the service).
-///
 /// A call keeps its id through all its attempts, so that a provider can tell a retry from a new
 /// call. Deadlines travel as the time that is left: clocks of two nodes are never compared.
 #pragma once
@@ -30,9 +29,8 @@ struct call_id {
   friend auto operator<=>(const call_id&, const call_id&) = default;
 };
 
-/// Follows a request through all the calls that it causes, across nodes: drawn by the
-/// first who calls, and the same in every attempt and in the calls that handlers make for
-/// it. Lines of the log about calls name it. Nil: none was given yet.
+/// Identifies a request in logs, across nodes. The first caller draws it; all retries and nested
+/// calls keep it. Nil: not assigned yet.
 using trace_id = strong<struct trace_id_tag, uuid>;
 
 /// Texts that follow a request through all the calls that it causes, such as the name of a tenant.
@@ -58,17 +56,17 @@ struct call_progress {
   std::string metadata{};     ///< The server's response headers. Empty: no news.
 };
 
-/// The additions of a call that passes from a gRPC client to a gRPC server.
+/// The extra data of a call that troupe proxies from a gRPC client to a gRPC server.
 struct passed_call {
   std::string metadata{}; ///< The client's gRPC headers.
   bool uploads = false;   ///< The requests are a stream.
   std::function<void(call_progress)> progressed{};
 };
 
-/// What is called, by a caller in this process.
+/// A call as a caller in this process submits it.
 struct call_request {
   std::string method{};
-  std::string content{};
+  std::string content{}; ///< The encoded request.
   content_form form = content_form::protobuf;
   bool idempotent = false; ///< Running it twice, on two providers, is as good as once.
   /// The trace of the parent call. Nil: the call begins a new trace.
@@ -78,14 +76,14 @@ struct call_request {
   router::attachments attachments{};
   /// Replaces the id that the caller would give it; see `invocation::keyed`.
   std::optional<call_id> id{};
-  bool from_outbox = false; ///< The limits for callers do not apply to it.
+  bool from_outbox = false; ///< Delivers a stored message; caller limits do not apply.
   /// Set: the method returns a stream, and the call ends after its last message. The caller
   /// reports what it has consumed. Without `deadline` and `time_left`, an open stream has no limit.
   stream_receiver each{};
   std::shared_ptr<const passed_call> passed{};
 };
 
-/// What the provider's node notes when a call arrives (admission.hpp). It does not travel.
+/// What the provider's node notes on arrival, for load shedding (admission.hpp). Never sent.
 struct arrival {
   std::optional<time_point> at{};
   duration cost{}; ///< How long the call is expected to keep the provider's thread.
@@ -143,7 +141,7 @@ struct stream_credit {
   call_id id;
   std::uint32_t attempt = 1;
   std::uint64_t consumed = 0; ///< Messages since the beginning.
-  bool is_beat = false;       ///< The provider answers with `outcome::stream_open`.
+  bool is_beat = false;       ///< A heartbeat; answered with `outcome::stream_open`.
 
   friend bool operator==(const stream_credit&, const stream_credit&) = default;
 };

@@ -1,4 +1,4 @@
-/// Classifies the errors of service calls: for retries, for the health of providers, and for apps.
+/// Classifies the errors of service calls: for retries, for the health of servers, and for apps.
 #pragma once
 
 #include "actors/base/containers.hpp"
@@ -20,16 +20,16 @@ inline constexpr auto executed_mark = std::string_view{"\r\n"};
 /// Converts a failed result into an error. Moves the strings out of `x`.
 [[nodiscard]] error take_error(invocation_result& x);
 
-/// The callee has too much to do, or a limit says so.
+/// Whether the callee refused the call because it is busy or has reached a configured limit.
 [[nodiscard]] bool is_overload(const error& why);
 
 /// Whether `why` guarantees that the call had no effect, so that a retry is safe.
 [[nodiscard]] bool says_not_executed(const error& why);
 
-/// What `why` says about the provider. `answered`: the error is the answer of the service.
+/// Rates `why` for the callee's health: `failed`, `refused`, or `answered` (an ordinary error).
 [[nodiscard]] request_result result_of(const error& why);
 
-/// The method was not executed, or nobody knows whether it was.
+/// Transient errors: the method was not executed, or nobody knows whether it was.
 inline constexpr auto temporary_codes = std::array{
   ec::busy,      ec::unreachable,    ec::deadline_exceeded, ec::link_lost,   ec::stopping,
   ec::cancelled, ec::provider_limit, ec::consumer_limit,    ec::caller_limit};
@@ -47,6 +47,7 @@ inline constexpr auto temporary_codes = std::array{
   return fail(ec::app_failed, std::move(why), std::string{code});
 }
 
+/// Returns the name of the error's code, or the app's own code. The inverse of `error_named`.
 [[nodiscard]] inline std::string code_name_of(const error& x) {
   const auto known = code_of(x);
   return known == ec::app_failed ? subject_of(x) : std::string{to_string(known)};

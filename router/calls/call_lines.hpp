@@ -1,6 +1,5 @@
-/// Decides which calls are logged: those that failed and those that were slow, but only a
-/// bounded number per second, so that logging does not make an overload worse.
-///
+/// Decides which service calls get a log line: those that failed or were slow, but only a bounded
+/// number per second, so that logging does not make an overload worse.
 /// Does no I/O. Not thread-safe. Each service client and each service host has one.
 #pragma once
 
@@ -15,8 +14,7 @@ namespace troupe::router {
 
 class call_lines {
 public:
-  /// Lines in any one second of the clock.
-  static constexpr std::uint32_t per_second_max = 10;
+  static constexpr std::uint32_t per_second_max = 10; ///< The limit of log lines.
 
   enum class kind : std::uint8_t { failed, slow };
 
@@ -29,7 +27,7 @@ public:
   /// Calls that take longer than `slow_after` are slow.
   explicit call_lines(duration slow_after) : slow_after_{slow_after} {}
 
-  /// Returns the line for a call that has just ended, or nothing.
+  /// Call it after each call. Returns what to log, or nothing if the call is fine or suppressed.
   [[nodiscard]] std::optional<line> ended(bool failed, duration took, time_point now);
 
 private:

@@ -1,9 +1,8 @@
-/// Watches the call policy (routing rules, settings of services and of single providers) in the
-/// catalog, the cluster's metadata, and sends each change to the service router. Adds the weights
-/// that capacity probes have raised for a short time.
-///
-/// It begins with the texts that the node has stored. A node without any refuses calls until it
-/// has read the catalog.
+/// The actor that watches the *call policy*: the texts in the catalog (cluster metadata) with
+/// routing rules and the settings of services and their instances (providers). It sends each change
+/// to the service router, with the load-balancing weights that capacity tests raise temporarily. It
+/// starts from the texts on the node's disk. Without any, the node refuses calls until it has read
+/// the catalog.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -29,9 +28,9 @@
 namespace troupe::router {
 
 using call_policy_actor = caf::typed_actor<
-  // From the registry: the raised weights.
+  // The raised weights have changed. Replies with the push's number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // The rules, the settings of services, or those of providers.
+  // Applies a new text of the rules, the settings of services, or those of providers.
   caf::reacts_to<parts::document_text>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>,
@@ -43,11 +42,11 @@ struct call_policy_environment {
   registry::registry_actor registry;
   service_router_actor router;
   data_client_actor catalog;
-  policy_file_actor file;
-  /// Only this actor changes them. They outlive its restarts.
+  policy_file_actor file; ///< Stores the texts on disk.
+  /// The texts in force. Only this actor changes them. They outlive its restarts.
   std::shared_ptr<policy_texts> texts;
   std::shared_ptr<parts::alerts> alerts;
-  std::string node;
+  std::string node; ///< This node's name.
   /// The node has founded its cluster in this process, so no texts existed before it.
   bool has_founded = false;
 };
@@ -86,7 +85,7 @@ private:
   actors::wake_timer timer_; // Rings when a raised weight ends.
 };
 
-/// Spawn function.
+/// Starts the actor; pass it to `spawn`.
 call_policy_actor::behavior_type make_call_policy(
   call_policy_actor::stateful_pointer<call_policy_state> self,
   call_policy_environment environment);

@@ -6,8 +6,8 @@
 /// is decided here: an attempt that the provider surely did not run goes to another provider; one
 /// whose fate is unknown (the link broke, the provider died) only when the call is idempotent.
 /// Hence a call that is not idempotent runs on at most one provider. There are two exceptions:
-/// entities recognise a repeated call on every provider, and the modes `broadcast` and `mergeable`
-/// run a call on all providers. A stream is never repeated after its first message.
+/// entities (virtual actors) detect a repeat on every provider, and the modes `broadcast` and
+/// `mergeable` run a call on all providers. A stream is never repeated after its first message.
 ///
 /// Does no I/O: the caller performs the output. Not thread-safe. Cost: a call and an answer O(1);
 /// losing a provider, and a deadline that has passed, O(calls). Source: Dubbo's cluster modes.
@@ -40,14 +40,15 @@ struct call_answer {
   duration took{};
   trace_id trace;
   bool stored = false; ///< The call has failed, and will be repeated. `content` is empty.
-  std::string metadata{}; ///< See `invocation_result`. Errors have it, too.
+  std::string metadata{}; ///< A gRPC server's headers and trailers. Errors, too.
 };
 
 /// Receives the end of a call, once.
 using call_ended = std::function<void(expected<call_answer>)>;
 
-using choice_table_ptr = std::shared_ptr<const choice_table>;
+using choice_table_ptr = std::shared_ptr<const choice_table>; ///< Providers and rules.
 
+/// Returns whether `x` reads a stream of replies, and whether a deadline limits the whole stream.
 [[nodiscard]] stream_kind stream_kind_of(const call_request& x);
 
 class call_table {
@@ -57,12 +58,12 @@ public:
     invocation what;
   };
 
-  struct withdrawal {
+  struct withdrawal { ///< A cancellation to send. A `target_load` names a provider.
     std::shared_ptr<target_load> provider;
     cancellation what;
   };
 
-  struct credit_report {
+  struct credit_report { ///< Flow control to send to the provider of a stream.
     std::shared_ptr<target_load> provider;
     stream_credit what;
   };
@@ -77,7 +78,7 @@ public:
     call_progress what;
   };
 
-  /// The end of a call.
+  /// A finished call: pass `result` to `done`. The other fields describe the call.
   struct ending {
     std::uint64_t number = 0;
     expected<call_answer> result;
@@ -114,7 +115,7 @@ public:
     = std::function<std::string(std::string_view key, std::size_t provider_count)>;
   void find_entities_with(entity_finder x) { find_entity_ = std::move(x); }
 
-  /// The providers and rules from now on. Calls that waited for a provider go to one.
+  /// Replaces the providers and routing rules, and sends the calls that waited for a provider.
   void routes_are(choice_table_ptr routes, time_point now, output& out);
 
   /// Starts a call. Returns its number. `out` has its ending already if it fails at once.
@@ -130,7 +131,7 @@ public:
   [[nodiscard]] const target_load*
   provider_of_stream(std::uint64_t number, std::uint32_t attempt);
 
-  /// A provider's answer. Ignored when it is not to a call under way.
+  /// Handles a provider's answer. Ignores it unless its call is under way.
   void answered(invocation_result x, time_point now, output& out);
 
   /// The link to a provider broke, or the provider is gone. The fate of its calls is unknown,

@@ -1,4 +1,4 @@
-/// Reads a stream for a client that takes only one reply in JSON, such as a shell.
+/// Collects a server-streaming RPC into one JSON reply, for clients such as the operator's shell.
 #pragma once
 
 #include "router/calls/description_wire.hpp"

@@ -1,4 +1,4 @@
-/// Building blocks for the shell commands of services, entities, types and jobs.
+/// Helpers for commands of the operator's shell that send an admin rpc and display its reply.
 #pragma once
 
 #include "actors/base/text.hpp"
@@ -6,7 +6,7 @@
 
 namespace troupe::router {
 
-/// Starts a command: calls the rpc `query`, and passes `view(reply)` or the error to `done`.
+/// Sends `query`, and passes `view(reply)` (the output) or the error to `done`. Returns no error.
 template <class Query, class View>
 [[nodiscard]] error ask_and_show(
   const parts::rpc_context& in, const Query& query,

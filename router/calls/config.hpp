@@ -1,4 +1,4 @@
-/// Settings of service calls.
+/// Settings of service calls (RPCs): for callers, providers (service instances) and routing.
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -15,15 +15,14 @@
 
 namespace troupe::router {
 
-/// Settings of those who call services.
-/// The first four are defaults, which people can replace for services and methods while the
-/// cluster runs (`settings_changes`).
+/// Settings of callers. The first four are defaults, which operators can override for services and
+/// methods at run time, with the shell command `service set`.
 struct call_config {
-  /// Larger waits out slow providers, smaller frees the caller sooner.
+  /// Limits a call with all attempts. Larger waits out slow providers, smaller fails sooner.
   std::chrono::milliseconds deadline{1'000};
-  cluster_mode mode = cluster_mode::failover;
-  std::uint32_t retry_count = 2;
-  std::string balancer = "random";
+  cluster_mode mode = cluster_mode::failover; ///< Retry elsewhere, or `failfast`.
+  std::uint32_t retry_count = 2;              ///< Attempts after the first one.
+  std::string balancer = "random";            ///< The algorithm that picks a provider.
 
   /// Calls of one caller that may be under way; more fail with ec::busy.
   std::size_t calls_max = 10'000;
@@ -46,16 +45,16 @@ struct call_config {
 
 /// Settings of providers.
 struct service_host_config {
-  /// Larger accepts more load, smaller refuses calls while another provider may still be in
-  /// time.
+  /// Limits the calls that wait or run at one provider. Larger accepts more load, smaller refuses
+  /// calls while another provider may still be in time.
   std::size_t running_max = 10'000;
 
-  std::size_t streams_max = 5'000;
-  std::chrono::milliseconds warm_up{0};
-  std::size_t keys_max = 1'000'000;
-  byte_size result_bytes_max = mib(64);
-  std::chrono::milliseconds retention{120'000};
-  std::chrono::milliseconds slow_after{500};
+  std::size_t streams_max = 5'000;      ///< Open streams of one provider.
+  std::chrono::milliseconds warm_up{0}; ///< Slow start: time to reach the full weight.
+  std::size_t keys_max = 1'000'000;     ///< Idempotency keys that a provider remembers.
+  byte_size result_bytes_max = mib(64); ///< Total size of the results for those keys.
+  std::chrono::milliseconds retention{120'000}; ///< How long those results are kept.
+  std::chrono::milliseconds slow_after{500};    ///< Slower calls are logged.
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
@@ -63,8 +62,7 @@ struct service_host_config {
 
 /// What routing rules see of a node.
 struct routing_config {
-  /// Each is written `name=value`.
-  std::vector<std::string> tags{};
+  std::vector<std::string> tags{}; ///< Each is written `name=value`.
 
   [[nodiscard]] static const std::vector<config_key>& keys();
 

@@ -1,8 +1,5 @@
-/// Describes a service: its methods, and the fields of their messages.
-///
-/// Each provider offers the .proto file of its service (`with_description`). Whoever has
-/// read it can translate requests and replies between JSON and Protobuf, without having
-/// been compiled for this service.
+/// Reflection for services. Each service instance offers its .proto file (`with_description`), so a
+/// caller that was not compiled for the service can translate between JSON and Protobuf.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -22,15 +19,15 @@ namespace troupe::router {
 /// google.protobuf.FileDescriptorSet. No method in a .proto file can have this name.
 inline constexpr auto describe_method = std::string_view{"troupe.describe"};
 
-/// Adds `describe_method` to a service, and the fields that its .proto file declares as
-/// routable. The method returns nothing if the program has no such file.
+/// Adds `describe_method` to a service, and the request fields that its .proto file marks for use
+/// in routing rules. The method returns nothing if the program has no such file.
 [[nodiscard]] service_definition with_description(service_definition x);
 
 /// This overload takes a description that the program was not compiled with.
 [[nodiscard]] service_definition with_description(
   service_definition x, const google::protobuf::ServiceDescriptor* service);
 
-/// Immutable.
+/// The parsed .proto description of one service. Immutable.
 class service_description : public noncopyable {
 public:
   /// Reads what `describe_method` of the service `name` has returned. Fails with
@@ -38,7 +35,7 @@ public:
   [[nodiscard]] static expected<std::shared_ptr<const service_description>>
   read(const std::string& name, const std::string& files);
 
-  /// Fails with ec::not_found, naming the most similar method.
+  /// Looks up a method by name. Fails with ec::not_found, naming the most similar method.
   [[nodiscard]] expected<const google::protobuf::MethodDescriptor*>
   find(const std::string& method) const;
 

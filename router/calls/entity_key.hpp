@@ -1,4 +1,5 @@
-/// Finds the key of an entity in a request, without knowing the type of the request.
+/// Extracts the key of an *entity* (a virtual actor with stored state) from an encoded request of
+/// unknown type, so that the call can be routed by that key.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +11,7 @@ namespace troupe::router {
 /// own service. No method in a .proto file can have this name.
 inline constexpr auto timer_method = std::string_view{"troupe.timer"};
 
-/// Returns field number `field` of a Protobuf message, which is a text. Returns an empty text
-/// if the field is missing or the message is malformed.
+/// Returns string field number `field` of a Protobuf message; empty if missing or malformed.
 [[nodiscard]] std::string_view entity_key(std::string_view message, std::uint32_t field);
 
 } // namespace troupe::router

@@ -1,10 +1,9 @@
 /// Calls services for clients that are not nodes: HTTP and Redis clients, shells, and
 /// programs with a `troupe::connection`.
 ///
-/// Requests and replies can be JSON. The actor translates them with the description that a
-/// provider offers (description_wire.hpp), which it fetches again when it changes. If a
-/// service offers none, its provider translates. The messages of a stream are collected into one
-/// reply in JSON (collected_stream_wire.hpp).
+/// Requests and replies can be JSON. The actor translates them with the .proto *description* that a
+/// provider (service instance) offers, and fetches that again when it changes. If a service offers
+/// none, its provider translates. The messages of a stream are collected into one reply in JSON.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -42,14 +41,14 @@ struct external_call {
   std::string key{};
 
   std::optional<duration> deadline{}; ///< Replaces the setting `call.deadline`.
-  router::attachments attachments{};
-  trace_id trace{}; ///< Nil: the call begins a trace.
+  router::attachments attachments{};  ///< Name-value pairs, like gRPC metadata.
+  trace_id trace{};                   ///< Nil: the call begins a trace.
 
   /// The client. The call fails if the client's rights do not cover the service.
   actors::client_identity who{};
 
   uuid ticket{};               ///< For `cancel_external_call`; nil: nobody cancels it.
-  bool from_outbox = false;    ///< Exempts it from the limits for callers.
+  bool from_outbox = false;    ///< A stored message: caller limits do not apply.
   std::optional<call_id> id{}; ///< Replaces the id that follows from `key`.
 
   /// `deadline` is the wish of a client, and the setting `call.deadline_max` applies to it.
@@ -112,6 +111,7 @@ struct describe_service {
   std::optional<duration> deadline{};
 };
 
+/// Asks how this call would be routed, without making it.
 struct explain_call {
   std::string service;
   std::string method;
@@ -121,7 +121,7 @@ struct explain_call {
 };
 
 using external_calls_actor = caf::typed_actor<
-  // Failures of the call are part of the answer.
+  // Both make a call. Failures of the call are part of the answer.
   caf::replies_to<external_call>::with<external_answer>, caf::reacts_to<external_request>,
   // Only calls in Protobuf can be cancelled.
   caf::reacts_to<cancel_external_call>, caf::reacts_to<credit_external_stream>,
@@ -131,7 +131,7 @@ using external_calls_actor = caf::typed_actor<
   caf::replies_to<explain_call>::with<std::string>,
   // Answers when no call is under way.
   caf::replies_to<atom::idle>::with<caf::ok_atom>,
-  // See service_client_parts.
+  // Internal: routing updates, results and timers for the embedded `service_client`.
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
   caf::reacts_to<invocation_result>, caf::reacts_to<result_batch>,
   caf::reacts_to<send_held>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
@@ -152,12 +152,13 @@ public:
   void credit(const credit_external_stream& x);
 
   using description_receiver = std::function<void(expected<description_ptr>)>;
+  /// Gets a description from the cache, or by a call with the deadline and attachments of `how`.
   void describe(const std::string& service, call_request how, description_receiver done);
 
   caf::result<std::string> explain(const explain_call& x);
   caf::result<caf::ok_atom> await_idle();
 
-  /// Passes `x` to the client.
+  /// Passes an internal message to the embedded `service_client`.
   template <class Event>
   void hear(Event& x);
   void tick(std::uint64_t number);
@@ -193,15 +194,14 @@ public:
   using stateful_actor::enqueue;
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit* unit) override;
 
-  void note_arrivals_by(const actors::node_clock* x);
+  void note_arrivals_by(const actors::node_clock* x); ///< `enqueue` then stamps calls.
 
 private:
   std::atomic<const actors::node_clock*> arrival_clock_ = nullptr;
 };
 
-/// Spawn function.
-/// @param caller The service for which the calls are made; empty: for somebody outside of the
-/// cluster.
+/// Starts the actor; pass it to `spawn`.
+/// @param caller The service for which the calls are made; empty: a client outside the cluster.
 /// @pre `environment` outlives the actor.
 external_calls_actor::behavior_type make_external_calls(
   external_calls* self, const service_client_environment* environment, std::string caller,

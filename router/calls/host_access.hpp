@@ -1,7 +1,6 @@
-/// The access control of a provider: decides whether its host may execute a call.
-///
-/// It checks, in this order: internal and built-in methods, the access rules with the authorizer
-/// services that they name, and the filters of the app. Not thread-safe.
+/// Access control for a service's *host*, the actor that executes its calls. Checks, in this order:
+/// internal and built-in methods, the access rules with the *authorizers* (services that allow or
+/// deny calls) that they name, and the filters of the app. Not thread-safe.
 #pragma once
 
 #include "router/calls/service.hpp"
@@ -11,11 +10,11 @@ namespace troupe::router {
 
 class host_access {
 public:
-  /// The references outlive the object.
+  /// The dependencies. What they refer to must outlive the `host_access`.
   struct tools {
     service_runtime& runtime; ///< Calls the authorizers.
     const service_definition& service;
-    const std::string& node;
+    const std::string& node; ///< This node's name.
     const authorizer_config& authorizers;
     bool awaits_rules = false; ///< No call is admitted until the rules are known.
     /// Returns a function that delivers the present call to the host again.

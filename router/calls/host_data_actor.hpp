@@ -1,7 +1,5 @@
-/// The requests of a service's actor to the shards, through a `data_client` of its own.
-///
-/// The requests of all messages that wait in the actor's mailbox leave together, as one message
-/// for each shard. Not thread-safe.
+/// Lets the actor that executes a service read and write rows in the shards. The requests caused by
+/// all messages in its mailbox are batched into one message for each shard. Not thread-safe.
 #pragma once
 
 #include "router/calls/service.hpp"
@@ -11,8 +9,8 @@ namespace troupe::router {
 
 class host_data {
 public:
-  /// @pre `owner` is the actor of `runtime`, has this object in its state, and passes the
-  /// messages of `data_client_parts` to `on`.
+  /// @pre `owner` is the actor of `runtime`, has this object in its state, and passes the storage
+  /// client's messages (the actor interface `data_client_parts`) to `on`.
   host_data(
     service_runtime& runtime, const data_client_environment* environment,
     random_source random, const data_client_parts& owner)
@@ -22,6 +20,7 @@ public:
   void read(data_read_request x, rows_answered done);
   void write(data_write_request x, rows_answered done);
 
+  /// Handles a message for the storage client, such as a shard's reply.
   template <class Message>
   void on(Message& x) {
     client_.on(x);

@@ -30,7 +30,7 @@
 
 namespace troupe::router {
 
-/// Whether a call is known to keep its provider's thread only for a moment.
+/// Whether a call is known to occupy the host's thread for less than 250 microseconds.
 [[nodiscard]] bool is_short(const arrival& x);
 
 class host_entrance {
@@ -44,7 +44,7 @@ public:
     const actors::actor_context* context, std::string service,
     std::shared_ptr<parts::alerts> alerts);
 
-  /// From now on, admits or refuses calls. Call it once, after `open`.
+  /// Starts admitting up to `calls_max` waiting or running calls. Call it once, after `open`.
   void serve(const std::vector<method_definition>& methods, std::size_t calls_max);
 
   /// Call it when the host terminates.
@@ -64,10 +64,10 @@ public:
   [[nodiscard]] invocation_result
   refusal_of(const invocation& x, outcome how, const error& why);
 
-  /// Counts a call that the host had no room or no time for.
+  /// Counts a call that was refused for overload, and raises the alert if there are many.
   void shed(const error& why);
 
-  /// @pre both: `serve` was called.
+  /// Return the load shedder, and the metrics of `methods[method]`. Call `serve` first.
   [[nodiscard]] admission& load() { return *load_; }
   [[nodiscard]] const std::shared_ptr<call_statistics>&
   statistics_of(std::size_t method) const {
