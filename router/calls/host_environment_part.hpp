@@ -1,4 +1,4 @@
-/// Collects what a service host, the actor that executes calls, needs from the node's other parts.
+/// Collects the dependencies of a service host, the actor that executes one service's RPC calls.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -7,7 +7,7 @@
 
 namespace troupe::router {
 
-/// @pre The parts "data" and "router" have started.
+/// Looks the dependencies up in `in`. @pre The node's modules "data" and "router" have started.
 [[nodiscard]] inline service_host_environment
 host_environment_of(const parts::environment& in) {
   return {

@@ -1,7 +1,6 @@
-/// The open streams of a service host: the calls whose method sends a sequence of messages.
-///
-/// It connects each `stream_sender` with the link to its reader, passes on credit and uploads, and
-/// ends the streams of readers that have fallen silent. Use it only in the actor of the host.
+/// Server side of streaming RPCs, for use only within a service host (the actor that executes one
+/// service's calls). Sends each stream's messages to its reader (the caller), passes on credit
+/// (flow-control reports) and uploads (streamed requests), and ends the streams of silent readers.
 #pragma once
 
 #include "actors/base/numbered_table.hpp"
@@ -21,13 +20,12 @@
 
 namespace troupe::router {
 
-/// The provider's end of one stream. It asks the method for a message whenever the reader has
-/// room for one (stream_window.hpp), so it keeps at most one.
-///
+/// The sending end of one stream. Asks the method for a message whenever the reader's flow-control
+/// window has room (stream_window.hpp), so it buffers at most one message.
 /// Not thread-safe. Create it with `std::make_shared`: it may end within its own functions.
 class stream_sender : public std::enable_shared_from_this<stream_sender> {
 public:
-  struct outlet {
+  struct outlet { ///< Callbacks that receive the stream's output.
     /// Sends message `number`, from 1. Returns false if the link is full; call `go_on` later.
     std::function<expected<bool>(std::uint64_t number, std::string& content)> send;
     /// Called at most once, after the source is destroyed. `why` is empty on success.
@@ -43,13 +41,13 @@ public:
   /// The reader has consumed this many messages since the beginning.
   void credit(std::uint64_t consumed);
 
-  /// Call it at each `stream_beat`. Returns false if the reader is gone.
+  /// Call once per heartbeat period (`stream_beat`). Returns false if the reader has timed out.
   [[nodiscard]] bool beat();
 
   /// Destroys the source, without a call of `ended`.
   void stop();
 
-  [[nodiscard]] std::uint64_t sent() const { return sent_; }
+  [[nodiscard]] std::uint64_t sent() const { return sent_; } ///< Counts messages.
 
   /// @pre The stream has not ended.
   [[nodiscard]] message_source& source() const { return *source_; }
@@ -74,7 +72,7 @@ private:
 struct reply_target {
   caf::strong_actor_ptr who;
   std::uint32_t attempt = 1;
-  bool takes_batches = false;
+  bool takes_batches = false; ///< The caller accepts several results in one message.
 };
 
 /// A call that a host executes.
@@ -82,13 +80,13 @@ struct running_call {
   call_id id;
   reply_target first;
   std::vector<reply_target> others; // Repeats with the same idempotency key.
-  time_point since;
+  time_point since;                 ///< When the call arrived.
   trace_id trace;
   const method_definition* method = nullptr;
-  bool keyed = false;
+  bool keyed = false; ///< The call has an idempotency key.
   bool is_from_service = false;
-  counted_call counted{};
-  admission::place place{};
+  counted_call counted{};   ///< Records the call in the method's statistics.
+  admission::place place{}; ///< Counts the call towards the host's load limits.
   std::shared_ptr<stream_sender> stream{};
   duration opened_after{}; // How long `stream` took to open.
 };
@@ -97,13 +95,13 @@ struct running_call {
 [[nodiscard]] error stream_form_error(
   const std::string& service, const invocation& x, const method_definition& method);
 
-class host_streams {
+class host_streams { ///< All open streams of one host.
 public:
   /// What the streams use of their host.
   struct tools {
     caf::actor_control_block* self = nullptr;
     service_runtime& runtime;
-    batcher& sender;
+    batcher& sender; ///< Batches the host's outgoing messages.
     numbered_table<running_call, 16>& running;
     std::function<void(const reply_target&, invocation_result&&)> reply;
     /// Ends the call with this number in `running`. Must `forget` its stream.
@@ -112,7 +110,7 @@ public:
 
   explicit host_streams(tools host) : host_{std::move(host)} {}
 
-  /// Runs the method of the call `number`, which may throw.
+  /// Starts the stream of `running[number]` by running its method, which may throw.
   void open(std::uint64_t number, const invocation& x);
   void on(const stream_credit& x, const caf::strong_actor_ptr& from);
   void on(const upload_part& x);

@@ -1,4 +1,4 @@
-/// Tags a provider with the name of its generated Java interface, by which Dubbo knows the service.
+/// Tags a provider (service instance) with its Java interface name, which Apache Dubbo clients use.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@ namespace troupe::router {
 /// A provider has this tag if `java_package` gives its service another name.
 inline constexpr auto java_name_tag = "troupe.java_name";
 
-/// @param service May be null.
+/// Sets `java_name_tag` in the map `to`. Erases the tag if it is not needed, or `service` is null.
 template <class Tags>
 void add_java_name(const google::protobuf::ServiceDescriptor* service, Tags& to) {
   to.erase(java_name_tag);

@@ -1,7 +1,6 @@
-/// A call that several providers execute at the same time, in parts. Decides what the caller
-/// gets, and when.
-///
-/// Does no I/O. Not thread-safe. `cluster_mode` says what each mode does.
+/// Combines the results of an RPC that is fanned out to several providers (service instances). In
+/// the mode `forking` the first success wins, `broadcast` needs all to succeed, and `mergeable`
+/// also merges their replies. Does no I/O. Not thread-safe.
 #pragma once
 
 #include "router/rules/call_settings.hpp"
@@ -15,16 +14,15 @@ namespace troupe::router {
 
 class joint_call {
 public:
-  /// @param parts The ids of the calls that it consists of, one for each provider.
-  /// @pre `asks_several(mode)`, and there is a part.
+  /// @param parts The ids of the sub-calls, one for each provider.
+  /// @pre `mode` is one of the three above, and `parts` is not empty.
   joint_call(cluster_mode mode, std::vector<std::uint64_t> parts);
 
-  /// A part has ended. Returns the result of the call as soon as it is certain.
-  /// @param x The reply in Protobuf.
+  /// Records a sub-call's Protobuf reply or error. Returns the overall result once it is certain.
   [[nodiscard]] std::optional<expected<std::string>>
   ended(std::uint64_t part, expected<std::string> x);
 
-  /// The parts in progress. They are useless once the result is certain.
+  /// The unfinished sub-calls. They are useless once the result is certain.
   [[nodiscard]] const std::vector<std::uint64_t>& in_progress() const { return open_; }
 
 private:

@@ -1,11 +1,9 @@
-/// Idempotency keys: a provider executes a call with a key at most once, however often it arrives.
+/// Idempotency keys for RPCs: a provider (service instance) executes a keyed call at most once.
 ///
 /// Only callers that choose the ids of their calls repeat a call that may have been executed.
 /// Their results are kept for `retention`. When the results take too much memory, the oldest
 /// ones are deleted; a repeat of such a call fails, and is not executed.
-///
 /// A key that comes again with another request is refused: the first result would not answer it.
-///
 /// Does no I/O. Not thread-safe; each provider owns one. Cost: O(log calls).
 #pragma once
 
@@ -26,10 +24,10 @@
 
 namespace troupe::router {
 
-/// The attachment that tells an entity (a persistent actor) which outbox row retries a call
-/// (router/entities/message_marks.hpp). It begins with the caller of the call's id. If that caller
-/// stores the call after a failure, '@' and the time of the attempt follow, in milliseconds since
-/// 1970.
+/// The attachment (call metadata) that tells an entity (a persistent actor) which row of the outbox
+/// (the durable retry queue) retries a call; see router/entities/message_marks.hpp. The value
+/// begins with `call_id::caller`. If that caller stores the call after a failure, '@' and the time
+/// of the attempt follow, in milliseconds since 1970.
 inline constexpr auto sender_attachment = std::string_view{"entity sender"};
 
 /// A caller may store a failed call for a retry at most this long after the call's deadline. Later,
@@ -47,7 +45,7 @@ id_for(const std::string& service, const std::string& method, const std::string&
 /// messages and of jobs identify their call by themselves.
 [[nodiscard]] bool has_client_key(const invocation& x);
 
-/// A hash of what the client has sent for the server to check. It counts as a part of the request.
+/// The attachment with a hash of the client's credentials, which count as a part of the request.
 inline constexpr auto credentials_attachment = std::string_view{"credentials hash"};
 
 /// Hashes a request. Entities store the result, so the algorithm must not change.
@@ -57,7 +55,7 @@ inline constexpr auto credentials_attachment = std::string_view{"credentials has
 /// Source: draft-ietf-httpapi-idempotency-key-header.
 [[nodiscard]] error key_reused();
 
-class keyed_calls {
+class keyed_calls { ///< Remembers running and finished calls, to answer their repeats.
 public:
   enum class verdict : std::uint8_t {
     unknown, ///< Execute it: call `started`, and then `finished`.
@@ -90,8 +88,7 @@ public:
   /// Stores the result for repeats. @pre the call is running.
   void finished(const invocation_result& x, time_point now);
 
-  /// Instead of `finished`, if the service recognises repeats itself.
-  /// @pre the call is running.
+  /// Replaces `finished` if the service recognises repeats itself. @pre the call is running.
   void forget(const call_id& x) {
     calls_.erase(x);
     requests_.erase(x);

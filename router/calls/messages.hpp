@@ -1,4 +1,5 @@
-/// The messages between the actors that make, route and execute service calls.
+/// The messages between the actors that make, route and execute RPCs. A *provider* is an instance
+/// of a service, and a *host* is the actor that executes a provider's calls.
 #pragma once
 
 #include "registry/provider_controls.hpp"
@@ -16,29 +17,29 @@
 #include <caf/type_id.hpp>
 #include <caf/typed_actor.hpp>
 
-CAF_ADD_ATOM(router, troupe::router::atom, drain, "drain")
-CAF_ADD_ATOM(router, troupe::router::atom, finish, "finish")
-CAF_ADD_ATOM(router, troupe::router::atom, give_up, "giveup")
-CAF_ADD_ATOM(router, troupe::router::atom, idle, "idle")
+CAF_ADD_ATOM(router, troupe::router::atom, drain, "drain")    ///< Send callers elsewhere.
+CAF_ADD_ATOM(router, troupe::router::atom, finish, "finish")  ///< Stop serving.
+CAF_ADD_ATOM(router, troupe::router::atom, give_up, "giveup") ///< `finish` timed out.
+CAF_ADD_ATOM(router, troupe::router::atom, idle, "idle") ///< Await the pending calls.
 
 namespace troupe::router {
 
 /// The handler of a call has answered in another thread.
 struct call_finished {
-  std::uint64_t number = 0; ///< The number of the call, within its host.
-  std::string content;
-  error why; ///< None: it has succeeded.
-  router::outcome failure = outcome::failed;
-  std::string metadata{};
+  std::uint64_t number = 0;                  ///< The number of the call, within its host.
+  std::string content;                       ///< The serialized reply.
+  error why;                                 ///< None: it has succeeded.
+  router::outcome failure = outcome::failed; ///< With `why`: whether the call has run.
+  std::string metadata{}; ///< The headers and trailers of a gRPC server's response.
 };
 
-/// From a `batcher` to its owner: the turn is over.
+/// Tells an actor to send the calls and results that its `batcher` has buffered.
 struct send_held {};
 
-/// The timer of a `batcher`.
+/// The timer of a `batcher`: flushes the buffered messages that are overdue.
 struct held_too_long {};
 
-/// Something that a service does after a while.
+/// Makes a host run a callback that its service has scheduled.
 struct service_timer {
   std::function<void()> what;
 };
@@ -46,16 +47,16 @@ struct service_timer {
 /// The providers of one service, and references to them. Immutable; shared by all callers on
 /// the node.
 struct service_routes {
-  std::shared_ptr<const choice_table> choices;
+  std::shared_ptr<const choice_table> choices;   ///< The input of load balancing.
   std::vector<caf::strong_actor_ptr> references; ///< One for each provider in `choices`.
 };
 
 /// The routing rules and call settings that operators have set for the cluster.
 struct call_policy {
   std::vector<routing_rule> rules;
-  settings_changes settings;
-  registry::provider_controls providers;
-  bool is_known = true; ///< False: the node has never read it, and must refuse calls.
+  settings_changes settings;             ///< Overrides of the default call settings.
+  registry::provider_controls providers; ///< Weights and modes of single providers.
+  bool is_known = true; ///< False: this node has no policy yet, and must refuse calls.
 };
 
 struct policy_changed {
@@ -77,7 +78,7 @@ struct provider_lost {
 using route_listener
   = caf::typed_actor<caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>>;
 
-struct watch_routes {
+struct watch_routes {  ///< Subscribes `listener` to the routes of a service.
   std::string service; ///< group/interface:version
   route_listener listener;
 };

@@ -1,5 +1,5 @@
-/// Checks the attachments and deadlines that clients outside of the cluster send with a call.
-/// Each entrance must do so: nodes and services trust the reserved attachments.
+/// Validates the deadlines and attachments (name-value metadata) of external clients' RPCs. Each
+/// client-facing port must do so, because nodes and services trust the reserved attachments.
 #pragma once
 
 #include "actors/base/containers.hpp"
@@ -20,10 +20,11 @@ inline constexpr std::size_t attachments_bytes_max = 8'192;
 inline constexpr auto client_address_attachment = std::string_view{"client_address"};
 
 /// Whether only nodes may set this attachment: `caller`, `job-run`, `client_address`, names with
-/// a blank, such as the marks of entities, and those that begin with `troupe-` or `troupe.`.
+/// a blank (for internal use), and those that begin with `troupe-` or `troupe.`.
 [[nodiscard]] bool is_reserved_attachment(std::string_view name);
 
-/// Fails with ec::invalid_argument, or with ec::too_large beyond the limits above.
+/// Fails with ec::invalid_argument for invalid or reserved names and for values that are not UTF-8,
+/// and with ec::too_large beyond the limits above.
 [[nodiscard]] error check_outside_attachments(const attachments& x);
 
 /// Adds an attachment. Fails with ec::invalid_argument if `to` has one of this name.
@@ -46,8 +47,7 @@ parse_deadline_ms(std::string_view text, std::string_view what);
 /// key or token. It is in all calls that follow from the request, and clients cannot set it.
 inline constexpr auto caller_attachment = std::string_view{"caller"};
 
-/// Notes who begins a request. Removes what a client may have claimed.
-/// @param name Empty: the client is not authenticated.
+/// Sets `caller_attachment`, replacing any client's claim. An empty `name` (anonymous) erases it.
 inline void set_caller(attachments& to, const std::string& name) {
   to.erase(std::string{caller_attachment});
   if (!name.empty())

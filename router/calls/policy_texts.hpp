@@ -1,8 +1,8 @@
-/// This node's copy of the call policy: the catalog's texts with routing rules and call settings.
-///
-/// They come from three sources: the node's own file, a read of the catalog, and the registry.
-/// The registry may be behind the file after a restart, and it cannot say that a text does not
-/// exist. So only the file or a read makes the texts known. Not thread-safe.
+/// This node's copy of the call policy: three *documents* (versioned texts) with RPC routing rules
+/// and settings. They come from the node's own file, from the catalog (the cluster's configuration
+/// store), or from the registry, which pushes catalog changes. The registry may be behind the file
+/// after a restart, and cannot say that a text does not exist. So only the file or a catalog read
+/// makes the texts known. Not thread-safe.
 #pragma once
 
 #include "registry/provider_controls.hpp"
@@ -37,7 +37,7 @@ public:
     source from = source::file;
   };
 
-  /// Whether `x` should replace what the node has of this document.
+  /// Whether `x` should replace the node's version of `document`. Check this before `put`.
   [[nodiscard]] bool accepts(std::string_view document, const entry& x) const;
   void put(const std::string& document, entry x) { all_[document] = std::move(x); }
 

@@ -1,7 +1,6 @@
 /// A temporary load-balancing weight for a provider (service instance) whose capacity is probed.
-///
-/// The probing node announces it in the registry. The entry has its own expiry time, so it ends in
-/// time even if that node has died.
+/// The probing node announces the weight in the registry, the directory that all nodes replicate.
+/// The entry has its own expiry time, so the weight ends in time even if that node has died.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -16,7 +15,7 @@
 
 namespace troupe::router {
 
-/// The name of the registry's entries with raised weights. The instance is the service.
+/// The name in the registry keys of raised weights. A key's `instance` field names the service.
 inline constexpr auto raised_weights_name = std::string_view{"provider.raised"};
 
 /// No raised weight is valid for longer, even if the clocks of the nodes differ.
@@ -24,7 +23,7 @@ inline constexpr auto raised_max = duration{std::chrono::seconds{60}};
 
 struct raised_weight {
   std::string service;
-  std::string node;
+  std::string node; ///< The name of the provider's node.
   std::uint32_t weight = 0;
   wall_point until{};
 
@@ -37,7 +36,7 @@ struct raised_weight {
 /// "SERVICE NODE WEIGHT UNTIL", the last one in milliseconds since 1970.
 [[nodiscard]] std::string to_string(const raised_weight& x);
 
-/// Fails with ec::malformed.
+/// Parses the output of `to_string`. Fails with ec::malformed.
 [[nodiscard]] expected<raised_weight> read_raised_weight(std::string_view text);
 
 /// The raised weights that a node applies to its calls.
@@ -51,7 +50,7 @@ public:
   [[nodiscard]] registry::provider_controls
   applied_to(registry::provider_controls x, time_point now) const;
 
-  /// When the next one ends. `time_point::max()`: there is none.
+  /// When the next raised weight expires. `time_point::max()`: there is none.
   [[nodiscard]] time_point next_end(time_point now) const;
 
 private:

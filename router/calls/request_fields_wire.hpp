@@ -1,4 +1,4 @@
-/// Reads the fields of a request that routing rules and balancers can use.
+/// Extracts fields of a serialized RPC request as text, for routing rules and load balancers.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -16,15 +16,15 @@ public:
   request_fields() = default;
 
   /// @param content The request in Protobuf. It must outlive this object.
-  /// @param wanted The routable fields of all methods of the service.
+  /// @param wanted The service's fields that routing may use. Only those of `method` are read.
   request_fields(
     std::string_view method, std::string_view content,
     const std::vector<registry::routable_field>& wanted);
 
-  /// Texts that are empty are absent.
+  /// Returns the names and values of the extracted fields, except empty strings.
   [[nodiscard]] const std::vector<request_field>& all() const { return all_; }
 
-  /// The value of a field; the values of all fields if `name` is empty.
+  /// Returns the value of the field `name` (of all fields if empty), with '\n' after each value.
   [[nodiscard]] std::string joined(std::string_view name) const;
 
 private:

@@ -1,7 +1,6 @@
-/// A service as a table of methods: what an app registers and a host serves.
-///
-/// The table is untyped: bytes in, bytes out. `service_wire.hpp` makes its rows from
-/// typed handlers of Protobuf messages.
+/// Defines an RPC service as a table of methods. An app registers the table, and a *host* actor
+/// executes its calls, which makes the node a *provider* of the service. Methods take and return
+/// bytes; `service_wire.hpp` makes them from typed Protobuf handlers.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -25,13 +24,13 @@ namespace troupe::router {
 
 /// Details besides the result, from a handler that forwards calls to an outside server.
 struct answer_notes {
-  /// An error may also be `not_executed` or `abandoned`.
+  /// For an error: whether the call has `failed`, was `not_executed`, or was `abandoned`.
   outcome failure = outcome::failed;
-  std::string metadata{}; ///< See `invocation_result`.
+  std::string metadata{}; ///< The headers and trailers of a gRPC server's response.
 };
 
-/// Where a handler's answer goes: once, now or later, from any thread. When the last copy
-/// goes without an answer, the caller gets ec::internal.
+/// The callback by which a handler answers: once, now or later, from any thread. If the last copy
+/// is destroyed without an answer, the caller gets ec::internal.
 class responder {
 public:
   using sink = std::function<void(expected<std::string>)>;
@@ -88,9 +87,9 @@ public:
   /// Returns the notes, which are complete once the stream has ended, or null.
   [[nodiscard]] virtual std::shared_ptr<const answer_notes> notes() const { return {}; }
 
-  /// Takes a part of an upload. Returns false if `x` is not the next part, or has no room.
+  /// Accepts a chunk of streamed requests. False: `x` is out of order, or the buffer is full.
   [[nodiscard]] virtual bool take(const upload_part& /*x*/) { return false; }
-  [[nodiscard]] virtual std::uint64_t uploaded() const { return 0; }
+  [[nodiscard]] virtual std::uint64_t uploaded() const { return 0; } ///< Bytes passed on.
 };
 
 struct method_definition {
@@ -100,22 +99,19 @@ struct method_definition {
   /// calls when a provider dies.
   bool idempotent = false;
 
-  /// Runs one call: parses its content, does the work, answers. Called by the host's
-  /// actor; must not block.
+  /// Runs one call: parses, does the work, answers. Called by the host; must not block.
   std::function<void(const invocation&, responder)> handle;
 
-  /// The caller no longer wants the answer. May be empty.
+  /// Called when the caller no longer wants the answer. May be empty.
   std::function<void(const call_id&)> cancel{};
 
   /// Set: the method returns a stream, and this replaces `handle`.
   std::function<expected<std::shared_ptr<message_source>>(const invocation&)> open{};
 
-  /// With `open`: the method takes a stream of requests.
-  bool uploads = false;
+  bool uploads = false; ///< With `open`: the method takes a stream of requests.
 };
 
-/// What methods can use of the actor that executes them. Everything that they pass to it is
-/// executed there, too, unless the actor ends before.
+/// The host's API for methods. All callbacks run in the host actor, unless the actor ends first.
 class service_runtime : public noncopyable {
 public:
   service_runtime() = default;
@@ -124,11 +120,12 @@ public:
   virtual call_id call(const std::string& service, call_request what, call_ended done)
     = 0;
   virtual void cancel(const call_id& x) = 0;
+  /// Flow control: reports how many messages of a stream this service has read in all.
   virtual void credit(const call_id& /*stream*/, std::uint64_t /*consumed*/) {}
   /// Sends a `call_progress` to the caller of a call that this service executes.
   virtual void report_progress(const call_id& /*x*/, const std::string& /*metadata*/) {}
   virtual void after(duration delay, std::function<void()> what) = 0;
-  /// Runs `what` in a later turn. Any thread may call it while the methods exist.
+  /// Queues `what` to run in the host. Any thread may call this while the methods exist.
   virtual void post(std::function<void()> what) { after({}, std::move(what)); }
   [[nodiscard]] virtual time_point now() const = 0;
 
@@ -136,8 +133,8 @@ public:
   virtual void read(data_read_request x, rows_answered done) = 0;
   virtual void write(data_write_request x, rows_answered done) = 0;
 
-  /// Delays the start: until `resume`, the service is not registered, and its requests to other
-  /// shards than the catalog wait. Only `make_methods` may call `hold`.
+  /// Delays the start: until `resume`, the service is not registered, and its reads and writes
+  /// wait, except those of the catalog (cluster settings). Only `make_methods` may call `hold`.
   virtual void hold() {}
   virtual void resume() {}
 
@@ -147,28 +144,28 @@ protected:
 
 /// A server outside of the cluster that executes the calls of a service.
 struct outside_server {
-  std::string name; ///< See `registry::provider_entry`.
+  std::string name; ///< Providers with the same server name count as one.
   std::string address;
-  call_side side; ///< What routing rules see of it.
+  call_side side; ///< The server's host and tags, for routing rules.
 };
 
 struct service_definition {
   registry::service_name name;
   std::vector<method_definition> methods; ///< Names differ.
   std::uint32_t weight = 100;             ///< The provider's share; 0: no calls.
-  std::uint32_t instances = 1;            ///< Actors of each node that provide it.
-  bool own_thread = false;                ///< Each of them has a thread, and may block.
-  std::uint32_t entity_field = 0;         ///< See `registry::provider_entry`.
-  std::vector<registry::routable_field> routable{}; ///< `with_description` adds them.
+  std::uint32_t instances = 1;            ///< Host actors per node.
+  bool own_thread = false;                ///< Each host has a thread, and may block.
+  /// The number of the request field with the key of an entity (a persistent actor).
+  std::uint32_t entity_field = 0;                   ///< 0: the service has no entities.
+  std::vector<registry::routable_field> routable{}; ///< Request fields for routing rules.
   bool is_provider = true; ///< Otherwise it is not registered, and only makes calls.
 
-  /// Creates the methods. It is called whenever the actor starts that executes them. If it
-  /// is empty, `methods` has them.
+  /// If set, creates `methods` each time that a host starts.
   std::function<std::vector<method_definition>(service_runtime&)> make_methods{};
 
-  std::uint64_t description_hash = 0; ///< `with_description` sets it.
+  std::uint64_t description_hash = 0; ///< Schema hash; `with_description` sets it.
   std::optional<outside_server> server{};
-  /// Clients cannot call these. `with_description` adds them.
+  /// Clients cannot call these. `with_description` fills this and `routable` from the schema.
   std::vector<std::string> internal_methods{};
 };
 

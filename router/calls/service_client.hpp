@@ -1,11 +1,8 @@
-/// Calls services from within an actor: a member of its state.
-///
-/// A call goes from the actor straight to a provider (an instance of the service), which the client
-/// picks from the routes that the node's service router publishes. No other actor handles it. The
-/// calls of a turn to one provider share a message (batcher_actor.hpp).
-///
-/// The client subscribes to the routes of a service at the first call, and ends the
-/// subscription when it has not called the service for a minute.
+/// The RPC client that an actor keeps in its state to call services.
+/// A call goes straight to a provider (an instance of the service), which the client picks from the
+/// *routes*: the provider list that the node's service router publishes. Calls to one provider are
+/// batched (batcher_actor.hpp). The client subscribes to the routes of a service at the first call,
+/// and unsubscribes after a minute without calls.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -35,7 +32,7 @@ namespace troupe::router {
 
 class batcher;
 
-/// The messages that an actor with a `service_client` must accept and pass to it.
+/// The messages that the owning actor must accept, and pass to `service_client::on` or `tick`.
 using service_client_parts = caf::typed_actor<
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
   caf::reacts_to<invocation_result>, caf::reacts_to<result_batch>,
@@ -49,8 +46,8 @@ struct service_client_environment {
   service_router_actor router;
   call_config calls;
   call_side here;                      ///< The node, as routing rules see it.
-  const snapshot_cell* data = nullptr; ///< Tells where entities are. Null: nothing does.
-  /// Has the actor `dispatcher_name`, which stores failed calls for a retry. May be null.
+  const snapshot_cell* data = nullptr; ///< Locates persistent actors. May be null.
+  /// Finds the actor `dispatcher_name`, which stores failed calls for a retry. May be null.
   const actors::directory* names = nullptr;
 };
 
@@ -92,8 +89,7 @@ public:
   /// Returns the routes of `service`, or null if they are not known yet.
   [[nodiscard]] const choice_table* routes_of(const std::string& service) const;
 
-  /// Subscribes to the routes of `service` as a call would. Returns false if the client calls too
-  /// many services.
+  /// Subscribes to the routes of `service` as a call would. Returns false beyond `services_max`.
   [[nodiscard]] bool keep_routes(const std::string& service);
 
   /// Says how a provider would be chosen for `call`, if the service `caller` made it. Calls
@@ -105,11 +101,11 @@ public:
   /// Ends a call with ec::cancelled, and tells its provider. Ignored if it has ended.
   void cancel(const call_id& x);
 
-  /// The reader of a stream has consumed this many messages; `stream_meter` says when to call it.
+  /// Flow control: reports the total of messages read from stream `x`. `stream_meter` says when.
   void credit(const call_id& x, std::uint64_t consumed);
 
-  /// Sends a part of the requests of a `passed_call`. Returns false if its stream is not open, or
-  /// if the link has no room. In the second case the owner gets `actors::room_came` later.
+  /// Sends a chunk of a proxied gRPC call's request stream. Returns false if the stream is not
+  /// open, or if the connection is full. In the second case the owner gets `actors::room_came`.
   [[nodiscard]] bool upload(upload_part x);
 
   void on(const routes_changed& x);

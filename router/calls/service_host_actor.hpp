@@ -1,7 +1,6 @@
-/// The actor that hosts one service: it executes incoming calls, and sends the outgoing ones.
-///
-/// It registers itself as a provider when it starts. Before its node leaves, `drain` asks
-/// callers to use other providers, and `finish` ends its service.
+/// The actor that hosts one RPC service: it executes incoming calls, and sends the outgoing ones.
+/// At its start it adds itself as a provider (service instance) to the registry, the cluster's
+/// service directory. At shutdown, send `drain` to turn callers to other providers, then `finish`.
 #pragma once
 
 #include "actors/base/numbered_table.hpp"
@@ -36,7 +35,7 @@ namespace troupe::router {
 /// Calls a method on behalf of the host's own node.
 struct ask_service {
   std::string method;
-  std::string content;
+  std::string content; ///< The serialized request.
 };
 
 using service_host_actor = caf::typed_actor<
@@ -44,24 +43,23 @@ using service_host_actor = caf::typed_actor<
   caf::reacts_to<invocation>, caf::reacts_to<cancellation>,
   // Several calls. Their results may come as a result_batch.
   caf::reacts_to<call_batch>,
-  // For a stream: its reader has room, or the link to it has.
+  // Flow control of a reply stream: the reader, or the connection, can take more messages.
   caf::reacts_to<stream_credit>, caf::reacts_to<actors::room_came>,
   // For a stream of requests. A gap ends the call.
   caf::reacts_to<upload_part>,
   // Registers that the provider drains. It still executes all calls that arrive: their
   // callers may not know yet, or have no other provider.
   caf::replies_to<atom::drain>::with<caf::ok_atom>,
-  // Refuses new calls, and answers when the last one has ended, as well as those that the
-  // service itself has made. After `duration`, the callers of those that still run are told
-  // that they will not hear how they end. Streams are cut after two seconds.
+  // Refuses new calls, and answers when all incoming and outgoing calls have ended. After
+  // `duration`, the remaining calls are reported as abandoned. Streams are cut after two seconds.
   caf::replies_to<atom::finish, duration>::with<caf::ok_atom>,
-  // Runs a method for this node itself, such as one that lists entities.
+  // Runs a method for this node itself, such as one that lists entities (persistent actors).
   caf::replies_to<ask_service>::with<std::string>,
-  // See service_client_parts.
+  // For the embedded `service_client`, which makes the outgoing calls.
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
   caf::reacts_to<invocation_result>, caf::reacts_to<result_batch>,
   caf::reacts_to<send_held>, caf::reacts_to<caf::tick_atom, std::uint64_t>,
-  // See data_client_parts.
+  // For the embedded `data_client`, which reads and writes the shards.
   caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
   caf::reacts_to<data_node_lost>,
   // Private: a handler has answered in another thread.
@@ -80,18 +78,18 @@ inline constexpr auto host_prefix = std::string_view{"service/"};
 [[nodiscard]] std::string
 host_name(const registry::service_name& service, std::uint32_t instance);
 
-/// What a host needs of its node. Outlives it.
+/// The dependencies of a host. Must outlive the host.
 struct service_host_environment {
   const service_client_environment* calls = nullptr;
   registry::registry_actor registry;
   data_client_actor data;
   service_host_config config;
   node_id node;
-  troupe::incarnation incarnation;
-  authorizer_config authorizers{};
+  troupe::incarnation incarnation;         ///< Counts the node's starts.
+  authorizer_config authorizers{};         ///< For the services that decide who may call.
   std::shared_ptr<parts::alerts> alerts{}; ///< Null: nobody is told of overload.
   bool awaits_rules = false; ///< Hosts execute no calls until they know who may call.
-  /// For the hosts of entities, which have a client of their own. Null: they use `data`, too.
+  /// Gives each host of entities its own `data_client`. Null: these hosts use `data`, too.
   const data_client_environment* shards = nullptr;
   /// Lets successive hosts on one thread share idempotency keys. Null: each has its own.
   std::function<std::shared_ptr<keyed_calls>(const service_definition&)> keyed_calls_of{};
@@ -218,7 +216,7 @@ private:
   std::optional<host_data> data_;
 };
 
-/// The actor, whose mailbox shows each call to its entrance first.
+/// The actor. Its `entrance` (admission control) sees each call before the mailbox does.
 class service_host final
     : public caf::stateful_actor<service_host_state, service_host_actor::base> {
 public:
@@ -239,7 +237,7 @@ private:
   batcher sender_{ctrl()};
 };
 
-/// @pre `environment` outlives the actor.
+/// Returns the behavior to spawn the host with. @pre `environment` outlives the actor.
 service_host_actor::behavior_type make_service_host(
   service_host* self, const service_host_environment* environment,
   service_definition service, std::uint32_t instance, random_source random);

@@ -1,4 +1,4 @@
-/// Calls of services over HTTP, independent of the server:
+/// Maps HTTP requests to RPCs (`method_in`, `call_of`) and back (`response_to`), without I/O:
 ///
 ///     POST /svc/hello.Greeter/Greet       {"name": "x"}
 ///
@@ -19,13 +19,13 @@ namespace troupe::router {
 /// Paths that begin like this call services.
 inline constexpr auto service_path = std::string_view{"/svc/"};
 
-/// The HTTP header `Troupe-Attached-Tenant` is the attachment `tenant`.
+/// The HTTP header `Troupe-Attached-Tenant` becomes the attachment (call metadata) `tenant`.
 inline constexpr auto attached_field_prefix = std::string_view{"troupe-attached-"};
 
 struct service_request {
   std::string method; ///< The HTTP method.
   std::string body;
-  std::string body_limit{}; ///< Set if the body was larger than this, and not read.
+  std::string body_limit{}; ///< Names the size limit if the body exceeded it; or empty.
 
   // Values of HTTP headers, or empty.
   std::string idempotency_key{};
@@ -33,7 +33,7 @@ struct service_request {
   std::string origin{};
 
   trace_id trace{};                  ///< Nil if the request has none.
-  router::attachments attachments{}; ///< The node has chosen their names.
+  router::attachments attachments{}; ///< Set by the node itself, so not checked.
 
   std::string timeout_ms{}; ///< The field Connect-Timeout-Ms, or empty.
   /// The attachments that the client asks for, not yet checked.

@@ -1,4 +1,4 @@
-/// Calls services for the clients of HTTP ports (service_http.hpp).
+/// Serves `POST /svc/SERVICE/METHOD`: turns an HTTP request into an RPC, and responds with JSON.
 #pragma once
 
 #include "router/calls/external_calls_actor.hpp"
@@ -14,10 +14,11 @@ namespace troupe::router {
 [[nodiscard]] service_request
 service_request_of(http_request&& x, const std::string& body_limit);
 
-/// Returns nil if `digits` are no trace id.
+/// Parses a hexadecimal trace id. Returns the nil id if `digits` are invalid.
 [[nodiscard]] trace_id trace_in(std::string_view digits);
 
-/// Calls `what` and responds with the result. `sender` becomes part of any idempotency key.
+/// Calls `what` through the actor `calls` as the client `who`, and responds with the result. A
+/// non-empty `sender` and the body are appended to any idempotency key, to keep clients apart.
 void answer_with_call(
   const external_calls_actor& calls, service_request x,
   const expected<called_method>& what, actors::client_identity who,

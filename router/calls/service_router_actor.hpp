@@ -1,6 +1,5 @@
 /// Service discovery for the callers on this node: watches the providers (instances) of services in
-/// the registry, and publishes the routes to them.
-///
+/// the registry, the cluster's service directory, and publishes *routes* (lists of providers).
 /// It is not on the path of a call: callers choose from the routes that it publishes. A provider is
 /// removed at once when its link breaks or its actor ends; it is added again when its link is up
 /// and the registry still serves it. A service is watched as long as somebody on this node listens.
@@ -28,7 +27,7 @@
 
 namespace troupe::router {
 
-/// Identifies a provider: a named actor on one incarnation of a node.
+/// Identifies a provider: a named actor in one incarnation (process run) of a node.
 struct provider_key {
   node_id node;
   troupe::incarnation incarnation;
@@ -40,27 +39,27 @@ struct provider_key {
 using service_router_actor = caf::typed_actor<
   // From the registry; answered with the push's number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // From the links.
+  // A link (connection to another node) has come up or broken.
   caf::reacts_to<cluster::link_news>,
-  // From whoever follows the texts in the catalog.
+  // Operators have changed the routing rules or call settings.
   caf::reacts_to<policy_changed>,
-  // From callers.
+  // Callers subscribe to the routes of a service, and unsubscribe.
   caf::reacts_to<watch_routes>, caf::reacts_to<unwatch_routes>,
   // Private: time to look up again the providers that could not be found.
   caf::reacts_to<caf::tick_atom>>;
 
-/// What the service router needs of its node. Outlives it.
+/// The dependencies of the service router. Must outlive the router.
 struct service_router_environment {
   const actors::actor_context* context = nullptr;
   actors::directory* directory = nullptr; ///< For providers on this node.
   cluster::links_actor links;
   registry::registry_actor registry;
   node_id self;
-  call_settings calls{}; ///< Where people have set nothing else.
+  call_settings calls{}; ///< Defaults, which operators can override.
   balance_config balancing{};
   health_config health{};
   retry_budget_config retries{};
-  bool awaits_policy = false; ///< It publishes nothing before the first `policy_changed`.
+  bool awaits_policy = false; ///< Publish nothing before the first `policy_changed`.
 };
 
 class service_router_state {
@@ -124,7 +123,7 @@ private:
   std::map<caf::actor_addr, std::set<std::string>> listeners_; // What each one watches.
 };
 
-/// @pre `environment` outlives the actor.
+/// Returns the behavior to spawn the router with. @pre `environment` outlives the actor.
 service_router_actor::behavior_type make_service_router(
   service_router_actor::stateful_pointer<service_router_state> self,
   const service_router_environment* environment);

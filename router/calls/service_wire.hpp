@@ -1,5 +1,4 @@
-/// Protobuf at both ends of a call: rows of a method table from typed handlers, and
-/// requests and replies as callers have them.
+/// Typed Protobuf wrappers for RPC handlers and callers, over the runtime's byte-string calls.
 #pragma once
 
 #include "router/calls/call_table.hpp"
@@ -14,11 +13,11 @@
 
 namespace troupe::router {
 
-/// Reads `content` in its form. Fails with ec::malformed, naming the message's type.
+/// Parses `content` as Protobuf or JSON, by `form`. Fails with ec::malformed, naming the type.
 [[nodiscard]] error read_content(
   content_form form, const std::string& content, google::protobuf::Message& out);
 
-/// `x` in the form that the caller wants.
+/// Serializes `x` as Protobuf or JSON.
 [[nodiscard]] expected<std::string>
 write_content(content_form form, const google::protobuf::Message& x);
 
@@ -42,7 +41,7 @@ private:
   responder to_;
 };
 
-/// A method that takes a `Request` and answers a `Response`, both Protobuf messages.
+/// Wraps a typed handler as a service method. `idempotent`: a call may safely run twice.
 template <class Request, class Response>
 [[nodiscard]] method_definition make_method(
   std::string name, bool idempotent,
@@ -58,8 +57,7 @@ template <class Request, class Response>
     }};
 }
 
-/// A call of `method` with this content, for callers in this process. A handler that
-/// calls gives the trace of the call that it answers.
+/// Builds a call of `method` with the request `x`. Handlers pass the `trace` of their own call.
 [[nodiscard]] call_request make_request(
   std::string method, bool idempotent, const google::protobuf::Message& x,
   trace_id trace = {});

@@ -14,32 +14,32 @@
 
 namespace troupe::router {
 
-struct open_relayed {
-  external_calls_actor through;
-  external_call what; ///< Must have a ticket.
+struct open_relayed {           ///< Starts a streaming call, and buffers its replies.
+  external_calls_actor through; ///< The actor that makes the call.
+  external_call what; ///< Must have a `ticket`: the client's unique id for the stream.
 };
 
-struct read_relayed {
+struct read_relayed { ///< Polls for the buffered messages of a stream.
   uuid ticket;
-  std::uint64_t consumed = 0;
-  bool only_credit = false;
+  std::uint64_t consumed = 0; ///< Messages that the client has processed in all.
+  bool only_credit = false;   ///< Only report `consumed`, and fetch nothing.
 };
 
 struct relayed_messages {
   std::vector<std::string> messages;
-  bool ended = false;
+  bool ended = false; ///< The stream has ended successfully; nothing follows.
 };
 
 struct relayed_event {
   uuid ticket;
   std::optional<std::string> message; ///< None: the stream has ended.
-  error why;
+  error why;                          ///< Set if the stream has failed.
 };
 
 using stream_relay_actor = caf::typed_actor<
   // Fails with ec::busy or ec::already_exists.
   caf::replies_to<open_relayed>::with<caf::ok_atom>,
-  // Answers within a second. Fails as the stream does, or with ec::link_lost if it is unknown.
+  // Answers within a second. Fails with the stream's error; ec::link_lost for an unknown ticket.
   caf::replies_to<read_relayed>::with<relayed_messages>,
   // Private: news of a stream.
   caf::reacts_to<relayed_event>,

@@ -1,8 +1,6 @@
-/// The flow control of a stream: how far its provider may be ahead of its reader.
-///
-/// A stream is a call whose provider sends numbered messages before the result. The reader reports
-/// how many it has consumed (`stream_credit`), and repeats that at each beat. So a lost report does
-/// no harm, and each side notices when the other one is gone.
+/// Flow control of streaming RPCs, in which a provider (the server) sends numbered messages before
+/// the result. The reader reports how many it has consumed (`stream_credit`), and repeats that at
+/// each *beat* (heartbeat). So a lost report does no harm, and each side notices a dead peer.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -13,25 +11,25 @@
 
 namespace troupe::router {
 
-/// A provider makes the next message only while less than both of these is not consumed.
+/// A provider makes the next message only while the unconsumed messages are below both limits.
 inline constexpr auto stream_window_messages = std::size_t{64};
 inline constexpr auto stream_window_bytes = std::size_t{256} << 10;
 
 inline constexpr auto stream_message_bytes_max = std::size_t{4} << 20;
 
-/// An upload flows the other way. Its sender is at most this far ahead of what the provider has
-/// reported as `uploaded`, which the provider does after half of it and at each beat.
+/// How far the sender of an upload (a request stream) may be ahead of what the provider has
+/// reported as `uploaded`. The provider reports after half of this window, and at each beat.
 inline constexpr auto upload_window_bytes = std::size_t{256} << 10;
 
-/// Half of the smallest `link.frame_bytes_max`.
+/// The largest chunk of an upload: half of the smallest `link.frame_bytes_max`.
 inline constexpr auto upload_part_bytes_max = std::size_t{32} << 10;
 
-/// What a message of a stream takes in the queue of a link besides its content.
+/// The overhead of each stream message in the send queue of a connection between nodes.
 inline constexpr auto stream_envelope_bytes = std::size_t{128};
 
 // Silence is counted in beats, not measured: an actor that was blocked has not read its mail yet.
 inline constexpr auto stream_beat = duration{std::chrono::seconds{2}};
-inline constexpr auto reader_silent_beats_max = 5U;
+inline constexpr auto reader_silent_beats_max = 5U; ///< Then the reader counts as dead.
 inline constexpr auto provider_silent_beats_max = 15U;
 
 /// The reason in the error of an open stream whose time is over.

@@ -1,5 +1,4 @@
-/// Sends one read or write to a shard through the node's `data_client_actor`, for actors that have
-/// no `data_client` of their own.
+/// Lets any actor send one read or write to a storage shard, through the node's shared client.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -14,7 +13,7 @@ namespace troupe::router {
 template <class Self, class Request>
 void ask_data(
   Self* self, const data_client_actor& client, Request x, const rows_answered& done) {
-  // The client keeps the deadline. This one only covers its death.
+  // The client enforces the request's deadline. This timeout only covers the client's death.
   const auto timeout = 2 * x.time_left;
   self->request(client, timeout, std::move(x))
     .then(

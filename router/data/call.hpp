@@ -1,4 +1,5 @@
-/// A request from a port or an actor to a shard, and its outcome.
+/// A read or write that a client connection or an actor sends to a storage shard, and its outcome.
+/// A *record* is an entry of the shard's replicated log, and a `position` identifies a record.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -20,7 +21,7 @@ namespace troupe::router {
 using data_call_id = strong<struct data_call_id_tag, std::uint64_t>;
 
 struct data_call {
-  /// None: the shard that owns the hash slot `in`. The catalog's rows have slots of their own.
+  /// None: the owner of the hash slot `in`. The catalog (configuration shard) has slots of its own.
   std::optional<shard_id> shard;
   slot in;
   std::variant<
@@ -29,11 +30,11 @@ struct data_call {
   time_point deadline;
 
   // Only for reads that slaves may answer:
-  std::optional<seen_record> seen{}; ///< The client's newest record of the shard.
-  /// If no master can be reached, rows that are older than `lag_max` will do.
+  std::optional<seen_record> seen{}; ///< The slave must have applied this record.
+  /// If no master can be reached, accept rows that are staler than the read's `lag_max`.
   bool older_without_master = false;
 
-  std::uint64_t tag = 0; ///< Chosen by the caller, and returned in its ending.
+  std::uint64_t tag = 0; ///< Chosen by the caller, and returned with the outcome.
 };
 
 /// How a call ended.
@@ -56,12 +57,11 @@ struct data_outcome {
   /// When done: the record of a write, or the newest one that a read may show.
   storage::position at{};
   std::string why{};           ///< When not done: a sentence that names the shard.
-  storage::position at_most{}; ///< As in `storage::answer`.
+  storage::position at_most{}; ///< Upper bound that replaces `at` for a resent write.
   /// Version of the rows that a write has changed; 0 if an earlier request has executed it.
   std::uint64_t version = 0;
 
-  /// Returns the newest record that the client has seen by this outcome.
-  /// @pre it is done.
+  /// Returns the newest record that this outcome reveals to the client. @pre the status is `done`.
   [[nodiscard]] storage::position shows() const {
     return at == storage::position{} ? at_most : at;
   }
@@ -78,7 +78,7 @@ enum class data_refusal : std::uint8_t {
   no_quorum,       ///< The shard's master does not reach a majority.
   busy,            ///< The shard is overloaded.
   moved,           ///< The shard no longer owns the slot; the new owner is unknown.
-  expired,         ///< The write's session is closed.
+  expired,         ///< The write's deduplication session is closed.
   no_answer,       ///< A read was not answered in time.
   unknown,         ///< A write was not answered in time; it may be executed.
   reply_lost,  ///< The write was executed, but its reply was too large to send or keep.
@@ -104,7 +104,7 @@ outcome_of(data_refusal why, std::optional<shard_id> shard, slot in);
 /// thread; must not block.
 class data_sink : public storage::answer_sink {
 public:
-  /// The fate of all requests that were forwarded to this node for this sink is unknown.
+  /// Reports that the requests forwarded to `node` for this sink may or may not have run.
   virtual void lost(const node_id& node) = 0;
 };
 

@@ -9,8 +9,7 @@
 /// Reads that slaves may answer go to one of them. A replica that is too far behind refuses
 /// them; then others are asked, and the master last.
 ///
-/// Does no I/O: the caller performs the output. Each thread of a port and each actor owns one. Not
-/// thread-safe.
+/// Does no I/O. Not thread-safe: each actor, and each thread that serves clients, owns one.
 /// Order: calls to one shard leave in the order in which they were made, and held calls
 /// leave before later ones. When a slot moves, its calls go to the new owner in that
 /// order, too. Only a call that the shard refuses as busy may be overtaken.
@@ -62,31 +61,28 @@ struct data_calls_config {
   /// be lost. Smaller repairs that sooner, but repeats requests that a slow disk delays.
   std::chrono::milliseconds resend_after{1'000};
 
-  /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
 
-  /// None, or ec::invalid_config naming key, value and range.
+  /// Fails with ec::invalid_config, naming key, value and range.
   [[nodiscard]] error validate() const;
 };
 
 class data_calls {
 public:
-  /// Requests for the replica of `shard` on `node`, in order. The caller sends them to
-  /// its own replica, or forwards them. It does not report that they have left.
+  /// Requests to send, in order, to the replica of `shard` on `node`. Sending needs no report.
   struct dispatch {
     shard_id shard;
     node_id node;
     std::vector<storage::data_request> requests;
   };
 
-  struct ending {
+  struct ending { ///< The final result of a call.
     data_call_id id;
     data_outcome outcome;
     std::uint64_t tag = 0; ///< Tag of the call.
   };
 
-  /// What the caller must do, in this order. Events append to it, so that several can
-  /// share one output.
+  /// What the caller must do, in this order. Methods append, so several can share one `output`.
   struct output {
     std::vector<dispatch> dispatches; ///< At most one for each (shard, node).
     std::vector<ending> endings;
@@ -102,10 +98,10 @@ public:
   /// Handles answers to dispatched requests, from any replica. Ignores late ones.
   void answered(std::vector<storage::data_answer> answers, time_point now, output& out);
 
-  /// The link to the node broke: the fate of requests to it is unknown.
+  /// Reports a broken connection to `node`. The requests in flight to that node are retried.
   void lost(const node_id& node, time_point now, output& out);
 
-  /// One replica has ended: the fate of requests to it is unknown.
+  /// The same for one replica that has stopped.
   void lost(shard_id shard, const node_id& node, time_point now, output& out);
 
   /// Sets the caller's own node, whose replicas are asked first.

@@ -1,5 +1,4 @@
-/// Reads and changes the catalog, the cluster's replicated map of settings, from an actor or from
-/// the handler of an rpc.
+/// Reads and changes the catalog, the cluster's replicated settings, from an actor or rpc handler.
 ///
 ///     catalog_access{in, in.deadline}.get("rules", or_fail(to, [to](const auto& entry) { ... }));
 ///
@@ -40,8 +39,7 @@ public:
   /// Returns the new value of an entry, or an error that ends the update.
   using change = std::function<expected<std::string>(const storage::catalog_entry&)>;
 
-  /// `timeout` applies to each request. If `client` is null, requests fail with `unready`, if
-  /// given.
+  /// `timeout` is per request. If `client` is null, requests fail with `unready`, if given.
   template <class Self>
   catalog_access(
     Self* self, const data_client_actor& client, duration timeout, error unready = {})
@@ -68,14 +66,14 @@ public:
     const storage::catalog_command& x,
     parts::receiver<storage::catalog_reply> done) const;
 
-  /// An entry that does not exist has the version 0 and an empty key and value.
+  /// Reads one entry. A missing entry has the version 0 and an empty key and value.
   void get(std::string key, parts::receiver<storage::catalog_entry> done) const;
 
   /// Reads all entries whose keys begin with `prefix`, in order. Each page is a read of its own.
   void list(std::string prefix, parts::receiver<entries> done) const;
 
   /// Sends one put or delete. To delete an entry that does not exist is no error.
-  /// @pre the key begins with `kind`.
+  /// @pre the key begins with `kind`, a key prefix that is registered in entry_kinds.hpp.
   void write(
     declared_entry kind, const storage::catalog_command& x, write_callback done) const;
 

@@ -8,16 +8,16 @@
 
 namespace troupe::router {
 
-/// @pre `x` only reads.
+/// Builds a read request with the timeout `time_left`. @pre `x` only reads.
 [[nodiscard]] data_read_request
 read_catalog(const storage::catalog_command& x, duration time_left);
 
-/// @pre `x` is a put or a delete, and its key begins with `kind`.
+/// Builds a write request. @pre `x` is a put or delete whose key begins with the prefix `kind`.
 [[nodiscard]] data_write_request
 write_catalog(declared_entry kind, const storage::catalog_command& x, duration time_left);
 
-/// Returns the reply if the catalog has executed the command. An entry that does not exist is
-/// no error.
+/// Decodes the catalog's reply. A refusal fails with ec::invalid_argument, and a version conflict
+/// with ec::wrong_state. A missing entry is no error.
 [[nodiscard]] expected<storage::catalog_reply>
 catalog_reply_of(const expected<data_reply>& x);
 

@@ -1,10 +1,8 @@
 /// Writes and reads shards: `data_client` within an actor, `data_client_actor` from anywhere.
-/// `catalog_client` does the same for the catalog (the cluster's settings), through a
-/// `data_client`.
-///
-/// A request goes from the actor directly to the master's replica if that is on this
-/// node, and through the data router otherwise. Each write is executed once. `data_calls`
-/// describes the order of requests.
+/// `catalog_client` wraps a `data_client` for the catalog (the cluster's settings).
+/// A request goes directly to the shard's master if that is on this node, and otherwise through the
+/// data router, the actor that forwards to other nodes. Each write is executed once, because shards
+/// deduplicate by *session*, a numbered series of writes. `data_calls` describes the ordering.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -27,7 +25,7 @@
 
 namespace troupe::router {
 
-/// The messages that an actor with a `data_client` must accept and pass to it.
+/// The messages that the owning actor must accept, and pass to `data_client::on`.
 using data_client_parts = caf::typed_actor<
   caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
   caf::reacts_to<data_node_lost>>;
@@ -61,6 +59,7 @@ public:
   /// sees, see `data_read_request::level`.
   void write(data_write_request x, callback done);
   void read(data_read_request x, callback done);
+  /// Sends one step of a migration of hash slots to `shard`.
   void
   move_slots(shard_id shard, storage::slot_request x, duration time_left, callback done);
 
@@ -74,8 +73,7 @@ public:
   void on(data_answers& x);
   void on(const data_node_lost& x);
 
-  /// Handles deadlines and resends. Call it at `wake_at`, or every few milliseconds while
-  /// calls are under way.
+  /// Handles deadlines and resends. Call it at `wake_at`, or every few milliseconds while busy.
   void tick();
 
   /// When to call `tick`; may be early. `time_point::max()` if nothing is under way.
@@ -121,7 +119,7 @@ private:
 
 struct catalog_answer {
   storage::catalog_reply reply;
-  storage::position at; ///< After a put, the LSN is the entry's version.
+  storage::position at; ///< Log position. After a put, `at.seq` is the entry's version.
 };
 
 /// Reads and changes the catalog, from any node.
@@ -149,7 +147,7 @@ using data_client_actor = caf::typed_actor<
   // See data_client_parts.
   caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
   caf::reacts_to<data_node_lost>,
-  // Private: the actor's own timer, and the end of the loop's turn.
+  // Private: the actor's own timer, and the signal to send the collected requests.
   caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::flush_atom>>;
 
 struct data_client_state {
@@ -159,7 +157,7 @@ struct data_client_state {
   bool collecting = false; // Until the end of the turn.
 };
 
-/// @pre `environment` outlives the actor.
+/// Returns the behavior to spawn the actor with. @pre `environment` outlives the actor.
 data_client_actor::behavior_type make_data_client(
   data_client_actor::stateful_pointer<data_client_state> self,
   const data_client_environment* environment, random_source random);

@@ -1,13 +1,11 @@
-/// Knows where the shards are, and forwards requests to other nodes.
+/// The actor that keeps a node's shard routing table, and forwards reads and writes to other nodes.
 ///
-/// Requests to replicas of this node do not pass through it. Ports and actors read the snapshot
-/// that it publishes (`snapshot_cell`, or `subscribe_data`), and send to the replica directly. For
-/// a replica on another node they send a `forward` to this actor, which passes the answers back to
-/// their sink. When the link to a node breaks, every sink with requests to that node is told
-/// `lost`. Requests that have surely not arrived are refused instead.
-///
-/// It also tells masters which sessions of this node are closed, so that they can delete
-/// the replies kept for them.
+/// Callers read the table from `snapshot_cell` or by `subscribe_data`, and send to local replicas
+/// directly. For a remote replica they send a `forward` to this actor, which passes the answers to
+/// the caller's sink (callback object). When the link (connection) to a node breaks, every sink
+/// with requests to that node is told `lost`. Requests that have surely not arrived are refused.
+/// The actor also tells masters which client sessions are closed, so that the masters can delete
+/// the replies that they keep to deduplicate writes.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -35,13 +33,12 @@
 
 namespace troupe::router {
 
-/// Settings of the data router. `keys()` describes them.
 struct data_router_config {
-  forwards_config forwards;
+  forwards_config forwards; ///< Limits for the requests in flight to each node.
 
+  /// How often masters are told about closed sessions.
   std::chrono::milliseconds closings_interval{1'000};
 
-  /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();
 
   /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
@@ -49,7 +46,7 @@ struct data_router_config {
 };
 
 using data_router_actor = caf::typed_actor<
-  // From its subscriptions to the registry; returns the number of the push.
+  // Changes of shards and masters from the registry (cluster directory); returns the push's number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // From membership and the links.
   caf::reacts_to<cluster::member_news>, caf::reacts_to<cluster::link_news>,
@@ -64,7 +61,7 @@ using data_router_actor = caf::typed_actor<
   // Private: masters' answers about closed sessions, and the actor's own timer.
   caf::reacts_to<closings_answered>, caf::reacts_to<caf::tick_atom>>;
 
-/// What the data router needs of its node. Must outlive it.
+/// The dependencies of the data router. Must outlive the router.
 struct data_router_environment {
   const actors::actor_context* context = nullptr;
   node_id self;
@@ -72,7 +69,7 @@ struct data_router_environment {
   cluster::membership_actor membership;
   registry::registry_actor registry;
   caf::typed_actor<caf::reacts_to<storage::subscribe_shards>> shards;
-  snapshot_cell* snapshots = nullptr;
+  snapshot_cell* snapshots = nullptr; ///< Where the routing table is published.
   session_table* sessions = nullptr;
   data_router_config config;
 };
@@ -80,9 +77,9 @@ struct data_router_environment {
 struct data_router_metrics {
   explicit data_router_metrics(metrics_registry& registry);
 
-  counter& forwarded;
-  counter& refused;
-  counter& lost;
+  counter& forwarded; ///< Requests sent to other nodes.
+  counter& refused;   ///< Requests that could not be sent.
+  counter& lost;      ///< Callers whose requests were lost with a link.
 };
 
 class data_router_state : public noncopyable {
@@ -141,7 +138,7 @@ private:
   std::optional<data_router_metrics> metrics_;
 };
 
-/// @pre `environment` outlives the actor.
+/// Returns the behavior to spawn the router with. @pre `environment` outlives the actor.
 data_router_actor::behavior_type make_data_router(
   data_router_actor::stateful_pointer<data_router_state> self,
   const data_router_environment* environment);

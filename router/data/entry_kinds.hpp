@@ -1,5 +1,4 @@
 /// The kinds of entries in the catalog (the cluster's settings), with restore and restart rules.
-///
 /// Each write to the catalog takes a `declared_entry`, so a module whose entries have no row here
 /// does not compile. router/backups/entry_restore.hpp applies the rules.
 #pragma once
@@ -10,19 +9,18 @@
 
 namespace troupe::router {
 
-enum class restore_rule : std::uint8_t {
-  replace, ///< People or programs have set it, and the backup's value counts.
+enum class restore_rule : std::uint8_t { ///< What restoring a backup does to an entry.
+  replace, ///< The backup's value wins. For what users have set.
   merge,   ///< Combines the current value with the backup's.
-  leave,   ///< It is about the cluster of the backup, and is not restored.
-  /// It records the state of something outside, which has gone on since the backup. The cluster's
-  /// record is the later one, so the backup's is used only if there is none.
+  leave,   ///< Not restored: the entry describes the backed-up cluster itself.
+  /// Restored only if absent: the entry tracks an external system that has moved on since.
   check_outside,
 };
 
 /// What a node that starts may use, before it has reached the catalog.
 enum class restart_rule : std::uint8_t {
-  any_version,
-  last_applied, ///< See router/documents/catalog_copy.hpp.
+  any_version,  ///< Even a stale version.
+  last_applied, ///< The node's copy on disk (router/documents/catalog_copy.hpp).
 };
 
 struct entry_kind {
@@ -41,12 +39,12 @@ struct entry_kind {
   restart_rule restart;
 };
 
-/// These entries exist from `restore --drill` to `restore --release`. The first suspends jobs, and
-/// the second suspends certificate orders.
+/// These entries exist during a restore rehearsal, from `restore --drill` to `restore --release`.
+/// The first suspends scheduled jobs, and the second suspends certificate orders.
 inline constexpr auto drill_entry_key = "drill";
 inline constexpr auto acme_drill_entry_key = "front/tls/drill";
 
-/// The map of SQL databases from a backup, until the keeper has adopted them from their servers.
+/// A backup's map of SQL databases, kept until the SQL proxy has adopted them from their servers.
 inline constexpr auto sql_restored_entry_key = "sql-restored";
 
 /// The first row that covers a key counts. docs/reference/backups.md has this table for users.
@@ -107,7 +105,7 @@ inline constexpr auto entry_kinds = std::to_array<entry_kind>({
   return nullptr;
 }
 
-/// A key, or the beginning of keys, that `entry_kinds` covers.
+/// A key or key prefix that is checked against `entry_kinds` at compile time.
 class declared_entry {
 public:
   template <class Text>
@@ -119,7 +117,7 @@ public:
     add_a_row_to_entry_kinds();
   }
 
-  /// For code that writes the entries of other parts, and checks their kinds when it runs.
+  /// Covers every key. For code that writes other modules' entries, and checks kinds at run time.
   [[nodiscard]] static constexpr declared_entry of_other_part() { return {}; }
 
   [[nodiscard]] bool covers(std::string_view key) const {

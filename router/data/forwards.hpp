@@ -1,5 +1,4 @@
-/// Tracks the requests to shards that this node has forwarded to other nodes, until they are
-/// answered.
+/// Tracks the shard requests that this node has forwarded to other nodes, until they are answered.
 ///
 /// Callers choose their own request ids. `forwards` replaces them by unique ones on the way out,
 /// and restores them in the answers. A batch consists of the requests that one caller forwards at
@@ -32,7 +31,6 @@ struct forwards_config {
   /// better, and costs memory while a node accepts nothing.
   byte_size transit_max = mib(8);
 
-  /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
 };
 
@@ -42,7 +40,7 @@ public:
 
   /// Answers for one caller.
   struct reply {
-    std::shared_ptr<data_sink> to;
+    std::shared_ptr<data_sink> to; ///< The caller's callback object for answers.
     shard_id shard;
     std::vector<storage::data_answer> answers;
   };
@@ -50,9 +48,8 @@ public:
   /// @pre `validate_config(config)` is none.
   explicit forwards(const forwards_config& config) : config_{config} {}
 
-  /// Records requests that are about to leave, and replaces their ids. Returns none, and
-  /// changes nothing, if too much is under way to `node`. That limit does not apply to the
-  /// requests of the slot mover.
+  /// Records requests that are about to leave, and replaces their ids. Returns none, and changes
+  /// nothing, if too much is under way to `node`. Requests that migrate hash slots are exempt.
   /// @pre `requests` is not empty.
   [[nodiscard]] std::optional<batch_id> add(
     const node_id& node, shard_id shard, std::shared_ptr<data_sink> sink,

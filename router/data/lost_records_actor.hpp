@@ -1,8 +1,7 @@
 /// Lists and replays the *lost records* of this node's replicas: writes that a failover has cut
 /// from the log, and that were saved in `lost+found` (`storage/log/lost_records.hpp`).
-///
-/// The actor reads from the disk, so production spawns it detached. It does one replay at a time. A
-/// record is deleted when its content was written, so a replay can be repeated after a failure.
+/// The actor reads from the disk, so production gives it a thread. It does one replay at a time. A
+/// record is deleted once its content is written again, so a failed replay can be repeated.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -27,11 +26,11 @@ namespace troupe::router {
 /// List the lost records of a shard, or of all shards.
 struct list_lost {
   std::optional<shard_id> shard;
-  std::size_t read_max = 0; ///< So many records of each range are returned, too.
+  std::size_t read_max = 0; ///< The most records to return of each range.
 };
 
 struct lost_records {
-  storage::lost_range range;
+  storage::lost_range range; ///< Consecutive log records that one shard has lost.
   std::vector<storage::record_ptr> records;
 };
 
@@ -45,7 +44,7 @@ struct replay_lost {
 };
 
 struct lost_replayed {
-  std::uint64_t written = 0;
+  std::uint64_t written = 0; ///< Records that were written again.
   std::uint64_t changed = 0; ///< Skipped, because their rows have changed since.
 };
 
@@ -55,7 +54,7 @@ struct dismiss_lost {
 };
 
 using lost_records_actor = caf::typed_actor<
-  // Fails with ec::corrupt or ec::system if they cannot be read.
+  // Fails with ec::corrupt or ec::system if the records cannot be read.
   caf::replies_to<list_lost>::with<lost_found>,
   // Answers with the number of records that were not dismissed before. Fails with ec::system.
   caf::replies_to<dismiss_lost>::with<std::uint64_t>,
@@ -105,7 +104,7 @@ private:
   std::optional<replay> now_;
 };
 
-/// @pre the pointers outlive the actor.
+/// Returns the behavior. `alarm` alerts operators to lost records. @pre pointers outlive the actor.
 lost_records_actor::behavior_type make_lost_records(
   lost_records_actor::stateful_pointer<lost_records_state> self,
   const actors::actor_context* context, disk* files, std::string shards_directory,

@@ -5,11 +5,11 @@
 /// rows show that: a row that was last written by a record which all replicas have is as old as
 /// that record. If one row of a record has changed, the whole record is left out, because its
 /// rows may depend on each other. A row that does not exist counts as unchanged, although it
-/// may have been deleted since. A patch is written as a whole row, and only if the row that it was
-/// made for is there. The rows of a family fit only together, so a record that changes one is also
-/// left out if it shares a row with an earlier record that was left out.
-///
-/// Does no I/O and is not thread-safe.
+/// may have been deleted since. A patch (a delta to a row) is written as a whole row, and only if
+/// its base row is there. The rows of a family, such as the fields of a hash, fit only together, so
+/// a record that changes one is also left out if it shares a row with an earlier skipped record.
+/// For each record in log order: read its `rows_of`, send the write that `again` returns, then call
+/// `written` or `left_out`. Does no I/O and is not thread-safe.
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -25,7 +25,7 @@ namespace troupe::router {
 
 class lost_replay {
 public:
-  /// `common` is the last record before the lost ones.
+  /// `common` is the log sequence number (LSN) of the last record before the lost ones.
   explicit lost_replay(lsn common) : common_{common} {}
 
   /// Returns the rows whose versions must be known before the record can be written again.

@@ -1,7 +1,5 @@
 /// This node's routing table: which shard owns each hash slot, and which node is its master.
-///
-/// Use it to find the master, never as proof: ownership and mastership are recorded in
-/// the logs of the shards, and a replica refuses requests that it must not serve.
+/// The table may be stale: the shards' logs decide, and a replica refuses misrouted requests.
 /// Immutable, and shared by all threads of the node. Made by `data_map_builder`.
 #pragma once
 
@@ -24,10 +22,10 @@ namespace troupe::router {
 
 struct data_node {
   node_name name;
-  troupe::incarnation incarnation;
+  troupe::incarnation incarnation; ///< Counts the node's starts.
   cluster::node_endpoints endpoints;
-  bool present = false; ///< Alive or suspect.
-  /// As in `member_meta`: none for a node of an earlier version, 0 for one without that port.
+  bool present = false; ///< Alive, or only suspected to be dead.
+  /// The node's Redis Cluster port; 0 if it has none. Unset for a node of an earlier release.
   std::optional<std::uint16_t> resp_cluster_port{};
 
   friend bool operator==(const data_node&, const data_node&) = default;
@@ -37,8 +35,7 @@ struct shard_route {
   epoch at; ///< The highest known epoch (election term); 0: none yet.
   /// None if the master of that epoch is gone: its node is dead, or it has stepped down.
   std::optional<node_id> master;
-  /// The nodes of the members, including the master. Until a master has announced them, those
-  /// that the placement names.
+  /// All nodes with a replica, including the master. The planned ones until a master reports them.
   std::vector<node_id> replicas;
 
   friend bool operator==(const shard_route&, const shard_route&) = default;
@@ -60,7 +57,7 @@ public:
   /// @pre `in` is below `storage::slot_count`.
   [[nodiscard]] std::optional<shard_id> shard_of(slot in) const;
 
-  /// Returns null if the shard is unknown. The catalog is shard 0, and owns no slots.
+  /// Returns null if the shard is unknown. Shard 0 has the cluster's settings, and owns no slots.
   [[nodiscard]] const shard_route* find(shard_id shard) const;
 
   /// Returns none if the master is unknown.
@@ -76,8 +73,8 @@ public:
     return slots_.ranges;
   }
 
-  /// Returns the record that a slave must have applied to show what a client has seen: `seen`,
-  /// or a later one if slots have moved to the shard.
+  /// Returns the log position that a slave must have applied to serve a client that has seen the
+  /// position `seen`. That is `seen`, or a later position if slots have moved to the shard.
   [[nodiscard]] storage::position
   needed_of(shard_id shard, storage::position seen) const {
     const auto found = slots_.arrivals.find(shard);
@@ -102,9 +99,9 @@ private:
 
 using data_map_ptr = std::shared_ptr<const data_map>;
 
-/// Returns the name of the master of the shard that has the state of the entity. Returns an
-/// empty name if it is unknown, and also if the service has more providers than there are
-/// shards: otherwise some providers would have no entities.
+/// Returns the preferred node for the entity (persistent actor) `key`: the name of its shard's
+/// master. Empty if that is unknown, and also if the service has more providers (instances) than
+/// there are shards: otherwise some providers would have no entities.
 [[nodiscard]] std::string
 entity_master(const data_map& map, std::string_view key, std::size_t provider_count);
 

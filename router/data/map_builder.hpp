@@ -1,8 +1,7 @@
-/// Builds the `data_map`, the routing table from slots to shards and their masters, from events of
-/// the registry, of membership and of the node's own replicas.
-///
-/// Does no I/O; used by the data router only. Cost: an event O(log entries), a snapshot and `build`
-/// O(all).
+/// Builds the `data_map`, the routing table from hash slots to shards and their masters. The data
+/// router feeds it events of the registry (the cluster's replicated directory), of membership and
+/// of local replicas, and then calls `build`.
+/// Does no I/O. Cost: an event O(log entries), a snapshot and `build` O(all).
 #pragma once
 
 #include "cluster/membership/member_table.hpp"
@@ -22,18 +21,18 @@ namespace troupe::router {
 
 class data_map_builder {
 public:
-  /// Handles a push of the subscription to all `config` entries, which are those of the
-  /// catalog. Returns an error for each entry that was ignored because it does not parse.
+  /// Applies changes of the registry's `config` entries: the owners of slots and the planned nodes
+  /// of replicas. Returns an error for each entry that was ignored because it does not parse.
   [[nodiscard]] std::vector<error> configs(const registry::push& x);
 
-  /// Handles a push of the subscription to all `shard_role` entries.
+  /// The same for `shard_role` entries, in which masters announce themselves and their replicas.
   [[nodiscard]] std::vector<error> roles(const registry::push& x);
 
   /// Reports which master this node's replica of the shard follows; none: it follows
   /// nobody. A replica often knows a new master before the registry does.
   void follows(shard_id shard, const std::optional<storage::shard_master>& master);
 
-  void member(const cluster::member_news& x);
+  void member(const cluster::member_news& x); ///< Records a node's new state.
 
   /// Returns a map with the next version, or the last one if nothing has changed.
   [[nodiscard]] data_map_ptr build();

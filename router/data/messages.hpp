@@ -34,7 +34,7 @@ struct forward {
 /// All that is needed to send requests to shards. Immutable; shared by the whole node.
 struct data_snapshot {
   std::uint64_t version = 0; ///< Grows with every change.
-  node_id self;
+  node_id self;              ///< This node.
   data_map_ptr map = std::make_shared<data_map>();
   std::map<shard_id, storage::replica_actor> local; ///< The replicas of this node.
   /// Direct read access, for a port that runs on the same event loop as the replica.
@@ -56,7 +56,7 @@ struct subscribe_data {
 
 // -- inside the data router
 
-/// The answer of a master that was told which sessions are closed.
+/// A master's answer to the notice that client sessions are closed and need no deduplication.
 struct closings_answered {
   shard_id shard;
   std::uint64_t number = 0; ///< From `session_closings::told`.
@@ -70,7 +70,7 @@ struct data_answers {
   std::vector<storage::data_answer> answers;
 };
 
-/// The fate of requests that were forwarded to this node is unknown.
+/// The requests that were forwarded to `node` may or may not have been executed.
 struct data_node_lost {
   node_id node;
 };
@@ -79,15 +79,15 @@ struct data_node_lost {
 
 struct data_write_request {
   std::optional<shard_id> shard; ///< None: the owner of the slot.
-  slot in;
+  slot in;                       ///< The hash slot of the keys.
   std::variant<storage::conditional_write, storage::command> what;
-  std::optional<storage::ack_mode> mode; ///< None: the setting of the shard.
+  std::optional<storage::ack_mode> mode; ///< When to acknowledge. None: the default.
   duration time_left{};
 };
 
 struct data_read_request {
-  std::optional<shard_id> shard;
-  slot in;
+  std::optional<shard_id> shard; ///< None: the owner of the slot.
+  slot in;                       ///< The hash slot of the keys.
   std::vector<std::string> keys;
   std::variant<storage::command, storage::row_fetch> what;
 
@@ -105,7 +105,7 @@ struct data_read_request {
 struct data_reply {
   shard_id shard;
   std::string reply;
-  /// The record of a write; {0, 0} if an earlier request has executed it.
+  /// The log position of a write; {0, 0} if an earlier attempt has executed the write.
   storage::position at;
   seen_record seen{};        ///< For `data_read_request::seen` of later reads.
   std::uint64_t version = 0; ///< The version of the written rows; 0 without `at`.

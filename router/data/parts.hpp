@@ -1,21 +1,21 @@
-/// The parts of a node that route requests to shards, and let operators manage slots and nodes.
+/// Factories for a node's parts (modules) that route requests to shards and administer the shards.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::router {
 
-/// Finds the master of each key. Publishes `data_router_actor`, `data_client_actor`,
-/// `snapshot_cell*` and `session_table*`.
+/// Routes reads and writes to the master of each key's shard. Offers other parts
+/// `data_router_actor`, `data_client_actor`, `snapshot_cell*` and `session_table*`.
 [[nodiscard]] parts::part data_part();
 
-/// Moves slots between shards, and adds shards.
+/// Moves hash slots between shards, and adds shards.
 [[nodiscard]] parts::part slots_part();
 
-/// Lists the lost records of shards, and writes their content again.
+/// Lets operators list and replay the writes that a failover has cut from a shard's log.
 [[nodiscard]] parts::part lost_records_part();
 
-/// Growing, shrinking and repairing the cluster: which nodes may hold replicas.
+/// Lets operators grow, shrink and repair the cluster, by setting which nodes may hold replicas.
 [[nodiscard]] parts::part operations_part();
 
 } // namespace troupe::router

@@ -1,10 +1,8 @@
 /// Chooses the replica that answers a read which need not go to the master.
-///
 /// A replica on the own node comes first, because it costs no message between nodes. Of the
 /// others, two slaves are drawn, and the one that has answered faster is taken. So busy
 /// slaves get fewer reads, and no slave gets all of them. A replica that was too far behind
 /// or did not answer gets no reads for a while.
-///
 /// Does no I/O; not thread-safe. Source: Mitzenmacher, "The power of two choices in randomized load
 /// balancing" (2001).
 #pragma once
@@ -24,15 +22,15 @@ class replica_choice {
 public:
   explicit replica_choice(random_source random) : random_{random} {}
 
-  /// The node whose replicas come first.
+  /// Sets the local node, whose replicas are preferred.
   void home_is(const node_id& self) { home_ = self; }
 
-  /// Returns none if no replica is left that can be asked now. `tried` are not asked again.
+  /// Picks a replica that is not in `tried`, and never a remote master. None if no replica is left.
   /// @pre the map knows the shard.
   [[nodiscard]] std::optional<node_id> choose(
     shard_id shard, const data_map& map, std::span<const node_id> tried, time_point now);
 
-  /// Chooses also among the replicas that are too far behind, and prefers only the own one.
+  /// The last resort: picks the local replica or else a random live one, however stale.
   [[nodiscard]] std::optional<node_id> choose_any(shard_id shard, const data_map& map);
 
   /// The replica has answered after `took`.

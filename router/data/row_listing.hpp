@@ -1,8 +1,6 @@
-/// Fills one page of a listing by scans (`storage/model/row_scan.hpp`), which may take several
-/// shards.
-///
-/// A cursor names a slot and a key, and nothing about nodes or shards. Each page continues
-/// there, so a row that exists during the whole listing comes exactly once.
+/// Paginated listing of stored rows: fills one page by prefix scans (`storage/model/row_scan.hpp`),
+/// which may span several shards. A cursor names a hash slot and a key, but no node or shard. Each
+/// page continues there, so a row that exists during the whole listing comes exactly once.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -19,13 +17,12 @@
 namespace troupe::router {
 
 struct row_listing {
-  /// Its `from` and limits are ignored.
-  storage::row_scan what;
-  slot first{0};
-  std::string cursor{};        ///< Empty: the first page.
-  std::size_t count_max = 100; ///< More than `storage::scan_rows_max` counts as that.
+  storage::row_scan what; ///< Key prefix and last slot. `from` and limits are ignored.
+  slot first{0};          ///< The first slot to scan.
+  std::string cursor{};   ///< The previous page's `next`. Empty: the first page.
+  std::size_t count_max = 100; ///< Rows per page, capped at `storage::scan_rows_max`.
 
-  /// Changes that replace stored rows, by their whole keys. None: the row is deleted.
+  /// The caller's uncommitted changes by full key, which override stored rows. None: deleted.
   /// @pre there are none, or the listing has one slot.
   std::map<std::string, std::optional<std::string>> unsaved{};
 };
@@ -36,16 +33,14 @@ struct listed_page {
 };
 
 struct listing_tools {
-  std::function<void(data_read_request, rows_answered)> read;
+  std::function<void(data_read_request, rows_answered)> read; ///< Reads from a shard.
   std::function<time_point()> now;
   time_point deadline;
 };
 
-/// Calls `done` once, perhaps at once. When half of the time has passed, the page ends where
-/// the scans have arrived, even if it has no row.
-///
-/// Fails with ec::invalid_argument for a count of 0 or a cursor of another listing, as
-/// `storage::decode_page` does, and as reads do.
+/// Reads one page and calls `done` once, perhaps at once. When half of the time has passed, the
+/// page ends early, even without a row. Fails with ec::invalid_argument for a count of 0 or a
+/// cursor of another listing, and with the errors of reads and of `storage::decode_page`.
 void list_rows(
   row_listing what, listing_tools with, std::function<void(expected<listed_page>)> done);
 

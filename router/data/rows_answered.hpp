@@ -1,4 +1,4 @@
-/// The callback that receives a shard's reply, for headers that need not see the requests.
+/// The callback for a storage shard's reply to a read or write. Declared apart to save includes.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,7 +1,5 @@
-/// What the client of a session has seen of the shards. Its later reads must not be older,
-/// whichever replica answers them.
-///
-/// Not thread-safe. Cost: O(log shards).
+/// Tracks the newest log position that one client has seen of each shard, so that no replica serves
+/// the client older data (read-your-writes, monotonic reads). Not thread-safe. Cost: O(log shards).
 #pragma once
 
 #include "storage/model/position.hpp"
@@ -11,7 +9,7 @@
 
 namespace troupe::router {
 
-/// A record that a client has written, or the newest one that an answer may have shown.
+/// A log record that a client has written, or the newest one that an answer may have shown.
 struct seen_record {
   shard_id shard;
   storage::position at;
@@ -21,7 +19,7 @@ struct seen_record {
 
 class seen_records {
 public:
-  /// An answer has shown nothing newer than `x`.
+  /// Raises the position of `x.shard` to `x.at`, unless it is higher already.
   void saw(const seen_record& x) {
     const auto found = place_of(x.shard);
     if (found == newest_.end() || found->shard != x.shard)

@@ -1,7 +1,7 @@
 /// Sessions of this node, which make sure that no write is executed twice.
 ///
 /// A session is a client of the shards' deduplication (`storage/model/dedup.hpp`): one
-/// connection of a port, or one actor. `write_session` numbers its writes. `session_table`
+/// client connection, or one actor. `write_session` numbers its writes. `session_table`
 /// assigns ids to the sessions of a node, and knows which are closed, so that the masters
 /// can delete their replies. Open a session at the first write of a client: until it is
 /// closed, it costs a row in each shard that it writes to.
@@ -39,14 +39,13 @@ public:
   /// Whether no write is under way.
   [[nodiscard]] bool idle() const { return next_ == lowest_; }
 
-  /// Returns the id of the next write.
-  /// @pre not `full()`.
+  /// Starts a write, and returns its id. @pre not `full()`.
   [[nodiscard]] storage::request_id begin();
 
   /// All writes with smaller numbers have ended. Read it after `begin`, for the same request.
   [[nodiscard]] std::uint64_t answered_below() const { return lowest_; }
 
-  /// The write with this number will not be sent again. Repeated calls do nothing.
+  /// Marks a write as finished, so never to be sent again. Repeated calls do nothing.
   /// @pre `begin` has returned the number.
   void ended(std::uint64_t number);
 
@@ -57,14 +56,14 @@ private:
   std::bitset<session_writes_max> ended_; // By number % size, from `lowest_` on.
 };
 
-/// The sessions of one incarnation of a node. Thread-safe.
+/// The sessions of one incarnation (process run) of a node, numbered from `first`. Thread-safe.
 class session_table : public noncopyable {
 public:
   session_table(
     const node_id& node, troupe::incarnation incarnation, std::uint64_t first = 1)
       : node_{node}, incarnation_{incarnation}, next_{first} {}
 
-  /// Returns an id that was never used before.
+  /// Opens a session, and returns an id that was never used before.
   [[nodiscard]] storage::client_id open();
 
   /// Closes a session. Once told, masters refuse its writes. Repeated calls do nothing.
@@ -81,7 +80,7 @@ public:
     std::uint64_t version = 0;
     storage::dedup_trim_record what;
   };
-  [[nodiscard]] statement state();
+  [[nodiscard]] statement state(); ///< Returns the current statement.
 
 private:
   node_id node_;
@@ -95,7 +94,6 @@ private:
 };
 
 /// Decides which masters must be told that sessions of this node are closed.
-///
 /// A statement covers all earlier ones. A master may step down before it has logged the statement,
 /// so a new master is told again, and every master when another session closes. Does no I/O.
 class session_closings {
@@ -104,8 +102,7 @@ public:
   [[nodiscard]] std::vector<shard_id>
   due(const data_map& map, std::uint64_t version) const;
 
-  /// Records that the master of `shard` in epoch `at` is being told `version`. Returns a
-  /// number for `confirmed`.
+  /// Records that `version` is sent to the master of term `at`. Returns a number for `confirmed`.
   [[nodiscard]] std::uint64_t told(shard_id shard, epoch at, std::uint64_t version);
 
   /// Records the answer to the statement with this number. Ignored if the shard was told

@@ -1,5 +1,5 @@
-/// Runs the `slot_mover`, which moves hash slots between shards. It acts while the node has the
-/// master of the catalog, and reaches the shards as any client does.
+/// The actor that does the I/O of `slot_mover`, which moves hash slots between shards. It acts only
+/// on the master of the catalog (the configuration shard), and reaches shards as any client does.
 #pragma once
 
 #include "actors/engine/wake_timer.hpp"
@@ -17,7 +17,7 @@
 
 namespace troupe::router {
 
-/// Lists the entries of the catalog about slots, as of one moment.
+/// Returns the catalog command that atomically reads the current and the wanted owners of slots.
 [[nodiscard]] storage::catalog_list list_slot_entries();
 
 /// Reads the reply to `list_slot_entries`. Fails with ec::wrong_state if there is no slot map yet.
@@ -25,9 +25,9 @@ namespace troupe::router {
 slot_entries_of(const storage::catalog_reply& x);
 
 using slot_mover_actor = caf::typed_actor<
-  // From the registry: the wanted slots have changed. Answered with the number of the push.
+  // Catalog entries, such as the wanted owners, have changed. Answered with the push's number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // See data_client_parts.
+  // For the embedded `data_client`, which sends the requests to shards.
   caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
   caf::reacts_to<data_node_lost>,
   // Private: the actor's timer.
@@ -35,11 +35,10 @@ using slot_mover_actor = caf::typed_actor<
 
 struct slot_mover_environment {
   const data_client_environment* data = nullptr; ///< Outlives the actor.
-  registry::registry_actor registry;
+  registry::registry_actor registry;             ///< Pushes the catalog's changes.
   storage::mover_config config;
 
-  /// Writes in the journal of the cluster.
-  std::function<void(const std::string& text)> note;
+  std::function<void(const std::string& text)> note; ///< Adds to the cluster's event log.
 };
 
 class slot_mover_state {
@@ -73,7 +72,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
+/// Returns the behavior to spawn the actor with.
 slot_mover_actor::behavior_type make_slot_mover(
   slot_mover_state::pointer self, slot_mover_environment environment,
   random_source random);

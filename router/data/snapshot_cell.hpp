@@ -1,7 +1,5 @@
-/// Publishes the data router's latest routing table, a `data_snapshot`, to the threads of the
-/// ports.
-///
-/// A `data_watcher` tells a port of each new one. Thread-safe.
+/// Shares the node's latest shard routing table, a `data_snapshot`, between threads. The data
+/// router actor publishes; the threads that serve clients read or watch. Thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -25,7 +23,7 @@ public:
 
 class snapshot_cell : public noncopyable {
 public:
-  /// Never null.
+  /// Returns the latest snapshot, never null.
   [[nodiscard]] data_snapshot_ptr read() const;
 
   /// Replaces `known` if there is a newer snapshot. Takes no lock otherwise.
@@ -35,10 +33,10 @@ public:
   /// Calls `watcher` for each later snapshot, as long as it lives.
   void watch(std::weak_ptr<data_watcher> watcher);
 
-  /// @pre `next` has a higher version than the snapshot before it.
+  /// Stores `next` and calls the watchers. @pre `next` has a higher version than the last snapshot.
   void publish(const data_snapshot_ptr& next);
 
-  /// Drops the snapshot, because handles of actors must not outlive the engine.
+  /// Drops snapshot and watchers at shutdown: actor handles must not outlive the actor system.
   void clear();
 
 private:

@@ -1,10 +1,9 @@
-/// A text in the catalog, with the name of its author in a line before it.
+/// Adds and splits off the first line of a stored configuration text, which names the author:
 ///
 ///     #by ann@desk
 ///     [[rule]]
 ///     ...
-///
-/// All texts in the catalog treat such a line as a comment.
+/// The parsers of all these texts treat such a line as a comment.
 #pragma once
 
 #include <string>
@@ -14,7 +13,7 @@ namespace troupe::router {
 
 struct authored_text {
   std::string author; ///< Empty: unknown.
-  std::string text;
+  std::string text;   ///< Without the author's line.
 };
 
 [[nodiscard]] std::string with_author_line(const authored_text& x);

@@ -12,10 +12,10 @@
 
 namespace troupe::router {
 
-struct catalog_document {
+struct catalog_document {   ///< Describes one document to the commands.
   std::string_view name;    ///< Name of the command, and of the entry in the catalog.
-  std::string_view content; ///< "rules of the load balancer"
-  /// What to do when there is none: "'front set FILE' writes them"
+  std::string_view content; ///< For messages, such as "rules of the load balancer".
+  /// The hint shown if the document is missing, such as "'front set FILE' writes them".
   std::string_view remedy;
   /// Whether an empty text means the same as no entry in the catalog. It does not if nodes
   /// use a file of their own until the first `set`.
@@ -29,11 +29,10 @@ struct catalog_document {
 [[nodiscard]] error
 check_document_size(std::string_view name, std::string_view text, bool is_only_read);
 
-/// Runs the actions set, check, diff, rollback, show and history. Returns nothing if `x` has
-/// another action.
-///
-/// A mistake or warning begins with "NAME:LINE" or "line:LINE". The shell shows the name of the
-/// file instead. Without `document_force_flag`, an empty file never replaces a text.
+/// Runs the subcommand in `x` (set, check, diff, rollback, show or history), and sends its output
+/// to `to`. Returns a usage error, an empty error if it has started, or none for other subcommands.
+/// Diagnostics begin with "NAME:LINE" or "line:LINE"; the shell shows the file's name instead.
+/// Without `document_force_flag`, an empty file never replaces a text.
 [[nodiscard]] std::optional<error> run_document_action(
   const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to);
@@ -45,12 +44,12 @@ warning_of(const std::vector<std::string>& warnings, parts::shown x);
 /// Returns the changed text, or why it cannot be changed.
 using text_change = std::function<expected<std::string>(const std::string& text)>;
 
-/// Changes a text. Repeats it if somebody else has changed the text at the same time.
+/// Reads the document, applies `change` and stores the result. Retries after a concurrent write.
 void edit_document(
   const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const text_change& change, const parts::receiver<parts::shown>& to);
 
-/// The flag of `rollback`.
+/// `--version N`, which selects a former version for `rollback` and `show`.
 [[nodiscard]] parts::flag document_version_flag();
 
 /// The flag that lets `set` and `check` accept an empty file.

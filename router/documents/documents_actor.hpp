@@ -1,10 +1,7 @@
-/// Applies *documents* on this node: configuration texts in the catalog, such as rules and rights.
-/// Passes each new version to the part (module) that owns the document, and remembers which is in
-/// use.
-///
-/// Documents with `restart_rule::last_applied` come from the node's `catalog_copy`, except in
-/// simulations. For these:
-///
+/// Applies *documents* on this node: versioned texts, such as rules and rights, in the catalog (the
+/// cluster's configuration store). Passes each new version to the part (module) that owns the
+/// document, and remembers which is in use. Documents with `restart_rule::last_applied` come from
+/// `catalog_copy`, the node's copy in a file, except in simulations. For these:
 /// - The first version is the current one, or the node's last one if the catalog does not answer.
 /// - A version is in the node's file before it is passed on.
 /// - A document that does not exist is passed on, too, as an empty text of version 0.
@@ -35,14 +32,14 @@ namespace troupe::router {
 
 inline constexpr auto catalog_copy_path = "catalog-copy";
 
-/// Kept in the locator, the node's table of shared objects, so that it outlives the actor.
+/// The node's copy. Kept in the locator, the node's table of shared objects, to outlive the actor.
 struct node_copy {
   catalog_copy copy;
   /// The copy is current, or the node has waited long enough for that.
   bool may_be_used = false;
 };
 
-/// See `parts::document_text::done`.
+/// A part's report on whether it could apply a version of its document.
 struct document_applied {
   std::string name;
   std::uint64_t version = 0;
@@ -50,16 +47,15 @@ struct document_applied {
 };
 
 using documents_actor = caf::typed_actor<
-  // From the registry.
+  // Catalog changes, which the registry distributes. Answered with the push's number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // The version of a document that this node uses; 0: none, or the document does not show it.
+  // The version of the named document that this node uses; 0: none, or its part does not report it.
   caf::replies_to<caf::get_atom, std::string>::with<std::uint64_t>,
-  // Answers when `parts::awaited_rules` have arrived.
+  // Answers when the copied documents are applied after a start, or the wait has timed out.
   caf::replies_to<caf::join_atom>::with<caf::ok_atom>,
   // Private: a part has tried to use a version.
   caf::reacts_to<document_applied>,
-  // Private: time to read the catalog again; this write of the file is over; the ports have
-  // waited long enough.
+  // Private, in this order: read the catalog again; a file write is over; the start-up wait ends.
   caf::reacts_to<caf::get_atom>, caf::reacts_to<caf::flush_atom, std::uint64_t>,
   caf::reacts_to<caf::tick_atom>>;
 
@@ -76,7 +72,7 @@ public:
   [[nodiscard]] std::uint64_t version_of(const std::string& document) const;
   caf::result<caf::ok_atom> await_rules();
   void read_catalog();
-  void stored(std::uint64_t number);
+  void stored(std::uint64_t number); ///< The file write `number` has ended or timed out.
   void end_wait();
 
 private:

@@ -1,4 +1,4 @@
-/// Compares two texts line by line.
+/// Compares two texts line by line, to show operators what has changed in a configuration.
 #pragma once
 
 #include <cstddef>
@@ -18,8 +18,7 @@ struct diff_line {
 };
 
 /// Returns the changed lines with up to `context` unchanged ones around them.
-///
-/// A byte order mark and the CR of CRLF, which stored texts can have, belong to no line.
+/// Ignores a byte order mark and the CR of CRLF, which stored texts can have.
 /// The changes are as few as possible if there are up to about 2,000. Otherwise they still
 /// turn `before` into `after`, but may include lines that could have stayed.
 /// Cost for n lines: O(n log n) time and O(n) memory, whatever they contain.

@@ -1,12 +1,12 @@
-/// The part of a node for *documents*: versioned configuration texts that apply to all nodes.
+/// The part (module) of a node for *documents*: versioned configuration texts for all nodes.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::router {
 
-/// Keeps the documents of all other parts in the catalog, and passes their versions on.
-/// Requires a `parts::document_list` in the locator.
+/// Returns the part that stores documents cluster-wide, and passes each new version to the part
+/// that owns the document. The node's service locator must have a `parts::document_list`.
 [[nodiscard]] parts::part documents_part();
 
 } // namespace troupe::router

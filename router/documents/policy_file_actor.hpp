@@ -1,5 +1,5 @@
-/// Keeps copies from the catalog in files of this node, so that they apply from its next start on,
-/// also while the catalog cannot be reached. A file that cannot be replaced is removed.
+/// Saves copies of cluster-wide settings in local files, so that they apply after a restart even if
+/// the catalog (the configuration store) is unreachable. A file that cannot be replaced is removed.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -14,7 +14,7 @@
 
 namespace troupe::router {
 
-inline constexpr auto policy_path = "call-policy";
+inline constexpr auto policy_path = "call-policy"; ///< Has RPC rules and settings.
 inline constexpr auto policy_bytes_max = std::size_t{64} << 20U;
 
 /// Replaces the content of a file.
@@ -29,8 +29,7 @@ using policy_file_actor = caf::typed_actor<
   // Private: time to repeat a write of this file that has failed.
   caf::reacts_to<caf::tick_atom, std::string>>;
 
-/// Spawn function. The actor blocks.
-/// @pre `context` and `files` outlive the actor.
+/// Returns the actor's behavior, which blocks on I/O. @pre `context` and `files` outlive the actor.
 policy_file_actor::behavior_type make_policy_file(
   policy_file_actor::pointer self, const actors::actor_context* context, disk* files);
 

@@ -5,22 +5,21 @@
 /// the state since it was read, and its reply waits for that write. Meanwhile the next calls
 /// run, and one write has the changes of all calls that ended during the previous one.
 ///
-/// Two nodes may have an activation of the same entity, because each chooses its place by
-/// itself. Then only one of them can write. The other one reads the state again and runs its
-/// calls again. Calls that have changed nothing also need the state to be current, so they
-/// check its version before they reply.
+/// An *activation* is an entity's instance in memory. Two nodes may each have one, because they
+/// place entities independently. Then only one can write; the other reads the state again and
+/// reruns its calls. Read-only calls check the state's version before they reply.
 ///
 /// The reply to a call that must not be executed twice is stored with its changes. If the
 /// call comes again, to this node or to another one, it gets that reply. It is one of the
 /// `recent_replies` if its caller says which calls have ended, and a row otherwise.
-/// If an outbox or a job repeats the call, that row is a receipt (`receipts.hpp`).
+/// If a job or an outbox (durable message queue) repeats the call, that row is a *receipt*, which
+/// is kept until the sender has deleted the call (`receipts.hpp`).
 ///
 /// A call that erases the entity ends its *round*, the calls that share one write. The write of
 /// that round deletes the first page of the entity's rows. If more are left, further writes delete
 /// them before the next call runs.
 ///
-/// Does no I/O: the caller performs the output. Not thread-safe.
-/// Cost: an event O(log calls), and O(calls) after a conflict.
+/// Does no I/O. Not thread-safe. Cost: an event O(log calls), and O(calls) after a conflict.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -60,11 +59,11 @@ public:
     time_point deadline;
   };
 
-  /// Report with `written`, `refused` or `failed`.
+  /// Asks to store changes. Report with `written`, `refused` or `failed`.
   struct write {
     entity_write what;
     time_point deadline;
-    std::uint64_t replies_expire_at_ms = 0; ///< For `to_write`.
+    std::uint64_t replies_expire_at_ms = 0; ///< When the stored replies expire.
   };
 
   /// Asks for the present version of the state. Report with `checked` or `failed`.
@@ -81,7 +80,7 @@ public:
   /// Asks whether the senders still repeat these calls. Report with `confirmed`.
   struct confirm {
     std::vector<entity_call> calls;
-    std::uint64_t copy = 0; ///< The number of the state with which they were looked up.
+    std::uint64_t copy = 0; ///< Which read of the state the receipt lookup belongs to.
   };
 
   /// Execute this call. Report with `ended` or `threw`.
@@ -123,7 +122,7 @@ public:
   [[nodiscard]] output confirmed(
     const confirm& asked, const std::vector<sender_state>& states, time_point now);
 
-  /// Completes a `scan`. `reminder` is a `timer_kind::erasure` timer; none if no more rows follow.
+  /// Completes a `scan`. `reminder` is a timer that resumes the erasure; none if no rows follow.
   [[nodiscard]] output
   scanned(const std::vector<std::string>& names, std::optional<new_timer> reminder);
 
@@ -135,8 +134,7 @@ public:
   /// A write, check or scan has failed. A write may still have taken effect.
   [[nodiscard]] output failed(const error& why, time_point now);
 
-  /// The state that the next call will see.
-  /// @pre a call runs.
+  /// The serialized state that the next call will see. @pre a call runs.
   [[nodiscard]] const std::string& state() const { return copy_->bytes; }
 
   /// Whether the entity has been created and not erased since, as the next call will see it.
@@ -146,11 +144,11 @@ public:
   /// The timers as earlier calls have left them. Empty if the running call must run again.
   [[nodiscard]] const timer_table& timers() const;
 
-  /// A row as earlier calls have left it, if it is not stored yet; null otherwise.
+  /// Returns earlier calls' unstored change of a row (none: deleted), or null if there is none.
   [[nodiscard]] const std::optional<std::string>*
   changed_row(const std::string& key) const;
 
-  /// Adds all such rows to `newer`, except those that it has.
+  /// Adds all unstored row changes to `newer`, without overwriting its entries.
   void add_changed_rows(std::map<std::string, std::optional<std::string>>& newer) const {
     newer.insert(ended_.rows.begin(), ended_.rows.end());
     if (sent_)
@@ -170,7 +168,7 @@ public:
   /// The text of the last exception that a method has thrown, or empty.
   [[nodiscard]] const std::string& last_exception() const { return last_exception_; }
 
-  [[nodiscard]] std::size_t bytes() const {
+  [[nodiscard]] std::size_t bytes() const { ///< Estimates the memory use.
     return sizeof(*this) + name_.key.size()
            + (stored_messages_.capacity() + thrown_.capacity()) * sizeof(call_id)
            + (copy_ ? copy_->bytes.size() + copy_->timers.size() * timer_bytes + 2 * copy_->replies.bytes() : 0);

@@ -19,7 +19,7 @@ class Message;
 
 namespace troupe::router {
 
-/// What the code of an entity keeps between its calls. It ends when the state is replaced.
+/// Base class for what an entity's code keeps between calls. Destroyed when the state is reloaded.
 class entity_cache {
 public:
   virtual ~entity_cache() = default;
@@ -28,22 +28,22 @@ public:
 struct entity_request {
   std::size_t method = 0; ///< The index in the table of methods.
   std::shared_ptr<const google::protobuf::Message> content;
-  /// For code in this process: runs a function as a part of the call.
+  /// For C++ methods in this process: runs the given function in the context of the call.
   std::function<void(const std::function<void()>&)> on_behalf{};
-  /// For code elsewhere: the call without its content.
+  /// For methods in an external server: the call without its content.
   std::shared_ptr<const invocation> origin{};
 };
 
+/// Adds requests and reply callbacks to `activation`, the state machine that orders the calls.
 struct active_entity : activation {
   struct reply_target {
     responder respond;
-    content_form form{};
+    content_form form{}; ///< Protobuf or JSON.
   };
 
   struct asked_call {
     entity_request request;
-    /// The hash of the request, if a client has chosen the key of the call.
-    std::string hash;
+    std::string hash; ///< The request's hash, if a client chose the idempotency key.
     reply_target first;
     /// Callers that have repeated the call while it was under way.
     std::vector<reply_target> others{};
@@ -52,15 +52,14 @@ struct active_entity : activation {
   active_entity(entity_name which, const entity_surroundings& around)
       : activation{std::move(which), around}, in{storage::key_slot(name().key)} {}
 
-  slot in;
-  std::map<call_id, asked_call> asked;
+  slot in;                              ///< The hash slot of the entity's key.
+  std::map<call_id, asked_call> asked;  ///< The calls that are not answered yet.
   std::unique_ptr<entity_cache> object; ///< Null until a method runs.
 };
 
-/// Passes events to the activations of a service, one at a time.
-///
-/// An event can replace the object of an entity. So one that occurs while code of the app may be
-/// on the stack waits in a queue. Not thread-safe.
+/// Passes events to the activations of a service, one at a time; `perform` does the resulting I/O.
+/// An event can replace an entity's `object`, so events wait in a queue while code of the app may
+/// be on the stack. Not thread-safe.
 class entity_events {
 public:
   using output = activation::output;

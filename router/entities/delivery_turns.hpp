@@ -1,12 +1,10 @@
-/// Fair scheduling for the outbox: picks the next receiver, so that a slow one delays no others.
+/// Picks the next receiver for the outbox (durable message queue), so a slow one delays no others.
 ///
 /// A receiver is an entity (a persistent actor) or a plain service. Each service has its own limit
 /// for the messages that are under way, and an entity takes at most half of the unused limit.
 /// Receivers of a service take turns.
-///
-/// When a receiver does not answer, one of the messages that got no answer tries it again after
-/// a pause, and the others wait. New messages do not wait for that.
-///
+/// If a receiver does not answer, one unanswered message *probes* it after a pause, and the other
+/// unanswered messages wait. New messages do not wait for the probe.
 /// Does no I/O. Not thread-safe. Cost: an event O(log tickets), `next` O(services) more.
 #pragma once
 
@@ -27,7 +25,7 @@ namespace troupe::router {
 
 struct receiver_name {
   std::string service;
-  std::optional<std::string> entity{};
+  std::optional<std::string> entity{}; ///< The entity's key; none for a plain service.
 
   friend bool operator==(const receiver_name&, const receiver_name&) = default;
   friend bool operator<(const receiver_name& a, const receiver_name& b) {
@@ -37,11 +35,11 @@ struct receiver_name {
 
 class delivery_turns {
 public:
-  /// The holder of the ticket may send now. Report with `began`.
+  /// Permission to send now, for the sender that got `ticket` from `enqueue`. Report with `began`.
   struct turn {
     std::uint64_t ticket = 0;
-    std::size_t count_max = 0;
-    bool probes = false; ///< It tries a receiver that has not answered.
+    std::size_t count_max = 0; ///< The most messages to send.
+    bool probes = false;       ///< It tries a receiver that has not answered.
   };
 
   /// @pre `config` outlives the object.
@@ -49,7 +47,7 @@ public:
 
   /// Queues a sender and returns its ticket, never 0. `got_no_answer` is about its last attempt.
   [[nodiscard]] std::uint64_t enqueue(const receiver_name& to, bool got_no_answer);
-  void withdraw(const receiver_name& to, std::uint64_t ticket);
+  void withdraw(const receiver_name& to, std::uint64_t ticket); ///< Undoes `enqueue`.
 
   /// Dequeues the ticket that may send next; none if all must wait.
   [[nodiscard]] std::optional<turn> next(time_point now);

@@ -1,14 +1,9 @@
-/// Delivers the messages that entities (persistent actors) have stored in the outbox, in the shards
-/// of which this node is the master. `outbox_queue` decides when and to whom.
-///
-/// The outbox also has the rows of jobs, timers and failed messages (`outbox_keys.hpp`). The
-/// dispatcher passes them on to the actors that take care of them.
-///
-/// It also stores calls of this node that have failed, if `cluster_mode::failback` says
-/// so. Then they are messages like others, and the master of their shard repeats them.
-///
-/// The calls are made in the name of the service that has stored the message, so that
-/// rules apply to them as to its other calls.
+/// Delivers the messages that entities (persistent actors) have stored in the outbox, each shard's
+/// durable queue, for the shards that this node is master of. `outbox_queue` decides when and to
+/// whom. A delivery is an RPC in the name of the sending service, so that service's rules apply.
+/// The outbox also has the rows of scheduled jobs, timers and dead letters (`outbox_keys.hpp`),
+/// which the dispatcher passes on to subscribed actors. The dispatcher also stores this node's
+/// failed calls with `cluster_mode::failback`, which are then retried like other messages.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -36,8 +31,7 @@
 
 namespace troupe::router {
 
-/// The alerts of one kind that an actor reports, one for each service.
-/// They end with the object. Not thread-safe.
+/// Operator alerts of one kind, one per service. The destructor ends them. Not thread-safe.
 class service_alerts : public noncopyable {
 public:
   service_alerts(std::shared_ptr<parts::alerts> to, std::string condition)
@@ -80,7 +74,7 @@ struct show_in_outbox {
 
 struct waiting_message {
   outbox_queue::status status;
-  std::string key;
+  std::string key; ///< The key of the message's row.
   outgoing_message what;
 };
 
@@ -89,25 +83,25 @@ struct drop_from_outbox {
   std::string id;
 };
 
-/// Asks who receives which events.
+/// Asks which services subscribe to which event types.
 struct list_subscriptions {};
 
 struct subscription_list {
   subscriptions all;
 };
 
-/// Asks for the jobs and timers in the outbox. The listener gets no other rows.
+/// Subscribes to the rows of jobs and timers in the outbox. The listener gets no other rows.
 struct subscribe_jobs {
   storage::outbox_listener listener; ///< Replaces the one before.
 };
 
-/// Asks for the rows of failed messages (dead letters).
+/// Subscribes to the rows of failed messages (dead letters).
 struct subscribe_failed {
   storage::outbox_listener listener;
 };
 
 using dispatcher_actor = caf::typed_actor<
-  // From the shards; see `storage::outbox_listener`.
+  // From the shards: this node has gained or lost an outbox, or an outbox has new rows.
   caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
   // From a caller on this node: stores a call, and answers with an invocation_result.
   caf::reacts_to<invocation>, caf::replies_to<list_outbox>::with<outbox_list>,
@@ -118,7 +112,7 @@ using dispatcher_actor = caf::typed_actor<
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
-/// What the dispatcher needs of its node. Outlives it.
+/// The dependencies of the dispatcher. Must outlive the dispatcher.
 struct dispatcher_environment {
   const service_client_environment* calls = nullptr;
   data_client_actor data;
@@ -197,7 +191,7 @@ private:
   actors::wake_timer timer_;
 };
 
-/// @pre `environment` outlives the actor.
+/// Returns the behavior to spawn the dispatcher with. @pre `environment` outlives the actor.
 dispatcher_actor::behavior_type make_dispatcher(
   dispatcher_actor::stateful_pointer<dispatcher_state> self,
   const dispatcher_environment* environment, random_source random);

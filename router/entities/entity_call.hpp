@@ -1,7 +1,7 @@
-/// Calls to entities and what they change, as plain values.
-///
-/// An entity is an object of a service with a key of its own, such as one item of a shop.
-/// Its state is a row of the shard that owns the key, so it survives the node.
+/// Plain values for calls to entities, and for their changes. An entity is a persistent actor with
+/// a key, such as one item of a shop; its state is a row in the key's shard. Entities send messages
+/// through the *outbox*, a durable queue. Replies are stored so that retries do not run twice: in
+/// one shared row of `recent_replies`, or in a row each.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -40,12 +40,12 @@ struct entity_call {
   bool is_message = false;
   /// The call is refused unless the entity has executed this message a moment before.
   std::optional<call_id> after{};
-  std::uint64_t answered_below = 0; ///< See `invocation`.
+  std::uint64_t answered_below = 0; ///< The caller's lower call numbers have all ended.
   /// The outbox row that retries the call, or null. If set, the reply is stored as a *receipt*: it
   /// is kept until that row is deleted.
   std::shared_ptr<const sender_row> sender{};
 
-  /// Whether its reply belongs to the `recent_replies`. Otherwise it gets a row, if any.
+  /// Whether the reply goes to `recent_replies`, until `answered_below` trims it from there.
   [[nodiscard]] bool is_trimmed() const {
     return answered_below != 0 && !idempotent && !keyed;
   }
@@ -58,7 +58,7 @@ struct entity_changes {
   std::vector<std::string> messages;                      ///< They go into the outbox.
 
   timer_changes timers{};
-  /// Replaces the changes of the state, of rows, and of the timers that are part of the entity.
+  /// The call deletes the entity. Overrides the changes of its state, its rows and its own timers.
   bool erases = false;
 
   [[nodiscard]] bool empty() const {
@@ -72,12 +72,11 @@ struct entity_result {
   std::string reply;
   bool failed = false; ///< The changes do not count.
   entity_changes changes{};
-  /// A repeat of the call may succeed. So the reply is not stored.
-  bool temporary = false;
+  bool temporary = false;  ///< A retry may succeed, so the reply is not stored.
   bool is_refusal = false; ///< An outbox does not repeat a call after this failure.
 };
 
-/// The type of the row of the state. The numbers are stored.
+/// Whether an entity exists. The numbers are stored, as the type of the state's row.
 enum class entity_life : std::uint8_t {
   exists = 0,
   /// The row stays for a while, so that its version refuses writes that began before.
@@ -87,8 +86,7 @@ enum class entity_life : std::uint8_t {
 
 /// The state as it is stored.
 struct stored_state {
-  /// The version of its row; none if there is no row yet.
-  std::optional<std::uint64_t> version;
+  std::optional<std::uint64_t> version; ///< The row's version; none without a row.
   std::string bytes;
   entity_life life = entity_life::exists; ///< Ignored without a version.
   timer_table timers{};
@@ -117,7 +115,7 @@ struct entity_write {
 
   /// None: the row of the state stays as it is, so that a reply creates no entity.
   std::optional<entity_life> life = entity_life::exists;
-  std::optional<std::string> timers{}; ///< The new table. Empty: its row is deleted.
+  std::optional<std::string> timers{}; ///< All timers, encoded. Empty: deletes that row.
   std::map<entity_timer, std::optional<new_timer>> timer_rows{}; ///< None: it is deleted.
 
   /// The new row of the `recent_replies`. Empty: it stays as it is.
@@ -130,7 +128,7 @@ struct entity_write {
 
   /// The senders of those `replies` that are receipts.
   std::map<call_id, std::shared_ptr<const sender_row>> senders{};
-  std::optional<receipt_horizon> horizon{}; ///< Set: it must be unchanged.
+  std::optional<receipt_horizon> horizon{}; ///< If set, the stored one must equal it.
   std::uint64_t time_ms = 0;                ///< The timestamp of the messages.
 };
 

@@ -1,9 +1,8 @@
 /// Runs the entities (persistent actors) of a service in the service's actor. Their methods may be
 /// C++ code in this process, or code in a gRPC server.
-///
-/// To the node it is an ordinary service, so everything about calls applies to entities, too.
-/// An `activation` decides when which call runs and what is written. The host takes the calls, and
-/// lets an `entity_code` and the `entity_store` perform that. Not thread-safe.
+/// To the node the host is an ordinary service, so everything about calls applies to entities, too.
+/// Each entity's `activation` (state machine) decides which call runs and what is written. An
+/// `entity_code` runs the methods, and the `entity_store` does the I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -19,7 +18,7 @@
 
 namespace troupe::router {
 
-/// A method of each service of entities. Its request is the key of one, or empty for all; its
+/// The built-in method that lists entities in memory. Its request is one key, or empty for all; its
 /// reply is a `v1::OwnEntitiesQuery::Reply`. No method in a .proto file can have this name.
 inline constexpr auto entities_method = std::string_view{"troupe.entities"};
 
@@ -29,7 +28,7 @@ inline constexpr auto listed_entities_max = std::size_t{1'000};
 struct entity_method {
   std::string name;
   bool idempotent = false;
-  bool is_view = false;                               ///< See `entity_watches`.
+  bool is_view = false; ///< Read-only; streams its reply whenever that changes.
   const google::protobuf::Message* request = nullptr; ///< An instance of its type.
   const google::protobuf::Message* reply = nullptr;
 };
@@ -56,7 +55,7 @@ public:
   run(entity_turn turn, const std::shared_ptr<const google::protobuf::Message>& request)
     = 0;
 
-  /// Performs a timer of the kind `timer_kind::job`.
+  /// Applies an entity's stored change to a scheduled job (a timer of `timer_kind::job`).
   virtual void
   change_job(const v1::DueTimer& change, std::function<void(const error&)> done)
     = 0;
@@ -67,13 +66,13 @@ protected:
 
 class entity_host : public noncopyable {
 public:
-  /// All references outlive the host.
+  /// The host's dependencies. All references outlive the host.
   struct tools {
-    timer_terms terms;
+    timer_terms terms;    ///< Describes the service, for creating its timers.
     std::string key_name; ///< Names the field `terms.key_field`, a text in all requests.
     std::vector<entity_method> methods;
     entity_config config;
-    sip_key secret; ///< Random.
+    sip_key secret; ///< A random hash key, against hash flooding.
     service_runtime& runtime;
     const actors::actor_context& context;
   };
@@ -90,10 +89,11 @@ public:
   /// @pre `table` has a row for each of `methods()`, whose handler calls `take`.
   void complete(std::vector<method_definition>& table);
 
+  /// Queues a call at the entity that `request` names. `respond` gets the result.
   void
   take(const invocation& arrived, entity_request&& request, const responder& respond);
 
-  /// The ends of a turn. They take effect when `entity_code::run` returns, or else in `go_on`.
+  /// Each ends a turn, with effect when `entity_code::run` returns, or else at the next `go_on`.
   void replied(
     const entity_turn& turn, const google::protobuf::Message& reply,
     entity_changes&& changes);

@@ -1,6 +1,6 @@
-/// Where entities and tables are stored: their rows in the space `space::app`.
-///
-/// All rows of an entity are in the slot of its key, so that one write can change them.
+/// The storage keys of entities (persistent actors) and tables (key-value maps), in the keyspace
+/// `space::app`. An entity's rows share a hash slot, so that one write can change them all. Replies
+/// are stored to answer retries; a *receipt* is a reply that is kept while its sender may retry.
 ///
 ///     entity    = "e" service "/" size:u32 key part      ; size of the key, big-endian
 ///     part      = ""                                     ; the state
@@ -11,7 +11,7 @@
 ///               | "t"                                    ; the table of its timers
 ///     table     = "t" name "/" key
 ///
-/// Messages of the outbox are in the space `space::outbox`, so that they can be found without
+/// Outgoing messages are in the keyspace `space::outbox`, so that they can be found without
 /// reading anything else: entity "m" caller:16 number:u64 message:u32.
 ///
 /// Timers are in that space, too. The value of a waiting timer is a zero byte and its message.
@@ -41,9 +41,9 @@ namespace troupe::router {
 
 /// Returns the least key of the timers that are due at `due_ms`.
 [[nodiscard]] std::string first_timer_key(std::uint64_t due_ms);
-[[nodiscard]] std::uint64_t due_of_timer(std::string_view key);
+[[nodiscard]] std::uint64_t due_of_timer(std::string_view key); ///< Returns its `due_ms`.
 
-/// Lets `to` replace the row of a waiting timer by its message, unless that row has changed.
+/// Adds to `to` the firing of a waiting timer: its row `x`, if unchanged, becomes a due message.
 void add_firing(
   storage::conditional_write& to, const std::string& key, const storage::row& x);
 
@@ -56,17 +56,17 @@ inline constexpr auto write_refused = std::string_view{"refused"};
 [[nodiscard]] storage::conditional_write
 to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_at_ms);
 
-/// Returns the keys of the state and the timers, if wanted, of the recent replies, and of the
-/// replies to `calls` with their horizon.
+/// Returns the keys to read to load an entity: state and timers if `state`, the recent replies, and
+/// the replies to `calls` with their horizon (the time up to which receipts may be deleted).
 [[nodiscard]] std::vector<std::string>
 keys_of(const entity_name& of, bool state, const std::vector<call_id>& calls);
 
 struct fetched_entity {
-  stored_state state; ///< If it was not wanted, it has only the recent replies.
-  std::vector<std::optional<std::string>> replies;
+  stored_state state; ///< Without the flag `state`: no bytes and no timers.
+  std::vector<std::optional<std::string>> replies; ///< One for each of `calls`.
 };
 
-/// Reads the rows of the keys that `keys_of` has returned for `state`.
+/// Decodes a shard's reply to a read of `keys_of`. Pass the same `state` to both functions.
 [[nodiscard]] expected<fetched_entity> read_entity(std::string_view reply, bool state);
 
 } // namespace troupe::router

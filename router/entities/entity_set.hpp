@@ -1,8 +1,5 @@
-/// The entities of one service that are in a node's memory, in the order of their last use.
-///
-/// Entities are added by their first call. Those without calls are dropped after a while, or
-/// earlier if all of them take too much memory.
-/// Cost: O(1) for a call.
+/// An LRU cache of one service's entities (persistent actors) on a node. The first call adds an
+/// entity. Idle ones are evicted after a while, or earlier if memory is short. Cost: O(1) per call.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -23,7 +20,7 @@
 
 namespace troupe::router {
 
-/// @param Entity An `activation`, or a class that adds to it and has its constructor.
+/// @param Entity `activation` (an entity's in-memory state), or a subclass with its constructor.
 template <class Entity>
 class entity_set : public noncopyable {
 public:
@@ -47,7 +44,7 @@ public:
     return *x;
   }
 
-  /// Updates the size of an entity of this set. Call it after each event of its activation.
+  /// Recounts the memory that an entity of this set uses. Call it after each event of the entity.
   void changed(Entity& which) {
     auto& x = static_cast<entry&>(which);
     bytes_ -= x.counted_bytes;

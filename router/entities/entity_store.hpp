@@ -1,6 +1,5 @@
-/// Reads and writes the rows of a service's entities, as their activations demand.
-///
-/// Each outcome becomes an event of the activation. Not thread-safe.
+/// Does the shard I/O for one service's entities (persistent actors). An entity's `activation`, its
+/// state machine, requests each operation, and gets the outcome through `events`. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -14,24 +13,26 @@
 
 namespace troupe::router {
 
-/// Asks for rows in the slot of an entity, by their whole keys.
+/// Builds a read of full `keys` in the entity's hash slot. `without_bytes` omits the rows' values.
 [[nodiscard]] data_read_request fetch_request(
   const active_entity& of, std::vector<std::string> keys, bool without_bytes,
   duration time_left);
 
 class entity_store : public noncopyable {
 public:
-  /// All of them outlive the store.
+  /// The store's dependencies, which must outlive the store.
   struct tools {
     service_runtime& runtime;
     const actors::actor_context& context;
     entity_events& events;
-    entity_watches& watches;
+    entity_watches& watches; ///< Notified after each write, to update streams.
     const timer_terms& timers;
   };
 
   explicit entity_store(const tools& with) : with_{with} {}
 
+  /// `write` stores changes, `check` reads the state's version, `fetch` loads state and replies,
+  /// `confirm` asks whether senders still retry their calls, and `scan` lists rows to erase.
   void write(active_entity& of, activation::write& what, time_point now);
   void check(active_entity& of, const activation::check& what, time_point now);
   void fetch(active_entity& of, const activation::fetch& what, time_point now);

@@ -1,12 +1,8 @@
-/// Makes streams of the methods of entities that return one.
-///
-/// Such a method is a view: it replies once, and changes nothing. It runs as an ordinary call of
-/// its entity when a stream opens and after each stored change. A reply that differs from the one
-/// before is the next message. So a stream shows only stored states, holds no other call up, and
-/// skips states while its reader has no room. Streams with the same request and attachments share
-/// their calls.
-///
-/// Not thread-safe.
+/// Lets clients watch an entity (a persistent actor) through a streaming RPC. Not thread-safe.
+/// The method's handler is a *view*: it replies once, and changes nothing. It runs as an ordinary
+/// call when a stream opens and after each stored change. A reply that differs from the one before
+/// is the next message. So a stream shows only stored states, holds no other call up, and skips
+/// states while its reader lags. Streams with the same request and metadata share their calls.
 #pragma once
 
 #include "router/calls/service.hpp"
@@ -23,11 +19,11 @@ class entity_watches : public std::enable_shared_from_this<entity_watches> {
 public:
   explicit entity_watches(service_runtime& runtime) : runtime_{runtime} {}
 
-  /// Lets `method` return a stream. Its handler is the view.
-  /// @param key_field The number of the key in its requests.
+  /// Makes `method` a streaming method, with its handler as the view. `key_field` is the number of
+  /// the request field with the entity's key. @pre a `std::shared_ptr` owns this object.
   void serve(method_definition& method, std::uint32_t key_field);
 
-  /// A change of this entity is stored. Runs no code of the app before it returns.
+  /// Schedules the views of the entity `key` after a stored change. Runs no app code itself.
   void changed(const std::string& key);
 
 private:

@@ -1,8 +1,7 @@
-/// Dead letters of the outbox: the writes that set a message aside, and later retry or delete it.
-///
-/// A failed message stays in its slot, under `failed_mark` and its former key, until it
-/// expires. Each write has the version of the row as its condition, so it takes effect once,
-/// even if two nodes try it.
+/// Builds the writes that create, retry and delete dead letters of the outbox, a shard's durable
+/// message queue. A dead letter stays in its hash slot, under the prefix `failed_mark` and its
+/// former key, until it expires. Each write requires the row to have `version`, so it takes effect
+/// once, even if two nodes try it.
 #pragma once
 
 #include "router/entities/outgoing_message.hpp"
@@ -20,21 +19,21 @@ enum class delivery_error : std::uint8_t {
   silent,    ///< The receiver is down, or has not answered in time.
   temporary, ///< The receiver is busy or stops.
   missing,   ///< The method is missing or forbidden. An upgrade or another rule may help.
-  failing,   ///< The method has thrown an exception, or something else that may last.
+  failing,   ///< The method has thrown, or another error may persist.
   refused,   ///< The receiver has answered with a refusal.
 };
 
 [[nodiscard]] delivery_error
 kind_of_error(const error& why, const outgoing_message& what);
 
-/// Converts an error. Truncates a long text, so that it fits beside any message.
+/// Converts an error to its stored form. Truncates long texts, to fit beside any message.
 [[nodiscard]] message_failure
 to_message_failure(const error& why, std::uint64_t at_ms, std::uint32_t attempts);
 
 /// The reply to these writes if their condition holds.
 inline constexpr auto failed_message_changed = std::string_view{"changed"};
 
-/// Whether the receiver has refused with a code of the app, and a failure method handles that.
+/// Whether the receiver has returned an application error, and the sender has an error handler.
 /// @pre `x.failure` is set.
 [[nodiscard]] bool is_expected_refusal(const outgoing_message& x);
 
@@ -50,6 +49,7 @@ inline constexpr auto failed_message_changed = std::string_view{"changed"};
 [[nodiscard]] storage::conditional_write
 retrying(const std::string& key, std::uint64_t version, outgoing_message what);
 
+/// Returns the write that deletes the message at `key`.
 [[nodiscard]] storage::conditional_write
 dropping(const std::string& key, std::uint64_t version);
 

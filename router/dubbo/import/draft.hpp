@@ -1,4 +1,5 @@
-/// Collects the rules, commands and remarks while Dubbo's YAML files are translated for troupe.
+/// Collects troupe's routing rules, shell commands and remarks while Apache Dubbo's YAML rules are
+/// imported. Call `begin_file` and the `translate_*` functions for each file, then `finish`.
 #pragma once
 
 #include "router/dubbo/import/sanitize.hpp"
@@ -22,13 +23,13 @@ namespace troupe::dubbo {
 /// The order in which Dubbo's routers run, used as the priority of rules.
 enum class router_rank { consumer_application, provider_application, service, tag };
 
-/// What all rules of a document have in common.
+/// The top-level fields of a YAML document, which apply to all of its rules.
 struct document_head {
-  std::string key{};
-  bool is_of_application = false;
+  std::string key{};                ///< The name of the service or application.
+  bool is_of_application = false;   ///< `key` names an application.
   std::set<std::string> services{}; ///< Empty: those of the application are unknown.
   bool enabled = true;
-  bool force = false;
+  bool force = false; ///< Dubbo's `force`: apply a rule even if no provider matches.
   router_rank rank = router_rank::service;
 };
 
@@ -49,7 +50,7 @@ public:
   /// rule would apply to other calls.
   [[nodiscard]] std::size_t omissions() const { return omissions_; }
 
-  // These call `omit` for a value of another form. A null value is empty.
+  // Typed readers, which call `omit` for a wrong type or unknown key. A null value counts as empty.
   void expect_keys(const yaml_value& x, std::initializer_list<std::string_view> known);
   [[nodiscard]] std::string text_of(const yaml_value& x);
   [[nodiscard]] bool truth_of(const yaml_value& x, bool otherwise);
@@ -66,7 +67,7 @@ public:
     const yaml_value& at, const std::string& setting, const std::string& command,
     int rank);
 
-  /// Whether a rule with a share may apply to calls of `head` that `when` describes.
+  /// Whether an earlier rule with a traffic percentage may overlap `head` and the condition `when`.
   [[nodiscard]] bool has_shares(const document_head& head, const std::string& when) const;
 
   /// Whether `results_max` is exceeded. Further rules and commands are not stored.
@@ -97,7 +98,7 @@ private:
 /// Quotes `text` for TOML, Lua and conditions. @pre `text` has no control characters.
 [[nodiscard]] std::string in_quotes(std::string_view text);
 
-// One translator for each kind of Dubbo's documents. Each gets the list that names the kind.
+// Each translates the `conditions`, `tags` or `configs` list of a document into `out`.
 
 /// Source: Dubbo's ConditionStateRouter and MultiDestConditionRouter.
 void translate_conditions(const yaml_value& list, const document_head& head, draft& out);

@@ -1,4 +1,5 @@
-/// Translates Dubbo's condition rules, tag rules and dynamic settings. See docs/services/dubbo.md.
+/// Translates Apache Dubbo's condition rules, tag rules and dynamic settings from YAML into
+/// troupe's RPC routing rules and admin shell commands. See docs/services/dubbo.md.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -16,11 +17,11 @@ struct yaml_file {
   std::string text;
 };
 
-/// What Dubbo's files do not say.
+/// Facts that the user supplies because Dubbo's files lack them.
 struct import_hints {
-  /// By the application that provides them.
+  /// Maps each Dubbo application to the services that it provides.
   std::map<std::string, std::set<std::string>> services{};
-  /// Fields of requests, by the index of an argument.
+  /// Maps the index of a Java method argument to the name of the request field that replaces it.
   std::map<std::string, std::string> fields{};
 };
 
@@ -30,7 +31,7 @@ struct translation {
   std::vector<std::string> commands{}; ///< Commands for the shell.
   /// "PATH:LINE: not translated: ...", or "PATH:LINE: note: ..." for what works differently.
   std::vector<std::string> remarks{};
-  std::size_t omitted_count = 0; ///< The remarks of the first kind.
+  std::size_t omitted_count = 0; ///< Counts the "not translated" remarks.
 };
 
 /// Fails with ec::invalid_argument if a file is no YAML, is empty, or exceeds a limit.

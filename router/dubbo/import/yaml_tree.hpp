@@ -1,4 +1,4 @@
-/// Reads YAML into plain values that know their lines, within fixed limits.
+/// Parses YAML into a tree with line numbers, within fixed limits, to import Apache Dubbo's rules.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -20,11 +20,11 @@ struct yaml_value {
   std::size_t line = 1; ///< A map's element has the line of its key.
   std::string text{};   ///< UTF-8 without control characters, except tabs and line ends.
   std::string key{};    ///< Set for the elements of a map.
-  std::vector<yaml_value> items{};
+  std::vector<yaml_value> items{}; ///< The elements of a list or map.
 
   [[nodiscard]] bool is_null() const { return what == kind::null; }
 
-  /// A null value if there is no such key.
+  /// Returns the map's element with the key `name`, or a null value.
   [[nodiscard]] const yaml_value& operator[](std::string_view name) const;
 };
 

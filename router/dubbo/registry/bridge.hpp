@@ -1,7 +1,6 @@
-/// Decides which of Dubbo's providers troupe adopts, and which services it announces to Dubbo.
-///
-/// Nothing crosses twice: no node adopts an announcement, and an adopted provider is no reason
-/// to announce its service.
+/// Plans service discovery between Apache Dubbo and troupe. To *adopt* a Dubbo provider (server) is
+/// to route troupe's calls to it. To *announce* a troupe service is to register it in Dubbo's
+/// ZooKeeper tree. To avoid loops, announcements are not adopted, nor adopted providers announced.
 #pragma once
 
 #include "router/dubbo/registry/config.hpp"
@@ -21,11 +20,11 @@ struct adoption_plan {
   std::string problem; ///< Why a provider that the settings name is left out, or empty.
 };
 
-/// Whether `dubbo.adopt` asks for the provider.
+/// Whether the provider is enabled, speaks Triple or gRPC, and matches the setting `dubbo.adopt`.
 [[nodiscard]] bool is_wanted(const registration& x, const dubbo_config& config);
 
-/// Returns the interfaces that `patterns` (`dubbo.adopt` or `dubbo.announce`) name without a
-/// wildcard, or the default value unless `has_keys`.
+/// Returns the interfaces that may go by both a Java and a Protobuf name. If the cluster requires
+/// access keys (`has_keys`), only those that `patterns` name without a wildcard; otherwise all.
 [[nodiscard]] router::grpc::trusted_names
 trusted_in(const std::vector<std::string>& patterns, bool has_keys);
 
@@ -35,8 +34,8 @@ trusted_in(const std::vector<std::string>& patterns, bool has_keys);
 plan_adoption(const registrations& all, const dubbo_config& config);
 
 struct announcement_plan {
-  std::set<registry::service_name> services; ///< Also by their Java names.
-  router::grpc::service_aliases::table aliases;
+  std::set<registry::service_name> services;    ///< Also by their Java names.
+  router::grpc::service_aliases::table aliases; ///< Protobuf names by Java name.
   std::string problem; ///< Why a Java name is left out, or empty.
 };
 
@@ -46,7 +45,7 @@ struct announcement_plan {
   const std::vector<registry::provider_entry>& providers, const dubbo_config& config,
   bool has_keys, router::grpc::service_aliases::table aliases = {});
 
-/// The znodes that a node holds, as data by path.
+/// Returns the znodes (data by path) by which `node` announces `services` at the address `port`.
 [[nodiscard]] std::map<std::string, std::string> announcements(
   const std::set<registry::service_name>& services, const dubbo_config& config,
   const std::string& node, const actors::address& port);

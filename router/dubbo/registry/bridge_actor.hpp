@@ -1,7 +1,7 @@
-/// Keeps Dubbo's registry (the ZooKeeper tree) and troupe's in step, as `bridge.hpp` decides.
-///
-/// It watches the tree only with `dubbo.adopt`, and has a steady timer only with
-/// `dubbo.announce`. While the tree cannot be read, the adopted servers stay.
+/// The actor that syncs service discovery with Apache Dubbo's ZooKeeper tree (see `bridge.hpp`).
+/// With the setting `dubbo.adopt`, it watches the tree and makes Dubbo's servers callable from
+/// troupe; they stay while the tree is unreadable. With `dubbo.announce`, it periodically registers
+/// troupe's services in the tree.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -15,7 +15,7 @@ namespace troupe::dubbo {
 
 using shared_registrations = std::shared_ptr<const registrations>;
 
-/// The node leaves. `done` is called when consumers have had time to learn that.
+/// Deregisters this node's services at shutdown. Calls `done` once clients have had time to notice.
 struct withdraw_announcements {
   std::function<void()> done;
 };
@@ -28,14 +28,14 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::dubbo::withdraw_announcements)
 namespace troupe::dubbo {
 
 using bridge_actor = caf::typed_actor<
-  // Reads the tree. Fails as `zookeeper::read_tree`.
+  // Returns Dubbo's providers and consumers. Fails as `zookeeper::read_tree` does.
   caf::replies_to<caf::get_atom>::with<shared_registrations>,
   caf::reacts_to<zookeeper::tree_changed>, caf::reacts_to<withdraw_announcements>,
   // Private: the actor's own timers.
   caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::update_atom>,
   caf::reacts_to<caf::ok_atom, withdraw_announcements>>;
 
-/// @param has_thread Planning many adoptions then delays no other actor.
+/// Starts the actor. `has_thread` gives it a thread, so that a large tree delays no other actor.
 [[nodiscard]] bridge_actor spawn_bridge(parts::environment& in, bool has_thread);
 
 } // namespace troupe::dubbo

@@ -1,4 +1,4 @@
-/// The part of a node that shares providers between Dubbo's registry and troupe's.
+/// Creates the node module that lets Apache Dubbo apps and troupe discover each other's services.
 #pragma once
 
 #include "actors/parts/part.hpp"

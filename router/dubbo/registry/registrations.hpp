@@ -1,4 +1,4 @@
-/// What Dubbo applications have registered in the ZooKeeper tree:
+/// Parses the providers (servers) and consumers (clients) that Apache Dubbo registers in ZooKeeper:
 ///
 ///     /dubbo/INTERFACE/providers/URL
 ///     /dubbo/INTERFACE/consumers/URL
@@ -38,19 +38,19 @@ struct url {
 /// Parses a znode's name, without user and password. All resulting texts are printable UTF-8.
 [[nodiscard]] std::optional<url> url_of_znode(std::string_view name);
 
-[[nodiscard]] std::string znode_of(const url& x);
+[[nodiscard]] std::string znode_of(const url& x); ///< The inverse of `url_of_znode`.
 
 /// Reverses Java's URLEncoder, and replaces what is not printable.
 [[nodiscard]] std::string url_decoded(std::string_view text);
 
-/// The parameter by which nodes recognise the URLs that nodes have announced.
+/// The URL parameter that marks the registrations of troupe's own nodes.
 inline constexpr auto node_parameter = "troupe.node";
 
-struct registration {
+struct registration { ///< One provider or consumer of a service.
   registry::service_name service;
   url where;
 
-  [[nodiscard]] std::uint32_t weight() const;
+  [[nodiscard]] std::uint32_t weight() const; ///< For load balancing; 100 by default.
   [[nodiscard]] bool is_enabled() const;
 };
 
@@ -58,19 +58,19 @@ struct registrations {
   static constexpr auto count_max = std::size_t{50'000};
 
   std::vector<registration> providers{};
-  /// Providers that are registered only as instances. Their groups and versions are unknown.
+  /// Providers that are registered only under /services. Their groups and versions are unknown.
   std::vector<registration> instances{};
   std::vector<registration> consumers{};
   /// Addresses that troupe's own nodes have announced. The lists above omit them.
   std::set<std::string> node_addresses{};
-  std::size_t unreadable_count = 0;
-  bool has_more = false;
+  std::size_t unreadable_count = 0; ///< Znodes that are not in Dubbo's format.
+  bool has_more = false;            ///< The lists are truncated, such as at `count_max`.
 };
 
-/// The znodes to read, those of `providers` first. @param root "dubbo"
+/// Returns the path patterns to read, that of `providers` first. `root` is usually "dubbo".
 [[nodiscard]] std::vector<std::string> registration_patterns(const std::string& root);
 
-/// @param znodes Data by path.
+/// Parses the znodes (data by path) that match `registration_patterns`.
 [[nodiscard]] registrations
 read_registrations(const std::map<std::string_view, std::string_view>& znodes);
 

@@ -1,4 +1,4 @@
-/// Shows Dubbo's providers and consumers among those of troupe.
+/// Adds Apache Dubbo's providers (servers) and consumers (clients) to the admin list of services.
 #pragma once
 
 #include "registry/admin.pb.h"
@@ -7,7 +7,8 @@
 
 namespace troupe::dubbo {
 
-/// Adds Dubbo's registrations to `to`. A provider that troupe has adopted is not listed twice.
+/// Adds `all` to the reply `to`, as rows if `query` selects them and otherwise as counts. A
+/// provider that `to` already lists, because troupe routes calls to it, gets no second row.
 void add_rows(
   const registrations& all, const dubbo_config& config,
   const registry::v1::ServicesQuery& query, registry::v1::ServicesQuery::Reply& to);
