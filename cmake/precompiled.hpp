@@ -1,6 +1,5 @@
-/// The interfaces of the actors that most sources talk to. Their templates are instantiated once.
-///
-/// A change of any header below these compiles everything again, so add only stable ones.
+/// A precompiled header with the most used actor interfaces, to instantiate their templates once.
+/// Changing any header included from here rebuilds everything, so add only stable ones.
 #pragma once
 
 #include "actors/engine/wake_timer.hpp"

@@ -1,6 +1,5 @@
-/// Headers that most sources need and that seldom change. clang parses them once.
-///
-/// A source still includes what it uses, because g++ compiles it without this file.
+/// A precompiled header for clang builds: the headers that most sources need and that seldom
+/// change. A source still includes what it uses, because g++ compiles it without this file.
 #pragma once
 
 #include "actors/base/config_key.hpp"

@@ -1,4 +1,4 @@
-/// Reads the issuers of tokens that the cluster accepts. Each is a table:
+/// Parses the TOML file of identity providers (issuers) whose JSON Web Tokens the cluster accepts:
 ///
 ///     [[issuer]]
 ///     name = "login"                          # its users are called ann@login
@@ -7,7 +7,7 @@
 ///     jwks_uri = "https://login.example.com/keys"
 ///     groups_claim = "groups"                 # optional
 ///
-/// Instead of `jwks_uri` it can have a `public_key`. Without both, the keys are discovered.
+/// `public_key` can replace `jwks_uri`. With neither, OpenID Connect discovery finds the keys.
 #pragma once
 
 #include "cluster/keys/token.hpp"
@@ -18,8 +18,8 @@
 
 namespace troupe::cluster {
 
-/// @param path Of the file, for messages.
-/// Fails with ec::invalid_argument, naming the place of the first mistake.
+/// Returns the issuers in `text`. Fails with ec::invalid_argument, naming the place of the first
+/// mistake. `path` is used only in error messages.
 [[nodiscard]] expected<std::vector<token_issuer>>
 parse_issuer_file(std::string_view text, const std::string& path);
 

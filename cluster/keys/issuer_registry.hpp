@@ -1,4 +1,5 @@
-/// The issuers whose tokens this node accepts, with the keys that it has fetched from them.
+/// Authenticates users by JSON Web Token. Holds the identity providers (issuers) that this node
+/// trusts, and the public keys fetched from them. Thread-safe.
 #pragma once
 
 #include "cluster/keys/token.hpp"
@@ -15,14 +16,13 @@
 
 namespace troupe::cluster {
 
-/// Thread-safe.
 class issuer_registry {
 public:
   /// Callbacks of the component that fetches keys. They run under the registry's lock, so they must
   /// neither block nor use the registry.
   struct listener {
     std::function<void(const std::vector<token_issuer>&)> issuers_changed{};
-    /// A token has a signature that no key of this URL has made.
+    /// Called when no known key from `jwks_uri` verifies a token, so the keys may be outdated.
     std::function<void(const std::string& jwks_uri)> key_missed{};
   };
 
@@ -32,7 +32,7 @@ public:
   /// Replaces the accepted issuers. Keeps the keys already fetched from their URLs.
   void replace(std::vector<token_issuer> issuers);
 
-  /// Replaces the keys of all issuers with this URL.
+  /// Stores freshly fetched `keys` in all issuers with this URL, replacing their old keys.
   void keys_are(const std::string& jwks_uri, const std::vector<public_key>& keys);
 
   [[nodiscard]] std::shared_ptr<const std::vector<token_issuer>> issuers() const;
@@ -41,7 +41,7 @@ public:
   [[nodiscard]] expected<token_user> check(
     std::string_view token, std::int64_t now, std::chrono::milliseconds clock_skew) const;
 
-  /// Grows with each change.
+  /// A counter that grows whenever issuers or keys are replaced.
   [[nodiscard]] std::uint64_t version() const { return version_; }
 
 private:

@@ -1,5 +1,5 @@
-/// Stores rotated cluster keys in a node's data directory, where they override the configured keys.
-/// So the configured key file may be read-only.
+/// Persists the cluster key (the nodes' shared secret) after a rotation. A file in the node's data
+/// directory overrides the configured key file, which may therefore be read-only.
 ///
 /// The stored file lists the keys that it replaces, and applies only if one of them is configured.
 /// Any other configured key was set on purpose, for example after a leak.
@@ -13,9 +13,10 @@
 
 namespace troupe::cluster {
 
+/// Returns the path of the file with the rotated keys.
 [[nodiscard]] std::string kept_keys_file(const std::string& data_dir);
 
-/// Loads the stored keys into `configured`, if they succeed the configured ones. Changes no file.
+/// Replaces the keys in `configured` by their stored successors, if any. Changes no file.
 /// Fails with ec::corrupt if the file is damaged, and with ec::system.
 [[nodiscard]] error use_kept_keys(tls_keys& configured, const std::string& data_dir);
 

@@ -1,4 +1,4 @@
-/// The keys that protect the links of a cluster.
+/// The pre-shared TLS keys with which nodes, operators and programs authenticate to a cluster.
 ///
 /// All nodes share a cluster key, which permits everything. Keys of people and programs are
 /// derived from it: the secret follows from the cluster key, and from the role, name and times
@@ -53,7 +53,7 @@ using actors::key_role;
 [[nodiscard]] std::string_view to_string(key_role x);
 [[nodiscard]] std::optional<key_role> parse_role(std::string_view text);
 
-/// The role that the identity of a key states. It is not proven.
+/// Returns the role named in a key's identity (its public part), without verifying the key.
 [[nodiscard]] std::optional<key_role> role_in(std::string_view identity);
 
 /// Whether a key can have this name: up to 64 letters, digits, '.', '_' and '-'.
@@ -64,9 +64,9 @@ struct key_owner {
   key_role role = key_role::node;
   std::string name{}; ///< Empty for nodes.
   std::int64_t issued = 0;
-  std::int64_t expires = 0;          ///< 0: never.
+  std::int64_t expires = 0;          ///< Seconds since 1970, like `issued`. 0: never.
   std::string cluster_key{};         ///< The id of the cluster key that it belongs to.
-  std::vector<std::string> groups{}; ///< The groups of a token's user.
+  std::vector<std::string> groups{}; ///< Only for users with a JSON Web Token.
 
   friend bool operator==(const key_owner&, const key_owner&) = default;
 };
@@ -77,17 +77,17 @@ struct shared_key {
   secret psk; ///< 32 bytes.
 };
 
-/// The keys of a process.
+/// The keys of a process. A node has one cluster key (two in a rotation), a client one derived key.
 class key_ring {
 public:
   /// Reads a key file: one key per line; lines that begin with '#' are skipped. Fails with
   /// ec::invalid_config, naming the line but never the key.
   [[nodiscard]] static expected<key_ring> parse(std::string_view text);
 
-  /// Whether it has a cluster key.
+  /// Whether the ring holds a cluster key, as a node's ring does.
   [[nodiscard]] bool is_of_node() const { return !cluster_keys_.empty(); }
 
-  /// Whether connections with this key may go on. Processes without a cluster key cannot tell.
+  /// Whether the key of `x` derives from a cluster key in this ring. Always true in a client.
   [[nodiscard]] bool accepts(const key_owner& x) const;
 
   /// The ids of the cluster keys. The first one is in use.
@@ -128,8 +128,8 @@ public:
   /// Fails with ec::unauthorized if it is no key of this cluster.
   [[nodiscard]] expected<known_peer> find(std::string_view identity) const;
 
-  /// Returns the text of a new key for somebody. Fails with ec::invalid_argument if the name
-  /// is not made of letters, digits, '.', '_' and '-', or if this process has no cluster key.
+  /// Derives a key for the owner `x`, and returns its text. Fails with ec::invalid_argument if
+  /// `is_key_name` rejects the name, or if this process has no cluster key.
   [[nodiscard]] expected<std::string> make(const key_owner& x) const;
 
 private:
@@ -164,7 +164,7 @@ public:
   /// of this name that were issued until then are revoked. Skips lines of another form.
   void read(std::string_view text);
 
-  [[nodiscard]] bool covers(const key_owner& x) const;
+  [[nodiscard]] bool covers(const key_owner& x) const; ///< Whether `x` is revoked.
 
   /// Grows with each change.
   [[nodiscard]] std::uint64_t version() const { return version_; }

@@ -1,7 +1,5 @@
-/// The keys of this process.
-///
-/// A node, a shell or another program gets them from a file or from the environment, and never
-/// from its arguments, which everybody on the machine can read.
+/// Reads and writes the secret keys with which this process authenticates to a cluster. They come
+/// from a file or the environment, never from arguments, which every local user can read.
 #pragma once
 
 #include "cluster/keys/tls_channel.hpp"
@@ -18,7 +16,7 @@ inline constexpr auto key_file_variable = "TROUPE_CLUSTER_KEY_FILE";
 /// The environment variable that holds the key itself.
 inline constexpr auto key_variable = "TROUPE_KEY";
 
-/// Where a node's keys are stored. Published in the node's service locator.
+/// Tells the other modules of a node where its keys are stored.
 struct key_file_path {
   std::string path;       ///< Empty: the key is in the environment, or there is none.
   std::string data_dir{}; ///< Holds the rotated keys (kept_keys.hpp).
@@ -32,20 +30,20 @@ struct key_file_path {
 /// As `load_keys`, but takes the path from `key_file_variable`.
 [[nodiscard]] expected<std::shared_ptr<tls_keys>> keys_of_environment();
 
-/// The random bytes of a new cluster key.
+/// Generates 32 random bytes for a new cluster key, the secret that all nodes share.
 [[nodiscard]] expected<std::string> random_key();
 
 /// Creates a file that only its owner can read. Fails with ec::already_exists if there is one.
 [[nodiscard]] error create_key_file(const std::string& path, const std::string& text);
 
-/// Says why this process could not replace a key file; none if nothing is in the way.
+/// Returns an error if the key file is missing, or this process lacks permission to replace it.
 [[nodiscard]] error check_key_file_replaceable(const std::string& path);
 
 /// Replaces a key file atomically, even across a crash. Keeps its owner, group and mode. `path` may
 /// be a symbolic link; root follows only links that root owns.
 [[nodiscard]] error replace_key_file(const std::string& path, const std::string& text);
 
-/// Writes a key file that need not exist. Afterwards only this user can read it.
+/// Creates or atomically overwrites a key file. Afterwards only this user can read it.
 [[nodiscard]] error write_key_file(const std::string& path, const std::string& text);
 
 } // namespace troupe::cluster

@@ -15,11 +15,10 @@ using EVP_PKEY = struct evp_pkey_st;
 
 namespace troupe::cluster {
 
-/// Thread-safe. The functions that make one fail with ec::invalid_argument.
+/// Thread-safe. The factory functions fail with ec::invalid_argument.
 class public_key {
 public:
-  /// From a SubjectPublicKeyInfo, an X.509 certificate or an RSAPublicKey. The dates of a
-  /// certificate do not count.
+  /// Parses a SubjectPublicKeyInfo, an RSAPublicKey or an X.509 certificate (ignoring its dates).
   [[nodiscard]] static expected<public_key> from_der(std::string_view bytes);
 
   /// From the members of a JSON Web Key (RFC 7518, 6). Numbers are big-endian bytes.
@@ -28,7 +27,7 @@ public:
   [[nodiscard]] static expected<public_key>
   from_curve(std::string_view curve, std::string_view x, std::string_view y);
 
-  /// Returns the key with the `kid` and the `alg` of a JSON Web Key. Both may be empty.
+  /// Returns a copy with the key id (`kid`) and `alg` of a JSON Web Key. Both may be empty.
   [[nodiscard]] expected<public_key> named(std::string id, std::string algorithm) const;
 
   /// As `kid` in tokens, or empty.
@@ -37,7 +36,7 @@ public:
   /// Whether this key permits `algorithm`, the `alg` of a token.
   [[nodiscard]] bool signs_with(std::string_view algorithm) const;
 
-  /// Whether `signature`, in the form that tokens have, belongs to `content`.
+  /// Verifies `signature` (a token's signature after base64url decoding) over `content`.
   [[nodiscard]] bool has_signed(
     std::string_view algorithm, std::string_view content,
     std::string_view signature) const;
@@ -52,7 +51,7 @@ private:
   std::string only_algorithm_; // Empty: all of its kind.
 };
 
-/// Whether any key can sign with this algorithm.
+/// Whether `name` is a supported value of a token's `alg`.
 [[nodiscard]] bool is_token_algorithm(std::string_view name);
 
 /// The error for a private key in the place of a public one.

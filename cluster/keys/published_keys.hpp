@@ -1,5 +1,4 @@
-/// Reads public keys in the forms in which identity providers publish them.
-///
+/// Parses the public keys that identity providers (issuers) publish for verifying JSON Web Tokens.
 /// Source: RFC 7517 (JSON Web Keys), RFC 7468 (PEM), OpenID Connect Discovery 1.0.
 #pragma once
 
@@ -15,13 +14,13 @@ namespace troupe::cluster {
 /// A token without `kid` is tried with each key of its issuer, so their number has a limit.
 inline constexpr auto issuer_keys_max = std::size_t{100};
 
-/// Reads a JSON Web Key or a set of them; public keys or a certificate in PEM; or the same
-/// without the lines of PEM. Returns one key at least, or fails with ec::invalid_argument.
+/// Parses a JSON Web Key or key set, or public keys or a certificate in PEM or bare base64. Returns
+/// at least one key, or fails with ec::invalid_argument.
 [[nodiscard]] expected<std::vector<public_key>> read_public_keys(std::string_view text);
 
 /// An identity provider's response: a JSON Web Key Set or an OpenID discovery document.
 struct key_document {
-  std::vector<public_key> keys{}; ///< Those that can sign tokens.
+  std::vector<public_key> keys{}; ///< Only the keys that can verify tokens.
   std::string why_none{};         ///< Why `keys` is empty, if it is.
 
   /// These two are set only in a discovery document.
@@ -36,7 +35,7 @@ struct key_document {
 /// address. Fails with ec::invalid_argument.
 [[nodiscard]] error check_key_url(std::string_view url);
 
-/// Where an issuer publishes its configuration.
+/// Returns the URL of the issuer's OpenID discovery document.
 [[nodiscard]] std::string discovery_url(std::string_view issuer);
 
 } // namespace troupe::cluster

@@ -1,5 +1,5 @@
-/// TLS 1.3 for one connection between processes that share a key. Both sides prove that they
-/// have it, and there are no certificates.
+/// Encrypts a connection to a cluster node: TLS 1.3 with pre-shared keys and no certificates. Nodes
+/// share the *cluster key*, from which the keys of people and programs are derived.
 ///
 /// The channel has no socket. Its owner passes in what the peer has sent, and sends what
 /// `take_output` returns. Not thread-safe.
@@ -25,7 +25,7 @@ using SSL_CTX = struct ssl_ctx_st; // NOLINT(readability-identifier-naming)
 
 namespace troupe::cluster {
 
-/// The settings that all connections of a process share. Thread-safe.
+/// The keys, revocations and OpenSSL context that all connections of a process share. Thread-safe.
 class tls_keys {
 public:
   /// `now_seconds` is the time of day, in seconds since 1970.
@@ -34,13 +34,13 @@ public:
   [[nodiscard]] std::shared_ptr<const key_ring> keys() const;
   [[nodiscard]] std::int64_t now_seconds() const { return now_seconds_(); }
 
-  /// Connections with a key that is not among the new ones end soon.
+  /// Installs new keys after a rotation. Connections that use a dropped key close soon.
   void replace(key_ring keys);
 
   /// Returns an error if the key has expired, or was revoked or replaced.
   [[nodiscard]] error refusal_of(const key_owner& x) const;
 
-  /// Notes that somebody has proven to have this key.
+  /// Records for `uses` that `x` has just used its key.
   void remember(const key_owner& x) const;
 
   struct key_use {
@@ -54,7 +54,7 @@ public:
   /// Changes when keys were revoked or replaced.
   [[nodiscard]] std::uint64_t version() const { return replaced_ + revoked_->version(); }
 
-  /// Shared by all that use these keys.
+  /// The revocation list, which all users of this object share.
   [[nodiscard]] revocations& revoked() const { return *revoked_; }
   [[nodiscard]] SSL_CTX* context() const { return context_.get(); }
 
@@ -78,16 +78,16 @@ public:
   /// Whether the handshake is complete, so that `send` may be called.
   [[nodiscard]] bool is_open() const { return open_; }
 
-  /// Whose key the peer has, even if it is not valid any more: ask `tls_keys::refusal_of`. A
+  /// The owner of the peer's key. The key may be expired or revoked: ask `tls_keys::refusal_of`. A
   /// node that was dialled has the same key as this process.
   /// @pre `is_open()`.
   [[nodiscard]] const key_owner& peer() const { return peer_; }
 
-  /// Takes bytes from the peer, and appends their content to `out`. Fails with
-  /// ec::unauthorized if the peer has no valid key, and says what to do.
+  /// Continues the handshake with the peer's `bytes`, or decrypts them and appends to `out`. Fails
+  /// with ec::unauthorized and advice if the peer has no valid key.
   [[nodiscard]] error receive(byte_view bytes, byte_buffer& out);
 
-  void send(byte_view content);
+  void send(byte_view content); ///< Encrypts `content` for `take_output`.
 
   /// Returns bytes for the peer. Call it after each of the functions above.
   [[nodiscard]] byte_buffer take_output();

@@ -1,6 +1,5 @@
 /// Checks JSON Web Tokens (RFC 7519), with which the users of an identity provider call services.
-///
-/// The cluster knows the public keys of each issuer. They decide which algorithms are valid.
+/// The cluster knows the public keys of each provider (issuer). The keys determine the algorithms.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -17,10 +16,10 @@ namespace troupe::cluster {
 struct token_config {
   /// Tolerance for clock differences: a token is accepted this long after it expires.
   std::chrono::milliseconds clock_skew{30'000};
-  std::chrono::milliseconds keys_interval{300'000};
-  std::chrono::milliseconds keys_pause{5'000};
-  std::chrono::milliseconds keys_deadline{10'000};
-  std::string ca_file{};
+  std::chrono::milliseconds keys_interval{300'000}; ///< How often keys are fetched.
+  std::chrono::milliseconds keys_pause{5'000};      ///< Minimum time between two fetches.
+  std::chrono::milliseconds keys_deadline{10'000};  ///< Time limit for one fetch.
+  std::string ca_file{}; ///< CAs (PEM) for fetching keys. Empty: the system's.
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
@@ -28,7 +27,7 @@ struct token_config {
 };
 
 struct token_issuer {
-  std::string name;     ///< The user `ann` is called `ann@NAME` in the cluster.
+  std::string name;     ///< Local alias: the user `ann` becomes `ann@NAME`.
   std::string issuer;   ///< As `iss` in its tokens.
   std::string audience; ///< Must be in `aud`.
   std::vector<public_key> keys{};
@@ -46,7 +45,7 @@ struct token_user {
 /// Whether `text` has the form of a token. It may still be invalid.
 [[nodiscard]] bool is_token(std::string_view text);
 
-/// Whether the token names one of these issuers. Proves nothing.
+/// Whether the token's `iss` names one of the `known` issuers. Does not verify the token.
 [[nodiscard]] bool
 claims_issuer(std::string_view token, const std::vector<token_issuer>& known);
 

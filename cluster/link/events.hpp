@@ -1,4 +1,4 @@
-/// The events that the link to another node reports to the actor that owns all links.
+/// The events that a link (the connection to one peer process) reports to the owner of all links.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -13,18 +13,18 @@
 
 namespace troupe::cluster {
 
-/// Asks for a connection to the peer.
+/// Asks to open one of the link's two connections (lanes): control or bulk.
 struct dial_request {
-  association_id association;
+  association_id association; ///< Identifies this pair of connections.
   actors::lane lane = actors::lane::control;
-  std::string where;
+  std::string where; ///< The peer's "host:port".
 };
 
 enum class link_news_kind : std::uint8_t {
   up,
   leaving, ///< The peer has announced that it will leave. The link is still up.
-  lost,
-  down,
+  lost,    ///< The connections broke, but the link may come up again.
+  down,    ///< The peer's actors count as gone: it died, left, restarted or stayed away.
 };
 
 [[nodiscard]] std::string_view to_string(link_news_kind x);

@@ -1,5 +1,6 @@
-/// The frames that two processes exchange over a link (docs/internals/formats/link.md). A link has
-/// two *lanes*, control and bulk, each with its own connection and flow-control credit.
+/// The frames of a *link*, which carries actor messages between two processes. A link has two
+/// *lanes*, control and bulk, each with its own connection and *credit* (bytes that may be sent).
+/// docs/internals/formats/link.md describes the protocol.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -39,12 +40,12 @@ struct hello {
   friend bool operator==(const hello&, const hello&) = default;
 };
 
-/// The acceptor's answer to an acceptable hello.
+/// The acceptor's answer to an acceptable hello. Fields of the same name mean the same.
 struct welcome {
   cluster_id cluster;
   peer_identity from;
   std::string link_address;
-  std::uint32_t version = 0;
+  std::uint32_t version = 0; ///< The negotiated protocol version.
   std::uint64_t window_bytes = 0;
   std::uint64_t process = 0;
   friend bool operator==(const welcome&, const welcome&) = default;
@@ -78,12 +79,10 @@ struct credit {
 
 /// The kinds of messages between actors.
 enum class payload_kind : std::uint8_t {
-  /// Expects no answer.
-  note = 1,
+  note = 1, ///< A one-way message, which expects no answer.
   /// A note that is delivered as (`peer_identity` of the sender, content).
   note_with_origin = 2,
-  /// Expects an answer with the same `call`.
-  request = 3,
+  request = 3, ///< Expects an answer with the same `call`.
   answer = 4,
 };
 
@@ -93,12 +92,12 @@ struct payload {
   link_target to;
   actor_number from;      ///< 0 if the message cannot be answered.
   std::uint64_t call = 0; ///< Matches answers to requests. The requester chooses it.
-  std::string type;
+  std::string type;       ///< The type name, which selects the codec for `content`.
   std::string content;
   friend bool operator==(const payload&, const payload&) = default;
 };
 
-/// Asks for an `ended` when the actor ends.
+/// Monitors the peer's actor `target`: the peer sends `ended` when that actor terminates.
 struct watch {
   link_target target;
   friend bool operator==(const watch&, const watch&) = default;
@@ -118,7 +117,7 @@ struct goodbye {
   bool leaving = false;
   /// Only with `leaving`: the sender has answered all calls that it had started.
   bool settled = false;
-  /// For a new key: the peer agrees even if it needs the link, unless calls are unanswered.
+  /// Reconnects with a new TLS key. The peer agrees even if it still needs the link.
   bool renewing = false;
   friend bool operator==(const goodbye&, const goodbye&) = default;
 };

@@ -1,4 +1,4 @@
-/// Frames in a stream of bytes: `[u32 length LE][u32 crc32c LE][body of length bytes]`.
+/// Message framing for connections to nodes: `[u32 length LE][u32 crc32c LE][body]`.
 ///
 /// The checksum covers the body. The reader checks the length before it allocates memory,
 /// and the checksum before the body is parsed, so an unauthenticated peer cannot exhaust
@@ -37,7 +37,7 @@ public:
   /// Appends the next bytes of the stream.
   void feed(byte_view bytes);
 
-  /// Takes the bytes without a copy if no partial frame is buffered.
+  /// Like `feed`, but avoids the copy if no partial frame is buffered.
   void adopt(byte_buffer bytes);
 
   /// Returns the body of the next frame, or none if it is incomplete. The view is valid

@@ -1,4 +1,4 @@
-/// Performs the handshake on new connections.
+/// Performs the handshake on new connections, before a *link* (the channel to one peer) uses them.
 ///
 /// The greeter sends a hello on connections that this process dialled, and waits for one
 /// on those that it accepted. If the peer's answer is acceptable, it offers the
@@ -26,13 +26,13 @@ namespace troupe::cluster {
 
 using actors::connection_id;
 
-/// A request to dial one of the two connections (lanes) that form an association with a peer.
+/// A request to dial a peer. An *association* is a pair of connections (*lanes*): control and bulk.
 struct greeting_dial {
   association_id association;
   actors::lane lane = actors::lane::control;
-  std::optional<node_id> expected; ///< None if the peer is unknown, as for seeds.
-  std::string where{};
-  bool falls_back = false; ///< Offer version 1: a supported peer has refused 2.
+  std::optional<node_id> expected; ///< The node that must answer. None: any node.
+  std::string where{};             ///< The "host:port" to dial.
+  bool falls_back = false;         ///< Offer version 1: a supported peer has refused 2.
 
   /// Set if the dial only probes the release of this peer, whose own hello waits meanwhile.
   std::optional<peer_identity> probes{};
@@ -64,10 +64,10 @@ public:
   /// What the caller must do, in this order.
   struct output {
     std::vector<ended_greeting> refusals; ///< Log those that a person must fix.
-    std::vector<frame_out> frames;
-    std::vector<connection_id> closes; ///< Close these after sending their frames.
-    std::vector<ready> offers;         ///< Pass these connections to their links.
-    std::vector<failure> failures;
+    std::vector<frame_out> frames;        ///< Send these.
+    std::vector<connection_id> closes;    ///< Close these after sending their frames.
+    std::vector<ready> offers;            ///< Pass these connections to their links.
+    std::vector<failure> failures;    ///< Tell the requesters that these dials failed.
     std::vector<greeting_dial> dials; ///< Report each with `dialled` or `not_reached`.
   };
 

@@ -1,7 +1,6 @@
-/// Decides whether two processes may communicate, from the hello and the welcome of the handshake.
-///
-/// They need the same cluster name, the same cluster id if both have one, and a common
-/// protocol version. Sources: docs/internals/decisions/0001 and 0004.
+/// Decides whether two processes may open a *link* (a cluster connection), from the dialler's
+/// `hello` and the acceptor's `welcome`. They need the same cluster name, the same cluster id if
+/// both have one, and a common protocol version. Sources: docs/internals/decisions/0001 and 0004.
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -21,22 +20,22 @@ struct local_identity {
   cluster_id cluster; ///< Nil until the process has joined a cluster. Never changes then.
   peer_identity self;
   std::string link_address; ///< Empty for clients.
-  /// Random for each start of a node, or 0. Two copies of a data directory count the same
-  /// incarnations, and only this tells them apart.
+  /// Random for each start of a node, or 0. Two copies of a data directory have the same
+  /// *incarnation* (count of starts), and only this number tells them apart.
   std::uint64_t process = 0;
 };
 
 /// A connection that passed these checks. The link with `peer` then decides whether to use it.
 struct link_offer {
-  actors::lane lane = actors::lane::control;
-  association_id association;
-  bool ours = false; ///< True if this process dialled.
+  actors::lane lane = actors::lane::control; ///< Which of the link's two connections.
+  association_id association;                ///< Identifies that pair of connections.
+  bool ours = false;                         ///< True if this process dialled.
   peer_identity peer;
   std::string address;       ///< Where the peer can be dialled. Empty if it cannot.
   cluster_id cluster;        ///< The peer's cluster, or nil.
   std::uint64_t credit = 0;  ///< Bytes that may be sent before the peer grants more.
   std::uint32_t version = 0; ///< The version of the link protocol to use.
-  actors::peer_proof who{};  ///< Set by the greeter.
+  actors::peer_proof who{};  ///< The owner of the peer's key. `judge` leaves it empty.
   std::uint64_t process = 0; ///< See `local_identity`.
 };
 
@@ -70,6 +69,7 @@ common_version(std::uint32_t their_min, std::uint32_t their_max);
 // A refusal consists of a code and a sentence, and `ec::stale_incarnation` has other uses. So
 // the sentences are part of the protocol (docs/internals/formats/link.md).
 
+/// The evidence that a process runs on a copied data directory.
 enum class copy_sign : std::uint8_t {
   ended,       ///< A later incarnation is known.
   used_twice,  ///< Another process has had this incarnation.
@@ -94,16 +94,15 @@ copy_sign_in(const error& why, const peer_identity& self);
 //
 // This program works with nodes and shells built from commit 0c2b9207, but not from 7d9aa6a. Both
 // send identical hellos and welcomes, and differ only in the text with which they refuse a version.
-// So the greeter provokes such a refusal, by not offering version 1. docs/internals/formats/link.md
-// has the exchange.
+// So a dialler provokes that refusal by not offering version 1 (docs/internals/formats/link.md).
 
-/// The first version that names its release without doubt.
+/// The lowest link version that neither of these two releases supports.
 inline constexpr std::uint32_t distinct_link_version = 2;
 
 /// Whether a node of 7d9aa6a has refused the versions of a hello.
 [[nodiscard]] bool is_of_7d9aa6a(const refuse& x);
 
-/// Why there is no link with a node of 7d9aa6a. Both ends show it.
+/// Returns the error that refuses a node of 7d9aa6a. Both ends show it.
 [[nodiscard]] error node_of_7d9aa6a();
 
 /// Returns the error for a client's message of a `type` that has no codec: `unknown`, unless the

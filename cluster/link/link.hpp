@@ -1,4 +1,4 @@
-/// The state machine of the link between this process and one peer.
+/// The state machine of a *link*, which carries actor messages between this process and one peer.
 ///
 /// A link communicates over an *association*: two connections that the same end has dialled, one
 /// per *lane* (control and bulk traffic). An association is up when both handshakes are complete,
@@ -6,13 +6,12 @@
 /// creates another when it needs one. Meanwhile messages wait in bounded queues.
 ///
 /// Messages:
-///
 /// - A message is delivered at most once. Messages stay in order within a lane and an
 ///   association.
 /// - Each request ends exactly once: with its answer, or with an entry in
 ///   `output::failures`. Each watch ends once, with an entry in `output::ended_actors`.
 /// - Messages wait until there is an association, and until the receiver has granted
-///   credit. If the queue is full, a request fails with ec::busy. If the peer cannot be
+///   credit (flow control). With a full queue, a request fails with ec::busy. If the peer cannot be
 ///   dialled, it fails with ec::unreachable. In both cases the request was not sent.
 /// - Notes (messages that expect no answer) that were certainly not sent are reported in
 ///   `output::undelivered`. Notes that were sent may be lost without a report when the
@@ -21,13 +20,12 @@
 ///   other messages, and vice versa.
 ///
 /// Failures:
-///
 /// - When an association that was up ends, all unanswered requests fail with
 ///   ec::link_lost, and `lost` is reported. Requests that still wait in the queue are
 ///   sent later.
 /// - `down` is reported when the peer's actors are gone: no new association is up within
 ///   `down_after`, membership declares the peer dead, the peer leaves, or it has
-///   restarted. Messages that wait then are never delivered to a later incarnation.
+///   restarted. Waiting messages never reach a later *incarnation* (start) of the peer.
 /// - Each lane has its own heartbeats, and an association ends if either lane is silent,
 ///   because a network path may fail for one connection only.
 /// - If both ends dial at the same time, both keep the association that the process with
@@ -96,14 +94,14 @@ public:
 
   /// What the caller must do, in this order.
   struct output {
-    std::vector<frame_out> frames;
+    std::vector<frame_out> frames;     ///< Send these.
     std::vector<connection_id> closes; ///< Close these after sending their frames.
-    std::vector<dial> dials;
+    std::vector<dial> dials;           ///< Connect, then call `offered` or `dial_failed`.
     std::vector<arrival> arrivals;
-    std::vector<link_target> watches; ///< Monitor these actors; call `tell_ended`.
-    std::vector<failed_call> failures;
-    std::vector<ended> ended_actors; ///< Watched actors of the peer that have ended.
-    std::vector<link::news> news;
+    std::vector<link_target> watches;  ///< Monitor these actors; call `tell_ended`.
+    std::vector<failed_call> failures; ///< Fail these requests of local actors.
+    std::vector<ended> ended_actors;   ///< Watched actors of the peer that have ended.
+    std::vector<link::news> news;      ///< Report these changes of the link's state.
     std::vector<undelivered_note> undelivered; ///< Notify their senders.
     std::uint64_t dropped = 0;      ///< Count these notes and answers that were not sent.
     std::size_t released_bytes = 0; ///< Release this much reserved queue space.
@@ -128,7 +126,7 @@ public:
   /// Watches the peer's actor `target`. Its end is reported in `output::ended_actors`.
   [[nodiscard]] output watch(link_target target, time_point now);
 
-  /// Offers a connection whose handshake has reached `offer`. The link accepts or refuses it.
+  /// Hands over a connection that has passed the handshake checks. The link accepts or refuses it.
   [[nodiscard]] output
   offered(connection_id connection, const link_offer& offer, time_point now);
 
@@ -162,8 +160,8 @@ public:
   /// Handles time-outs and heartbeats. Call it about every `heartbeat_interval / 2`.
   [[nodiscard]] output tick(time_point now);
 
-  /// Replaces the association by a new one, because its key is not valid any more. Call it
-  /// repeatedly: it waits for a moment at which no call is unanswered, but not for ever.
+  /// Reconnects, because the association's TLS key is no longer valid. Call it repeatedly: it first
+  /// tries a graceful close, and cuts the connections after `renewal_max`.
   [[nodiscard]] output renew(const error& why, time_point now);
 
   /// Announces to the peer, in this and later associations, that this process will leave.
@@ -176,7 +174,7 @@ public:
   /// Sets the address at which the peer can be dialled.
   void moved(std::string address) { address_ = std::move(address); }
 
-  /// Sets the process that an earlier link with this peer has reached last.
+  /// Sets the peer process last accepted by an earlier link, to detect copied data directories.
   void remember(const std::optional<process_mark>& latest) { latest_ = latest; }
   [[nodiscard]] const std::optional<process_mark>& latest() const { return latest_; }
 
@@ -192,7 +190,7 @@ public:
   [[nodiscard]] const std::string& address() const { return address_; }
 
   [[nodiscard]] bool up() const { return association_ && association_->up; }
-  [[nodiscard]] bool leaving() const { return left_; }
+  [[nodiscard]] bool leaving() const { return left_; } ///< `leave` was called.
 
   /// Returns true if the link has no association and no reason to create one. It can then
   /// be deleted.

@@ -1,7 +1,7 @@
-/// The actor that runs `link`, the state machine for one peer. It reads and writes frames, delivers
-/// messages to local actors, and owns the remote references (proxies) to the peer's actors.
-///
-/// Its owner, `links_actor`, spawns it, hands it connections, and receives its reports.
+/// The actor for one *link*, the pair of connections (*association*) to one peer process. It runs
+/// the state machine `link`, reads and writes frames, delivers messages to local actors, and owns
+/// the remote references (proxies) to the peer's actors. Its owner, `links_actor`, spawns it, hands
+/// it connections, and receives its reports.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -40,12 +40,12 @@ struct link_environment {
   const actors::actor_context* context = nullptr;
   actors::transport* transport = nullptr;
   const actors::message_codecs* codecs = nullptr;
-  actors::directory* directory = nullptr;
-  std::shared_ptr<parts::alerts> troubles{}; ///< May be null.
-  parts::awaited_rules awaits_rules{};
+  actors::directory* directory = nullptr;    ///< Finds local actors by name.
+  std::shared_ptr<parts::alerts> troubles{}; ///< For raising alerts. May be null.
+  parts::awaited_rules awaits_rules{};       ///< True while access rules may be outdated.
 };
 
-/// The process of a peer that was accepted last. It passes from one link actor to the next.
+/// The peer process that was accepted last. Outlives link actors, to detect cloned nodes.
 struct latest_process {
   std::mutex mutex;
   std::optional<process_mark> mark;
@@ -63,7 +63,7 @@ struct link_dial_failed {
   error why;
 };
 
-/// Reports that messages from remote references wait in the link's carrier.
+/// Wakes the actor to send the messages that remote references have queued in `link_carrier`.
 struct link_carry {};
 
 /// Asks to send `actors::room_came` to `who` when there is queue space for `bytes`.
@@ -85,7 +85,7 @@ struct link_consumed {
   std::uint64_t bytes = 0;
 };
 
-/// Sends a note with this node's identity to a named actor of the peer.
+/// Sends a one-way message with this node's identity to a named actor of the peer.
 struct link_post {
   std::string name;
   actors::encoded_message content;
@@ -140,6 +140,7 @@ struct link_metrics {
 class link_carrier;
 class receipt_table;
 
+/// The actor's state. After `start`, its functions handle the messages of `link_actor`.
 class link_state : public noncopyable {
 public:
   static inline constexpr const char* name = "link";
@@ -223,7 +224,7 @@ private:
   std::uint64_t ticks_unused_ = 0;
 };
 
-/// Spawn function of the link with `peer`.
+/// Pass this to `spawn` to create the link with `peer`, which listens at `address` (may be empty).
 /// @pre `environment` outlives the actor.
 link_actor::behavior_type make_link(
   link_actor::stateful_pointer<link_state> self, const link_environment* environment,

@@ -1,6 +1,5 @@
-/// Passes messages from remote references to the link actor. Thread-safe.
-///
-/// Only the first message that waits wakes the actor, which then takes all of them.
+/// The thread-safe queue from remote references (local proxies of a peer's actors) to the link
+/// actor, which sends to that peer. Only the first queued message wakes the actor, which takes all.
 #pragma once
 
 #include "actors/remote/remote.hpp"
@@ -21,9 +20,11 @@ public:
   link_carrier(
     link_actor link, std::shared_ptr<send_room> room, std::size_t frame_bytes_max);
 
-  void carry(actors::outgoing message) override;
+  void carry(actors::outgoing message) override; ///< Queues `message` for the peer.
+  /// Monitors the remote actor `target`, so that its proxy `reference` ends with it.
   void
   watch(const actors::remote_target& target, caf::strong_actor_ptr reference) override;
+  /// Reserves `bytes` of send queue space (*room*). If refused, `waiter` is told when to retry.
   actors::claim
   claim_room(std::size_t bytes, const caf::strong_actor_ptr& waiter) override;
   [[nodiscard]] std::uint32_t link_version() const override { return version_; }
@@ -34,9 +35,9 @@ public:
   /// @pre `result` is empty.
   void take(std::vector<actors::outgoing>& result);
 
-  void version_is(std::uint32_t x) { version_ = x; }
+  void version_is(std::uint32_t x) { version_ = x; } ///< Sets `link_version`.
 
-  /// The actor ends. Drops what waits, and all later messages.
+  /// Drops the queued messages and all later ones. Call it when the link actor ends.
   void close();
 
 private:
@@ -53,8 +54,8 @@ private:
 /// Tells `who`, whose `claim_room` was refused, that the send queue has free space again.
 void tell_room_came(const caf::strong_actor_ptr& who);
 
-/// Returns false if the remote reference of `x` has ended meanwhile. If `x` has reserved queue
-/// space, it becomes an empty message without a receiver, which only releases that space.
+/// Whether to pass `x` to the link. If the receiver of `x` has ended, fails the request and empties
+/// `x`. The result is then true only if `x` still has reserved queue space to release.
 [[nodiscard]] bool may_be_sent(actors::outgoing& x);
 
 } // namespace troupe::cluster

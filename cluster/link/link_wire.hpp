@@ -1,4 +1,5 @@
-/// Link frames to bytes and back. They are Protobuf, except `payload` frames (see below).
+/// Encodes and decodes the frames of a link (a connection to a node). They are Protobuf, except
+/// `payload` frames, which carry actor messages (see below).
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -9,12 +10,11 @@
 
 namespace troupe::cluster {
 
-/// Appends the frame to the bytes of a stream (cluster/link/framing.hpp), in the form of the
-/// connection's `version`.
+/// Appends `x` to `out` with length and checksum, in the connection's protocol `version`.
 void append_frame(
   byte_buffer& out, link_frame x, std::uint32_t version = link_version_min);
 
-/// Fails with ec::malformed for bytes that `append_frame` cannot have written.
+/// Decodes the body of one frame, without length and checksum. Fails with ec::malformed.
 [[nodiscard]] expected<link_frame> decode_link_frame(std::string_view bytes);
 
 // -- The form of a `payload` frame from link version 3 on: a fixed header, followed by the texts.
@@ -33,7 +33,7 @@ void append_fixed_payload(byte_buffer& out, const payload& x);
   return body.starts_with('\0');
 }
 
-/// Fails with ec::malformed for a body that `append_fixed_payload` cannot have written.
+/// Decodes a body that `append_fixed_payload` has written. Fails with ec::malformed for others.
 /// @pre `is_fixed_payload(body)`.
 [[nodiscard]] expected<link_frame> decode_fixed_payload(std::string_view body);
 

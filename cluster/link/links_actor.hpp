@@ -1,9 +1,8 @@
-/// The actor that owns all links of a process. It listens for connections, performs
-/// handshakes, and spawns one link actor per peer.
+/// The actor that owns all *links* of a process: its connections to nodes and clients. It listens,
+/// performs handshakes, and spawns one link actor per peer.
 ///
-/// Other actors address peers by node id. The addresses come from handshakes and from
-/// membership (`peer_moved`). Link actors are spawned on demand and end when they are
-/// unused.
+/// Other actors address peers by node id. The addresses come from handshakes and from membership
+/// (`peer_moved`). Link actors are spawned on demand and end when they are unused.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -25,6 +24,7 @@
 
 namespace troupe::cluster {
 
+/// The actor's state. After `start`, each function handles one message of `links_actor`.
 class links_state : public noncopyable {
 public:
   static inline constexpr const char* name = "links";
@@ -39,18 +39,18 @@ public:
     const link_environment* environment, const link_config& config,
     const local_identity& self, random_source random);
 
-  caf::result<std::string> on(const listen_at& x);
-  caf::result<peer_identity> on(const contact& x);
-  caf::result<caf::strong_actor_ptr> on(const refer& x);
-  void on(const post& x);
+  caf::result<std::string> on(const listen_at& x);       ///< Returns the bound address.
+  caf::result<peer_identity> on(const contact& x);       ///< Connects to an address.
+  caf::result<caf::strong_actor_ptr> on(const refer& x); ///< Proxy of a remote actor.
+  void on(const post& x); ///< Sends a one-way message to a named remote actor.
   void on(const subscribe_links& x);
   void on(const peer_moved& x);
   void on(const peer_died& x);
   void on(const peer_forgotten& x);
   void on(const cluster_joined& x);
-  void on(const pin_link& x);
+  void on(const pin_link& x); ///< Keeps an idle link open, or stops doing so.
   void on(const close_link& x);
-  void announce_leave();
+  void announce_leave(); ///< Tells the peers to send new calls to other nodes.
   void on(const link_dial& x);
   void on(const link_report& x);
   void on(const link_unused& x);
@@ -62,7 +62,7 @@ public:
   void on(const caf::down_msg& x);
   void tick();
   [[nodiscard]] std::vector<link_summary> list() const;
-  caf::result<caf::ok_atom> leave();
+  caf::result<caf::ok_atom> leave(); ///< Stops listening, and closes all links.
 
 private:
   struct peer_entry {
@@ -132,7 +132,7 @@ private:
   std::optional<caf::typed_response_promise<caf::ok_atom>> leaving_;
 };
 
-/// Spawn function. `local` is the identity of this process.
+/// Pass this to `spawn` to create the actor. `local` is the identity of this process.
 /// @pre `environment` outlives the actor.
 links_actor::behavior_type make_links(
   links_actor::stateful_pointer<links_state> self, const link_environment* environment,

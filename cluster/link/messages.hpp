@@ -1,6 +1,5 @@
-/// The actor that owns the links of a process, as its users see it.
-///
-/// Most sources include this header, so it includes nothing of the link's core.
+/// The messages of `links_actor`, which owns a process's *links* (connections to nodes and
+/// clients). Most sources include this header, so it leaves out the link's state machine.
 #pragma once
 
 #include "actors/remote/remote.hpp"
@@ -26,7 +25,7 @@ struct link_news {
   peer_identity peer;
   std::string address;   ///< Where the peer can be dialled, or empty.
   error why;             ///< None while the link is up.
-  duration silent_for{}; ///< As in `link_change`.
+  duration silent_for{}; ///< With `lost`: the time since the peer was last heard.
 };
 
 /// Asks to listen on an address.
@@ -61,7 +60,7 @@ struct peer_moved {
   std::string address;
 };
 
-/// Reports that an incarnation of a peer is dead or has left.
+/// Reports that an incarnation of a peer (one run of its process) is dead or has left.
 struct peer_died {
   node_id peer;
   troupe::incarnation incarnation;
@@ -86,12 +85,12 @@ struct pin_link {
   bool pinned = true;
 };
 
-/// End the link to this peer after what was already sent, whoever pins it.
+/// Closes the link to this peer after the messages already sent, even if the link is pinned.
 struct close_link {
   node_id peer;
 };
 
-/// Receives changes of links after subscribing, and first the links that are up.
+/// A subscriber. It first gets `up` for each link that is up, and then every change.
 using link_listener = caf::typed_actor<caf::reacts_to<link_news>>;
 struct subscribe_links {
   link_listener listener;
@@ -133,7 +132,7 @@ using links_actor = caf::typed_actor<
   caf::replies_to<contact>::with<peer_identity>,
   // Returns a reference to a named actor of a peer.
   caf::replies_to<refer>::with<caf::strong_actor_ptr>,
-  // Sends a note to a named actor of a peer.
+  // Sends a one-way message to a named actor of a peer.
   caf::reacts_to<post>,
   // Subscribes to changes of all links.
   caf::reacts_to<subscribe_links>,

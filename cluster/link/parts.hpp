@@ -1,4 +1,5 @@
-/// The parts (modules) that connect a node with its cluster. They share objects through a locator.
+/// The modules (*parts*) that connect a node with its cluster. Each function describes one for the
+/// node to start. Parts exchange objects through the *locator*, a registry keyed by C++ type.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -9,15 +10,15 @@ namespace troupe::cluster {
 /// `const actors::message_codecs*` in the locator; publishes `links_actor`.
 [[nodiscard]] parts::part links_part();
 
-/// Agrees with the other founders on a new cluster. Needs `founding_config`,
+/// Bootstraps a new cluster with the other initial nodes (founders). Needs `founding_config`,
 /// `stored_identity` and `disk*` in the locator; publishes `founding_actor`.
 [[nodiscard]] parts::part founding_part();
 
-/// The list of members. Needs `member`, this node itself, `seed_list` and `disk*` in the
-/// locator; publishes `membership_actor`.
+/// Tracks the cluster's members by gossip. Needs this node's own `member`, `seed_list` and `disk*`
+/// in the locator; publishes `membership_actor`.
 [[nodiscard]] parts::part membership_part();
 
-/// Addresses to dial first.
+/// The addresses that a starting node dials to find its cluster.
 struct seed_list {
   std::vector<std::string> addresses;
 };

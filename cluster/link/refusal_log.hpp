@@ -1,9 +1,8 @@
-/// Decides which refused links are logged: each reason once.
+/// Decides which refused links (connections to or from nodes) are logged: each reason once.
 ///
-/// Dials are repeated without a limit, so logging every refusal would fill the log.
-/// Logging none would leave people without an explanation why a node does not join. Only
-/// refusals that a person must fix are logged: another cluster, no common version, a
-/// copied data directory.
+/// Dials are repeated without a limit, so logging every refusal would fill the log. Logging none
+/// would leave people without an explanation why a node does not join. Only refusals that a person
+/// must fix are logged: another cluster, no common version, a copied data directory.
 ///
 /// Peers choose part of the text, so the log must be bounded. `refusals_remembered_max`
 /// texts are remembered; after that the oldest is dropped, and would be logged again. At
@@ -30,8 +29,7 @@ inline constexpr std::size_t refusals_remembered_max = 64;
 
 class refusal_log {
 public:
-  /// The maximum number of lines per minute.
-  static constexpr std::uint32_t per_minute_max = 10;
+  static constexpr std::uint32_t per_minute_max = 10; ///< Lines logged per minute.
 
   struct line {
     std::string why;

@@ -1,7 +1,6 @@
-/// Counts the space in a link's send queue that senders have reserved.
-///
-/// Senders reserve on their own threads, without a message to the link; the link releases
-/// the space. Thread-safe.
+/// Back-pressure for the connection (link) to a peer: counts the reserved bytes of its send queue.
+/// Senders `take` space on their own threads, without a message to the link. The link calls
+/// `give_back` once their message was sent or has failed. Thread-safe.
 #pragma once
 
 #include "actors/base/assert.hpp"

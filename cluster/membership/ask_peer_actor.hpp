@@ -1,4 +1,5 @@
-/// Lets the handler of an admin RPC send queries to other nodes.
+/// Lets the handler of an admin RPC (such as an operator's command) query other nodes. `in` is the
+/// handler's context, and `Query` a Protobuf request type with a nested `Reply`.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -47,8 +48,8 @@ void ask_peer(
     .then(ask, failed);
 }
 
-/// Asks all nodes that are present. `each` is called with the name and the answer of every
-/// node, and `done` once after the last answer, or at once with an error.
+/// Sends `query` to all alive or suspect members, including this node. `each` gets every node's
+/// name and answer. `done` runs once after the last answer, or at once with an error.
 template <class Query>
 void ask_all(
   const parts::rpc_context& in, const Query& query, duration deadline,

@@ -1,4 +1,4 @@
-/// The queue of claims about members that this node still has to send to others.
+/// Queues the *claims* (statements of a cluster member's state) that this node still has to gossip.
 ///
 /// Each claim is sent a limited number of times. Claims that were sent least often go
 /// first, and among those, the newest. A new claim about a member replaces the queued
@@ -24,9 +24,8 @@ public:
   /// Queues `claim`, replacing any other claim about the same member.
   void push(const member& claim);
 
-  /// Returns the next claims to send, at most `bytes_max` bytes in total, but at least
-  /// one claim unless the queue is empty. Removes claims that were returned `tell_limit`
-  /// times.
+  /// Returns the next claims to send, at most `bytes_max` bytes in total, but at least one claim
+  /// unless the queue is empty. Removes claims that were returned `tell_limit` times.
   [[nodiscard]] std::vector<member> take(std::size_t bytes_max, unsigned tell_limit);
 
   /// Removes the claim about a member, if there is one.

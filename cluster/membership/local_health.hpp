@@ -1,4 +1,4 @@
-/// Estimates how reliably this node can detect failures of others. Score 0 means healthy.
+/// Scales the time-outs of the cluster's failure detector by this node's health. Score 0: healthy.
 ///
 /// A node that lacks CPU time or network misses answers of healthy peers. It recognises
 /// this from its own failures, and then waits longer before it suspects others. Source:
@@ -13,11 +13,11 @@ class local_health {
 public:
   explicit local_health(unsigned score_max) : score_max_{score_max} {}
 
-  /// Call it when a probe was answered.
+  /// Lowers the score by one. Call it when a peer has answered a probe (ping).
   void improve() { score_ -= score_ > 0 ? 1 : 0; }
 
-  /// Call it for events that this node itself may have caused: missing answers, or
-  /// suspicions about itself that it had to refute. `evidence` is their number.
+  /// Raises the score by `evidence`, the number of events that this node itself may have caused:
+  /// missing answers, or suspicions about itself that it had to refute.
   void worsen(unsigned evidence) { score_ += std::min(evidence, score_max_ - score_); }
 
   [[nodiscard]] unsigned score() const { return score_; }

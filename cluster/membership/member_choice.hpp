@@ -1,4 +1,4 @@
-/// Resolves the node or zone that a shell command names to members of the cluster.
+/// Resolves the node or zone (failure domain) in an operator's command to members of the cluster.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -9,10 +9,9 @@
 
 namespace troupe::cluster {
 
-/// `text` is a name, the beginning of an id (at least 4 digits), or `zone=ZONE` for all
-/// members in a zone. Several members can have one name if a node has lost its disk: then
-/// it means the one that is present, or all of them if none is.
-///
+/// Returns the members that `text` selects: a name, an id prefix (at least 4 digits), or
+/// `zone=ZONE`. A node that lost its disk returns as a new member with its old name. Such a name
+/// selects the alive or suspect member, or all members of that name if there is none.
 /// Fails with ec::not_found, and with ec::invalid_argument if it is not clear which member is
 /// meant. Both errors list the possible texts.
 [[nodiscard]] expected<std::vector<member>>

@@ -1,8 +1,7 @@
-/// The table of all members that a node knows, including itself. It applies *claims* (gossiped
-/// statements of a member's state) and reports what each one changes.
-///
-/// Members that died or left stay in the table until they are reclaimed.
-/// Does no I/O. Not thread-safe. Cost: O(log n) per claim.
+/// The table of all cluster members that a node knows, including itself. It applies *claims*
+/// (gossiped statements of a member's state) and reports what each one changes. Alive and suspect
+/// members are *present*. Members that died or left stay until `reclaim` removes them. Does no I/O.
+/// Not thread-safe. Cost: O(log n) per claim.
 #pragma once
 
 #include "cluster/model/member.hpp"
@@ -19,15 +18,11 @@ namespace troupe::cluster {
 
 /// What happened to a member. Each change is reported once.
 enum class member_event : std::uint8_t {
-  /// Became present: it is new, or was dead or had left.
-  joined = 1,
-  /// Was and is present, but in a higher incarnation.
-  restarted,
-  /// Changed its addresses, versions, name or meta.
-  updated,
-  suspected,
-  /// No longer suspected.
-  refuted,
+  joined = 1, ///< Became present: the member is new, or was dead or had left.
+  restarted,  ///< Still present, but with a higher incarnation (count of starts).
+  updated,    ///< Changed its addresses, versions, name or metadata.
+  suspected,  ///< Missed a probe, and may be dead.
+  refuted,    ///< Proved to be alive, and is no longer suspected.
   died,
   left,
   /// Was removed from the table, `reclaim_after` after it died or left. If it returns, it

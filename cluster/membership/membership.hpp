@@ -2,13 +2,14 @@
 ///
 /// Implements SWIM with Lifeguard's extensions. Does no I/O: the caller supplies messages and
 /// time and performs the output. One instance per node and incarnation. Not thread-safe.
+/// A *claim* is a gossiped `member` record, an *incarnation* one run of a node's process, and a
+/// *link* the connection to a peer. A member *refutes* a suspicion by gossiping that it is alive.
 ///
 /// Usage: call `start` once, `tick` at `output::next_wake` or earlier, and the other
 /// functions when their event happens. After each call, perform the output in order and
 /// set the timer anew. Time must not go backwards.
 ///
 /// Guarantees (see `check_invariants` and `tests/simulation/membership_sim.cpp`):
-///
 /// - Each change of a member is reported once.
 /// - Only the member itself can refute a suspicion or change its data.
 /// - A suspected member has `suspicion_min` to refute before it is declared dead, and up
@@ -134,6 +135,7 @@ public:
 
   [[nodiscard]] std::size_t alive_count() const;
 
+  /// Lifeguard's local health score. 0 is healthy; higher scores lengthen this node's time-outs.
   [[nodiscard]] unsigned health() const { return health_.score(); }
 
   /// Aborts if the state is inconsistent. For tests and simulation.

@@ -1,4 +1,5 @@
-/// The actor around `membership`. It connects the core to the links and to subscribers.
+/// The actor that tracks which nodes are in the cluster. It drives `membership`, the SWIM state
+/// machine (`core`), sends its messages over `links` (node connections), and notifies subscribers.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -28,11 +29,11 @@ public:
   void start(const actors::actor_context* context, links_actor links, membership core);
 
   void on(const peer_identity& from, const membership_message& x);
-  void on(const link_news& x);
+  void on(const link_news& x); ///< A connection to a peer came up or broke.
   void on(const subscribe_members& x);
   [[nodiscard]] std::vector<member> list() const;
-  caf::result<caf::ok_atom> depart();
-  void tick(std::uint64_t number);
+  caf::result<caf::ok_atom> depart(); ///< Leaves the cluster gracefully.
+  void tick(std::uint64_t number); ///< `number` identifies the timer, to skip stale ones.
 
 private:
   void perform(membership::output out);
@@ -52,7 +53,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function. Membership starts immediately.
+/// Pass this to `spawn` to create the actor. The protocol starts immediately.
 /// @pre `context` outlives the actor.
 membership_actor::behavior_type make_membership(
   membership_actor::stateful_pointer<membership_state> self,

@@ -1,4 +1,4 @@
-/// The membership actor as its users see it.
+/// The messages of the actor that tracks, by gossip, which nodes are in the cluster and alive.
 #pragma once
 
 #include "cluster/link/messages.hpp"
@@ -17,8 +17,7 @@ CAF_ADD_ATOM(cluster, troupe::cluster::atom, depart, "depart")
 
 namespace troupe::cluster {
 
-/// Receives changes of members after subscribing, and first `joined` for all known
-/// members.
+/// A subscriber. It first gets `joined` for each known member, and then every change.
 using member_listener = caf::typed_actor<caf::reacts_to<member_news>>;
 
 struct subscribe_members {
@@ -31,7 +30,7 @@ inline constexpr auto membership_name = "membership";
 using membership_actor = caf::typed_actor<
   // From the same actor on another node.
   caf::reacts_to<peer_identity, membership_message>,
-  // From the links.
+  // A connection (link) to a peer came up or broke.
   caf::reacts_to<link_news>,
   // Subscribes to changes of members.
   caf::reacts_to<subscribe_members>,

@@ -1,5 +1,5 @@
-/// The order in which a node probes the others: round robin over a list that is shuffled
-/// after each round.
+/// The order in which the failure detector probes (pings) the other cluster members: round robin
+/// over a list that is shuffled after each round.
 ///
 /// Every member is probed once per round, so a failed member is probed within two rounds.
 /// Source: SWIM section 4.3. Cost: `next` is O(1) amortised if `wanted` accepts most

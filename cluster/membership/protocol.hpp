@@ -1,6 +1,6 @@
-/// The messages of the membership protocol (SWIM) between nodes.
-///
-/// They are sent on the control lane. All may be lost, delayed or reordered without harm.
+/// The messages of the membership protocol (SWIM), sent on the control connection between nodes.
+/// All may be lost, delayed or reordered without harm. Each `member` in them is a *claim*: the
+/// sender's view of one node's state. The `gossip` fields piggyback recent claims.
 #pragma once
 
 #include "actors/base/strong.hpp"
@@ -26,8 +26,7 @@ struct ping {
   friend bool operator==(const ping&, const ping&) = default;
 };
 
-/// Asks a helper to ping `target`. If `target` answers, the helper sends an ack with this
-/// `seq`.
+/// Asks the receiver (a *helper*) to ping `target`, and to ack with this `seq` if `target` answers.
 struct ping_req {
   probe_seq seq;
   node_id target;

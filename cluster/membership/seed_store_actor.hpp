@@ -1,7 +1,5 @@
-/// Stores the addresses of some members on disk. A node that starts again dials them, beside
-/// the configured seeds. So it finds its cluster even if all nodes that its configuration
-/// names have left for good.
-///
+/// Stores the addresses of some cluster members on disk as *seeds*: addresses to dial at start-up.
+/// So a restarted node finds its cluster even if all its configured seeds have left for good.
 /// The actor blocks on the disk. docs/internals/formats/node.md describes the file.
 #pragma once
 
@@ -18,8 +16,7 @@
 
 namespace troupe::cluster {
 
-/// Returns the stored addresses. None if there is no file, or if it cannot be read: then the
-/// configured seeds must do.
+/// Returns the stored addresses, or none if the file is missing or unreadable.
 [[nodiscard]] std::vector<std::string> read_seeds(disk& files);
 
 using seed_store_actor = caf::typed_actor<
@@ -39,7 +36,7 @@ public:
     const actors::actor_context* context, disk* files, const node_id& own,
     const membership_actor& membership);
 
-  void on(const member_news& x);
+  void on(const member_news& x); ///< Notes the change, and schedules `write`.
   void write();
 
 private:
@@ -52,7 +49,7 @@ private:
   bool armed_ = false; // The timer runs.
 };
 
-/// Spawn function.
+/// Pass this to `spawn`. The actor subscribes to `membership`, and skips this node's id, `own`.
 /// @pre `context` and `files` outlive the actor.
 seed_store_actor::behavior_type make_seed_store(
   seed_store_actor::stateful_pointer<seed_store_state> self,

@@ -1,5 +1,5 @@
-/// The time that a suspected member has to refute. It is shorter if several nodes suspect it.
-///
+/// The failure detector's timer for a suspected cluster member, which must *refute* (prove that it
+/// is alive) or be declared dead. The more nodes suspect it (*accusers*), the shorter the time.
 /// Source: Lifeguard (Dadgar, Phillips, Currey 2017) section IV-B, "Local Health Aware
 /// Suspicion": SuspicionTimeout = max(Min, Max - (Max - Min) * log(C + 1) / log(K + 1)).
 #pragma once
@@ -18,7 +18,7 @@ namespace troupe::cluster {
 [[nodiscard]] duration
 suspicion_timeout(unsigned confirmed, unsigned expected, duration min, duration max);
 
-/// The suspicion of a member, for one value of its (incarnation, refutation).
+/// One suspicion of one member. A restart or refutation of the member ends the suspicion.
 class suspicion {
 public:
   struct limits {
@@ -38,10 +38,10 @@ public:
   void defer(duration lost);
 
   /// Shortens the time-out to `min` / 2 after `silent_since`, once all expected accusers agree.
+  /// `silent_since` is when a broken connection last heard from the member.
   void hasten(time_point silent_since);
 
-  /// Undoes `hasten`.
-  void relent() { silent_since_.reset(); }
+  void relent() { silent_since_.reset(); } ///< Undoes `hasten`.
 
   /// Returns true if the suspicion has lasted for at least `min`, or until its deadline.
   [[nodiscard]] bool min_elapsed(time_point now) const {

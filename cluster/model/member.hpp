@@ -1,4 +1,4 @@
-/// A claim about a member of the cluster, and the rule which of two claims is valid.
+/// The record (*claim*) that nodes gossip about a cluster member, and which of two claims wins.
 ///
 /// Nodes exchange claims: a `member` contains everything that the sender knows about it,
 /// including its name and addresses. `supersedes` is a total order on the claims about
@@ -22,7 +22,7 @@
 
 namespace troupe::cluster {
 
-/// Identifies one incarnation of a node's process.
+/// Identifies one run of a node's process. `incarnation` counts the starts of the node.
 struct node_identity {
   node_id id;
   node_name name;
@@ -34,8 +34,8 @@ struct node_identity {
 /// The addresses at which others can reach a node, as `host:port`. Empty if the node does
 /// not listen there.
 struct node_endpoints {
-  std::string link;
-  std::string resp;
+  std::string link; ///< For other nodes and the operator's shell.
+  std::string resp; ///< For Redis clients.
   std::string http;
 
   friend auto operator<=>(const node_endpoints&, const node_endpoints&) = default;
@@ -74,14 +74,13 @@ struct member {
   node_identity node;
   node_endpoints endpoints;
   protocol_range protocols;
-  /// What the node says about itself: `member_meta.hpp`. At most `meta_bytes_max` bytes.
+  /// The node's zone, roles and features: an encoded `member_meta` of at most `meta_bytes_max`.
   std::string meta;
   cluster::refutation refutation;
   member_state state = member_state::alive;
   /// The node that suspects it or declared it dead, otherwise nil. Not part of the order.
   node_id accuser;
-  /// How long ago it died or left, according to the sender. 0 while it is present. Not
-  /// part of the order.
+  /// Time since the member died or left according to the sender, else 0. Not part of the order.
   std::chrono::seconds gone_for{0};
 
   friend bool operator==(const member&, const member&) = default;
@@ -94,10 +93,9 @@ struct member {
 
 /// Returns true if `claim` replaces `known`.
 ///
-/// Claims are compared by incarnation, then `left` (which is final for an incarnation),
-/// then refutation, then state. If all are equal but the names, addresses or meta differ,
-/// two processes use the same identity; then the contents decide, so that all nodes
-/// choose the same claim.
+/// Claims are compared by incarnation, then `left` (which is final for an incarnation), then
+/// refutation, then state. If all are equal but the names, addresses or meta differ, two processes
+/// use the same identity; then the contents decide, so that all nodes choose the same claim.
 /// @pre both claims have the same `node.id`.
 [[nodiscard]] bool supersedes(const member& claim, const member& known);
 

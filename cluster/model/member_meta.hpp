@@ -1,5 +1,4 @@
-/// What a node tells the others about itself in `member::meta`: its zone, its roles, and
-/// whether it accepts injected faults.
+/// The metadata that a node gossips about itself in `member::meta`: zone, roles and features.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -15,8 +14,8 @@ namespace troupe::cluster {
 
 /// What a node is used for.
 enum class node_role : std::uint8_t {
-  data = 1,       ///< Holds replicas of the shards with slots.
-  management = 2, ///< Holds replicas of the catalog.
+  data = 1,       ///< Holds replicas of the shards with user data.
+  management = 2, ///< Holds replicas of the catalog (the metadata shard).
   access = 3,     ///< Serves Redis, HTTP and SQL clients.
 };
 
@@ -24,15 +23,15 @@ enum class node_role : std::uint8_t {
 
 [[nodiscard]] std::vector<node_role> all_node_roles();
 
-/// For settings. Fails with ec::invalid_config.
+/// Parses the name of a role in the configuration. Fails with ec::invalid_config.
 [[nodiscard]] error read_value(std::string_view text, node_role& result);
 
 struct member_meta {
-  bool inject = false;
-  std::string zone; ///< Machines that can fail together. Empty: none was configured.
+  bool inject = false; ///< The node accepts injected faults.
+  std::string zone;    ///< Machines that can fail together. Empty: none was configured.
   std::vector<node_role> roles = all_node_roles();
-  bool compares_clocks = false; ///< Earlier versions do not.
-  /// For clients of Redis Cluster; 0: the normal one. None: a version without RESP3.
+  bool compares_clocks = false; ///< Answers clock comparisons. Old releases do not.
+  /// The port for Redis Cluster clients. 0: the normal Redis port. None: a release without RESP3.
   std::optional<std::uint16_t> resp_cluster_port{};
   /// The open Redis ports by their sets of databases, "" being the common set. Each is "host:port",
   /// or ":port" on the host of `node_endpoints::resp`. Release 0.3 names none.
@@ -47,7 +46,7 @@ struct member_meta {
 /// because earlier versions know "inject" alone.
 [[nodiscard]] std::string encode(const member_meta& x);
 
-/// Ignores words of later versions.
+/// Parses the result of `encode`. Ignores unknown words, which later releases may add.
 [[nodiscard]] member_meta decode_member_meta(std::string_view text);
 
 } // namespace troupe::cluster

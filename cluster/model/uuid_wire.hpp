@@ -12,7 +12,7 @@ namespace troupe::cluster {
   return x.nil() ? std::string{} : std::string{x.value().begin(), x.value().end()};
 }
 
-/// Returns false and leaves `out` unchanged if `bytes` has another length.
+/// Parses `bytes` into `out`. Returns false and keeps `out` unless the length is 0 or 16.
 [[nodiscard]] inline bool uuid_from_wire(const std::string& bytes, uuid& out) {
   auto value = uuid::bytes{};
   if (!bytes.empty() && bytes.size() != value.size())

@@ -1,8 +1,6 @@
 /// Opens a TCP connection to a node: resolves its name, and tries the addresses until a deadline.
-///
-/// The time that is left is shared by the addresses that are left, so that a name whose
-/// first address is dead still connects. All but the constructor runs on the loop's
-/// thread.
+/// The remaining time is split among the remaining addresses, so a name whose first address is dead
+/// still connects. Everything but the constructor runs on the event loop's thread.
 #pragma once
 
 #include "actors/net/asio_name_lookup.hpp"
@@ -22,19 +20,20 @@ namespace troupe::cluster {
 
 struct tcp_dial_request {
   actors::address where;
-  actors::dial_id id;
+  actors::dial_id id; ///< Repeated in the reply to `owner`.
   duration deadline;
-  actors::dial_owner owner;
+  actors::dial_owner owner;         ///< The actor that gets `connected` or `dial_failed`.
   actors::connection_id connection; ///< The id for the connection, if there will be one.
-  tcp_stream_config connections;
+  tcp_stream_config connections;    ///< The settings of the new connection.
 };
 
+/// One attempt to connect. `home` supplies the event loop, and calls `stop` at shutdown.
 class tcp_dial final : public io_resident, public std::enable_shared_from_this<tcp_dial> {
 public:
   tcp_dial(std::shared_ptr<io_residents> home, tcp_dial_request order);
 
   void start();
-  void stop() override;
+  void stop() override; ///< Cancels the attempt without telling the owner.
 
 private:
   using error_code = boost::system::error_code;

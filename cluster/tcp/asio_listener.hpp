@@ -1,4 +1,4 @@
-/// Turns the connections that arrive at one address into messages for an actor.
+/// Accepts TCP connections from nodes and cluster clients, and sends each to an owning actor.
 #pragma once
 
 #include "actors/net/port_budget.hpp"
@@ -19,16 +19,12 @@
 
 namespace troupe::cluster {
 
-/// Limits the descriptors of the connections that arrive at the link port.
-///
-/// A new connection is always taken, because it may be that of a node or of an operator's
-/// shell. To make room, an older one is closed: one that has not finished its handshake, or
-/// else that of the oldest client. Connections of nodes are never closed.
-///
-/// Runs on the loop of the transport.
+/// Limits the file descriptors of accepted connections. Runs on the transport's event loop. A new
+/// connection is always taken, because it may come from a node or an operator's shell. To make
+/// room, an older one is closed: one in its handshake, or else the oldest client's, never a node's.
 class link_admission {
 public:
-  /// `account` may be null: there is no limit then.
+  /// `account` is the port's budget of descriptors. Null: no limit.
   explicit link_admission(actors::port_account* account) : account_{account} {}
 
   /// Takes in a new connection, and closes others if descriptors are used up.
@@ -47,13 +43,14 @@ private:
 /// What a listener needs of its transport.
 struct tcp_listener_setup {
   std::shared_ptr<io_residents> home; ///< Owns the listener and its connections.
-  std::function<actors::connection_id()> draw_id;
+  std::function<actors::connection_id()> draw_id; ///< Returns a new connection id.
   std::function<void(const error&)> accept_failed;
-  std::chrono::milliseconds backoff;
+  std::chrono::milliseconds backoff; ///< The pause after a failed accept.
   tcp_stream_config connections;
   actors::port_account* account = nullptr; ///< Null: no limit.
 };
 
+/// The listening socket. Sends `owner` an `actors::accepted` for each connection.
 class tcp_acceptor final : public io_resident,
                            public std::enable_shared_from_this<tcp_acceptor> {
 public:
@@ -64,7 +61,7 @@ public:
 
   /// Begins to accept. On the loop's thread.
   void start();
-  void stop() override;
+  void stop() override; ///< Called on the loop's thread when the transport shuts down.
 
   /// Stops accepting connections. Any thread may call it.
   void close();
@@ -88,6 +85,7 @@ private:
   int descriptor_ = -1; // -1 once closed.
 };
 
+/// The handle that the transport returns. Destroying it stops the acceptor.
 class tcp_listener final : public actors::listener {
 public:
   tcp_listener(std::shared_ptr<tcp_acceptor> acceptor, actors::address where)

@@ -1,5 +1,4 @@
 /// Tracks the connections, dials and listeners that the TCP transport has on one event loop.
-///
 /// Only the loop's thread touches these *residents*, so handlers need no strands. When the
 /// transport ends, all residents stop, while the loop keeps running. Internal to cluster/tcp.
 #pragma once
@@ -34,7 +33,7 @@ public:
 
   [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
 
-  /// Watches the sockets of all connections. Call it on the loop's thread, before the end.
+  /// Returns the poller of all connection sockets. Call it on the loop's thread, before `end`.
   [[nodiscard]] actors::socket_poller& poller() { return *poller_; }
 
   /// Runs `f` on the loop's thread, soon. After `end`, drops it and returns false. Any
@@ -47,7 +46,7 @@ public:
     return !ended_;
   }
 
-  /// As `post`, but waits until the turn of the loop has nothing else to do.
+  /// As `post`, but runs `f` when the loop's current iteration has nothing else to do.
   template <class Function>
   void at_turn_end(Function f) {
     const auto lock = std::shared_lock{ended_mutex_};
@@ -55,10 +54,10 @@ public:
       loop_.at_turn_end(std::move(f));
   }
 
-  /// Takes in `resident`, so that it is stopped at the end. After the end, stops it at
-  /// once and returns false. Call it on the loop's thread.
+  /// Registers `resident`, so that `end` stops it. After `end`, stops it at once and returns false.
+  /// Call it on the loop's thread.
   [[nodiscard]] bool enter(const std::shared_ptr<io_resident>& resident);
-  void leave(const io_resident* resident);
+  void leave(const io_resident* resident); ///< Unregisters `resident`.
 
   /// Stops all residents. When it returns, no handler of theirs is under way.
   /// @pre not called on the loop's thread; called once.

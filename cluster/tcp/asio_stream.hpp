@@ -1,8 +1,7 @@
-/// One TCP connection on an event loop: the implementation behind an `actors::connection` handle.
+/// One TCP connection to or from a node, with optional TLS. Implements `actors::connection`.
 ///
-/// `read`, `write`, `unsent_bytes` and `close` are for any thread; the socket is used by
-/// the loop's thread only. What is written in one turn of the loop leaves in one system
-/// call, and what has arrived is read with one.
+/// Any thread may call `read`, `write`, `unsent_bytes` and `close`; only the event loop uses the
+/// socket. The writes of one loop iteration take one system call, as does reading what has arrived.
 ///
 /// The loop reads ahead, `read_ahead_bytes` and one chunk at most, so that a `read` is
 /// usually answered on the spot; then it stops, and TCP slows the peer down.
@@ -29,7 +28,7 @@
 namespace troupe::cluster {
 
 struct tcp_stream_config {
-  std::chrono::milliseconds linger;
+  std::chrono::milliseconds linger; ///< Time to send queued bytes after `close`.
   std::size_t read_ahead_bytes;
   std::shared_ptr<const tls_keys> keys; ///< Null: the connection is not encrypted.
 };
@@ -38,17 +37,17 @@ struct tcp_stream_config {
 enum class tcp_standing : std::uint8_t {
   closing,  ///< This side has closed the connection, which only lingers.
   silent,   ///< The peer has sent nothing.
-  greeting, ///< The peer has had no answer yet.
-  client,
-  node,
-  gone, ///< The descriptor is closed.
+  greeting, ///< In the handshake: the peer has had no answer yet.
+  client,   ///< Established with a client, such as the operator's shell.
+  node,     ///< Established with another node.
+  gone,     ///< The descriptor is closed.
 };
 
 class tcp_stream final : public io_resident,
                          public actors::socket_owner,
                          public std::enable_shared_from_this<tcp_stream> {
 public:
-  /// @param dialled Whether this process has made the connection.
+  /// `home` supplies the loop and calls `stop` at shutdown. `dialled`: this process has connected.
   tcp_stream(
     std::shared_ptr<io_residents> home, boost::asio::ip::tcp::socket socket,
     actors::connection_id id, std::string peer, const tcp_stream_config& config,
@@ -60,9 +59,10 @@ public:
 
   [[nodiscard]] actors::connection_id id() const { return id_; }
   [[nodiscard]] const std::string& peer() const { return peer_; }
-  [[nodiscard]] actors::peer_proof proof();
-  [[nodiscard]] error refusal();
+  [[nodiscard]] actors::peer_proof proof(); ///< The peer's key owner and address.
+  [[nodiscard]] error refusal(); ///< An error if the peer's key is no longer valid.
 
+  /// Sends `owner` one message: the next bytes, or the disconnection. One read at a time.
   void read(actors::connection_owner owner);
   void write(byte_buffer bytes);
   [[nodiscard]] std::size_t unsent_bytes();
@@ -70,7 +70,7 @@ public:
   void serves_client(std::size_t held_bytes);
   void close();
 
-  // For `link_admission`, on the loop's thread:
+  // For the listener's limit on file descriptors (`account`), on the loop's thread:
   void charge_to(actors::port_account& account);
   [[nodiscard]] tcp_standing standing();
   /// Closes the descriptor at once. The reader gets ec::link_lost with `why`.

@@ -1,8 +1,6 @@
-/// Connections over TCP: the transport of real nodes.
-///
-/// Its sockets live on a loop, together with the actors that use them; what happens there
-/// is in `asio_stream.hpp`, `asio_dial.hpp` and `asio_listener.hpp`. Names are looked up
-/// asynchronously for dials, and on the spot for listeners. Thread-safe.
+/// The TCP transport, with which actors listen for and dial other nodes outside of simulations. Its
+/// sockets run on the same event loop as those actors. Host names are resolved asynchronously by
+/// `dial`, and synchronously by `listen`. Thread-safe.
 ///
 /// A pending read, dial or listener holds a strong reference to its owning actor. So that actor
 /// must quit explicitly; dropping its handles does not end it.
@@ -38,8 +36,7 @@ struct asio_transport_config {
   /// Pause after an accept that failed, as it does when descriptors run out.
   std::chrono::milliseconds accept_backoff{100};
 
-  /// Both ends of a connection prove that they have a key. Null: neither has one, and nothing
-  /// is encrypted.
+  /// The pre-shared TLS keys that authenticate both ends. Null: no authentication or encryption.
   std::shared_ptr<const tls_keys> keys{};
 
   /// Limits the accepted connections. Null: no limit. Must outlive all connection handles.
@@ -67,6 +64,7 @@ public:
   [[nodiscard]] expected<std::unique_ptr<actors::listener>>
   listen(const actors::address& where, actors::listener_owner owner) override;
 
+  /// Connects to `where`, and sends `owner` either `connected` or `dial_failed`, with `id`.
   void dial(
     const actors::address& where, actors::dial_id id, duration deadline,
     actors::dial_owner owner) override;

@@ -1,4 +1,4 @@
-/// The services of the shop, and what they share.
+/// The example app, a flash-sale shop: registers its RPC services, and holds their shared helpers.
 #pragma once
 
 #include <algorithm>
@@ -12,10 +12,10 @@
 
 namespace shop {
 
-void serve_accounts(troupe::app& to);
-void serve_items(troupe::app& to);
-void serve_office(troupe::app& to);
-void serve_web(troupe::app& to);
+void serve_accounts(troupe::app& to); ///< Adds the service for customer accounts.
+void serve_items(troupe::app& to);    ///< Adds the stock and orders of each item.
+void serve_office(troupe::app& to);   ///< Adds the owner's side: item list, sale times.
+void serve_web(troupe::app& to);      ///< Adds the HTTP API, which calls the others.
 
 inline void serve_all(troupe::app& to) {
   serve_accounts(to);
@@ -24,14 +24,14 @@ inline void serve_all(troupe::app& to) {
   serve_web(to);
 }
 
-/// Of this program. The page shows it.
+/// Returns the version of this program, which the shop's web page shows.
 [[nodiscard]] std::string version();
 
 /// The row with the times and the items of the sale.
 inline constexpr auto sale_table = "shop.sale";
 inline constexpr auto sale_key = "sale";
 
-/// For calls that use a shard: longer than its failover.
+/// Options for calls that use stored data: the deadline outlasts a failover of the storage.
 inline const auto patiently = troupe::call_options{.deadline = std::chrono::seconds{5}};
 
 [[nodiscard]] inline std::int64_t ms_of(std::chrono::system_clock::time_point x) {

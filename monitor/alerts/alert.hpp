@@ -14,17 +14,17 @@ struct alert;
 
 namespace troupe::monitor {
 
-/// The numbers are stored.
+/// The kind of problem. The numbers are stored, so they must not change.
 enum class alert_condition : std::uint8_t {
   shard_without_master = 1,
   replicas_missing = 2,
-  error_rate = 3,
+  error_rate = 3, ///< Too many calls of a service fail.
   disk_full = 4,
   node_dead = 5,
   certificate_expires = 6,
-  slaves_behind = 7,
+  slaves_behind = 7, ///< No follower of a shard or SQL database can answer reads.
   job_failed = 8,
-  peers_unreachable = 9,
+  peers_unreachable = 9, ///< A node cannot reach nodes that share its shards.
   /// A condition that a module of a node reports (actors/parts/alerts.hpp). The subject begins with
   /// the condition's name and a space, because older versions would drop an extra field.
   reported = 10,
@@ -50,6 +50,7 @@ struct finding {
   friend bool operator==(const finding&, const finding&) = default;
 };
 
+/// Converts a module's report to a `reported` or `reported_critical` finding.
 [[nodiscard]] finding finding_of(const parts::alert& x);
 
 /// These three return the display texts. They split the subject of a reported condition.
@@ -62,8 +63,9 @@ struct finding {
   return a.condition == b.condition && a.subject == b.subject;
 }
 
+/// A finding that has lasted long enough to be raised.
 struct alert {
-  std::uint64_t id = 0; ///< Never reused, except by `own_alerts`.
+  std::uint64_t id = 0; ///< Never reused, unless a node raises the alert locally.
   finding what;
   wall_point since{};            ///< When the condition was first met.
   std::string acknowledged_by{}; ///< Empty: nobody.

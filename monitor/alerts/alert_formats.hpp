@@ -1,4 +1,4 @@
-/// Writes alerts as other programs expect them. Does no I/O. `json_of` has troupe's own format.
+/// Formats alert *notices* (an alert was raised or has ended) for Alertmanager and Slack. No I/O.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -9,11 +9,11 @@
 
 namespace troupe::monitor {
 
-/// "alert 17 is over: node_dead, n3"
+/// Returns the message for an ended alert, such as "alert 17 is over: node_dead, n3".
 [[nodiscard]] std::string text_of_end(const alert& x);
 
-/// The body for `POST /api/v2/alerts`. Alertmanager identifies an alert by its labels, so they
-/// have nothing that depends on the node that posts. It ends a standing alert at `valid_until`.
+/// Returns the body for `POST /api/v2/alerts`. The labels identify an alert, so they do not depend
+/// on the posting node. Alertmanager expires active alerts at `valid_until`.
 [[nodiscard]] std::string alertmanager_json(
   const std::vector<notice>& all, const std::string& cluster, wall_point valid_until);
 

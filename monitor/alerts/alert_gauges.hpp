@@ -1,4 +1,4 @@
-/// Shows the alerts and the reported conditions of a node as metrics.
+/// Exports the number of active alerts as Prometheus gauges, by condition and severity.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -16,6 +16,7 @@ public:
   /// @pre `registry` outlives this object.
   explicit alert_gauges(metrics_registry& registry);
 
+  /// Sets all gauges. `troubles` are the problems that this node's own modules currently report.
   void show(const std::vector<alert>& alerts, const std::vector<finding>& troubles);
 
 private:

@@ -3,9 +3,7 @@
 /// The master of the catalog (the metadata shard) resends the stored alerts, and each node those
 /// that it has raised itself. Without a master, all nodes resend the stored alerts that they read
 /// last, so that an outage does not resolve them. That copy may be stale, so a node also posts the
-/// end of any alert that it has resent.
-///
-/// Does no I/O. Not thread-safe.
+/// end of any alert that it has resent. Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -21,14 +19,14 @@ namespace troupe::monitor {
 class alert_repeater {
 public:
   struct input {
-    std::vector<alert> own{};
-    std::vector<alert> stored{};
+    std::vector<alert> own{};        ///< Active alerts that this node has raised itself.
+    std::vector<alert> stored{};     ///< Active alerts as last read from the catalog.
     bool answers_for_stored = false; ///< This node is the master, or there is none.
   };
 
   explicit alert_repeater(duration interval) : interval_{interval} {}
 
-  /// For how long a post keeps an alert standing. Three posts in a row may fail.
+  /// How long Alertmanager should keep a posted alert active. Allows three failed posts in a row.
   [[nodiscard]] duration lifetime() const { return 4 * interval_; }
 
   /// Returns what to post now, or nothing. Until `accepted`, a further call returns it again.

@@ -1,4 +1,4 @@
-/// Finds conditions that should raise alerts.
+/// The alerting rules: finds the problems in a snapshot of the cluster's health (`cluster_info`).
 #pragma once
 
 #include "monitor/alerts/alert.hpp"
@@ -14,7 +14,7 @@
 
 namespace troupe::monitor {
 
-/// The calls that a node has made within a minute.
+/// The calls that a node has made to one service within a minute.
 struct traffic_info {
   std::string service;
   std::uint64_t calls = 0;
@@ -41,11 +41,11 @@ struct job_info {
   std::map<std::string, std::string> reasons; ///< By job.
 };
 
-/// A server behind the SQL port of a node.
+/// A database server behind a node's SQL proxy.
 struct database_info {
   std::string server;
-  std::string state; ///< "master", "slave", or why it is not used.
-  std::string group{};
+  std::string state;   ///< "master", "slave", or why it is not used.
+  std::string group{}; ///< Names the set of a master and its slaves.
 };
 
 struct node_info {
@@ -55,7 +55,7 @@ struct node_info {
   std::vector<certificate_info> certificates;
   job_info failing_jobs{};
   std::vector<database_info> databases{};
-  std::vector<finding> troubles{};
+  std::vector<finding> troubles{}; ///< Problems that the node's own modules report.
   /// Live nodes that share a shard with this node, but to which it has no link.
   std::vector<std::string> unreachable_peers{};
 };
@@ -68,6 +68,7 @@ struct cluster_info {
   std::chrono::milliseconds read_lag_max{};
 };
 
+/// Returns the alert conditions that `x` meets now. The caller tracks how long they last.
 [[nodiscard]] std::vector<finding>
 find_conditions(const cluster_info& x, const alerts_config& config);
 

@@ -1,11 +1,9 @@
-/// Decides when conditions raise alerts, and when these end.
-///
+/// Debounces the cluster's health checks: decides when problems (conditions) raise and end alerts.
 /// A condition must be met for some time before it raises an alert, and the alert ends when the
 /// condition has not been met for some time. So a condition that comes and goes raises one alert.
 ///
-/// Does no I/O. Not thread-safe. It remembers only for how long conditions have been met. The
-/// alerts are in a state that the caller stores; if it cannot store the new one, it
-/// passes the former one again.
+/// Does no I/O. Not thread-safe. Remembers only how long conditions have been met. The caller
+/// stores the `alert_state`, and passes the previous state again if storing has failed.
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,5 +1,5 @@
-/// Watches the cluster: writes the journal's events about nodes and shards, raises
-/// alerts, and posts them to the webhook.
+/// Watches the cluster: records changes of nodes and shards in the journal (the cluster's event
+/// log), raises alerts, and posts a *notice* to the webhook when an alert begins or ends.
 ///
 /// Each node runs this actor, but the master of the catalog (the metadata shard) does the work. It
 /// stores its state in that shard, so that the next master can continue. Other nodes raise only the
@@ -45,7 +45,7 @@ struct alert_list {
   std::vector<alert> alerts; ///< Critical ones first, then the oldest.
 };
 
-struct list_reports {};
+struct list_reports {}; ///< Asks for a `report_list`.
 struct report_list {
   std::vector<finding> troubles; ///< The problems that this node's modules report.
 };
@@ -65,9 +65,9 @@ struct test_webhook {
 };
 
 enum class post_kind : std::uint8_t {
-  stored, ///< A notice of the cluster.
+  stored, ///< A notice from the catalog.
   own,    ///< A notice that this node has made by itself.
-  repeat, ///< See `alert_repeater`.
+  repeat, ///< Resends active alerts, so that Alertmanager does not expire them.
   test,
 };
 
@@ -78,7 +78,7 @@ struct webhook_answer {
 };
 
 using alerts_actor = caf::typed_actor<
-  // From the membership, the data router and the registry.
+  // Changes of members, of shard masters, and of the load balancer's failed servers.
   caf::reacts_to<cluster::member_news>, caf::reacts_to<router::data_changed>,
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // Lists the active alerts. If the catalog cannot be read, the list says so.
@@ -101,18 +101,17 @@ struct alerts_environment {
   std::function<void(
     pointer self, duration deadline, parts::receiver<std::vector<finding>> done)>
     find_conditions;
-  /// Asks the replicas of the catalog for their epoch; 0 if they have a master.
-  /// `done` runs in `self`.
+  /// Asks the catalog's replicas for their election number; 0 with a master. `done` runs in `self`.
   std::function<void(
     pointer self, duration deadline, parts::receiver<std::uint64_t> done)>
     find_epoch;
   /// Sends `check_soon` to the actor of that node.
   std::function<void(pointer self, const node_id& master)> prompt;
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> troubles; ///< Problems that local modules report.
   node_id self;
-  std::string node;    ///< The name of this node.
-  std::string cluster; ///< The name of the cluster.
-  router::data_client_actor data;
+  std::string node;               ///< The name of this node.
+  std::string cluster;            ///< The name of the cluster.
+  router::data_client_actor data; ///< Reads and writes the catalog.
   journal_actor journal;
   alerts_config config;
   boost::asio::io_context* sockets = nullptr; ///< Null in simulations: nothing is posted.
@@ -216,7 +215,7 @@ private:
   std::set<notice_id> posted_;
 };
 
-/// Spawn function.
+/// Pass this to `spawn` to create the actor.
 /// @pre what `environment` points to outlives the actor.
 alerts_actor::behavior_type make_alerts(
   alerts_actor::stateful_pointer<alerts_actor_state> self,

@@ -1,5 +1,4 @@
-/// What the master of the catalog stores about the cluster;
-/// docs/internals/formats/catalog.md describes it.
+/// Converts alerts to and from Protobuf and JSON: for storage, RPCs and the webhook.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -21,24 +20,26 @@ class ShardRow;
 
 namespace troupe::monitor {
 
+/// What the alerting actor stores in the metadata shard (docs/internals/formats/catalog.md).
 struct watch_state {
   alert_state alerts;
-  known_cluster known;
+  known_cluster known; ///< The cluster state that the event log already reflects.
 
   friend bool operator==(const watch_state&, const watch_state&) = default;
 };
 
 [[nodiscard]] std::string encode(const watch_state& x);
 
-/// Fails with ec::corrupt.
+/// Parses the result of `encode`. Fails with ec::corrupt.
 [[nodiscard]] expected<watch_state> decode_watch_state(std::string_view bytes);
 
 void to_wire(const finding& x, alerts::v1::Finding& out);
 [[nodiscard]] finding from_wire(const alerts::v1::Finding& in);
 
+/// Extracts the health of a shard's replicas from a row of the `shards` RPC.
 [[nodiscard]] shard_info info_of(const storage::v1::ShardRow& x);
 
-/// For people and programs.
+/// Converts `x` to a row of the alert list that operators and API clients see.
 [[nodiscard]] alerts::v1::AlertRow row_of(const alert& x);
 
 /// The text that the webhook gets: the fields of the row, the event and the cluster's

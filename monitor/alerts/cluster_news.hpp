@@ -1,7 +1,6 @@
-/// Turns changes of the cluster into events for the journal.
-///
-/// Compares what this node sees now with what the journal already has. So a new master of
-/// the catalog reports what happened while there was none, and nothing twice.
+/// Turns changes of the cluster into events for the journal (the cluster's event log). Compares
+/// what this node sees with what the journal already has. So a new master of the catalog (the
+/// metadata shard) reports what happened while there was none, and nothing twice.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -17,8 +16,8 @@ namespace troupe::monitor {
 
 struct known_member {
   std::string name;
-  std::uint64_t incarnation = 0;
-  std::uint64_t refutation = 0;
+  std::uint64_t incarnation = 0; ///< Counts the starts of the node.
+  std::uint64_t refutation = 0;  ///< Orders the member's states within an incarnation.
   cluster::member_state state = cluster::member_state::alive;
   wall_point seen{}; ///< When this node has seen the change; not stored.
 
@@ -29,9 +28,9 @@ struct known_member {
 };
 
 struct known_master {
-  std::uint64_t epoch = 0;
+  std::uint64_t epoch = 0; ///< The number of the election that this master won.
   std::string node;
-  wall_point seen{}; ///< As above.
+  wall_point seen{}; ///< When this node has seen the change; not stored.
 
   friend bool operator==(const known_master& a, const known_master& b) {
     return a.epoch == b.epoch;
@@ -49,12 +48,12 @@ struct known_cluster {
   friend bool operator==(const known_cluster&, const known_cluster&) = default;
 };
 
-/// Returns what has changed, and adds it to `known`. What `now` lacks may be unknown to
-/// this node, so it is no change.
+/// Returns an event for each change from `known` to `now`, and updates `known`. Entries missing in
+/// `now` are no change, because this node may not have heard of them.
 [[nodiscard]] std::vector<journal_event>
 news_of(known_cluster& known, const known_cluster& now);
 
-/// Forgets members that have gone, and that this node does not know any more.
+/// Removes from `known` the members that died or left and that `now` no longer lists.
 void forget_old(known_cluster& known, const known_cluster& now);
 
 } // namespace troupe::monitor

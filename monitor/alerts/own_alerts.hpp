@@ -1,10 +1,9 @@
-/// Decides which alerts a node raises itself. Normally the catalog (metadata shard) master does.
-///
+/// Raises alerts on this node when the master of the catalog (metadata shard), which normally
+/// raises them, cannot. There are two cases:
 /// - The catalog has no master. All nodes derive the same alert id from the last master's epoch.
 /// - A module of this node reports a problem (a *trouble*) that the stored alerts lack, either
 ///   without a master or after several checks, as older masters ignore troubles. A master that
 ///   learns of such an alert stores it under the same id, and later ends it.
-///
 /// Does no I/O. Not thread-safe.
 #pragma once
 
@@ -27,7 +26,7 @@ public:
   static constexpr auto first_id = std::uint64_t{1'000'000'000};
 
   struct input {
-    bool has_master = true;
+    bool has_master = true; ///< Whether the catalog has a master.
     /// The election number of the catalog's last master. 0: there has been none.
     std::uint64_t epoch = 0;
     std::vector<finding> troubles{};
@@ -36,7 +35,7 @@ public:
 
   struct output {
     std::vector<notice> notices; ///< Log and post them.
-    bool has_new_report = false; ///< Ask the master for a check.
+    bool has_new_report = false; ///< A trouble is new: ask the master for a check.
   };
 
   own_alerts(alerts_config config, std::string node)
@@ -48,14 +47,16 @@ public:
   /// Returns the troubles for the master. An ended trouble stays until it has raised an alert.
   [[nodiscard]] std::vector<finding> troubles() const;
 
-  /// Merges this node's alerts with `stored`: critical ones first, then the oldest. Unless
-  /// `is_recent`, keeps only the stored alerts that this node can confirm.
+  /// Merges this node's alerts with `stored`: critical ones first, then the oldest. If `stored` may
+  /// be stale (not `is_recent`), keeps only those of its alerts that this node can confirm.
   [[nodiscard]] std::vector<alert> with(std::vector<alert> stored, bool is_recent) const;
 
   /// Marks a local alert as acknowledged and returns it, or none if `id` is unknown.
   std::optional<alert> acknowledge(std::uint64_t id, const std::string& author);
 
+  /// Whether this node has raised the alert that the catalog has no master.
   [[nodiscard]] bool tells_of_outage() const { return outage_.raised.has_value(); }
+  /// Whether this node is tracking any trouble.
   [[nodiscard]] bool has_reports() const { return !reports_.empty(); }
 
 private:

@@ -1,5 +1,4 @@
-/// What is known of the replicas of a shard, and what people should do about those that are
-/// missing. Alerts and the command `status` give the same advice.
+/// The health of a shard's replicas, and the repair advice that alerts and `status` give operators.
 #pragma once
 
 #include <chrono>
@@ -24,11 +23,11 @@ enum class replica_loss : std::uint8_t {
 struct replica_info {
   std::string node;
   bool is_missing = false; ///< The node is gone, or cannot use the replica.
-  std::uint64_t lag = 0;   ///< In records.
+  std::uint64_t lag = 0;   ///< The master's log records that the replica lacks.
   bool is_master = false;
   /// How old the data of a slave is; none if the slave does not know.
   std::optional<std::chrono::milliseconds> age{};
-  bool is_voter = true;
+  bool is_voter = true; ///< Counts towards the majority.
   replica_loss loss = replica_loss::none;
   std::uint64_t committed = 0; ///< The last committed record that it has.
   bool is_behind = false;      ///< Set by `replica_progress`.
@@ -40,11 +39,11 @@ struct shard_info {
   std::vector<replica_info> replicas;
 };
 
-/// "a, b and 3 more"
+/// Joins up to eight items with commas, and counts the rest: "a, b, ... and 3 more".
 [[nodiscard]] std::string short_list(const std::vector<std::string>& all);
 
-/// Returns advice on how to get a master for the `shards` that lack one. Includes the last resort
-/// if a shard has lost its majority.
+/// Returns advice on how to get a master for the `shards` that lack one. Mentions the last resort
+/// (restoring into a new cluster) if a shard has lost its majority.
 [[nodiscard]] std::string remedy_for(const std::vector<shard_info>& shards);
 
 /// A sentence for each node whose replicas are missing in shards that have a master.

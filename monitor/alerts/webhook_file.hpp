@@ -1,4 +1,4 @@
-/// Reads the files that the settings of the webhook name.
+/// Loads the URL, headers and trusted CAs of the webhook to which a node posts alerts.
 #pragma once
 
 #include "monitor/alerts/alerts_config.hpp"
@@ -15,7 +15,7 @@ namespace troupe::monitor {
 struct webhook_target {
   std::optional<router::webhook_url> url{}; ///< None: nothing is posted.
   router::webhook_headers headers{};
-  std::shared_ptr<router::webhook_trust> trust{};
+  std::shared_ptr<router::webhook_trust> trust{}; ///< The CAs. Null without HTTPS.
 };
 
 /// Reads lines of the form `Name: value`. Fails with ec::invalid_config, naming `path` and the
@@ -23,7 +23,8 @@ struct webhook_target {
 [[nodiscard]] expected<router::webhook_headers>
 parse_webhook_headers(std::string_view text, const std::string& path);
 
-/// Waits for the disk. Fails with ec::invalid_config.
+/// Parses the URL in `config`, and reads the files named there. Blocks on the disk. Any failure is
+/// reported as ec::invalid_config.
 [[nodiscard]] expected<webhook_target> load_webhook_target(const alerts_config& config);
 
 } // namespace troupe::monitor

@@ -1,5 +1,4 @@
 /// Measures a service's capacity by raising the load-balancing weight of one provider (instance).
-///
 /// Each node has this actor. The one that receives `probe_capacity` runs the `capacity_probe`; the
 /// others report how long the provider takes to answer their calls.
 #pragma once
@@ -26,13 +25,14 @@
 
 namespace troupe::monitor {
 
+/// Starts a *probe*: shifts real calls to one provider until its response time reaches `threshold`.
 struct probe_capacity {
   std::string service;
-  std::optional<duration> threshold;
-  std::string author;
+  std::optional<duration> threshold; ///< None: a multiple of the usual response time.
+  std::string author;                ///< Who has asked, for the cluster's event log.
 };
 
-/// The load that a service had with one weight.
+/// The load on the probed provider during one step, in which its weight is constant.
 struct probe_step {
   double share = 0; ///< The instance's share of the service's calls.
   std::uint64_t calls = 0;
@@ -82,7 +82,7 @@ using capacity_actor = caf::typed_actor<
 
 struct service_instance {
   std::string node;
-  std::string id; ///< Of the node.
+  std::string id; ///< The id of the node.
   std::uint32_t weight = 0;
 };
 
@@ -114,9 +114,9 @@ struct capacity_environment {
     parts::receiver<instance_load> done)>
     find_load;
 
-  registry::registry_actor registry;
-  router::service_router_actor router;
-  journal_actor journal;
+  registry::registry_actor registry;   ///< Publishes the raised weight to all nodes.
+  router::service_router_actor router; ///< Knows this node's response times.
+  journal_actor journal;               ///< The event log, which records the result.
 };
 
 class capacity_state {
@@ -176,7 +176,7 @@ private:
   time_point asked_at_{};
 };
 
-/// Spawn function.
+/// Pass this to `spawn` to create the actor.
 /// @pre what `environment` points to outlives the actor.
 capacity_actor::behavior_type make_capacity(
   capacity_actor::stateful_pointer<capacity_state> self,

@@ -2,7 +2,6 @@
 ///
 /// Gives one instance a growing share of the real calls, until its response time reaches a
 /// threshold. Its throughput at that point, scaled to all instances, is the capacity.
-///
 /// Does no I/O. Check `obstacle`, then call `measured` at short intervals. Not thread-safe.
 #pragma once
 
@@ -29,8 +28,8 @@ struct capacity_probe_config {
 
   /// How long the baseline response time is measured.
   duration usual_for = std::chrono::seconds{5};
-  duration step = std::chrono::milliseconds{1'500};
-  /// For so long, callers may still use the former weight.
+  duration step = std::chrono::milliseconds{1'500}; ///< Measuring time per weight.
+  /// Measurements are ignored this long after a change, as callers may still use the old weight.
   duration settling = std::chrono::milliseconds{500};
 
   /// The probe ends after `slow_calls_wanted` calls above the threshold, or after `slow_max` there.
@@ -43,7 +42,7 @@ struct capacity_probe_config {
   duration length_max = std::chrono::minutes{2};
 };
 
-/// The weights of the service's instances.
+/// The load-balancing weights of the service's instances before the probe.
 struct probed_service {
   double weight = 0;        ///< The weight of the instance whose load is raised.
   double other_weights = 0; ///< The sum of all others.
@@ -52,9 +51,9 @@ struct probed_service {
 struct capacity_estimate {
   /// Whether the response time reached the threshold. If not, the capacity may be larger.
   bool reached = false;
-  double instance_per_second = 0;
-  double per_second = 0; ///< The capacity of all instances together.
-  double low_per_second = 0;
+  double instance_per_second = 0; ///< Calls per second of the probed instance.
+  double per_second = 0;          ///< The capacity of all instances together.
+  double low_per_second = 0; ///< With `high_per_second`, the error margin of the total.
   double high_per_second = 0;
   duration usual{}; ///< The baseline response time.
   duration threshold{};
@@ -78,9 +77,10 @@ public:
 
   capacity_probe(const capacity_probe_config& config, const probed_service& service);
 
-  /// Returns what makes a probe impossible.
+  /// Returns an error if no probe is possible, because fewer than two instances take calls.
   [[nodiscard]] error obstacle() const;
 
+  /// Adds a measurement, and returns what to do next. If no field is set, keep measuring.
   [[nodiscard]] output measured(const measurement& x);
 
   /// The part of the service's calls that the instance should get now.

@@ -1,6 +1,4 @@
-/// Decides when the replicas of a node have caught up after its start, so that the next node may
-/// be restarted.
-///
+/// Decides when a restarted node's replicas have caught up, so that a rolling restart may go on.
 /// A shard that has caught up once stays so, even if it lags under load later. Does no I/O.
 #pragma once
 
@@ -13,10 +11,10 @@
 
 namespace troupe::monitor {
 
-/// A shard, as one look at all its replicas shows it.
+/// The state of a shard, from one poll of all its replicas.
 struct seen_shard {
   std::uint32_t shard = 0;
-  std::optional<std::uint64_t> master_commit{}; ///< None: no master has answered.
+  std::optional<std::uint64_t> master_commit{}; ///< Log position. None: no master seen.
   /// A replica on a live node has not answered. It may be the master.
   bool has_silent_replica = false;
   bool is_here = false; ///< This node has a replica, or is getting one.
@@ -33,11 +31,11 @@ public:
   /// after this node's own crash from exempting a shard.
   explicit catch_up(duration election_max) : election_max_{election_max} {}
 
-  /// Takes in a look at all shards, and returns those that the node still waits for.
+  /// Records a poll of all shards, and returns the shards that this node still waits for.
   [[nodiscard]] std::vector<std::uint32_t>
   saw(const std::vector<seen_shard>& shards, time_point now);
 
-  /// Whether `saw` has ever returned no shard.
+  /// Whether the node has caught up: `saw` has returned an empty list at least once.
   [[nodiscard]] bool is_done() const { return is_done_; }
 
 private:

@@ -1,7 +1,6 @@
-/// Says whether the replicas of this node have caught up since its start.
-///
-/// It looks at the shards only when it is asked, and never again once they have caught up.
-/// Everybody may ask, also without a key, so one look serves all who ask meanwhile.
+/// The actor behind `/health?caught_up`: have this node's replicas caught up since its start? It
+/// polls the shards only on request, and never again once they have caught up. Requests need no
+/// authentication, so concurrent ones share one poll.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -15,7 +14,7 @@
 
 namespace troupe::monitor {
 
-/// The shards that this node still waits for.
+/// The shards whose replicas on this node have not caught up yet. Empty: all have.
 using shards_behind = expected<std::vector<std::uint32_t>>;
 
 struct check_catch_up {
@@ -24,10 +23,10 @@ struct check_catch_up {
 
 using catch_up_actor = caf::typed_actor<
   caf::reacts_to<check_catch_up>,
-  // Private: look a second time.
+  // Private: the timer for a second poll.
   caf::reacts_to<caf::tick_atom>>;
 
-/// The child that starts the actor, and puts it in the locator.
+/// Returns the spec with which a supervisor starts the actor and publishes it in `in.locator`.
 [[nodiscard]] actors::child_spec catch_up_child(parts::environment& in);
 
 } // namespace troupe::monitor

@@ -1,4 +1,4 @@
-/// Extracts from the reply of the rpc `shards` how far this node's replicas have caught up.
+/// Prepares the input of the health check that a restarted node's replicas have caught up.
 #pragma once
 
 #include "monitor/health/catch_up.hpp"
@@ -9,7 +9,7 @@
 
 namespace troupe::monitor {
 
-/// `own_name` is the name of this node.
+/// Extracts from a `shards` RPC reply the commit positions of each master and of node `own_name`.
 [[nodiscard]] std::vector<seen_shard>
 seen_shards(const storage::v1::ShardsQuery::Reply& x, const std::string& own_name);
 

@@ -1,4 +1,4 @@
-/// Shows members, shards and certificates as metrics.
+/// Exports the state of cluster members, shards and TLS certificates as Prometheus gauges.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -15,19 +15,19 @@
 
 namespace troupe::monitor {
 
-/// A series ends with what it is about, such as a replica that has moved. Not thread-safe.
+/// Each function updates its gauges, and drops obsolete series (a moved replica). Not thread-safe.
 class cluster_gauges {
 public:
   /// @pre `registry` outlives this object.
   explicit cluster_gauges(metrics_registry& registry) : registry_{&registry} {}
 
-  /// A node that is gone does not count when another one has its name.
+  /// Updates the member counts by state. Skips a dead or departed node whose name is in use again.
   void member(const cluster::member_news& x);
-  void shards(const router::data_map& x);
-  void replicas(const std::vector<storage::replica_status>& all);
-  void shard_bytes(const std::map<shard_id, std::uint64_t>& all);
+  void shards(const router::data_map& x); ///< Replica counts, and masterless shards.
+  void replicas(const std::vector<storage::replica_status>& all); ///< Replication lag.
+  void shard_bytes(const std::map<shard_id, std::uint64_t>& all); ///< Sizes on disk.
 
-  /// When each file expires, in seconds since 1970.
+  /// Sets the expiry time of each certificate file, in seconds since 1970.
   void certificates(const std::map<std::string, std::int64_t>& ends);
 
 private:

@@ -1,7 +1,5 @@
-/// Says whether this node reaches a master of each shard.
-///
-/// Everybody may ask, also without a key. So one rpc to the masters serves all who ask while
-/// it is under way, and for a moment after it.
+/// The actor behind `/health?data`: does this node reach the master of each shard? Requests need no
+/// authentication, so concurrent ones share one RPC, whose result is cached for a moment.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -28,7 +26,7 @@ using data_check_actor = caf::typed_actor<caf::reacts_to<check_data>>;
 using masters_query = std::function<void(
   data_check_actor::pointer self, duration deadline, const check_data& x)>;
 
-/// Spawn function.
+/// Pass this to `spawn` to create the actor, which calls `ask` when it needs a fresh result.
 /// @pre `context` outlives the actor.
 data_check_actor::behavior_type make_data_check(
   data_check_actor::pointer self, const actors::actor_context* context,

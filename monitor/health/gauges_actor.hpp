@@ -1,4 +1,5 @@
-/// Keeps the metrics of `cluster_gauges` up to date. Reads files, so it needs a thread of its own.
+/// The actor that updates the Prometheus gauges of members, shards and TLS certificates, on changes
+/// and periodically. It reads files, so it needs a thread of its own.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -20,13 +21,13 @@ using gauges_actor = caf::typed_actor<
 
 struct gauges_environment {
   const actors::actor_context* context = nullptr;
-  storage::shards_actor shards;
+  storage::shards_actor shards; ///< Lists the replicas on this node.
   std::string data_folder;
-  std::vector<std::string> certificates;
-  parts::locator* locator = nullptr; ///< Gets the `storage::shard_sizes`.
+  std::vector<std::string> certificates; ///< Paths of the certificates to watch.
+  parts::locator* locator = nullptr; ///< Shares the measured shard sizes with modules.
 };
 
-/// Spawn function.
+/// Pass this to `spawn` to create the actor.
 /// @pre what `environment` points to outlives the actor.
 gauges_actor::behavior_type
 make_gauges(gauges_actor::pointer self, const gauges_environment& environment);

@@ -1,4 +1,4 @@
-/// Measures this process and its files.
+/// Measures the CPU, memory, descriptor and disk usage of this process, for the node's metrics.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -12,7 +12,7 @@ namespace troupe::monitor {
 /// out what the operating system does not tell. Reads only /proc.
 [[nodiscard]] metrics_snapshot process_metrics();
 
-/// The size of the databases in the folder of a replica; 0 if there are none. Waits for the disk.
+/// Returns the size of the database files in a shard replica's folder, or 0. Blocks on the disk.
 [[nodiscard]] std::uint64_t database_bytes(const std::string& replica_folder);
 
 } // namespace troupe::monitor

@@ -1,4 +1,4 @@
-/// Says when the certificates of the ports for clients expire.
+/// Reads when the TLS certificates of client ports expire, for metrics and alerts.
 #pragma once
 
 #include <chrono>
@@ -8,9 +8,8 @@
 
 namespace troupe::monitor {
 
-/// How long a certificate is still valid; negative: it has expired. None if it cannot be
-/// read.
-/// @param path As in the setting `tls.certificates`.
+/// Returns how long a certificate stays valid after `now_seconds` (Unix time): negative if expired,
+/// none if unreadable. `path` is a PEM file, or a folder with a fullchain.pem.
 [[nodiscard]] std::optional<std::chrono::seconds>
 certificate_left(const std::string& path, std::int64_t now_seconds);
 

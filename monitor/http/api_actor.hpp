@@ -1,4 +1,4 @@
-/// Runs shell commands for the clients of the HTTP port. There is one per node.
+/// The actor behind the HTTP path /api, one per node. Runs admin commands, such as `status`.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -18,7 +18,7 @@ namespace troupe::monitor {
 
 struct api_command {
   api_request what;
-  actors::peer_proof who;               ///< Whose key the client has, and its address.
+  actors::peer_proof who;               ///< The authenticated client and its address.
   std::function<void(api_answer)> done; ///< Called once. Must not block.
 };
 
@@ -29,7 +29,7 @@ void send_order(const api_actor& to, api_command x);
 
 struct api_config {
   std::string node;    ///< The name of this node.
-  duration deadline{}; ///< For commands that change nothing.
+  duration deadline{}; ///< Time limit for read-only commands.
 };
 
 class api_state {
@@ -53,7 +53,7 @@ private:
   command_descriptions commands_; // This node's commands. Empty: not known yet.
 };
 
-/// Spawn function.
+/// Pass this to `spawn`. `names` is used to find the admin actor, which executes the commands.
 /// @pre `context` and `names` outlive the actor.
 api_actor::behavior_type make_api(
   api_actor::stateful_pointer<api_state> self, const actors::actor_context* context,

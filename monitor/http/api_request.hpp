@@ -1,5 +1,4 @@
-/// Requests to the node's API, as their URLs say them: the words and flags of a shell
-/// command.
+/// Requests and answers of the HTTP admin API. A URL holds the words and flags of an admin command:
 ///
 ///     /api/traffic/mall.Inventory?minutes=5     traffic mall.Inventory --minutes 5
 #pragma once
@@ -16,11 +15,11 @@ namespace troupe::monitor {
 using named_values = std::vector<std::pair<std::string, std::string>>;
 
 struct api_request {
-  std::vector<std::string> words; ///< Empty: a list of all commands.
+  std::vector<std::string> words; ///< Command and arguments. Empty: list all commands.
   named_values flags;             ///< Without the dashes.
-  bool may_change = false;        ///< The client accepts that something changes.
+  bool may_change = false;        ///< Sent with POST, so the command may change state.
   std::string body{};             ///< Further arguments and flags, as JSON.
-  std::string user{};             ///< Who sends it, as far as the client says so.
+  std::string user{};             ///< The author that the client states. Not verified.
 };
 
 /// Reads what follows /api/, such as "traffic/mall.Inventory?minutes=5". Fails with
@@ -30,12 +29,13 @@ struct api_request {
 /// Reads the query of a URL: "watch=members&watch=status". Fails in the same way.
 [[nodiscard]] expected<named_values> read_query(std::string_view text);
 
-/// Answers of the node's API.
+/// The HTTP status and JSON result of a command.
 struct api_answer {
   unsigned status = 200;
   std::string json; ///< If the status is not 200: {"code":"...","message":"..."}
 };
 
+/// Converts an error to an answer, with the HTTP status that matches its code.
 [[nodiscard]] api_answer answer_of(const error& why);
 
 /// Answers with `status` instead of the usual one for this error.

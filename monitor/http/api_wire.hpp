@@ -1,4 +1,4 @@
-/// Converts requests to the API to the rpcs that a node answers about its commands.
+/// Translates between the HTTP admin API (/api) and the RPCs that list and run a node's commands.
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -14,7 +14,7 @@ namespace troupe::monitor {
 
 using command_descriptions = std::vector<parts::v1::Command>;
 
-/// Returns the message with which `who` asks a node.
+/// Wraps the Protobuf query `x` in an admin RPC on behalf of the authenticated client `who`.
 template <class Query>
 [[nodiscard]] parts::admin_request
 admin_request_of(const Query& x, duration deadline, actors::peer_proof who) {
@@ -25,7 +25,7 @@ admin_request_of(const Query& x, duration deadline, actors::peer_proof who) {
 /// Reads the answer to a `CommandsQuery`. Fails with ec::malformed.
 [[nodiscard]] expected<command_descriptions> read_commands(const std::string& body);
 
-/// Lists the node's commands for a client.
+/// Returns the JSON for `GET /api`: the node's name, the client's name and role, and all commands.
 [[nodiscard]] std::string list_of(
   const command_descriptions& commands, const std::string& node,
   const actors::peer_proof& who);

@@ -1,4 +1,4 @@
-/// Computes the difference of two JSON values, so that an event stream sends only changes.
+/// Computes the difference of two JSON values, so that /api/events sends HTTP clients only changes.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace troupe::monitor {
 
-/// Returns fields of a JSON object that turn `before` into `after`. If both are arrays of
-/// objects: the new number of elements, and those that are new or different, by index:
+/// Returns a patch from `before` to `after`, as JSON fields without the enclosing braces. For two
+/// arrays of objects, the patch has the new length, and the new or changed elements by index:
 ///
 ///     "count":3,"rows":{"1":{...}}
 ///

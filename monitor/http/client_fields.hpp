@@ -1,4 +1,4 @@
-/// Reads from the HTTP headers of a request who its client is, and whether to trust it.
+/// Reads the credentials (access key) of a request to the node's HTTP port, and checks for forgery.
 #pragma once
 
 #include "router/http/head.hpp"
@@ -7,17 +7,16 @@
 
 namespace troupe::monitor {
 
-/// Whether `host`, with a port or not, names only the machine of the client: localhost, 127.0.0.1
-/// or [::1]. Any other name could belong to somebody else, who has it resolved to 127.0.0.1, so
-/// that his pages reach the ports of their visitor's machine (DNS rebinding).
+/// Whether `host` (port optional) is localhost, 127.x.x.x or [::1]. An attacker could resolve any
+/// other name to 127.0.0.1, so that a web page reaches its visitor's ports (DNS rebinding).
 [[nodiscard]] bool is_own_machine(std::string_view host);
 
 /// CSRF check: whether the request has the header X-Troupe. Forms and links cannot send it, so the
 /// sender is a program or a page of this port.
 [[nodiscard]] bool is_deliberate(const router::request_head& x);
 
-/// Returns the client's key, or nothing: "Troupe-Key: KEY", "Authorization: Bearer KEY", or the
-/// cookie of a login. The cookie counts for requests that change nothing, and for deliberate ones.
+/// Returns the client's key from "Troupe-Key: KEY", "Authorization: Bearer KEY" or the login
+/// cookie; empty if none. The cookie counts only for GET and HEAD, or if `is_deliberate`.
 [[nodiscard]] std::string_view key_in(const router::request_head& x);
 
 /// Returns the bearer key in the Authorization header. Ignores the cookie.

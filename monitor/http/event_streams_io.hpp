@@ -1,7 +1,5 @@
-/// Sends clients the results of commands whenever they change, as server-sent events:
-/// /api/events?watch=members&watch=status (docs/reference/api.md).
-///
-/// Runs on the node's loop.
+/// Streams the results of admin commands to HTTP clients as server-sent events, on each change:
+/// /api/events?watch=members&watch=status (docs/reference/api.md). Runs on the node's event loop.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -20,7 +18,7 @@ namespace troupe::monitor {
 
 class event_streams final : public std::enable_shared_from_this<event_streams> {
 public:
-  /// @pre `in` outlives it.
+  /// Create it with `std::make_shared`. `in`, the node's settings and services, must outlive it.
   explicit event_streams(const parts::environment& in);
 
   /// Begins a stream, or refuses the request.

@@ -1,4 +1,4 @@
-/// Answers `/health`, `/health?data` and `/health?caught_up`.
+/// Answers the HTTP probes `/health`, `/health?data` and `/health?caught_up` for the node `in`.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -8,10 +8,10 @@
 
 namespace troupe::monitor {
 
-/// Whether the node is ready.
+/// Returns 200 if the node is ready, otherwise 503. The JSON body names the node's phase.
 [[nodiscard]] router::http_response show_health(const parts::environment& in);
 
-/// What a request wants to know in addition.
+/// The optional checks that a request asks for, beyond readiness.
 struct health_checks {
   bool data = false;      ///< Whether the node reaches a master of each shard.
   bool caught_up = false; ///< Whether its replicas have caught up since its start.
@@ -20,7 +20,7 @@ struct health_checks {
 /// Reads the parameters in the query of `target`.
 [[nodiscard]] health_checks health_checks_of(std::string_view target);
 
-/// Whether the node is ready, and passes all of `checks`. Answers within seconds.
+/// Responds within seconds: 200 if the node is ready and passes all `checks`, otherwise 503.
 /// @pre One of `checks` is set.
 void show_checked_health(
   const parts::environment& in, health_checks checks,

@@ -1,6 +1,5 @@
-/// The paths of the node's HTTP port.
-///
-/// What a client may do is checked when the head of its request has arrived, before its body.
+/// The routing table of the node's HTTP server: each path with its handler and who may use it.
+/// Access is checked once the headers of a request have arrived, before its body.
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -19,12 +18,12 @@ class event_streams;
 
 inline constexpr auto health_path = std::string_view{"/health"};
 
-/// Whose keys permit a path, if the nodes use keys. Operators may use all paths.
+/// The role that a client's access key needs, if keys are in use. Operators may use all paths.
 enum class port_access : std::uint8_t {
   everybody, ///< Also clients without a key.
-  viewers,
-  apps,
-  all_keys,
+  viewers,   ///< Read-only users.
+  apps,      ///< Programs that call services.
+  all_keys,  ///< Any authenticated client.
 };
 
 /// A request whose head has arrived, and whose client may use the path.
@@ -40,7 +39,7 @@ struct port_path {
   std::function<std::unique_ptr<router::http_exchange>(const port_request&)> answer;
 };
 
-/// Returns all paths. The first one that matches counts.
+/// Returns the routes of the node `in`. The first match wins. `events` serves /api/events.
 /// @pre `in` and `events` outlive the result.
 [[nodiscard]] std::vector<port_path>
 port_paths(const parts::environment& in, event_streams& events);

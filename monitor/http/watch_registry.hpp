@@ -1,9 +1,8 @@
-/// Remembers who listens to the results of which commands, and what each listener knows.
+/// The subscriptions behind /api/events, which streams results of admin commands to HTTP listeners.
 ///
 /// Each command runs at most once per interval, for all its listeners together, and only
 /// while there are any. A listener first gets a snapshot, and then the changes. One that
 /// has missed a change gets a snapshot again, so nothing queues up for slow clients.
-///
 /// Does no I/O: the caller supplies results and time, and sends the events. Not thread-safe.
 #pragma once
 
@@ -20,7 +19,7 @@
 
 namespace troupe::monitor {
 
-/// A command whose result is watched. What it shows depends on the role and the rights.
+/// A watched command. Its result depends on the listener's access role and individual rights.
 struct watch {
   actors::key_role role{};
   std::string path; ///< As after /api/ in a URL, decoded once: "traffic?minutes=5"
@@ -45,7 +44,7 @@ public:
   /// Returns the commands to run now. Pass each result to `answered`.
   [[nodiscard]] std::vector<watch> due(time_point now);
 
-  /// Returns when `due` returns something, if nothing happens before.
+  /// Returns the time at which to call `due` next.
   [[nodiscard]] time_point next_due() const;
 
   /// An event in the form of server-sent events, and who must get it.
@@ -53,9 +52,10 @@ public:
     std::string text;
     std::vector<listener> to;
   };
+  /// Records the result `x` of the command `what`, and returns the events to send.
   [[nodiscard]] std::vector<event> answered(const watch& what, const api_answer& x);
 
-  /// An event about `what` could not be sent to `who`.
+  /// Records that an event about `what` could not be sent, so that `who` gets a snapshot next.
   void missed(listener who, const watch& what);
 
   /// Returns the snapshots that `who` lacks, as far as the values are known.

@@ -1,7 +1,6 @@
-/// Reads and writes *side rows*: rows in the catalog (metadata) shard that are not catalog entries.
-///
-/// They survive as long as the catalog does, and every node can use them, but no node is told of
-/// their changes. Their keys must not begin like those in storage/catalog/rows.hpp.
+/// Stores the journal (the cluster's event log) and alerts as *side rows*: extra key-value rows in
+/// the catalog, the replicated metadata shard. Every node can use them, but no node is told of
+/// their changes. Their keys must not begin like the catalog's own (storage/catalog/rows.hpp).
 #pragma once
 
 #include "router/data/messages.hpp"
@@ -16,7 +15,7 @@ namespace troupe::monitor {
 /// `j`: the number of the journal's newest page. `j0` to `j127`: its pages.
 inline constexpr auto journal_rows = "j";
 
-/// What the master of the catalog knows of the cluster, and its alerts.
+/// The key of the row with the alerts and the last recorded state of the cluster.
 inline constexpr auto alerts_row = "a";
 
 struct side_row {
@@ -28,7 +27,7 @@ struct side_row {
 [[nodiscard]] router::data_read_request
 read_side_rows(std::vector<std::string> keys, duration time_left);
 
-/// One element for each key; none if there is no such row.
+/// Decodes the reply to a read: one element per key, none if there is no such row.
 [[nodiscard]] expected<std::vector<std::optional<storage::row>>>
 side_rows_of(const expected<router::data_reply>& x);
 
@@ -36,7 +35,7 @@ side_rows_of(const expected<router::data_reply>& x);
 [[nodiscard]] router::data_write_request
 write_side_rows(std::vector<side_row> rows, std::uint64_t version, duration time_left);
 
-/// Fails with ec::wrong_state if somebody else has changed the first row.
+/// Returns the error of a write, if any: ec::wrong_state if the first row had another version.
 [[nodiscard]] error failure_of_write(const expected<router::data_reply>& x);
 
 } // namespace troupe::monitor

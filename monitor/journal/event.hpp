@@ -1,4 +1,4 @@
-/// An entry of the journal: something that happened in the cluster, or that somebody has changed.
+/// The entries of the journal, the cluster's log of events and changes that operators can query.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -12,10 +12,10 @@
 
 namespace troupe::monitor {
 
-/// The numbers are stored.
+/// What has happened. The numbers are stored, so they must not change.
 enum class event_kind : std::uint8_t {
-  joined = 1, ///< A node has joined for the first time.
-  suspect = 2,
+  joined = 1,  ///< A node has joined for the first time.
+  suspect = 2, ///< A node does not answer, and may be dead.
   dead = 3,
   alive = 4,   ///< A node is back, in the same process.
   started = 5, ///< A node has restarted.
@@ -24,21 +24,21 @@ enum class event_kind : std::uint8_t {
   master = 8, ///< A shard has a new master.
   /// From here to `fault`: an operator has changed that item. `front` is the load balancer.
   front = 9,
-  rules = 10,
+  rules = 10, ///< Access and routing rules of services.
   service = 11,
-  provider = 12,
-  keys = 13,
-  fault = 14,
+  provider = 12, ///< One instance of a service.
+  keys = 13,     ///< Access keys.
+  fault = 14,    ///< Fault injection.
   alert_raised = 15,
   alert_ended = 16,
   server_down = 17, ///< A server of the load balancer.
   server_up = 18,
-  capacity = 19,  ///< The result of a probe.
+  capacity = 19,  ///< The measured capacity of a service.
   sessions = 20,  ///< Somebody has ended sessions of web servers.
   jobs = 21,      ///< Somebody has changed a scheduled job.
   placement = 22, ///< A replica moves, or somebody has drained or repairs a node.
   backup = 23,    ///< Somebody has made a backup, or restores one.
-  messages = 24,  ///< A message was set aside, or somebody has retried or dropped one.
+  messages = 24,  ///< A message became a dead letter, or one was retried or dropped.
 };
 
 [[nodiscard]] std::string_view to_string(event_kind x);
@@ -46,12 +46,11 @@ enum class event_kind : std::uint8_t {
 
 struct journal_event {
   event_kind kind{};
-  std::string node{}; ///< The affected node. Empty: the whole cluster.
-  std::string subject{};
+  std::string node{};    ///< The affected node. Empty: the whole cluster.
+  std::string subject{}; ///< What the event is about: a node, shard, service, ...
   std::string text{};
   std::string author{}; ///< Empty: nobody, or unknown.
-  /// Nodes that report the same event must use the same id. Empty: only this node knows
-  /// of the event.
+  /// For deduplication: nodes that report the same event use the same id. Empty: a local event.
   std::string id{};
   wall_point time{}; ///< If left at zero, the journal fills in the current time.
 
@@ -69,8 +68,8 @@ struct journal_page {
   friend bool operator==(const journal_page&, const journal_page&) = default;
 };
 
-/// Adds `events` behind those of `current`. Leaves out events that the two newest pages have
-/// already. Returns `current` and the pages that follow it; nothing if nothing changes.
+/// Appends `events` to the newest page, `current`, skipping ids that it or `previous` already has.
+/// Returns the pages to store: `current` and any new ones, or none if nothing was added.
 [[nodiscard]] std::vector<journal_page> with_events(
   const journal_page& previous, journal_page current,
   const std::vector<journal_event>& events);

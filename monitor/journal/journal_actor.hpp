@@ -1,8 +1,6 @@
-/// Stores events in the journal, and reads it. There is one on each node.
-///
-/// The journal is in the shard of the catalog, so it survives restarts and is the same on
-/// all nodes. While the catalog has no master, the events wait in the memory of their
-/// node.
+/// The actor, one per node, that writes and queries the journal: the cluster's log of events. The
+/// journal is stored in the catalog (the replicated metadata shard), so it survives restarts and is
+/// the same on all nodes. While the catalog has no master, events wait in their node's memory.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -41,16 +39,16 @@ struct journal_excerpt {
 using journal_actor = caf::typed_actor<
   // Stores an event soon.
   caf::reacts_to<journal_event>,
-  // Fails as reads of the catalog do.
+  // Returns the matching events. Fails if the catalog cannot be read.
   caf::replies_to<journal_query>::with<journal_excerpt>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 struct journal_environment {
   const actors::actor_context* context = nullptr;
-  router::data_client_actor data;
+  router::data_client_actor data; ///< Reads and writes the catalog.
   journal_config config;
-  std::string ids; ///< The beginning of the ids of events that only this node knows of.
+  std::string ids; ///< The prefix of the ids generated for events that have none.
 };
 
 class journal_state {
@@ -94,11 +92,11 @@ private:
   bool storing_ = false;
 };
 
-/// Spawn function.
+/// Pass this to `spawn` to create the actor.
 journal_actor::behavior_type make_journal(
   journal_actor::stateful_pointer<journal_state> self, journal_environment environment);
 
-/// Adds an event to the journal, if this node has one. Does not wait for it.
+/// Sends `x` to the journal actor in the node's service locator `of`, if any. Does not wait.
 void record(const parts::locator& of, journal_event x);
 
 } // namespace troupe::monitor
