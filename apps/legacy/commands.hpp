@@ -1,5 +1,5 @@
-/// Reads and writes of keys as release 0.1 (7d9aa6a) makes them. former_commands.hpp puts these
-/// names into the namespace `router`, where today's types have the same ones.
+/// Lets apps written for release 0.1 (7d9aa6a) build Redis commands with that release's API.
+/// former_commands.hpp exports these names to the namespace `router`, where such apps expect them.
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -44,22 +44,22 @@ enum class command_id : std::uint8_t {
   persist = 52,
 };
 
-/// See router/redis/commands/data_command.hpp.
+/// The options of a Redis command, as in router/redis/commands/data_command.hpp.
 enum class data_flag : std::uint16_t {
-  if_absent = 1,
-  if_present = 2,
-  if_later = 4,
-  if_earlier = 8,
-  reply_old = 16,
-  keep_expiry = 32,
-  drop_expiry = 64,
-  expires = 128,
-  from_now = 256,
+  if_absent = 1,    ///< NX
+  if_present = 2,   ///< XX
+  if_later = 4,     ///< GT
+  if_earlier = 8,   ///< LT
+  reply_old = 16,   ///< GET
+  keep_expiry = 32, ///< KEEPTTL
+  drop_expiry = 64, ///< PERSIST
+  expires = 128,    ///< `number` is an expiry.
+  from_now = 256,   ///< That expiry is relative, not a Unix time.
 };
 
 struct data_command {
   command_id what{};
-  std::uint16_t flags = 0;
+  std::uint16_t flags = 0; ///< Bits of `data_flag`.
   std::int64_t number = 0; ///< An expiry in milliseconds, or an increment.
   std::vector<std::string_view> arguments;
 
@@ -71,7 +71,7 @@ struct data_command {
   }
 };
 
-/// @pre `x.what` is set.
+/// Serialises `x` for execution by a shard. @pre `x.what` is set.
 [[nodiscard]] storage::command encode(const data_command& x);
 
 } // namespace troupe::legacy

@@ -1,5 +1,5 @@
-/// `app` and `service_environment` as release 0.1 (7d9aa6a) has them. former_names.hpp puts them
-/// into the namespace `apps`, where today's types have the same names.
+/// The entry API of release 0.1 (7d9aa6a), so that apps (programs that link troupe) written for it
+/// still compile. former_names.hpp exports it to the namespace `apps`, in place of today's types.
 #pragma once
 
 #include "actors/engine/supervisor_actor.hpp"
@@ -24,10 +24,10 @@ namespace troupe::legacy {
 /// may refer to it. Thread-safe, except `spawn`.
 class service_environment {
 public:
-  /// Receives the end of a call, once. Must not block.
+  /// Receives the result of a call, once. Must not block.
   using callback = router::call_ended;
 
-  /// @pre `part` outlives it.
+  /// @pre `part`, the context of the node component that hosts the services, outlives this object.
   service_environment(const parts::environment& part, cluster::node_identity identity);
 
   [[nodiscard]] const cluster::node_identity& self() const { return self_; }
@@ -36,7 +36,7 @@ public:
   /// Calls a service by its name, written `group/interface:version`.
   void call(const std::string& service, router::call_request what, callback done) const;
 
-  /// For actors that call services with requests of their own.
+  /// The actor through which the app's own actors can call services by request messages.
   [[nodiscard]] const router::gateway_actor& gateway() const { return gateway_; }
 
   /// Reads and writes the keys of all shards.
@@ -73,14 +73,15 @@ private:
 using service_maker
   = std::function<std::vector<router::service_definition>(service_environment&)>;
 
-/// See apps/entry/entry.hpp.
+/// Describes a program. Pass it to `run` from `main`. Today's form is in apps/entry/entry.hpp.
 struct app {
   std::string name;
-  service_maker services{};
-  std::vector<apps::app_command> commands{};
-  lab::workload_maker workload{};
+  service_maker services{};                  ///< Creates the services on each node.
+  std::vector<apps::app_command> commands{}; ///< Extra command-line subcommands.
+  lab::workload_maker workload{}; ///< Creates the test clients for simulations.
 };
 
+/// Parses the command line, runs the chosen subcommand, and returns the exit code.
 [[nodiscard]] int run(int argc, char** argv, const app& program);
 
 } // namespace troupe::legacy

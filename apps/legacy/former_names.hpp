@@ -1,5 +1,5 @@
-/// What apps/entry.hpp and apps/service_environment.hpp of release 0.1 (7d9aa6a) declare. A
-/// source that includes them cannot also include apps/entry/entry.hpp.
+/// Keeps apps of release 0.1 (7d9aa6a) compiling: exports the names of its apps/entry.hpp and
+/// apps/service_environment.hpp. Cannot be included together with apps/entry/entry.hpp.
 #pragma once
 
 #include "apps/legacy/environment.hpp"

@@ -1,4 +1,5 @@
-/// What router/resp/key_slot.hpp and read_reply.hpp of release 0.1 (7d9aa6a) declare.
+/// Keeps apps of release 0.1 (7d9aa6a) compiling: exports the Redis reply parser and key hashing
+/// under the names that its router/resp/read_reply.hpp and key_slot.hpp declared.
 #pragma once
 
 #include "router/redis/protocol/read_reply.hpp"

@@ -1,4 +1,5 @@
-/// The actors through which apps of release 0.1 (commit 7d9aa6a) call services.
+/// Compatibility actors through which apps of release 0.1 (commit 7d9aa6a) make RPCs. A *gateway*
+/// calls any service by name; a *consumer* calls one fixed service.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -25,16 +26,16 @@ struct gateway_call {
 };
 
 using gateway_actor = caf::typed_actor<
-  // Fails as `service_client::call` does.
+  // Calls the named service. Fails as `service_client::call` does.
   caf::replies_to<gateway_call>::with<call_answer>,
-  // The router of a service, for `make_consumer`.
+  // Returns the router (the actor that tracks which nodes offer a service), for `make_consumer`.
   caf::replies_to<registry::service_name>::with<service_router_actor>>;
 
-/// Lets `calls` make the call. `done` is called once, with ec::stopping if the node ends first.
+/// Sends `x` via the actor `calls`. Calls `done` once, with ec::stopping if the node ends first.
 void call_through(const external_calls_actor& calls, gateway_call x, call_ended done);
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Pass this to `spawn` to start a gateway. `locator` finds the node's other actors. @pre `context`
+/// outlives the actor.
 gateway_actor::behavior_type make_gateway(
   gateway_actor::pointer self, const actors::actor_context* context,
   const parts::locator* locator, const service_router_actor& routes);
@@ -42,7 +43,7 @@ gateway_actor::behavior_type make_gateway(
 using consumer_actor = caf::typed_actor<
   // Calls the service. Fails as `service_client::call` does.
   caf::replies_to<call_request>::with<call_answer>,
-  // See service_client_parts.
+  // Internal: passed on to the `service_client` (see service_client_parts).
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
   caf::reacts_to<invocation_result>, caf::reacts_to<result_batch>,
   caf::reacts_to<send_held>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
@@ -55,7 +56,7 @@ struct consumer_state {
   std::optional<service_client> calls;
 };
 
-/// Spawn function: calls `service` through `routes`.
+/// Pass this to `spawn` to start a consumer that calls `service` through the router `routes`.
 /// @pre `context` outlives the actor.
 consumer_actor::behavior_type make_consumer(
   consumer_actor::stateful_pointer<consumer_state> self,

@@ -1,5 +1,5 @@
-/// The directory of a cluster on this machine (see layout.hpp). An object of this class
-/// holds the directory's lock.
+/// The directory in which `troupe up` and `troupe down` keep a cluster that runs entirely on this
+/// machine (see layout.hpp). A `cluster_directory` holds the directory's lock while it exists.
 #pragma once
 
 #include "actors/os/file_lock.hpp"
@@ -17,10 +17,9 @@ namespace troupe::apps {
 
 class cluster_directory {
 public:
-  /// Locks the directory `path`, and creates it if necessary. Waits a limited time for
-  /// another `up` or `down`. Fails with ec::in_use when that time is over, with
-  /// ec::already_exists when the directory contains other files than a cluster's, and
-  /// with ec::system when it cannot be used.
+  /// Locks the directory `path`, and creates it if necessary. Waits a limited time for another `up`
+  /// or `down`. Fails with ec::in_use when that time is over, with ec::already_exists when the
+  /// directory contains other files than a cluster's, and with ec::system when it cannot be used.
   [[nodiscard]] static expected<cluster_directory> make(const std::string& path);
 
   /// Locks an existing directory. Fails as `make`, and with ec::not_found when the
@@ -34,6 +33,7 @@ public:
   /// ec::corrupt or ec::version_mismatch, naming the file.
   [[nodiscard]] expected<std::optional<cluster_options>> options() const;
 
+  /// Saves `options` in cluster.json, for later runs.
   [[nodiscard]] error remember(const cluster_options& options) const;
 
   /// Creates the folder of `node` and writes its troupe.toml.

@@ -1,4 +1,4 @@
-/// The share of failed calls at a node. `troupe up --rolling` rolls back if it grows.
+/// Measures a node's RPC error rate. An upgrade with `troupe up --rolling` rolls back if it grows.
 #pragma once
 
 #include "monitor/stats/admin.pb.h"
@@ -15,11 +15,11 @@ struct call_counts {
   [[nodiscard]] double error_rate() const;
 };
 
-/// What the providers of a node have executed since it started.
+/// Extracts from a node's metrics `x` the calls that its services have received since it started.
 [[nodiscard]] call_counts counts_of(const monitor::v1::StatsQuery::Reply& x);
 
 /// Whether more calls fail than before, by more than 1 percentage point.
-/// @param is_last There will be no further counts. Otherwise few calls say nothing yet.
+/// @param is_last `now` is the final sample, so judge it even if it has only a few calls.
 [[nodiscard]] bool
 is_worse(const call_counts& now, const call_counts& before, bool is_last);
 

@@ -1,4 +1,4 @@
-/// Names, ports and files of the nodes of a cluster on this machine.
+/// Names, ports and files of the nodes that `troupe up` starts as a cluster on this machine.
 ///
 ///     DIR/cluster.json    the saved options
 ///     DIR/nodes.json      the running nodes after the last `up`, for scripts
@@ -24,14 +24,14 @@ inline constexpr auto cluster_lock_file = "LOCK";
 
 struct local_node {
   std::string name;
-  actors::address link;
-  actors::address resp;
+  actors::address link; ///< The node-to-node port.
+  actors::address resp; ///< The Redis port.
   actors::address http;
-  std::string folder;
+  std::string folder; ///< DIR/<name>
   std::string config_file;
   std::string log_file;
   std::string data_dir;
-  std::uint32_t standalone_port = 0; ///< 0: none.
+  std::uint32_t standalone_port = 0; ///< Acts as a non-cluster Redis. 0: none.
 };
 
 /// The nodes of the cluster in `directory`. Node i, counted from 1, is named n<i>. Its
@@ -40,8 +40,8 @@ struct local_node {
 [[nodiscard]] std::vector<local_node>
 layout_of(const std::string& directory, const cluster_options& options);
 
-/// The settings in `node`'s troupe.toml. The first `replica_count` nodes are the
-/// founders, also when nodes are added later. The other nodes join through the founders.
+/// The settings in `node`'s troupe.toml. The first `replica_count` nodes are the founders, which
+/// create the cluster, also when nodes are added later. The other nodes join through them.
 [[nodiscard]] config_settings settings_of(
   const local_node& node, const std::vector<local_node>& nodes,
   const cluster_options& options);

@@ -1,4 +1,4 @@
-/// The commands `up` and `down`.
+/// The subcommands `troupe up` and `troupe down`, which start and kill a cluster on this machine.
 #pragma once
 
 #include "apps/base/app_command.hpp"

@@ -13,11 +13,10 @@ struct log_excerpt {
   std::vector<std::string> last;     ///< The last lines, of any level.
 };
 
-/// Reads `in` to its end and keeps a limited number of lines. Supports both log formats.
+/// Reads `in` to its end, keeping a limited number of lines. Supports key=value and JSON logs.
 [[nodiscard]] log_excerpt read_excerpt(std::istream& in);
 
-/// The excerpt of the log file `path` from byte `offset` on. Empty when the file cannot
-/// be read.
+/// The excerpt of the log file `path` from byte `offset` on. Empty when the file cannot be read.
 [[nodiscard]] log_excerpt excerpt_of(const std::string& path, std::uint64_t offset);
 
 /// The excerpt of the last 256 KiB of the log file `path`.

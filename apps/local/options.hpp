@@ -1,4 +1,4 @@
-/// The options of `troupe up`, and those that a cluster's directory stores.
+/// The flags of `troupe up`, which starts a cluster on this machine, and the options that it saves.
 #pragma once
 
 #include "actors/base/containers.hpp"
@@ -18,10 +18,10 @@ namespace troupe::apps {
 /// add nodes, replace the program and allow injected faults.
 struct cluster_options {
   std::uint32_t node_count = 0;
-  std::uint16_t base_port = 7400;
+  std::uint16_t base_port = 7400; ///< All ports of the nodes are offsets from this.
   std::uint32_t shard_count = 4;
 
-  /// Copies of each shard. The first `replica_count` nodes found the cluster.
+  /// Copies of each shard. The first `replica_count` nodes create the cluster.
   std::uint32_t replica_count = 0;
 
   std::string program; ///< Absolute path of the program that the nodes run.
@@ -32,7 +32,7 @@ struct cluster_options {
   /// Whether nodes that are started from now on accept injected faults.
   bool allow_inject = false;
 
-  std::string key_file{}; ///< Absolute path of the cluster key. Empty: there is none.
+  std::string key_file{}; ///< Absolute path of the nodes' shared secret, or empty.
   std::map<std::string, std::string> programs{}; ///< Exceptions from `program`, by node.
 
   [[nodiscard]] const std::string& program_of(const std::string& node) const {
@@ -43,9 +43,9 @@ struct cluster_options {
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };
 
-/// The flags of one call. Missing ones are taken from the directory, or have defaults.
+/// The flags of one `troupe up`. Missing ones come from the saved `cluster_options`, or defaults.
 struct up_request {
-  std::string directory;
+  std::string directory; ///< Holds the cluster's saved options, data and logs.
   std::optional<std::uint32_t> node_count;
   std::optional<std::uint16_t> base_port;
   std::optional<std::uint32_t> shard_count;
@@ -62,11 +62,11 @@ struct up_request {
   std::vector<std::string> removes{};
   /// With `rolling`: how long each replaced node is watched for errors.
   std::chrono::milliseconds watch{10'000};
-  /// The setting `types.allow_change` of the nodes that this call starts.
+  /// For started nodes: `types.allow_change`, which permits incompatible changes of stored types.
   std::vector<std::string> allow_change{};
 };
 
-/// With more nodes, the port ranges for links, RESP and HTTP would overlap.
+/// With more nodes, the ranges of node-to-node, Redis and HTTP ports would overlap.
 inline constexpr std::uint32_t node_count_max = 100;
 
 /// The options of the first call. `program` is used when the request names none. Fails
@@ -87,7 +87,7 @@ later_options(const up_request& request, const cluster_options& remembered);
 /// ec::version_mismatch when the format is unknown.
 [[nodiscard]] expected<cluster_options> parse_options(std::string_view text);
 
-/// Makes this process, and the nodes that it starts, use the key of the cluster and no other.
+/// Makes this process, and the nodes that it starts, authenticate only with `options.key_file`.
 void use_keys(const cluster_options& options);
 
 } // namespace troupe::apps

@@ -1,7 +1,6 @@
-/// The URL of the standalone Redis port, as `up`, `init` and `join` print it.
-///
-/// Only the node knows whether it listens there. A URL made from the settings could lead to the
-/// server that has taken the port.
+/// Finds the URL that `troupe up`, `init` and `join` print for the *standalone* port, where a node
+/// acts as a non-cluster Redis. Only the node knows whether it listens there: a URL made from the
+/// settings could lead to another server that has taken the port.
 #pragma once
 
 #include "apps/base/connection.hpp"
@@ -12,12 +11,12 @@
 
 namespace troupe::apps {
 
-/// Asks the connected node. The error says why it has no URL.
+/// Asks the connected node for its URL. An error says why the node has none.
 [[nodiscard]] expected<std::string> ask_redis_url(connection& client);
 
 struct local_redis_url {
   std::string url;                ///< The first URL that a node has; else empty.
-  std::vector<std::string> notes; ///< One for each node without its port.
+  std::vector<std::string> notes; ///< A warning for each node without that port.
 };
 
 /// Asks `nodes` for the URL. If the cluster `is_new`, waits briefly until its shards can store the

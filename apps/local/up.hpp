@@ -9,20 +9,18 @@
 
 namespace troupe::apps {
 
-/// Starts the nodes of the cluster in `request.directory` that are not running. Returns
-/// when all nodes are ready and see each other. The nodes keep running when this process
-/// ends. They run `program`, unless the request or the directory names another one.
-/// Prints the running nodes to `out`. Concurrent calls for one directory start nodes one
-/// after the other.
+/// Starts the nodes of the cluster in `request.directory` that are not running. Returns when all
+/// nodes are ready and see each other. The nodes keep running when this process ends. They run
+/// `program`, unless the request or the directory names another one. Prints the running nodes to
+/// `out`. Concurrent calls for one directory start nodes one after the other.
 [[nodiscard]] error
 up(const up_request& request, const std::string& program, std::ostream& out);
 
 /// The absolute path of the program that this process runs.
 [[nodiscard]] expected<std::string> own_program();
 
-/// Lets one node after the other leave, which ends its calls first, and starts it again with
-/// `request.program`. Goes on when the node is ready and has served calls for
-/// `request.watch`.
+/// Performs a rolling upgrade: each node in turn finishes its calls, leaves, and restarts with
+/// `request.program`. The next follows once the node is ready and has served for `request.watch`.
 ///
 /// All replaced nodes get their former program back if a node is not ready within
 /// `request.timeout`, if its error rate grows by more than 1 percentage point, if it lacks a

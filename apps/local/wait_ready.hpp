@@ -1,4 +1,4 @@
-/// Waits until the nodes of a cluster on this machine are ready and form one cluster.
+/// Lets `troupe up` wait until the nodes on this machine are ready and form one cluster.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -29,8 +29,8 @@ struct node_view {
 /// Returns why `x` itself is not ready: "n3 does not answer", "n3 is joining".
 [[nodiscard]] error missing_in(const node_view& x);
 
-/// Returns which shard has no master, according to the reply of one node. Checks the
-/// catalog and the `shard_count` other shards.
+/// Returns which shard has no master, according to the reply of one node. Checks the catalog (the
+/// metadata shard) and the `shard_count` data shards.
 [[nodiscard]] error
 missing_in_shards(const storage::v1::ShardsQuery::Reply& x, std::uint32_t shard_count);
 
@@ -38,8 +38,8 @@ missing_in_shards(const storage::v1::ShardsQuery::Reply& x, std::uint32_t shard_
 /// cannot repair this.
 [[nodiscard]] error foreign_among(const std::vector<node_view>& nodes);
 
-/// Returns why the nodes are not one cluster yet: a node is not ready, or does not see
-/// another one alive in its current incarnation.
+/// Returns why the nodes are not one cluster yet: a node is not ready, or does not see the current
+/// process of another node as alive.
 [[nodiscard]] error missing_among(const std::vector<node_view>& nodes);
 
 /// A node that this process has just started.

@@ -18,7 +18,8 @@ class inventory_calls : public noncopyable {
 public:
   virtual ~inventory_calls() = default;
 
-  // Each calls `done` once. `initial` puts the item on sale; `name` identifies an order.
+  // `stock` reads an item's stock (none: not on sale); `initial` first puts that many on sale.
+  // `reserve` places the order with the id `name`; `find_order` reads it. Each calls `done` once.
 
   void stock(
     const std::string& item, std::optional<std::uint64_t> initial,
@@ -38,9 +39,8 @@ private:
     = 0;
 };
 
-/// Calls the inventory from outside of the cluster, through any live node.
-///
-/// Answers come on threads of the client's own; everything else is called by one thread.
+/// Calls the inventory from outside the cluster, through any live node. Call `connect` first. Use
+/// it from one thread; the `done` callbacks run on the client's own threads.
 class mall_client final : public inventory_calls {
 public:
   /// Connects to the node at `address`, and learns of the others. Fails as `connection::connect`.

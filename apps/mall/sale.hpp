@@ -10,7 +10,7 @@
 namespace troupe::mall {
 
 struct sale_options {
-  actors::address connect{"127.0.0.1", 7401}; ///< A node's link.
+  actors::address connect{"127.0.0.1", 7401}; ///< Any node's node-to-node port.
   std::uint32_t buyer_count = 64;
   std::uint32_t item_count = 8;
 
@@ -19,8 +19,7 @@ struct sale_options {
 
   std::uint32_t length_seconds = 20; ///< How long orders are made; at least 1.
 
-  /// Names the items and chooses what is bought: a sale is held once per cluster and
-  /// seed. 0 draws one.
+  /// Determines item names and purchases. Use each seed only once per cluster. 0: a random one.
   std::uint64_t seed = 0;
 
   /// The file that records all orders. Empty: `mall-sale-<seed>.journal` in the temp directory.
@@ -33,10 +32,10 @@ struct sale_options {
 
 struct check_options {
   actors::address connect{"127.0.0.1", 7401};
-  std::string journal;
+  std::string journal; ///< The file that a sale has written.
 };
 
-/// Reads everything in the journal back. Returns as `run_sale`.
+/// Compares the journal's items and orders with the cluster's. Returns 0 or 1, as `run_sale` does.
 [[nodiscard]] expected<int> run_check(const check_options& options);
 
 } // namespace troupe::mall

@@ -1,7 +1,6 @@
-/// The journal of `mall sale`, and the check that no order was lost and no item oversold.
-///
-/// The sale records every order that it sent, whatever its outcome. The check looks each of them
-/// up, in another process and through another node. Pure.
+/// The journal of `mall sale` (the demo shop's load test), and the check that no order was lost and
+/// no item oversold. The sale records every order that it sent as an `attempt`, whatever its
+/// outcome. The check looks each up, in another process and through another node. Does no I/O.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -32,7 +31,7 @@ struct attempt {
   friend bool operator==(const attempt&, const attempt&) = default;
 };
 
-/// What a sale put on sale and what it asked for.
+/// The initial stock of a sale, and the orders that it sent.
 struct journal {
   std::map<std::string, std::uint64_t> stocked; ///< By item.
   std::vector<attempt> attempts;                ///< Each order once.
@@ -40,13 +39,13 @@ struct journal {
   friend bool operator==(const journal&, const journal&) = default;
 };
 
-/// A line for each item and each attempt.
+/// Serialises `x`, with a line for each item and each attempt.
 [[nodiscard]] std::string print(const journal& x);
 
 /// Reads what `print` wrote; none when a line is anything else.
 [[nodiscard]] std::optional<journal> parse_journal(std::string_view text);
 
-/// What was read back.
+/// The stocks (by item) and orders that were read back from the cluster after the sale.
 struct findings {
   std::map<std::string, stock> stocks;
   /// By attempt, in the journal's order; none where there is no such order.
@@ -60,16 +59,16 @@ struct findings {
 /// a row are consistent. Without unanswered orders, one reading suffices.
 ///
 /// A failed reading is retried, because a shard may have been in a failover.
-/// @returns the last reading; the last failure, or ec::busy, after `reading_count_max`
-/// calls.
+/// @returns the last reading; the last failure, or ec::busy, after `reading_count_max` calls.
 [[nodiscard]] expected<findings>
 read_at_rest(const journal& x, const std::function<expected<findings>()>& read);
 
 inline constexpr int reading_count_max = 10;
 
+/// The result of `judge`. The last four counts are violations.
 struct verdict {
-  std::uint64_t stocked = 0;
-  std::uint64_t sold = 0; ///< By the stocks' own count.
+  std::uint64_t stocked = 0; ///< Initial pieces of all items.
+  std::uint64_t sold = 0;    ///< By the stocks' own count.
   std::uint64_t left = 0;
   std::uint64_t acknowledged = 0; ///< Orders.
   std::uint64_t unknown = 0;      ///< Orders without a known outcome.
@@ -87,7 +86,7 @@ struct verdict {
   }
 };
 
-/// @pre as many `found.orders` as attempts.
+/// Compares the journal with the cluster's state. @pre as many `found.orders` as attempts.
 [[nodiscard]] verdict judge(const journal& x, const findings& found);
 
 } // namespace troupe::mall

@@ -1,5 +1,4 @@
-/// The buyers of `mall sale`: their next orders, the replies and their latencies.
-///
+/// Simulates the buyers of `mall sale`, the demo shop's load test, and records their results.
 /// Does no I/O: the caller sends the orders and reports the answers. A buyer has one order under
 /// way. An order with an unknown outcome is retried under the same name until there is an answer.
 #pragma once
@@ -23,19 +22,20 @@ struct sale_totals {
   std::uint64_t refused = 0; ///< Sold out.
   std::uint64_t retries = 0; ///< Answers that were errors.
   duration longest_wait{};   ///< The highest latency of an order.
-  duration longest_gap{};    ///< Without any order acknowledged.
+  duration longest_gap{};    ///< The longest time without an acknowledged order.
 };
 
 class sale_floor {
 public:
+  /// An order for the caller to send.
   struct ask {
-    std::size_t buyer = 0;
+    std::size_t buyer = 0; ///< Pass this index to `answered`.
     std::string item;
-    std::string name;
+    std::string name; ///< The order's unique id.
     mall::order what;
   };
 
-  /// @pre there is at least one item.
+  /// `stocked` is the initial quantity of each item. @pre there is at least one item.
   sale_floor(
     std::map<std::string, std::uint64_t> stocked, std::uint32_t buyer_count,
     random_source random, time_point now);
@@ -46,7 +46,7 @@ public:
   /// Records the answer for the buyer `who`. After an error, `next_asks` repeats the order.
   void answered(std::size_t who, const expected<reservation>& result, time_point now);
 
-  /// Ends the sale. Orders without an answer go into the journal as unknown.
+  /// Ends the sale, and returns the record of all orders. Unanswered ones are marked unknown.
   [[nodiscard]] journal close();
 
   [[nodiscard]] const sale_totals& totals() const { return totals_; }

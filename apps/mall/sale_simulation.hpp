@@ -1,5 +1,5 @@
-/// The sale as the workload of `mall sim` and `mall chaos`. It checks that, under any fault, no
-/// item is oversold and no acknowledged order is lost or doubled.
+/// The demo shop's workload for the fault tests `mall sim` and `mall chaos`: buyers order items.
+/// Checks that, under any fault, no item is oversold and no acknowledged order is lost or doubled.
 #pragma once
 
 #include "apps/lab/plan/workload.hpp"
@@ -20,16 +20,17 @@ namespace troupe::mall {
 struct sale_simulation_config {
   std::uint32_t item_count = 4;
   std::uint32_t buyer_count = 6;
-  std::uint64_t scarce_count = 40;      ///< Pieces of every other item.
+  std::uint64_t scarce_count = 40;      ///< Initial stock of every second item.
   std::uint64_t plenty_count = 100'000; ///< Pieces of the remaining items.
-  duration retry_max = std::chrono::milliseconds{200};
+  duration retry_max = std::chrono::milliseconds{200}; ///< Longest pause between calls.
   /// How long a failed call may still take effect: the inventory retries after its caller gives up.
   duration late_max = std::chrono::seconds{15};
 };
 
+/// Call `start`, later `stop`, `check` once `idle`, and `violations` once `checked`.
 class sale_simulation final : public lab::workload, private inventory_calls {
 public:
-  /// @pre `on` outlives it.
+  /// @pre `on`, which supplies time, random numbers and service calls, outlives this object.
   explicit sale_simulation(lab::stage& on, sale_simulation_config config = {});
 
   void start() override;

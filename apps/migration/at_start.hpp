@@ -10,8 +10,8 @@
 
 namespace troupe::migration {
 
-/// Does nothing unless the data directory is of 7d9aa6a. Blocks. Fails with `ec::stopping`
-/// soon after `is_interrupted` has returned true. The error names the directory.
+/// Converts the data directory `files` to today's format, if release 0.1 wrote it. Blocks. Fails
+/// with `ec::stopping` soon after `is_interrupted` has returned true. Errors name the directory.
 /// @pre the directory is locked.
 [[nodiscard]] error migrate_at_start(
   actors::posix_disk& files, const config_set& config, const logger& log,

@@ -1,5 +1,4 @@
-/// What the records and rows of release 0.1 (commit 7d9aa6a) become.
-///
+/// Converts log records and stored rows of release 0.1 (7d9aa6a) when a data directory is migrated.
 /// The replicas of a shard are migrated independently. One has a write in its store, another
 /// only in its log, and a third not at all. So every rule here must commute with applying:
 /// to convert a store that has applied a record gives the same rows as to apply the converted
@@ -24,14 +23,14 @@ class conversion {
 public:
   explicit conversion(shard_id shard) : shard_{shard} {}
 
-  /// Returns the changes of today's rows, all in the slot of `x`.
+  /// Converts an effect (a put or delete of one row) into today's, all in the hash slot of `x`.
   [[nodiscard]] std::vector<storage::effect> convert(storage::effect x);
 
   [[nodiscard]] storage::record_ptr convert(old_record x);
 
-  /// Stored replies lack the slot that today's have, so none is kept. Nobody waits for one,
-  /// because all nodes have stopped. Their requests count as answered, and are never
-  /// executed again.
+  /// Converts a client's deduplication state. Drops its stored replies, which lack the hash slot
+  /// that today's have; nobody waits for one, because all nodes have stopped. Their requests count
+  /// as answered, and are never executed again.
   [[nodiscard]] static storage::client_row convert(const storage::client_row& x);
 
 private:
@@ -39,8 +38,8 @@ private:
 
   shard_id shard_;
 
-  // By how many bytes each placement has grown, by its version and key. 7d9aa6a wrote each
-  // one once.
+  // By how many bytes each placement (a shard's list of replicas) has grown, by its version and
+  // key. Release 0.1 wrote each one once.
   std::map<std::pair<std::uint64_t, std::string>, std::int64_t> growth_;
 };
 

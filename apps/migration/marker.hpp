@@ -1,4 +1,5 @@
-/// The file that marks a node's data directory, and its two contents.
+/// The file that marks a folder as a node's data directory. It holds `marker_text`, or, during a
+/// migration from release 0.1 (commit 7d9aa6a), `migrating_text`, which earlier releases refuse.
 #pragma once
 
 #include <string_view>

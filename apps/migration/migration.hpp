@@ -1,4 +1,4 @@
-/// Migrates a data directory of release 0.1 (7d9aa6a).
+/// Converts a node's data directory from the format of release 0.1 (commit 7d9aa6a) to today's.
 ///
 /// 1. Check that the disk has room for a second copy of the data.
 /// 2. Mark the directory as being migrated. No earlier release starts on it then: it would
@@ -23,10 +23,10 @@ namespace troupe::migration {
 
 /// What a migration works with.
 struct migration_tools {
-  disk* files = nullptr; ///< Its root is the data directory.
-  storage::node_log_config log_config;
+  disk* files = nullptr;               ///< Its root is the data directory.
+  storage::node_log_config log_config; ///< For the new write-ahead log.
 
-  /// Does what `migrate_rocksdb_store` describes, with paths of `files`.
+  /// Converts the store `from` into `to` (paths in `files`). Returns its last applied log position.
   std::function<expected<storage::position>(
     const std::string& from, const std::string& to, conversion& rules)>
     migrate_store;
@@ -37,7 +37,7 @@ struct migration_tools {
   logger log{};
 };
 
-/// Where the files of 7d9aa6a remain.
+/// The names under which the old shard folder and replica list remain after step 3.
 inline constexpr auto old_shards_name = "shards.7d9aa6a";
 inline constexpr auto old_list_name = "REPLICAS.7d9aa6a";
 

@@ -1,5 +1,5 @@
-/// Reads the log and the vote of a replica of 7d9aa6a, and finds what a start of that
-/// release would find. Changes nothing. Needs the memory of one segment.
+/// For migration: reads the write-ahead log and the vote of a replica of release 0.1 (7d9aa6a), as
+/// that release's recovery would. Changes nothing. Holds one log segment in memory at a time.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -12,17 +12,17 @@
 namespace troupe::migration {
 
 struct old_log {
-  storage::hard_state hard;
-  storage::position base; ///< The log has the records behind it.
-  storage::position end;
+  storage::hard_state hard; ///< The epoch (Raft term) and the vote.
+  storage::position base;   ///< The position just before the first record.
+  storage::position end;    ///< The position of the last readable record.
 
   /// `ec::corrupt` if something is missing that was durable. The other members describe what
   /// can still be read.
   error damage;
 };
 
-/// Receives the records of a frame, and the position of the record before them. An error ends
-/// the reading, and is returned.
+/// Receives the records of a frame (a batch written together), and the position of the record
+/// before them. An error ends the reading, and is returned.
 using old_records_visitor
   = std::function<error(const storage::position& before, std::vector<old_record>)>;
 
@@ -30,8 +30,8 @@ using old_records_visitor
 [[nodiscard]] expected<old_log>
 read_old_log(disk& files, const std::string& directory, const old_records_visitor& visit);
 
-/// Returns the content of a file that is one block. Fails with `ec::not_found` or
-/// `ec::corrupt`.
+/// Returns the payload of a file that is one checked block, such as CURRENT_DB. Fails with
+/// `ec::not_found` or `ec::corrupt`.
 [[nodiscard]] expected<byte_buffer> read_old_block(disk& files, const std::string& path);
 
 } // namespace troupe::migration

@@ -9,10 +9,10 @@
 
 namespace troupe::migration {
 
-/// Creates the first store in the replica's directory `to` from the database `from`, durably,
-/// and returns its position. Both are paths of the operating system. Compares all checksums
-/// of `from`, and changes none of its files. Fails with `ec::corrupt` if it is damaged.
-/// `go_on` is called after every few megabytes, and its error is returned.
+/// Durably copies the database `from` into a new store in the replica's directory `to`, converting
+/// each row with `rules`. Both are OS paths. Returns the last applied log position. Verifies all
+/// checksums of `from`, changes none of its files, and fails with `ec::corrupt` if it is damaged.
+/// Calls `go_on` after every few megabytes; its error aborts the copy and is returned.
 [[nodiscard]] expected<storage::position> migrate_rocksdb_store(
   const storage::rocksdb_engine& engine, const std::string& from, const std::string& to,
   conversion& rules, const std::function<error()>& go_on);

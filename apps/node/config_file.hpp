@@ -1,4 +1,4 @@
-/// Reads and writes troupe.toml.
+/// Parses and formats troupe.toml, the configuration file of a node.
 #pragma once
 
 #include "apps/node/config_settings.hpp"
@@ -12,9 +12,8 @@ namespace troupe::apps {
 /// read, otherwise as `parse_config`.
 [[nodiscard]] expected<config_settings> read_config_file(const std::string& path);
 
-/// Parses TOML. Fails with ec::invalid_config on a syntax error, an unknown key or
-/// section, or a value of the wrong type. The message names `path`, the line, the key and
-/// the remedy.
+/// Parses TOML. Fails with ec::invalid_config on a syntax error, an unknown key or section, or a
+/// value of the wrong type. The message names `path`, the line, the key and the remedy.
 [[nodiscard]] expected<config_settings>
 parse_config(std::string_view text, const std::string& path);
 

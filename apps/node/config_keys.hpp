@@ -1,4 +1,4 @@
-/// The table of all settings of a node, collected from its components (parts), by section.
+/// The table of all settings of a node. A `config_key` describes one setting, named section.name.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -20,7 +20,7 @@ namespace troupe::apps {
 /// Returns the one of `keys_and_aliases()` whose section.name is `full`, or null.
 [[nodiscard]] const config_key* find_key(std::string_view full);
 
-/// Whether operators commonly set it. `node --help` and troupe.toml.example show only these.
+/// Whether operators commonly set `key`. `node --help` and troupe.toml.example show only these.
 [[nodiscard]] bool is_common(const config_key& key);
 
 /// Whether `section` has any keys or aliases.
@@ -32,7 +32,7 @@ namespace troupe::apps {
 
 /// Checks every setting, alone and in combination with others. Returns none, or
 /// ec::invalid_config with the key as its subject.
-/// @pre `complete` has set the derived settings.
+/// @pre `complete` (node_config.hpp) has filled in the settings that derive from others.
 [[nodiscard]] error validate(const config_set& config);
 
 // The *retired* keys that were set: settings of release 0.1 (7d9aa6a) that no longer have an
@@ -46,7 +46,7 @@ struct retired_settings {
 
 [[nodiscard]] bool is_retired(const config_key& key);
 
-/// The settings of all parts and apps, with their secrets.
+/// Lists the values of all settings of the node and its apps. Secrets are not redacted.
 [[nodiscard]] std::vector<monitor::node_setting>
 listed_settings(const config_set& config);
 

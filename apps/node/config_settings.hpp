@@ -1,4 +1,5 @@
-/// Settings that were read from a source, before they are stored in a config.
+/// A node's settings as texts from a file, the environment or flags. Collect them with `put`, merge
+/// sources with `override_with`, then parse them into a typed `config_set` with `apply_to`.
 #pragma once
 
 #include "actors/base/config_set.hpp"
@@ -12,9 +13,8 @@
 
 namespace troupe::apps {
 
-/// The settings of apps: the sections `[app.NAME]` of troupe.toml.
-///
-/// An app names them only when it reads them. So the node accepts any name and any value.
+/// The settings of apps (users' programs): the sections `[app.NAME]` of troupe.toml. Apps do not
+/// declare their settings in advance, so the node accepts any name and any value.
 struct app_settings {
   using values = std::map<std::string, std::string>;
 
@@ -25,9 +25,9 @@ struct app_settings {
 };
 
 struct setting {
-  std::string value;  ///< In the form that `read_value` parses.
-  std::string origin; ///< Where it was set: "troupe.toml:12", "flag --link.listen".
-  bool by_alias = false;
+  std::string value;     ///< In the form that `read_value` parses.
+  std::string origin;    ///< Where it was set: "troupe.toml:12", "flag --link.listen".
+  bool by_alias = false; ///< Set under the key's alternative name.
 };
 
 class config_settings {
@@ -42,8 +42,7 @@ public:
   }
   [[nodiscard]] const app_settings& apps() const { return apps_; }
 
-  /// Copies all settings of `others`. They replace settings with the same key, by
-  /// whichever name.
+  /// Copies all settings of `others`. They replace settings with the same key, by whichever name.
   void override_with(const config_settings& others);
 
   /// Returns the setting whose key is `full` (section.name, not an alias), or null.

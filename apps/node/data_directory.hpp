@@ -1,7 +1,6 @@
-/// The directory where a node keeps its persistent data. One process can use it at a
-/// time.
+/// The directory where a node keeps its persistent data. One process can use it at a time.
 ///
-/// The directory contains two files that are not data of the node's parts. `troupe-data`
+/// The directory contains two files besides the data. `troupe-data`
 /// marks it as a node's directory and states its format. `LOCK` is locked with flock(2)
 /// while a node runs, and contains the process id as text. The kernel releases the lock
 /// when the process ends, for whatever reason. So only the lock tells whether a node is
@@ -28,8 +27,8 @@ public:
   /// - ec::system: the operating system refused access, usually for lack of permissions.
   [[nodiscard]] static expected<data_directory> open(const std::string& path);
 
-  /// Says why `open` would fail, apart from the lock. Changes nothing. Errors that are not those
-  /// of a failing disk are marked with `as_mistake`.
+  /// Says why `open` would fail, apart from the lock. Changes nothing. All errors but disk failures
+  /// are marked as configuration mistakes (`as_mistake`), which selects the process's exit code.
   [[nodiscard]] static error check(const std::string& path);
 
   [[nodiscard]] const std::string& path() const { return path_; }

@@ -13,12 +13,13 @@
 
 namespace troupe::apps {
 
-/// Returns the number of cores from which the loops follow.
+/// Returns the number of CPU cores from which the number of event loops is derived.
 [[nodiscard]] std::size_t core_count_of(const actors::engine_config& threads);
 
+/// Divides the node's memory limit among its storage caches.
 [[nodiscard]] storage::memory_plan plan_caches(const actors::limits_config& x);
 
-/// Says why the node may run out of memory with these settings, if it may.
+/// Returns a warning if the node may run out of memory with these settings.
 [[nodiscard]] std::optional<std::string> doubt_about_memory(const config_set& config);
 
 /// Logs the numbers of loops and the sizes of caches, and sets their metrics.

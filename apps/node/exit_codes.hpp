@@ -1,4 +1,4 @@
-/// How the process of a node ends (docs/operate/cluster.md, "Exit codes").
+/// Maps errors to the exit codes of a node's process (docs/operate/cluster.md, "Exit codes").
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -8,7 +8,7 @@ namespace troupe::apps {
 /// The configuration is wrong, so a service manager need not start the node again.
 inline constexpr auto exit_mistake = 2;
 
-/// Marks `why` as a mistake of the configuration. It keeps its code and its text.
+/// Returns `why`, with the same code and text, marked as a configuration mistake.
 [[nodiscard]] error as_mistake(const error& why);
 
 /// 0 for none, `exit_mistake` for ec::invalid_config and marked errors, and otherwise 1.

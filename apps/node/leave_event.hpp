@@ -1,4 +1,4 @@
-/// The journal's event for a node that begins to leave.
+/// Builds the entry for the journal (the cluster's event log) that says a node begins to leave.
 #pragma once
 
 #include "cluster/founding/identity_store.hpp"
@@ -8,7 +8,8 @@
 
 namespace troupe::apps {
 
-/// A command and a signal make the same event, so the journal keeps only the first one.
+/// `author` has asked for the leave. The event's id depends only on the node and its incarnation
+/// (count of starts), so after both a command and a signal the journal keeps only the first event.
 [[nodiscard]] inline monitor::journal_event
 leave_event(const cluster::stored_identity& node, const std::string& author) {
   const auto name = node.name.value();

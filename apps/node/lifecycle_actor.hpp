@@ -10,8 +10,8 @@
 /// 2. It waits until all nodes that use its services have confirmed the change, and until
 ///    its clients have disconnected. It still executes calls that arrive.
 /// 3. It refuses new calls, and waits for the running ones (`node.finish_calls`).
-/// 4. It writes its last metrics, hands over its masterships, removes its entries from the
-///    registry, tells membership that it has left, and closes the links.
+/// 4. It writes its last metrics, hands the shards that it leads to other nodes, removes its
+///    registry entries, tells membership that it has left, and closes the links.
 /// Each step has a deadline. All steps together may take `node.leave_max`.
 #pragma once
 
@@ -49,16 +49,16 @@ struct lifecycle_config {
   node_name name;
   std::string listen;      ///< host:port
   std::string advertise;   ///< host:port that other nodes connect to.
-  bool alone = false;      ///< The only founder: becomes ready without other members.
+  bool alone = false;      ///< Creates the cluster alone, so awaits no other member.
   bool returns = false;    ///< It was a member before this start, and may hold replicas.
-  duration finish_calls{}; ///< node.finish_calls
-  duration hand_over{};    ///< node.hand_over
-  duration leave_max{};    ///< node.leave_max
+  duration finish_calls{}; ///< How long a leave waits for clients and running calls.
+  duration hand_over{};    ///< How long a leave waits for new shard masters.
+  duration leave_max{};    ///< Time limit for the whole leave.
   /// Contains the actors that host the node's services.
   const actors::directory* directory = nullptr;
   port_closer close_ports{}; ///< Null: the node has no ports for outside clients.
-  /// Returns the children to start once the cluster is known, in this order:
-  /// membership, the registry, and the parts that need them.
+  /// Returns the supervised actors to start once the cluster is known, in this order: membership,
+  /// the registry, and the components that need them.
   std::function<std::vector<actors::child_spec>(const cluster::charter&)> late_children;
   /// Called when the link port is open, in the lifecycle actor.
   std::function<void()> listening;
@@ -68,6 +68,7 @@ struct lifecycle_config {
   std::function<void(const error&)> ended;
 };
 
+/// The actor's state and message handlers. Only `make_lifecycle` uses it.
 class lifecycle_state {
 public:
   static inline constexpr const char* name = "lifecycle";
@@ -161,9 +162,8 @@ private:
   time_point tell_by_;                 // Limit for confirmations by other nodes.
 };
 
-/// Spawn function.
-/// @pre `context` and `locator` outlive the actor; the links and founding actors are
-/// running.
+/// Pass this to `spawn` to start the actor. `locator` finds the node's other actors by type.
+/// @pre `context` and `locator` outlive the actor; the links and founding actors are running.
 lifecycle_actor::behavior_type make_lifecycle(
   lifecycle_actor::stateful_pointer<lifecycle_state> self,
   const actors::actor_context* context, const parts::locator* locator,

@@ -1,4 +1,4 @@
-/// A file of lines that a thread of its own appends to, so that no loop waits for the disk.
+/// Appends lines to a file on a background thread, so that no event loop waits for the disk.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -9,10 +9,10 @@
 
 namespace troupe::apps {
 
-/// Thread-safe. Lines are dropped if the disk is full, or if many wait for it.
+/// Thread-safe. Drops lines if the disk is full, or if `bytes_max` bytes are already queued.
 class line_file : public noncopyable {
 public:
-  /// Above `bytes_max` the file gets the ending `.old`, and a new one is started.
+  /// Above `bytes_max` the file is renamed to `<path>.old`, and a new one is started.
   line_file(std::string path, std::size_t bytes_max);
   ~line_file();
 

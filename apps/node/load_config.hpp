@@ -10,8 +10,8 @@
 
 namespace troupe::apps {
 
-/// How `up` sets `resp.standalone_port`. It also starts programs of earlier releases, which ignore
-/// this variable, but refuse a setting that they do not know. The setting's own variable wins.
+/// The variable with which `troupe up` sets `resp.standalone_port`. Earlier releases, which `up`
+/// also starts, ignore it, but would refuse an unknown setting. The setting's own variable wins.
 inline constexpr auto standalone_port_variable = "TROUPE_UP_STANDALONE_PORT";
 
 /// Returns the settings in `environment`, a list of `NAME=value`: TROUPE_LINK_LISTEN sets

@@ -1,6 +1,5 @@
-/// The file `masterships` in a data directory. It records for which shards the node was
-/// master, in which epochs, and when.
-///
+/// Writes and reads the file `masterships` in a node's data directory. It records of which shards
+/// the node was master (Raft leader), in which epochs (Raft terms), and when.
 /// It serves to analyse incidents. `troupe chaos` uses it to check that no shard had two
 /// masters in one epoch. docs/internals/formats/node.md describes the format.
 #pragma once
@@ -17,7 +16,7 @@
 
 namespace troupe::apps {
 
-/// Times are measured since 1970.
+/// One period in which a replica on this node was master of its shard. Times count from 1970.
 struct mastership {
   shard_id shard;
   epoch at;
@@ -28,8 +27,8 @@ struct mastership {
   friend bool operator==(const mastership&, const mastership&) = default;
 };
 
-/// Writes the file. Thread-safe. A replica does not wait for its line, so a process that is
-/// killed may lose the last ones.
+/// Observes the node's replicas, and appends a line when one becomes master or slave. Thread-safe.
+/// Writes in the background, so a killed process may lose the last lines.
 class mastership_recorder final : public storage::replica_observer {
 public:
   /// Above this size the file is renamed to `masterships.old`, and a new one is started.

@@ -15,6 +15,7 @@ CAF_ADD_ATOM(apps, troupe::apps::atom, leave, "leave")
 
 namespace troupe::apps {
 
+/// `founding`: waits until the cluster is created or found. `joining`: waits to meet its members.
 enum class node_phase : std::uint8_t { founding, joining, ready, leaving };
 
 [[nodiscard]] std::string_view to_string(node_phase x);
@@ -23,9 +24,9 @@ using lifecycle_actor = caf::typed_actor<
   // Makes the node leave the cluster and end. The reply is sent when the other nodes know
   // that this node has left. Repeated requests receive the same reply.
   caf::replies_to<atom::leave>::with<caf::ok_atom>,
-  // Sent by membership.
+  // Reports that the state of a cluster member has changed.
   caf::reacts_to<cluster::member_news>,
-  // Sent by the links actor.
+  // Reports a change of a link (a connection to another node or a client).
   caf::reacts_to<cluster::link_news>,
   // Private: check again which clients and nodes still use the leaving node.
   caf::reacts_to<caf::tick_atom>>;

@@ -1,5 +1,4 @@
-/// A node: all its components (parts) under one supervisor.
-///
+/// A node (one server of the cluster): all its components, called parts, under one supervisor.
 /// The same code runs in production (`run_node.hpp`) and in the simulator; only the
 /// environment differs. `supervision.hpp` says what happens when an actor ends.
 #pragma once
@@ -51,16 +50,16 @@ struct node_environment {
   actors::transport* transport = nullptr;
   const actors::message_codecs* codecs = nullptr;
   troupe::disk* disk = nullptr;
-  storage::shards_tools shards{};
+  storage::shards_tools shards{}; ///< Opens the stores of shard replicas.
   log_sink* log = nullptr;
-  std::uint64_t seed = 0;
+  std::uint64_t seed = 0; ///< For all random numbers of the node.
   std::uint64_t pid = 0;
   actors::event_loops* loops = nullptr;  ///< Null in simulations.
   actors::workers* workers = nullptr;    ///< Null in simulations.
-  std::optional<fault_seams> faults{};   ///< Only in nodes that accept injected faults.
-  cluster::tls_keys* keys = nullptr;     ///< Null: nobody needs a key.
-  actors::port_budget* budget = nullptr; ///< Null in simulations.
-  storage::ballast* ballast = nullptr;   ///< Null in simulations.
+  std::optional<fault_seams> faults{};   ///< Hooks for fault injection, if allowed.
+  cluster::tls_keys* keys = nullptr;     ///< Null: no authentication.
+  actors::port_budget* budget = nullptr; ///< Client limits. Null in simulations.
+  storage::ballast* ballast = nullptr;   ///< Spare disk space. Null in simulations.
   /// Some or all of `node_parts()`, in start order.
   const std::vector<parts::part>* part_list = &node_parts();
   /// Called on any thread when `node::phase` or `node::is_listening` has changed.
@@ -70,6 +69,7 @@ struct node_environment {
 /// Registers the codecs of all parts, so that their messages can be sent to other nodes.
 void register_all_codecs(actors::message_codecs& codecs);
 
+/// Call `open_ports`, `start`, optionally `leave`, then `stop` and `forget`.
 class node : public noncopyable {
 public:
   /// `services` creates the node's services after it has joined; empty: no services. `ended` is
@@ -82,7 +82,7 @@ public:
   /// Opens the ports for outside clients. Real processes call this before `start`.
   [[nodiscard]] error open_ports();
 
-  void start();
+  void start(); ///< Starts the actors, which create or join the cluster.
 
   /// Makes the node leave its cluster; then `ended` is called. May be called from any
   /// thread after `start`, even before the node's actors are running.

@@ -1,4 +1,4 @@
-/// The command `node`, and generated documentation of all settings.
+/// The subcommand `troupe node`, which runs a server, and the generated docs of its settings.
 #pragma once
 
 #include "apps/base/app_command.hpp"
@@ -11,9 +11,8 @@
 namespace troupe::apps {
 
 /// A command that runs a node with the services that `services` creates.
-/// @param own_config_file Finds this machine's config file, which `--check` names if given none.
-/// @param with_settings Whether each setting is a flag. Collecting them takes most of the start
-///        of a program.
+/// @param own_config_file Finds this machine's config file, which `--check` suggests if given none.
+/// @param with_settings Whether to add a flag for each setting, which dominates start-up time.
 [[nodiscard]] app_command node_command(
   service_maker services, std::function<std::string()> own_config_file = {},
   bool with_settings = true);

@@ -1,8 +1,6 @@
-/// The settings of the node itself, and checks that concern the settings of several
-/// parts.
-///
-/// `load_config.hpp` fills a `config_set` from file, environment and command line. The
-/// settings of a part are in the part's own struct.
+/// The settings `[node]` and `[cluster]`, and checks across the node's components (parts).
+/// `load_config.hpp` fills a `config_set`, which holds each part's own struct of settings, from
+/// file, environment and command line.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -23,7 +21,7 @@ namespace troupe::apps {
 /// One of the nodes that create the cluster (docs/internals/decisions/0004-founding.md).
 struct founder {
   node_name name;
-  actors::address link; ///< Link port, as other nodes reach it.
+  actors::address link; ///< Its node-to-node port, as other nodes reach it.
 
   friend auto operator<=>(const founder&, const founder&) = default;
 };
@@ -32,20 +30,23 @@ struct founder {
 using troupe::print_value;
 using troupe::read_value;
 
+/// These parse and print a founder as `name=host:port`.
 [[nodiscard]] error read_value(std::string_view text, founder& result);
 [[nodiscard]] std::string print_value(const founder& x);
 
 struct node_config {
-  node_name name;
+  node_name name; ///< Unique among live nodes. Empty: the host name.
   std::string data_dir = "troupe-data";
-  std::chrono::milliseconds finish_calls{10'000};
-  std::chrono::milliseconds hand_over{3'000};
-  std::chrono::milliseconds leave_max{30'000};
-  std::string cluster_name = "troupe";
-  std::vector<founder> founders;
-  std::vector<actors::address> join;
-  std::string key_file;
-  std::string zone;
+  /// How long a leaving node waits:
+  std::chrono::milliseconds finish_calls{10'000}; ///< For clients and running calls.
+  std::chrono::milliseconds hand_over{3'000};     ///< For new masters of its shards.
+  std::chrono::milliseconds leave_max{30'000};    ///< In total; then the process ends.
+  std::string cluster_name = "troupe";            ///< Nodes with another one are refused.
+  std::vector<founder> founders;                  ///< The same list on all founders.
+  std::vector<actors::address> join;              ///< Existing members to join through.
+  std::string key_file; ///< Holds the secret that all nodes share.
+  std::string zone;     ///< Failure domain, such as a rack.
+  /// data: holds shards. management: may hold the metadata shard. access: serves clients.
   std::vector<cluster::node_role> roles = cluster::all_node_roles();
 
   [[nodiscard]] bool has(cluster::node_role x) const;
@@ -62,8 +63,7 @@ struct node_config {
 /// host of `link.advertise`.
 void complete(config_set& config, std::string_view host_name);
 
-/// Checks settings of different parts against each other. Returns the first error, or
-/// none:
+/// Checks settings of different parts against each other. Returns the first error, or none:
 ///
 /// - every port is from 1 to 65535, and no two `listen` addresses are the same;
 /// - an `advertise` is an address that others can connect to, not a wildcard;
@@ -87,9 +87,8 @@ void complete(config_set& config, std::string_view host_name);
 /// The addresses of founders and `join`, without this node and without duplicates.
 [[nodiscard]] std::vector<actors::address> seeds_of(const config_set& config);
 
-/// Checks that `text` is a valid name for a node or a cluster: 1 to 64 letters, digits,
-/// `_`, `-` or `.`, beginning with a letter or digit. Fails with ec::invalid_config,
-/// naming `key`.
+/// Checks that `text` is a valid name for a node or a cluster: 1 to 64 letters, digits, `_`, `-` or
+/// `.`, beginning with a letter or digit. Fails with ec::invalid_config, naming `key`.
 [[nodiscard]] error check_name(std::string_view key, std::string_view text);
 
 } // namespace troupe::apps

@@ -17,10 +17,10 @@ namespace troupe::apps {
 /// The node itself: its name, its lifecycle, its log.
 [[nodiscard]] parts::part node_part();
 
-/// The services of the app. Requires a `service_maker` in the locator.
+/// Hosts the services of the user's program. Needs a `service_maker` in the node's service locator.
 [[nodiscard]] parts::part services_part();
 
-/// An action of a part's command that the shell runs itself, because it reads a large local file.
+/// A subcommand that `troupe shell` runs itself, not on a node, as it reads a large local file.
 struct local_action {
   /// `ask` turns the arguments into an rpc, and `view` computes the result from its reply.
   template <class Query>
@@ -40,10 +40,10 @@ struct local_action {
     };
   }
 
-  std::string_view command;
-  bool (*matches)(const parts::invocation&);
-  std::function<error(const parts::invocation&)> check;
-  /// @pre `check` has accepted the arguments.
+  std::string_view command;                  ///< The shell command, such as "sql".
+  bool (*matches)(const parts::invocation&); ///< Whether arguments select it.
+  std::function<error(const parts::invocation&)> check; ///< Validates the arguments.
+  /// Queries the node, and returns the output to show. @pre `check` has accepted the arguments.
   std::function<expected<parts::shown>(const parts::invocation&, admin_client&, duration)>
     run;
 };

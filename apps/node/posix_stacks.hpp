@@ -1,5 +1,4 @@
 /// Prints stack traces to stderr before the process ends.
-///
 /// The log cannot be used for that: its lock may belong to the thread that has failed.
 #pragma once
 

@@ -1,5 +1,4 @@
 /// Lets the main thread wait for signals and for events from other threads.
-///
 /// SIGINT, SIGTERM and SIGHUP (the terminal was closed) are blocked in the whole process
 /// and read from a descriptor, so there are no signal handlers. If SIGHUP is ignored
 /// because of nohup, it ends nothing.
@@ -16,9 +15,8 @@ namespace troupe::apps {
 
 class process_signals : public noncopyable {
 public:
-  /// SIGHUP is an event of its own, because closing a terminal can send it twice: from
-  /// the shell, and from the kernel. A second `hangup` must not count as a second request
-  /// to end.
+  /// `signal` is SIGINT or SIGTERM. SIGHUP is `hangup`, because closing a terminal can send it
+  /// twice (from the shell and the kernel), which must not count as a second request to end.
   enum class event { signal, hangup, wake, deadline };
 
   /// For a `server`, SIGUSR1 and SIGUSR2 ask to reopen the log. So does SIGHUP, unless the process

@@ -1,4 +1,4 @@
-/// The context with which an app creates its services on a node.
+/// The context with which an app (a program that links troupe) creates its RPC services on a node.
 #pragma once
 
 #include "actors/base/config_set.hpp"
@@ -18,14 +18,15 @@ namespace troupe::apps {
 
 /// What the pointers refer to outlives the services.
 struct service_environment {
-  const actors::actor_context* context = nullptr;
+  const actors::actor_context* context = nullptr; ///< Clock, metrics and logger.
   const config_set* config = nullptr;
-  cluster::node_identity self;
+  cluster::node_identity self; ///< This node.
 
-  // For actors that are no services.
-  parts::environment* part = nullptr;
-  /// Actors to start before the services. Valid only while the `service_maker` runs.
+  // The remaining fields are for apps that start actors of their own.
+  parts::environment* part = nullptr; ///< The actor system and the node's other actors.
+  /// Add actors here to start them before the services. Valid only while the `service_maker` runs.
   std::vector<actors::child_spec>* children = nullptr;
+  /// The handles and settings shared by the actors that execute service calls.
   const router::service_host_environment* hosts = nullptr;
 };
 

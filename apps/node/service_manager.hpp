@@ -1,5 +1,4 @@
 /// Tells systemd, or another program that has set NOTIFY_SOCKET, what the node does.
-///
 /// Source: sd_notify(3). Each message is one datagram with lines of `NAME=value`.
 #pragma once
 
@@ -16,15 +15,15 @@ namespace troupe::apps {
 /// a manager, the calls do nothing.
 class service_manager {
 public:
-  /// Removes NOTIFY_SOCKET from the environment: a program that the node starts, such as MariaDB,
-  /// would report its own state as that of the node.
+  /// Takes the socket from NOTIFY_SOCKET, and unsets that variable: a program that the node starts,
+  /// such as MariaDB, would otherwise report its own state as that of the node.
   /// @pre There are no other threads yet.
   [[nodiscard]] static service_manager of_environment();
 
   /// `socket` is a path, or `@` and the name of an abstract socket. Empty: there is no manager.
   explicit service_manager(std::string socket) : socket_{std::move(socket)} {}
 
-  /// Sends the text that `systemctl status` shows, unless it was the last one.
+  /// Sends the text that `systemctl status` shows, unless the text is unchanged.
   [[nodiscard]] error show(std::string_view status);
 
   /// Like `show`, and asks for `more` time from now, for a start that takes long.

@@ -1,4 +1,4 @@
-/// Checks the files that a node's settings refer to: keys, the data directory and others.
+/// Checks before a node starts the files that its settings name: keys, data directory and others.
 #pragma once
 
 #include "actors/base/config_set.hpp"
@@ -16,15 +16,15 @@ namespace troupe::apps {
 [[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>>
 check_start(const config_set& config);
 
-/// Fails with ec::invalid_config if `path`, the value of `key`, begins with a `~` that no shell has
-/// replaced. A start accepts it as the name of a folder, as releases do.
+/// Fails with ec::invalid_config if `path`, the value of the setting `key`, begins with an
+/// unexpanded `~`. A normal start skips this check: like earlier releases, it takes `~` literally.
 [[nodiscard]] error check_no_tilde(std::string_view key, std::string_view path);
 
 /// `troupe node --check`. Prints the result, and returns the exit code.
 [[nodiscard]] int run_check(const config_set& config);
 
-/// Fails with ec::invalid_config if the node would run in another cluster than the one that
-/// `join.seeds_dir` names, as when its volume is not mounted.
+/// Fails with ec::invalid_config if the node would run in another cluster than the one whose id is
+/// saved in the folder `join.seeds_dir`, as when its data volume is not mounted.
 [[nodiscard]] error check_data_of_cluster(const config_set& config);
 
 } // namespace troupe::apps

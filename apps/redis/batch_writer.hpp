@@ -1,8 +1,6 @@
-/// Sends the numbered writes (steps) of a Redis import to the cluster, in rounds of one batch for
-/// each slot.
-///
-/// A round begins when the one before it is done. So after each round, all steps up to some
-/// position are done, and no slot sees a gap.
+/// Sends the writes (steps) of a Redis import to the cluster, in rounds of one batch per hash slot.
+/// A step's *position* is its sequence number. A round begins when the one before it is done. So
+/// after each round, all steps up to some position are done, and no slot sees a gap.
 #pragma once
 
 #include "apps/redis/steps.hpp"
@@ -33,8 +31,8 @@ public:
   /// Whether enough steps are queued that the caller should `flush`.
   [[nodiscard]] bool is_full() const;
 
-  /// Sends the queued steps. Fails as the sender does, with ec::unexpected_answer if a master
-  /// refuses a step, or with ec::cancelled if a later run has begun. Discard a failed writer.
+  /// Sends the queued steps as a round. Fails as `send` does, with ec::unexpected_answer if a shard
+  /// refuses a step, or with ec::cancelled if a later import has begun. Discard a failed writer.
   [[nodiscard]] error flush();
 
   /// All steps up to this one are done.

@@ -1,4 +1,4 @@
-/// `troupe redis`: moves the data of a Redis into a cluster.
+/// The subcommand `troupe redis`, which moves the data of a Redis into a cluster, or out again.
 #pragma once
 
 #include "apps/base/app_command.hpp"

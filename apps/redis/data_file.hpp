@@ -1,4 +1,4 @@
-/// A file of `troupe redis`: the user's RDB file, or a temporary spool for what a Redis sends.
+/// Blocking file I/O for Redis import and export: RDB files, and spools (temporary disk buffers).
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -30,12 +30,12 @@ public:
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
 
-  /// Returns at least one byte unless `offset` is the end. Valid until the next call.
+  /// Reads a chunk at `offset`, which is empty only at the end. Valid until the next call.
   [[nodiscard]] expected<std::string_view> read(std::uint64_t offset);
 
   [[nodiscard]] error append(std::string_view bytes) { return write_at(size_, bytes); }
   [[nodiscard]] error write_at(std::uint64_t offset, std::string_view bytes);
-  void drop_last(std::uint64_t count) { size_ -= count; }
+  void drop_last(std::uint64_t count) { size_ -= count; } ///< Only lowers `size()`.
 
   /// Frees the disk space of the bytes before `offset`, if the file system can do that.
   void forget_before(std::uint64_t offset);

@@ -1,4 +1,5 @@
-/// Maps the databases of a source Redis to those of the cluster, which are grouped in named sets.
+/// For `troupe redis`: maps the numbered databases of a source Redis to those of the cluster. The
+/// cluster has several *sets*: named groups of databases, each numbered from 0 as in one Redis.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -13,7 +14,7 @@
 namespace troupe::apps::redis {
 
 struct database_name {
-  std::string set; ///< Empty: the common one.
+  std::string set; ///< Empty: the default ("common") set.
   std::uint32_t number = 0;
 
   friend bool operator==(const database_name&, const database_name&) = default;
@@ -22,7 +23,7 @@ struct database_name {
 /// "3" or "shop/3".
 [[nodiscard]] std::string to_string(const database_name& x);
 
-/// A database that no flag names keeps its number, in the set that database 0 goes to.
+/// The mapping. A database that no flag names keeps its number, in the set that database 0 goes to.
 class database_map {
 public:
   /// Parses the flags --into, --map and --set. Fails with ec::invalid_argument.
@@ -33,7 +34,7 @@ public:
     std::string_view into, const std::vector<std::string>& pairs,
     const std::string& set = {});
 
-  /// Returns none if the database is skipped. Fails with ec::invalid_argument if it has no place.
+  /// Where `source` goes; none if skipped. ec::invalid_argument: the target is invalid or taken.
   [[nodiscard]] expected<std::optional<database_name>>
   target_of(std::uint32_t source) const;
 

@@ -1,5 +1,5 @@
-/// The progress record of a Redis import, which the cluster stores so that another process can
-/// resume it, and the target databases that the import has claimed.
+/// Manages one *run* of importing an RDB file or a live Redis: its progress record, which the
+/// cluster stores so that another process can resume it, and the target databases it has claimed.
 #pragma once
 
 #include "apps/redis/options.hpp"
@@ -17,7 +17,7 @@ namespace troupe::apps::redis {
 
 using router::v1::ImportRecord;
 
-[[nodiscard]] std::int64_t wall_ms();
+[[nodiscard]] std::int64_t wall_ms(); ///< The Unix time in milliseconds.
 
 /// Finds the target of a database of the source. Returns null if that is skipped.
 using database_finder = std::function<expected<const target_database*>(std::uint32_t)>;
@@ -38,7 +38,7 @@ public:
   /// Whether a follower (an import that replicates a live Redis) still holds the databases.
   [[nodiscard]] bool is_following() const;
 
-  /// Changes the record, whoever owns it. `apply` may be called several times.
+  /// Updates the record by compare-and-swap, whoever owns it. `apply` may be called several times.
   [[nodiscard]] error change(const std::function<error(ImportRecord&)>& apply);
 
   /// Like `change`, but fails with ec::cancelled if another process has taken the run over.
@@ -60,8 +60,8 @@ public:
   /// From now on, a database that the run has not claimed must be empty, even with --replace.
   void stop_replacing() { may_replace_ = false; }
 
-  /// A `database_finder`. At the first use in a run, checks the target, blocks client writes if the
-  /// run follows a Redis, and empties the target with --replace.
+  /// Reserves and returns the target of `source`, as a `database_finder`. The first use in a run
+  /// checks the target, blocks client writes if following a Redis, and empties it with --replace.
   [[nodiscard]] expected<const target_database*> claim(std::uint32_t source);
 
   [[nodiscard]] expected<bool> has_keys(const database_name& x);
@@ -85,6 +85,7 @@ private:
   std::map<std::uint32_t, std::optional<target_database>> claimed_;
 };
 
+/// Returns the name of a claimed database: its set (a named group of databases) and its number.
 [[nodiscard]] inline database_name name_of(const ImportRecord::Database& x) {
   return {x.set(), x.number()};
 }

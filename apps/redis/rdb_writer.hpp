@@ -16,9 +16,9 @@ namespace troupe::apps::redis {
 
 /// The keys of one database that lie in one hash slot.
 struct stored_database {
-  const storage::row_view* stored = nullptr;
+  const storage::row_view* stored = nullptr; ///< The shard's key-value rows.
   slot in;
-  std::uint32_t id = 0;
+  std::uint32_t id = 0;      ///< The database's cluster-wide id, not its SELECT number.
   std::uint64_t time_ms = 0; ///< Keys that have expired by then are absent.
 
   /// Returns a reader. It caches all that it reads, so take a new one for each part of a value.

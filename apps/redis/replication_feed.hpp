@@ -1,7 +1,6 @@
-/// Acts as a replica of a Redis: receives its RDB snapshot (the copy), then its command stream.
-///
-/// A Redis drops a replica that does not read. So both go to spools on disk first, also while the
-/// copy is imported or the cluster has a failover.
+/// Lets `troupe redis follow` act as a replica of a Redis: receives its RDB snapshot (the copy),
+/// then its command stream. A Redis drops a replica that does not read, so both go to spools
+/// (temporary files) first, also while the copy is imported or the cluster has a failover.
 /// Source: Redis 7.0, replication.c.
 #pragma once
 
@@ -21,11 +20,12 @@
 namespace troupe::apps::redis {
 
 struct sync_answer {
-  bool needs_copy = false;
-  std::string id;
+  bool needs_copy = false;  ///< PSYNC was answered with FULLRESYNC.
+  std::string id;           ///< The replication id.
   std::uint64_t offset = 0; ///< Where the commands begin.
 };
 
+/// Call `start`, `receive_copy` if needed, and then repeat `pump`, `next_command` and `confirm`.
 class replication_feed {
 public:
   /// @pre `what` has a server, and outlives this object.
@@ -43,7 +43,7 @@ public:
   /// Spools what the Redis has sent, and acknowledges the confirmed offset. Call it every second.
   void pump(duration wait = {});
 
-  /// All commands up to `offset` are durable. WAIT on the Redis relies on that.
+  /// Reports that the cluster has stored all commands up to `offset`. Redis's WAIT relies on that.
   void confirm(std::uint64_t offset);
 
   /// Parses a command into `words`, valid until the next call. Returns false if none is complete.
@@ -64,6 +64,7 @@ public:
   /// Why the stream has ended, if it has. The spool may still hold commands.
   [[nodiscard]] const error& end() const { return end_; }
 
+  /// How many received bytes are not confirmed yet.
   [[nodiscard]] std::uint64_t lag_bytes() const { return received() - confirmed_; }
   /// For how long the oldest command that is not confirmed has been here.
   [[nodiscard]] duration lag_time() const;

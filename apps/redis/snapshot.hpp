@@ -1,4 +1,4 @@
-/// An RDB file that is checked as a whole, and then written to a cluster or compared with it.
+/// Imports a Redis RDB file: checks it as a whole, then writes it to a cluster or compares the two.
 #pragma once
 
 #include "apps/redis/batch_writer.hpp"
@@ -18,9 +18,8 @@ namespace troupe::apps::redis {
 
 class snapshot {
 public:
-  /// `file` and `what` must outlive this object.
-  /// @param name for messages
-  /// @param meanwhile is called for each part of the file; its error ends the reading
+  /// `file` and `what` must outlive this object. `name` names the file in error messages.
+  /// `meanwhile` is called for each chunk of the file; its error ends the reading.
   snapshot(
     data_file& file, std::string name, const options& what,
     std::function<error()> meanwhile)
@@ -34,11 +33,12 @@ public:
   /// database has no target, or troupe cannot store a key and the options do not skip such keys.
   [[nodiscard]] error check(std::size_t value_bytes_max);
 
-  /// How many keys each database has that is not skipped.
+  /// The number of keys by database number, without the databases that the options skip.
   [[nodiscard]] const std::map<std::uint32_t, std::uint64_t>& key_counts() const {
     return key_counts_;
   }
   [[nodiscard]] std::uint64_t key_count() const;
+  /// The database that is selected in the replication stream that follows the file.
   [[nodiscard]] std::uint32_t stream_database() const { return stream_database_; }
 
   /// A fingerprint, equal for files that give the same steps (the numbered writes of an import).
@@ -48,6 +48,7 @@ public:
   [[nodiscard]] error load(
     const database_finder& find, batch_writer& to, std::uint64_t done, bool holds_expiry);
 
+  /// Adds the keys that differ to `out`. `find` maps the file's databases to those of the cluster.
   [[nodiscard]] error
   compare(const database_finder& find, target& cluster, differences& out);
 

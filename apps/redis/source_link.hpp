@@ -1,5 +1,4 @@
 /// A blocking connection to the Redis that `troupe redis` copies from.
-///
 /// The `deadline` option limits each wait. A failed, broken or silent connection gives
 /// ec::link_lost, and so does a Redis that is not ready. All other errors are permanent.
 #pragma once
@@ -31,20 +30,20 @@ public:
   /// within `wait`.
   [[nodiscard]] expected<std::string_view> poll(std::uint64_t count_max, duration wait);
 
-  /// Like `poll`, but there is at least one byte.
+  /// Like `poll`, but waits for at least one byte.
   [[nodiscard]] expected<std::string_view> receive(std::uint64_t count_max);
 
-  /// Returns a line without its end. A master sends empty ones while it prepares a copy. An error
-  /// reply is an error.
+  /// Reads a line, without its CRLF. A Redis sends empty lines while it prepares a snapshot for a
+  /// replica. An error reply is returned as an error.
   [[nodiscard]] expected<std::string> read_line();
 
-  /// Reads a line that begins with `mark`, such as ":5" or "$-1".
+  /// Reads a line that begins with `mark`, such as ":5" or "$-1", and returns its number.
   [[nodiscard]] expected<std::int64_t> read_number(char mark);
 
   /// Reads a bulk string of moderate size.
   [[nodiscard]] expected<std::string> read_text();
 
-  /// Sends a command whose reply is one line.
+  /// Sends a command, and returns the first line of its reply.
   [[nodiscard]] expected<std::string> ask(const std::vector<std::string_view>& words);
 
   /// Returns the text of a section of INFO.
@@ -52,7 +51,7 @@ public:
 
   /// Makes the error for a reply that no Redis would send.
   [[nodiscard]] error unexpected(std::string_view reply) const;
-  [[nodiscard]] error lost(std::string_view why) const;
+  [[nodiscard]] error lost(std::string_view why) const; ///< Makes an ec::link_lost.
 
 private:
   [[nodiscard]] error connect();

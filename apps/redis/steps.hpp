@@ -1,7 +1,6 @@
 /// Turns the values and replicated commands of a Redis into *steps*, the writes that an import
-/// sends.
-///
-/// The same value always gives the same steps, so that a later process numbers them alike.
+/// sends to the cluster. The same value always gives the same steps, so that a process that resumes
+/// the import numbers them alike.
 #pragma once
 
 #include "apps/redis/database_map.hpp"
@@ -18,11 +17,12 @@
 
 namespace troupe::apps::redis {
 
+/// A database of the cluster, into which an import writes.
 struct target_database {
   database_name name;
-  router::redis::database_terms terms{};
-  std::optional<slot> home{}; ///< None if it is spread over all slots.
-  bool is_followed = false;
+  router::redis::database_terms terms{}; ///< Its id, eviction policy and size limit.
+  std::optional<slot> home{};            ///< Hash slot of all keys; none: spread out.
+  bool is_followed = false;              ///< Replicates a Redis; clients cannot write.
 
   [[nodiscard]] slot slot_of(std::string_view key) const {
     return home ? *home : storage::key_slot(key);
@@ -73,8 +73,8 @@ private:
 
 struct translation_terms {
   const target_database* into = nullptr;
-  std::int64_t now_ms = 0; ///< For the relative times of Redis 5 and 6.
-  std::size_t value_bytes_max = 0;
+  std::int64_t now_ms = 0;         ///< For the relative times of Redis 5 and 6.
+  std::size_t value_bytes_max = 0; ///< Commands with a larger argument are refused.
 };
 
 /// Turns a command that a Redis sends to its replicas into steps, and passes them to `to`. Expiries

@@ -15,13 +15,14 @@
 
 namespace troupe::apps::redis {
 
+/// An encoded Redis command for the shard that owns the hash slot `in`.
 struct slot_call {
   slot in;
   storage::command what;
   bool is_read = false;
 };
 
-/// Returns the replies in RESP2, in the order of the calls. Each call may be executed twice.
+/// Executes the calls, each possibly twice, and returns their RESP2 replies in the same order.
 using call_sender
   = std::function<expected<std::vector<std::string>>(std::span<const slot_call>)>;
 
@@ -30,17 +31,19 @@ public:
   /// `client` must outlive this object.
   target(admin_client& client, duration timeout) : client_{&client}, timeout_{timeout} {}
 
-  /// Connects, and asks for the limits.
+  /// Connects to a node, and fetches `value_bytes_max`. Call this first.
   [[nodiscard]] error connect(const std::string& address);
   [[nodiscard]] std::size_t value_bytes_max() const { return value_bytes_max_; }
 
   /// Sets a callback that runs before each rpc. The callback must not send an rpc.
   void call_meanwhile(std::function<void()> x) { meanwhile_ = std::move(x); }
 
-  /// Call before writing keys. Creates the standalone port's set (group of databases) if that is a
-  /// target. Warns if keys go to the common set, which the printed URL of that port does not show.
+  /// Call before writing keys. The cluster groups its databases in named *sets*. Creates the set of
+  /// the standalone (non-cluster) Redis port if that set is a target. Warns if keys go to the
+  /// default ("common") set, which clients of that port's URL do not see.
   [[nodiscard]] error prepare(const database_map& databases);
 
+  /// Looks up the id and the settings of the database `x`.
   [[nodiscard]] expected<target_database> open(const database_name& x);
   /// Marks `x` as replicating a Redis, which blocks client writes, or removes the mark.
   [[nodiscard]] error set_followed(const database_name& x, bool is_followed);

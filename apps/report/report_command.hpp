@@ -9,7 +9,7 @@
 
 namespace troupe::apps {
 
-/// `program` is also the name of its unit of systemd.
+/// Returns the subcommand. `program` is the name of this program and of its systemd unit.
 /// @param own_logs Finds the log files of this machine's node.
 [[nodiscard]] app_command report_command(
   const std::string& program, std::function<std::vector<std::string>()> own_logs);

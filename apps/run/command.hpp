@@ -1,4 +1,5 @@
-/// `troupe run`: starts a gRPC server, holds a lease for it, and drains it before it ends.
+/// `troupe run`: starts a user's gRPC server as a child process, and keeps it registered with the
+/// cluster by renewing a lease. Before it stops the server, it waits for the calls in progress.
 #pragma once
 
 #include "apps/base/app_command.hpp"

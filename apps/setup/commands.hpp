@@ -9,14 +9,14 @@
 namespace troupe::apps {
 
 struct program_names {
-  std::string name;  ///< Names its folders, systemd unit and user.
-  std::string typed; ///< As on the command line, for commands that it prints.
+  std::string name;  ///< Names the program's folders, systemd unit and user.
+  std::string typed; ///< As the user typed it; for commands shown as hints.
 };
 
 /// Creates a cluster, and prints the `join` command to run on further machines.
 [[nodiscard]] app_command init_command(program_names program);
 
-/// Fetches the cluster key with a token, and joins.
+/// Fetches the cluster key (the nodes' shared secret) with a join token, and joins the cluster.
 [[nodiscard]] app_command join_command(program_names program);
 
 /// Writes the .proto files that users without the C++ package need.

@@ -1,4 +1,5 @@
-/// Derives the settings of a new node for `init` and `join`. Touches no file.
+/// Derives the settings of a new node for `troupe init` and `troupe join`. Touches no file. `given`
+/// holds the settings that the user has chosen. The *link* port is the node-to-node port.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -11,12 +12,12 @@
 
 namespace troupe::apps {
 
-/// @pre `key` is a setting.
+/// Sets `key` in `to`; `origin` names the source in errors. @pre `key` is a known setting.
 void put_setting(
   config_settings& to, std::string_view key, std::string value,
   std::string origin = "the setup");
 
-/// Returns a valid name for a node.
+/// Returns a valid node name: `host_name` up to its first dot, or else "node".
 [[nodiscard]] std::string name_for_host(std::string_view host_name);
 
 /// Fails with ec::invalid_config if `given` has a setting that these commands must choose.
@@ -25,12 +26,12 @@ void put_setting(
 /// Returns the host that `given` advertises for links, or nothing.
 [[nodiscard]] std::string host_in(const config_settings& given);
 
-/// Adds to `given` what a node at `host` needs.
+/// Returns `given` plus defaults: paths from `places`, ports at `host`, a name from `host_name`.
 [[nodiscard]] config_settings plan_settings(
   const config_settings& given, const node_places& places, const std::string& host,
   std::string_view host_name);
 
-/// Fails with ec::invalid_config.
+/// Parses and validates `x`, and adds the defaults. Fails with ec::invalid_config.
 [[nodiscard]] expected<config_set> config_of(const config_settings& x);
 
 /// Where programs on the node's machine reach its link port.

@@ -1,4 +1,4 @@
-/// Finds the address at which other machines reach this one. Sends nothing but look-ups of names.
+/// For node setup: finds the address at which others reach this machine. Sends only name look-ups.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -10,8 +10,8 @@
 namespace troupe::apps {
 
 struct interface_address {
-  std::string device;
-  std::string host;
+  std::string device; ///< Such as "eth0".
+  std::string host;   ///< Its IP address.
 };
 
 /// Returns the device of the best default route in the text of /proc/net/route; or nothing.

@@ -1,4 +1,4 @@
-/// Writes the files of `init` and `join`. After a crash, each is whole or missing.
+/// Locates and writes the files with which `troupe init` and `troupe join` set up a node.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -17,11 +17,11 @@ struct file_owner {
 
 /// Where `init` and `join` put the files of a node. All paths are absolute.
 struct node_places {
-  std::string program;
+  std::string program; ///< The program's name, not a path.
   std::string config_dir;
   std::string data_dir;   ///< Unless the configuration names another.
   std::string log_file{}; ///< Only a node in the background has one.
-  /// The user of the package's unit. None: the node runs in the background, as this user.
+  /// The user of the installed systemd unit. None: the node runs in the background, as this user.
   std::optional<file_owner> unit_user{};
 
   [[nodiscard]] std::string unit() const { return program + ".service"; }
@@ -31,7 +31,7 @@ struct node_places {
   [[nodiscard]] std::string operator_key() const { return config_dir + "/operator.key"; }
   [[nodiscard]] std::string root_certificate() const { return config_dir + "/ca.pem"; }
 
-  /// Proves that a join is repeated by the same machine.
+  /// The file whose content proves that a retried `join` comes from the same machine.
   [[nodiscard]] std::string claim_file() const { return config_dir + "/join-claim"; }
 
   /// Holds what the node needs to rejoin after losing its data. The node writes there, too.
@@ -44,7 +44,7 @@ struct node_places {
 [[nodiscard]] expected<node_places>
 find_places(const std::string& program, const std::string& dir);
 
-/// Also true for a link that leads nowhere.
+/// Whether `path` exists, even as a dangling symbolic link.
 [[nodiscard]] bool path_exists(const std::string& path);
 
 /// Creates an owner-only folder, and its parents. Leaves an existing folder unchanged.
@@ -52,11 +52,12 @@ find_places(const std::string& program, const std::string& dir);
 make_private_folder(const std::string& path, const std::optional<file_owner>& owner = {});
 
 struct file_form {
-  bool is_secret = true;
+  bool is_secret = true; ///< Mode 0600 instead of 0644.
   bool replaces = false; ///< Otherwise a file that exists causes ec::already_exists.
   std::optional<file_owner> owner{};
 };
 
+/// Writes a file durably and atomically: after a crash, it is whole or missing.
 [[nodiscard]] error
 put_file(const std::string& path, const std::string& text, const file_form& form);
 

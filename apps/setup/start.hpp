@@ -1,5 +1,4 @@
-/// The last step of `init` and `join`: starts the node of this machine, and waits until it is
-/// ready.
+/// The last step of `troupe init` and `join`: starts this machine's node, and awaits its readiness.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -12,18 +11,19 @@
 
 namespace troupe::apps {
 
+/// The timeout of each request to a node during the setup.
 inline constexpr auto setup_answer_deadline = duration{std::chrono::seconds{10}};
 
-/// Whether the same request may succeed in a moment.
+/// Whether the error is transient, so that a retry may succeed.
 [[nodiscard]] bool may_pass(const error& why);
 
 /// Calls `step` until it succeeds, fails for good, or `deadline` has passed. Says on stderr what
 /// it waits for, if that takes long.
 [[nodiscard]] error keep_trying(duration deadline, const std::function<error()>& step);
 
-/// Writes the files for clients, and starts the node unless it runs. Returns a connection to it
-/// when it is ready, and has said so.
-/// @pre the config file and the cluster key exist.
+/// Writes the admin key and the root certificate for clients, and starts the node unless it runs.
+/// Returns a connection to the node once it reports that it is ready.
+/// @pre the config file and the cluster key (the nodes' shared secret) exist.
 [[nodiscard]] expected<std::unique_ptr<connection>> bring_up(const machine& x);
 
 } // namespace troupe::apps

@@ -1,4 +1,5 @@
-/// Reads the token of `join`. It is never an argument, which everybody on the machine could read.
+/// Reads the secret token with which `troupe join` adds this machine to a cluster. The token is
+/// never a command-line argument, which everybody on the machine could read.
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,8 +1,6 @@
-/// The commands of the shell: those of the connected node, and a few of its own.
-///
-/// A node describes its commands (actors/parts/command.hpp). Parsing, help, completion
-/// and suggestions use these descriptions. `help`, `quit`, `inject` and `heal` are
-/// executed by the shell itself.
+/// Lists and parses the commands of the admin shell: the connected node's, and a few of its own.
+/// A node describes its commands (actors/parts/command.hpp), for parsing, help, completion and
+/// suggestions. The shell itself executes `help`, `quit`, and `inject` and `heal` (test faults).
 #pragma once
 
 #include "actors/parts/shell_wire.hpp"
@@ -13,7 +11,7 @@
 
 namespace troupe::apps::shell {
 
-using description = parts::v1::Command;
+using description = parts::v1::Command; ///< A command's name, parameters, flags and help.
 
 using parts::check_arguments;
 using parts::find_flag;
@@ -35,11 +33,10 @@ private:
   std::vector<description> all_;
 };
 
-/// The commands of nodes that run this program. Used for `help` when no node is
-/// reachable.
+/// The commands of nodes that run this program. Used for `help` when no node is reachable.
 [[nodiscard]] std::vector<description> commands_of_program();
 
-/// A command and its arguments.
+/// A parsed line that the user has typed: the command, and its arguments and flags.
 struct typed_command {
   description what;
   parts::invocation given;

@@ -1,8 +1,7 @@
-/// Completes commands, their actions and flags, and the names that they take as arguments.
-///
-/// The actions come from the details of a command. A line that begins with the command's
-/// name is a form, up to the first two blanks: "shard lost show SHARD   shows ...". Its
-/// words in lower case are actions.
+/// Tab completion for the admin shell: commands, their actions (subcommands), flags and arguments.
+/// The actions come from a command's help text. A line there that begins with the command's name
+/// gives a syntax, up to the first two blanks: "shard lost show SHARD   shows ...". Its lower-case
+/// words are actions.
 #pragma once
 
 #include "apps/shell/command.hpp"
@@ -24,8 +23,8 @@ struct completion {
   bool operator==(const completion&) const = default;
 };
 
-/// Returns the current names of a kind in the cluster. The caller needs only those that
-/// begin with `typed`.
+/// Asks the cluster for the names of all objects of a `kind`, such as "member". The caller needs
+/// only those that begin with `typed`.
 using cluster_names = std::function<std::vector<std::string>(
   std::string_view kind, std::string_view typed)>;
 

@@ -1,5 +1,4 @@
-/// Stores the lines that were typed, one per line, oldest first.
-///
+/// Stores the command history of the admin shell in a file, one command per line, oldest first.
 /// Several shells can use the same file, because each only appends.
 #pragma once
 
@@ -13,8 +12,7 @@ namespace troupe::apps::shell {
 
 class history_file {
 public:
-  /// Keeps about `lines_max` lines in the file `path`. With an empty path, stores
-  /// nothing.
+  /// Keeps about `lines_max` lines in the file `path`. With an empty path, stores nothing.
   explicit history_file(std::string path, std::size_t lines_max = 1'000)
       : path_{std::move(path)}, lines_max_{lines_max} {}
 

@@ -1,5 +1,5 @@
-/// Parses commands, runs them and prints the results. Errors have the form "error: code:
-/// sentence".
+/// The interpreter of the admin shell (`troupe shell`): parses commands, runs them and prints the
+/// results. Errors have the form "error: code: sentence".
 #pragma once
 
 #include "apps/base/admin_client.hpp"
@@ -15,10 +15,8 @@
 
 namespace troupe::apps::shell {
 
-/// The node that executes the shell's commands.
-///
-/// When this node fails or leaves, the client switches to another one. Then this class
-/// prints a note, so that the user knows which node executes the next command.
+/// The shell's connection to the node that executes its commands. When that node fails or leaves,
+/// the client switches to another one, and this class tells the user which.
 class place {
 public:
   /// `reach` will connect to `address`. Prints a note to `notes` when the node changes.
@@ -36,8 +34,7 @@ public:
     return node_;
   }
 
-  /// Call this after a command that ends the node, so that `reach` does not report its
-  /// loss.
+  /// Call this after a command that ends the node, so that `reach` does not report its loss.
   void node_ended() {
     node_.reset();
     commands_are_of_node_ = false; // The next node may run another version.
@@ -77,8 +74,7 @@ using confirmation = std::function<bool(const std::string& question)>;
 
 class interpreter {
 public:
-  /// Without `confirm`, commands run without confirmation. All references must outlive
-  /// this object.
+  /// Without `confirm`, commands run without confirmation. All references must outlive this object.
   interpreter(
     place& where, output_form form, confirmation confirm, std::ostream& out,
     std::ostream& errors);

@@ -1,6 +1,4 @@
-/// Reads lines from a terminal, with editing, history, search (Ctrl-R) and completion
-/// (Tab).
-///
+/// Reads the admin shell's input, with editing, history, search (Ctrl-R) and completion (Tab).
 /// Only this file uses libedit. The user's ~/.editrc applies.
 #pragma once
 
@@ -23,8 +21,7 @@ public:
   explicit line_editor(completer complete);
   ~line_editor();
 
-  /// Returns the next line, an empty line after Ctrl-C, or nothing at the end of the
-  /// input.
+  /// Returns the next line, an empty line after Ctrl-C, or nothing at the end of the input.
   [[nodiscard]] std::optional<std::string> read(std::string prompt);
 
   /// Adds `line` to the history, unless it equals the newest entry.

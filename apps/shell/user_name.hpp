@@ -5,8 +5,7 @@
 
 namespace troupe::apps::shell {
 
-/// The user and the host: "ann@desk". The cluster stores it with changes, for people. It
-/// proves nothing.
+/// Returns user and host: "ann@desk". The cluster stores it with changes, but does not verify it.
 [[nodiscard]] std::string user_name();
 
 } // namespace troupe::apps::shell

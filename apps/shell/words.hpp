@@ -1,9 +1,7 @@
-/// Splits a line into words, similar to a Unix shell.
-///
-/// Blanks separate words. Within '...' all characters are literal. Within "..." and
-/// outside of quotes, a backslash makes the next character literal. A word that begins
-/// with { or [ can be JSON without quotes: all characters up to the matching closing
-/// bracket are literal.
+/// Splits a command line of the admin shell into words, much as a Unix shell does.
+/// Blanks separate words. Within '...' all characters are literal. Within "..." and outside of
+/// quotes, a backslash makes the next character literal. A word that begins with { or [ can be JSON
+/// without quotes: all characters up to the matching closing bracket are literal.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -15,15 +13,13 @@
 
 namespace troupe::apps::shell {
 
-/// A line that may be incomplete.
+/// The result of `scan_line`, which also accepts an incomplete line, for tab completion.
 struct scanned_line {
   /// All words, including an incomplete last one.
   std::vector<std::string> words;
-  /// The position of the last word if the line ends within it, otherwise the line's
-  /// length.
+  /// The position of the last word if the line ends within it, otherwise the line's length.
   std::size_t open_begin = 0;
-  /// The open quote or bracket, or the backslash at the end of the line; 0 if there is
-  /// none.
+  /// The open quote or bracket, or the backslash at the end of the line; 0 if there is none.
   char unfinished = 0;
 
   bool operator==(const scanned_line&) const = default;

@@ -1,6 +1,5 @@
-/// The certificate authority of a cluster.
-///
-/// Its key and its root certificate follow from a secret, byte for byte. So all nodes have the
+/// The cluster's built-in certificate authority, which issues TLS certificates for nodes' ports.
+/// Its key and root certificate derive deterministically from a secret. So all nodes have the
 /// same authority without storing or exchanging it. Clients have installed that root, so it must
 /// never change: docs/internals/formats/authority.md.
 #pragma once
@@ -23,24 +22,24 @@ inline constexpr auto certificate_lead = std::chrono::seconds{std::chrono::days{
 
 /// What the certificate of a node says.
 struct certificate_spec {
-  std::string node;
+  std::string node;               ///< The node's name.
   std::vector<std::string> hosts; ///< As `certificate_host` returns them. One at least.
-  std::int64_t now = 0;           ///< In seconds since 1970.
-  std::chrono::seconds life{};
+  std::int64_t now = 0;           ///< The time of issue, in seconds since 1970.
+  std::chrono::seconds life{};    ///< How long the certificate is valid.
 
   /// Whether the certificate must be replaced at the time `at`: after a third of its life, so
   /// that clients whose clock is ahead accept it, and if our clock was set back.
   [[nodiscard]] bool is_due(std::int64_t at) const;
 };
 
-/// Immutable.
+/// Holds the root key, and signs certificates with it. Immutable.
 class certificate_authority {
 public:
+  /// Derives the authority from `seed`, a secret that all nodes share (`key_ring::authority()`).
   /// Takes about a millisecond. Stops the process if OpenSSL has no P-256, or no memory.
-  /// @param seed `key_ring::authority()`
   explicit certificate_authority(const secret& seed);
 
-  /// What clients must trust.
+  /// Returns the root certificate, which clients must trust.
   [[nodiscard]] std::string root_pem() const;
 
   /// Returns the root's fingerprint, as browsers and OpenSSL show it: SHA-256, "3F:9C:...".

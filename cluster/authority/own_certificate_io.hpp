@@ -1,5 +1,4 @@
-/// The certificate that a node makes for its ports.
-///
+/// The TLS certificate that a node issues for its own ports, signed by the cluster's built-in CA.
 /// It exists only in memory. It is renewed when a client connects, so an idle node has no timer,
 /// and a machine that has slept never shows an expired one.
 #pragma once
@@ -24,9 +23,9 @@
 namespace troupe::cluster {
 
 struct own_certificate_settings {
-  std::string node;
+  std::string node;               ///< The node's name.
   std::vector<std::string> hosts; ///< From the configuration. Invalid ones are left out.
-  std::chrono::seconds life{};
+  std::chrono::seconds life{};    ///< How long each certificate is valid.
 
   /// Returns further hosts, which can change. Runs at the start, and then on another thread.
   std::function<std::vector<std::string>()> find_hosts;
@@ -34,18 +33,18 @@ struct own_certificate_settings {
   std::chrono::seconds find_interval{};
 };
 
-/// Thread-safe.
+/// Holds and renews the certificate. Create it with `open`. Thread-safe.
 class own_certificate : public noncopyable {
 public:
   /// Makes the first certificate. Fails with ec::system.
-  /// @pre `keys` has a cluster key, and is valid in each call of `current`.
+  /// @pre `keys` has the cluster key (from which the CA derives), and outlives calls of `current`.
   [[nodiscard]] static expected<std::shared_ptr<own_certificate>>
   open(const tls_keys& keys, own_certificate_settings settings, logger log);
 
   own_certificate(const tls_keys& keys, own_certificate_settings settings, logger log);
   ~own_certificate();
 
-  /// Returns the certificate for a new connection, renewed if due. That costs about two handshakes.
+  /// Returns the certificate for a new connection. A renewal, if due, costs about two handshakes.
   [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current();
 
 private:

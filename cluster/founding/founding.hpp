@@ -1,4 +1,4 @@
-/// Creates a new cluster: all founders agree on one *charter*, which contains the cluster id.
+/// Bootstraps a cluster: its first nodes (*founders*) agree on a *charter* with the cluster id.
 ///
 /// The configuration of every founder has the same list of founders. The first founder in
 /// the list waits until it has met all others and none of them has a charter. Then it
@@ -84,6 +84,7 @@ struct founding_config {
   [[nodiscard]] error validate() const;
 };
 
+/// One node's state machine. Call `start`, report each event, and carry out each `output`.
 class founding {
 public:
   struct envelope {
@@ -112,10 +113,11 @@ public:
   /// Starts the founding. It completes immediately on a node that has a charter.
   [[nodiscard]] output start();
 
-  /// Reports that the link with `peer` is up. `dialled` is the address from
-  /// `output::dials`, or empty if the peer dialled this node.
+  /// Reports that a connection with `peer` is up. `dialled` is the address from `output::dials`, or
+  /// empty if the peer dialled this node.
   [[nodiscard]] output met(node_id peer, const std::string& dialled);
 
+  /// Reports that `message` has arrived from `peer`.
   [[nodiscard]] output heard(node_id peer, const founding_message& message);
 
   /// Reports that the charter in `output::store` is durable.

@@ -1,7 +1,7 @@
-/// Does the I/O for `founding`: dials founders and seeds, stores the charter (the founders'
-/// agreement on the cluster id), and sends the charter to new nodes while this node runs.
-///
-/// It blocks once, to store the charter. Spawn it detached in production.
+/// Does the I/O for `founding`, the state machine that bootstraps a cluster. Dials the founders
+/// (the initial nodes) and seed addresses, stores the charter (the founders' agreement on the
+/// cluster id), and sends the charter to new nodes while this node runs.
+/// The actor blocks once, to store the charter, so spawn it detached in production.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -29,13 +29,14 @@ inline constexpr auto founding_name = "founding";
 using founding_actor = caf::typed_actor<
   // From the same actor on another node.
   caf::reacts_to<peer_identity, founding_message>,
-  // From the links.
+  // From `links_actor`, which manages the connections to other nodes: one has come up or changed.
   caf::reacts_to<link_news>,
   // Starts the founding if it has not started, and returns the charter when it is durable.
   caf::replies_to<atom::await_charter>::with<charter>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom>>;
 
+/// The actor's state and message handlers. Only `make_founding` uses it.
 class founding_state {
 public:
   static inline constexpr const char* name = "founding";
@@ -70,8 +71,8 @@ private:
   std::vector<caf::typed_response_promise<charter>> waiting_;
 };
 
-/// Spawn function. The founding starts with the first request for the charter. The actor
-/// ends with ec::system if the charter cannot be stored.
+/// Pass this to `spawn`. The actor runs `core` from the first request for the charter, and retries
+/// every `period`. It ends with ec::system if the charter cannot be stored.
 /// @pre `context` and `disk` outlive the actor.
 founding_actor::behavior_type make_founding(
   founding_actor::stateful_pointer<founding_state> self,

@@ -1,4 +1,5 @@
-/// The Protobuf form of founding messages and of the files that identify a node.
+/// Protobuf encoding for founding (cluster bootstrap): its messages, the charter (the initial
+/// nodes' agreement on the cluster id), and the file that identifies a node.
 #pragma once
 
 #include "actors/remote/codec.hpp"
@@ -9,7 +10,7 @@
 
 namespace troupe::cluster {
 
-/// Lets founding messages cross links.
+/// Registers the codec with which a `founding_message` is sent to other nodes.
 void register_founding_codec(actors::message_codecs& codecs);
 
 /// The content of the file NODE, which identifies a data directory
@@ -17,7 +18,7 @@ void register_founding_codec(actors::message_codecs& codecs);
 struct node_file {
   node_id id;
   node_name name;
-  troupe::incarnation incarnation;
+  troupe::incarnation incarnation; ///< How often the node has started on this directory.
   std::string cluster_name;
 
   friend bool operator==(const node_file&, const node_file&) = default;

@@ -1,5 +1,4 @@
 /// Stores a node's id, name, incarnation (count of starts) and charter (cluster founding record).
-///
 /// The identity is kept in two files at the root of the node's disk, with a checksum. They are
 /// replaced atomically. docs/internals/formats/node.md describes the format. All functions block.
 #pragma once
@@ -18,7 +17,7 @@ struct stored_identity {
   node_id id;
   node_name name;
   troupe::incarnation incarnation;
-  std::optional<charter> agreed;
+  std::optional<charter> agreed; ///< None until the node has joined a cluster.
 };
 
 /// Reads the identity of the node, or creates one on an empty disk, and increments the
@@ -46,8 +45,8 @@ check_owner(disk& disk, const node_name& name, const std::string& cluster_name);
 /// stored already, this fails with ec::foreign_cluster.
 [[nodiscard]] error store_charter(disk& disk, const charter& x);
 
-/// Returns the link address that `store_address` has stored; empty if there is none, or if the
-/// file is damaged.
+/// Returns the node's link (node-to-node) address that `store_address` has stored; empty if there
+/// is none, or if the file is damaged.
 [[nodiscard]] std::string read_address(disk& disk);
 
 /// Stores the link address durably, so that a node on a copied directory can detect the original.

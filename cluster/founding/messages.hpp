@@ -1,4 +1,5 @@
-/// Registers as CAF messages the structs with which nodes found a cluster.
+/// Registers the messages of cluster bootstrap (founding) with the actor framework CAF. The atom
+/// `await_charter` requests the charter: the initial nodes' agreement on the cluster id.
 #pragma once
 
 #include "cluster/founding/founding.hpp"

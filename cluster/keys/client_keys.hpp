@@ -1,4 +1,5 @@
-/// Checks the keys and tokens of clients that do not use links: Redis and HTTP clients.
+/// Authenticates Redis and HTTP clients by a *key* (a login secret made by the cluster) or a
+/// *token* (a JWT from an issuer, which is an external identity provider).
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -21,7 +22,7 @@ namespace troupe::cluster {
 /// Whether only this machine can reach an address with this host.
 [[nodiscard]] bool is_loopback(std::string_view host);
 
-/// Thread-safe.
+/// Checks the credentials that clients present to a node. Thread-safe.
 class client_gate {
 public:
   /// @pre `keys` and `context` outlive this object.
@@ -47,9 +48,9 @@ public:
   [[nodiscard]] issuer_registry& issuers() { return issuers_; }
 
   struct login {
-    actors::peer_proof who;
-    std::string key;
-    std::chrono::seconds life{};
+    actors::peer_proof who;      ///< The client's name, role and groups.
+    std::string key;             ///< The temporary key that `log_in` has made.
+    std::chrono::seconds life{}; ///< How long that key is valid.
   };
 
   /// Returns a key with the same rights that is valid for `life` at most, and is revoked with the

@@ -1,4 +1,4 @@
-/// The clock, disk and store of one life of a simulated node: its process from start to end.
+/// The simulator's clock, disk and store for one *life*: one run of a simulated node's process.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -18,11 +18,8 @@
 
 namespace troupe::lab {
 
-/// Whether a simulated process still runs. Its disk, timers and network ask before they
-/// do anything.
-///
-/// The actors of a killed process still handle the messages in their mailboxes while they
-/// end. That must not change anything outside of the process.
+/// Whether a simulated process still runs. Its disk, timers and network check this first: a killed
+/// process's actors still handle their queued messages, which must have no effect outside.
 struct life_gate {
   bool alive = true;
   bool paused = false;
@@ -53,11 +50,11 @@ private:
   life_gate_ptr gate_;
 };
 
-/// The speed of a machine's disk. The nemesis changes it.
+/// The speed of a machine's disk. The fault injector changes it.
 struct disk_pace {
   duration sync_min = std::chrono::microseconds{100};
   duration sync_max = std::chrono::milliseconds{2};
-  double hiccup_ratio = 0; ///< The part of the syncs that take up to `hiccup_max`.
+  double hiccup_ratio = 0; ///< Fraction of syncs that take up to `hiccup_max`.
   duration hiccup_max = std::chrono::milliseconds{500};
   duration stalled_until{};        ///< No sync ends before this virtual time.
   duration writes_stalled_until{}; ///< No write ends before this virtual time.
@@ -66,7 +63,7 @@ struct disk_pace {
 /// Shared by all files of a process.
 struct life_disk_environment {
   virtual_engine* engine = nullptr;
-  sim::memory_disk* machine = nullptr;
+  sim::memory_disk* machine = nullptr; ///< Its files outlive the process.
   const disk_pace* pace = nullptr;
   life_gate_ptr gate;
   random_source random{0};
@@ -95,15 +92,15 @@ private:
   std::shared_ptr<life_disk_environment> in_;
 };
 
-/// The store of a replica, as a simulated process uses it. Changes take time. It reports
-/// each applied batch to the checks. A process that was killed cannot change it.
+/// The key-value store of a shard replica in a simulated process. Changes take time, and fail once
+/// the process is killed. Reports each applied batch to the simulator's checks.
 class life_store final : public storage::store {
 public:
-  /// Called after each batch, with its last position and the digest of the whole store.
+  /// Called after each batch, with its last log position and the digest of the whole store.
   using applied_hook = std::function<void(
     const life_store& which, storage::position at, std::uint64_t digest)>;
 
-  /// `wait` is called before each change, and returns when it is done.
+  /// `wait` simulates latency: it is called before each change, and blocks for a while.
   life_store(
     std::shared_ptr<storage::memory_store> rows, life_gate_ptr gate, applied_hook applied,
     std::function<void()> wait)

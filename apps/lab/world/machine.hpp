@@ -1,5 +1,4 @@
 /// A simulated machine: a disk, a clock, and a node. A *life* is one run of the node's process.
-///
 /// The node can be killed or paused, and the machine can lose power or damage its disk.
 /// The actors of a killed node may still run for a while, but have no effect outside.
 #pragma once
@@ -28,21 +27,21 @@
 
 namespace troupe::lab {
 
-/// Everything that it points to outlives the machines.
+/// What a machine needs from the simulator. All that it points to outlives the machines.
 struct machine_environment {
   virtual_engine* engine = nullptr;
   sim::fabric* network = nullptr;
   const actors::message_codecs* codecs = nullptr;
-  group_checks* groups = nullptr;
-  storage::memory_copies* copies = nullptr;
+  group_checks* groups = nullptr;           ///< Checks the replication of each shard.
+  storage::memory_copies* copies = nullptr; ///< Store snapshots that replicas exchange.
   run_trace* trace = nullptr;
-  /// The node has ended by itself, with the error `why`, or with none after a leave.
+  /// Called when the node has exited by itself; `why` is empty after a graceful leave.
   std::function<void(const error& why)> ended;
-  /// The durable `identity` or `charter` of the machine may have changed.
+  /// Called when the durable `identity` or `charter` of the machine may have changed.
   std::function<void()> identified;
 };
 
-enum class crash_kind { process, power };
+enum class crash_kind { process, power }; ///< A killed process, or a power loss.
 
 /// What a machine had on its disk at one moment.
 struct disk_copy {
@@ -54,7 +53,7 @@ struct disk_copy {
 
 class machine : public noncopyable {
 public:
-  /// `services` is what each life of its node provides.
+  /// `services` creates the node's services in each life.
   /// @pre `config` is valid; its ports are on the host with its node's name.
   machine(
     machine_environment environment, config_set config, apps::service_maker services,
@@ -80,14 +79,15 @@ public:
   void stop();
   [[nodiscard]] bool stopped() const;
 
-  // Damage to its disk. @pre no node runs.
+  // These damage the disk. @pre the node is not running.
 
   /// Flips a bit in a random durable frame of a log. Returns false when there is none.
   bool flip_a_bit();
   /// Removes everything from the disk.
   void wipe();
-  /// Takes the end of the log away. Returns false when the log is empty.
+  /// Destroys the end of the write-ahead log. Returns false when the log is empty.
   bool cut_log(log_cut how);
+  /// Replaces the disk's content with an earlier result of `copy_disk`.
   void roll_back(const disk_copy& earlier);
 
   /// Copies the disk, even while the node runs, like a snapshot of a virtual machine.
@@ -108,18 +108,19 @@ public:
   [[nodiscard]] bool disk_failed() const { return disk_.has_failed(); }
   /// Whether a disk failure ended the last life.
   [[nodiscard]] bool ended_of_its_disk() const { return disk_had_failed_; }
-  [[nodiscard]] disk_pace& pace() { return pace_; }
+  [[nodiscard]] disk_pace& pace() { return pace_; } ///< Disk latencies.
   [[nodiscard]] sim::virtual_clock& clock() { return clock_; }
 
   [[nodiscard]] bool up() const { return life_ != nullptr; }
   [[nodiscard]] bool paused() const { return up() && life_->gate->paused; }
-  [[nodiscard]] bool damaged() const { return damaged_; }
+  [[nodiscard]] bool damaged() const { return damaged_; } ///< By the functions above.
   /// The time of the last start or the end of the last pause.
   [[nodiscard]] duration undisturbed_since() const { return undisturbed_since_; }
-  [[nodiscard]] bool ready() const;
+  [[nodiscard]] bool ready() const; ///< Whether the node has joined and serves.
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const config_set& config() const { return config_; }
   [[nodiscard]] std::uint64_t life_count() const { return life_count_; }
+  /// The observer of the node's replicas; null while the node is down.
   [[nodiscard]] const replica_watch* watch() const {
     return up() ? &*life_->watch : nullptr;
   }
@@ -186,7 +187,7 @@ private:
   std::vector<std::unique_ptr<life>> past_; // Some of their actors may still run.
 };
 
-/// What the clients and checks of a simulated cluster share. All that it points to outlives them.
+/// What the probes (simulated clients and checks) share. All that it points to outlives them.
 struct probe_environment {
   virtual_engine* engine = nullptr;
   const std::vector<std::unique_ptr<machine>>* machines = nullptr;

@@ -1,5 +1,5 @@
-/// A cluster of whole nodes in virtual time, for tests that decide themselves what happens
-/// to it. `node_world.hpp` is the one that draws faults from a seed.
+/// A simulated cluster of whole nodes in virtual time, for tests that script their own faults. For
+/// random faults drawn from a seed, see `node_world.hpp`.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -25,9 +25,9 @@ struct node_cluster_options {
   std::function<std::vector<router::service_definition>(
     std::size_t index, const apps::service_environment& node)>
     services{};
-  std::function<void(config_set&)> configure{};
-  /// Told of everything that must not happen: a node has ended by itself, or is not ready
-  /// in time, or replicas contradict each other.
+  std::function<void(config_set&)> configure{}; ///< Adjusts each node's settings.
+  /// Called to fail the test: a node has exited by itself, or is not ready in time, or replicas
+  /// contradict each other.
   std::function<void(const std::string& what)> failed{};
 };
 
@@ -59,7 +59,7 @@ public:
   [[nodiscard]] sim::fabric& network() { return network_; }
   [[nodiscard]] const actors::message_codecs& codecs() const { return codecs_; }
 
-  /// Where links to the node are dialled.
+  /// The host:port of the node's node-to-node port.
   [[nodiscard]] static std::string address_of(std::size_t index);
 
 private:

@@ -1,6 +1,5 @@
-/// A cluster of whole nodes in virtual time: the production cores and actors over a
-/// simulated network, disks and clocks, with clients, faults and checks.
-///
+/// The deterministic simulation of a cluster: runs the production code of whole nodes in virtual
+/// time over a simulated network, disks and clocks, with clients, faults and checks (probes).
 /// A run uses one seed and one thread, and has two phases. In the first, faults strike,
 /// and replicas are checked after each event. Then all faults end. The cluster must
 /// recover, agree on its members and services, and have lost nothing.
@@ -34,10 +33,10 @@
 
 namespace troupe::lab {
 
-/// What an app adds to a simulated cluster. Both may be empty.
+/// What an app (a user's program that links troupe) adds to the simulation. Both may be empty.
 struct simulated_app {
   apps::service_maker services{}; ///< Each node provides them.
-  workload_maker make_workload{};
+  workload_maker make_workload{}; ///< Creates the app's own clients and checks.
 };
 
 class node_world : public noncopyable {
@@ -47,7 +46,7 @@ public:
   /// Ends all nodes.
   ~node_world();
 
-  [[nodiscard]] sim_result run();
+  [[nodiscard]] sim_result run(); ///< Runs both phases, and reports any violations.
 
 private:
   [[nodiscard]] config_set config_of(std::size_t index) const;
@@ -78,7 +77,7 @@ private:
   void restore_backup();
   [[nodiscard]] sim_result summary();
 
-  /// Checks that all charters on the disks, now and earlier, name one cluster.
+  /// Checks that all charters (founding records) on the disks, now and earlier, name one cluster.
   void note_charter_of(machine& x);
   [[nodiscard]] std::string describe() const;
 
@@ -114,7 +113,7 @@ private:
   bool stopping_ = false;
 };
 
-/// Simulates whole nodes, with an app on them.
+/// Returns the simulator that runs a `node_world` with `app` for each seed.
 [[nodiscard]] simulator make_nodes_simulator(simulated_app app = {});
 
 } // namespace troupe::lab

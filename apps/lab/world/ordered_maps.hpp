@@ -1,4 +1,4 @@
-/// Keeps Protobuf's map fields from making two runs of a seed differ.
+/// Keeps Protobuf's map fields from making two simulations with the same random seed differ.
 #pragma once
 
 namespace troupe::lab {

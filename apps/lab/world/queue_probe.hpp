@@ -1,6 +1,6 @@
-/// Redis clients that use a queue of jobs through the pipeline of the port: transactions,
-/// scripts, lists and blocking pops (`apps/lab/check/queues.hpp`). One queue is in the spread
-/// database, and one in a numbered database.
+/// Checks Redis transactions, scripts, lists and blocking pops in the simulator. Simulated clients
+/// use two job queues (`apps/lab/check/queues.hpp`) through the Redis port's command pipeline: one
+/// in database 0, which is spread over all shards, and one in another database.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -26,7 +26,7 @@ public:
   /// Begins no further operation.
   void stop() { stopped_ = true; }
 
-  /// Reports violations to `violated`.
+  /// Checks the recorded operations at the end of a run. Reports errors to `in.violated`.
   void judge() const;
 
   [[nodiscard]] std::uint64_t answered_count() const { return answered_count_; }

@@ -1,7 +1,6 @@
-/// Knows since when two simulated nodes can reach each other without a disturbance.
-///
-/// From then on, each must see the other as alive. The nemesis reports here what it
-/// disturbs, and until when. Not thread-safe.
+/// Tracks since when each pair of simulated nodes has been free of faults, so that checks know when
+/// the two must see each other as alive. The fault injector reports each fault here. Nodes are
+/// given by index, and times count from the start of the simulation. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -25,9 +24,8 @@ public:
   /// All faults end now.
   void heal(duration now);
 
-  /// The end of the last disturbance of the two nodes and of the links between them, in
-  /// both directions. It is in the future while a disturbance lasts, and zero when
-  /// there was none.
+  /// The end of the last disturbance of the two nodes and of the links between them, in both
+  /// directions. It is in the future while a disturbance lasts, and zero when there was none.
   [[nodiscard]] duration calm_since(std::size_t a, std::size_t b) const;
 
 private:

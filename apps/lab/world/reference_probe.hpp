@@ -1,6 +1,6 @@
-/// Lets each simulated node hold a reference to an actor of the next one. When the process
-/// of that actor has ended, the reference must end too, even if the node has restarted at
-/// once.
+/// Checks remote actor references in the simulator. Each node holds a reference to an actor on the
+/// next node. When that node's process ends, the reference must report the actor as down, even if
+/// the node restarts at once. A *life* is one run of a node's process.
 #pragma once
 
 #include "apps/lab/world/machine.hpp"
@@ -18,10 +18,10 @@ class reference_probe {
 public:
   explicit reference_probe(probe_environment in) : in_{std::move(in)} {}
 
-  void start();
+  void start(); ///< Checks periodically until `stop`; reports to `in.violated`.
   void stop() { stopped_ = true; }
 
-  /// The number of references that ended after their process.
+  /// The number of references that correctly went down after their actor's process had ended.
   [[nodiscard]] std::uint64_t ended_count() const { return ended_count_; }
 
 private:

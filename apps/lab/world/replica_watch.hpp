@@ -1,5 +1,5 @@
-/// Observes the replicas of simulated nodes, and checks each shard group with a
-/// `replication_checker`.
+/// Checks the safety of replication in the simulator. A `replica_watch` on each node passes its
+/// replicas' events to one checker per *group* (the replicas of a shard). An epoch is a Raft term.
 #pragma once
 
 #include "actors/engine/node_clock.hpp"
@@ -31,15 +31,15 @@ public:
 
   explicit group_checks(violated_hook violated) : violated_{std::move(violated)} {}
 
-  /// The disk of `node`, which does not run, has lost what was durable. `is_visible`: its
-  /// files show that.
+  /// Records that the stopped `node` has lost durable data. `is_visible`: its files show the loss.
   void damaged(const std::string& node, bool is_visible);
 
-  /// A client was told that its write is done.
+  /// Checks the write at the log position `at`, which was acknowledged to a client.
   void acknowledged(shard_id shard, storage::position at);
 
   [[nodiscard]] std::size_t election_count() const;
   [[nodiscard]] std::size_t truncation_count() const;
+  /// The checker of which shard serves which hash slots.
   [[nodiscard]] const slot_checker& slots() const { return slots_; }
 
   /// The watch of the node that is master of `shard` in the newest epoch; null while there is none.
@@ -51,10 +51,10 @@ public:
   /// The state of each replica in words, for a run that does not become idle.
   [[nodiscard]] std::string describe() const;
 
-  /// Whether all replicas that run, of every group, have applied all of one log.
+  /// Whether, in each group, the logs of all running replicas end alike and are fully applied.
   [[nodiscard]] bool converged() const;
 
-  /// The largest number of sessions whose writes a replica remembers.
+  /// The largest number of client sessions that any replica remembers to deduplicate writes.
   [[nodiscard]] std::size_t session_count_max() const;
 
   /// The shards that any watch has seen.
@@ -96,10 +96,10 @@ public:
   void store_replaced(const storage::replica& core, const storage::store& rows) override;
   void ended(const storage::replica& core) override;
 
-  /// A store of this life shows everything up to `at`.
+  /// Reports that the store `which` has applied the log up to `at`; `digest` hashes its content.
   void applied(const storage::store& which, storage::position at, std::uint64_t digest);
 
-  /// The process was killed. The next life must have everything that was durable.
+  /// Reports that the process was killed. The next life must have everything that was durable.
   void killed();
 
   [[nodiscard]] const std::string& node() const { return node_; }

@@ -1,6 +1,6 @@
-/// Checks session consistency in simulations. A client writes through one node and reads through
-/// others, and passes on the last position that it has seen. Whatever replica answers, the client
-/// must see its own writes and never an older state.
+/// Checks session consistency in simulations. From `start` to `stop`, a client writes and reads
+/// through random nodes, passing on the last log position that it has seen. Whichever replica
+/// answers, the client must see its own writes and never an older state, or the run fails.
 #pragma once
 
 #include "actors/base/random.hpp"

@@ -1,8 +1,7 @@
-/// Checks each simulated node's view of members and services. A running, reachable node must not
-/// stay marked dead, nor its services unknown. The entries of a stopped node must not stay in use.
-///
-/// A wrong view is tolerated only during faults of the two nodes or of the links between them, and
-/// for `timeout` afterwards.
+/// Checks each simulated node's view of cluster membership and of the service registry. A running,
+/// reachable node must not stay marked dead, nor its services unknown. A stopped node's registry
+/// entries must not stay in use. A wrong view fails the run, except during faults of the two nodes
+/// or of the network between them, and for `timeout` afterwards.
 #pragma once
 
 #include "apps/lab/world/machine.hpp"
@@ -26,13 +25,13 @@ public:
   static constexpr auto timeout = duration{std::chrono::seconds{15}};
 
   struct environment : probe_environment {
-    const quiet_periods* calm = nullptr;
+    const quiet_periods* calm = nullptr; ///< Since when node pairs are free of faults.
     const std::size_t* service_count = nullptr; ///< How many services a ready node has.
   };
 
   explicit sight_probe(environment in) : in_{std::move(in)} {}
 
-  void start() { look_around(); }
+  void start() { look_around(); } ///< Checks every second until `stop`.
   void stop() { stopped_ = true; }
 
   /// How often a pair of nodes was compared while no wrong view was tolerated.

@@ -1,5 +1,5 @@
-/// Subscribes to the registry of each simulated node. Compares the content that it rebuilds from
-/// the pushes with the registry itself, after each push and twice a second.
+/// Checks the change notifications (pushes) of each simulated node's service registry. Compares the
+/// content rebuilt from the pushes with the registry itself, after each push and twice a second.
 #pragma once
 
 #include "apps/lab/world/machine.hpp"
@@ -19,9 +19,7 @@
 
 namespace troupe::lab {
 
-/// Rebuilds the content of a registry from the pushes to a subscriber, and compares it
-/// with the registry itself.
-///
+/// A subscriber's copy of a registry, rebuilt from pushes.
 /// A registry with too many unacknowledged pushes skips changes, and sends a snapshot later. So a
 /// difference is at first only a *doubt*, a suspected error. The next push must then be a snapshot,
 /// and no doubt may remain once the registry is idle. Not thread-safe.
@@ -30,8 +28,8 @@ public:
   /// Applies the next push. Returns an error in words, if there is one.
   [[nodiscard]] std::optional<std::string> take(const registry::push& x);
 
-  /// Compares with the content of the registry between the last push and the next one. A
-  /// difference becomes the doubt.
+  /// Compares the copy with `served`, the registry's content between the last push and the next
+  /// one. Records a difference as the doubt.
   void compare(const std::vector<registry::view_entry>& served);
 
   /// The difference in words; none after a snapshot.
@@ -45,6 +43,7 @@ private:
   std::optional<std::string> doubt_;
 };
 
+/// Keeps and checks `rebuilt_view`s for all nodes. Reports errors to `in.violated`.
 class view_probe {
 public:
   explicit view_probe(probe_environment in) : in_{std::move(in)} {}

@@ -1,12 +1,8 @@
 /// Runs all actors of a simulated cluster in one thread and in virtual time.
-///
-/// In a step, one actor handles one message. The engine draws the actor among those
-/// that have a message. When none has, time jumps to the next planned action. The same
-/// seed gives the same steps. In a real node, an actor that waits for a disk blocks its
-/// thread. Here, each step runs on a fiber, and `sleep` suspends the fiber while the
-/// other actors continue.
-///
-/// Used by one thread.
+/// In a step, one actor handles one message. The engine picks a random actor among those that have
+/// a message. When none has, time jumps to the next planned action. The same seed gives the same
+/// steps. In a real node, an actor that waits for a disk blocks its thread. Here, each step runs on
+/// a fiber, and `sleep` suspends the fiber while the other actors continue. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -46,11 +42,11 @@ public:
   /// order of these calls.
   void after(duration delay, action what);
 
-  /// Suspends the calling actor. Returns at once when no actor calls.
+  /// Suspends the calling actor for `length` of virtual time. Outside an actor, returns at once.
   void sleep(duration length);
 
-  /// Runs until `end`, until `done` returns true, or until `stuck`. Calls `done` after
-  /// every step. Returns whether it was true.
+  /// Runs until the virtual time `end`, until `done` returns true, or until `stuck`. Calls `done`
+  /// after every step, and returns its last result.
   bool run_until(duration end, const std::function<bool()>& done);
 
   /// Whether actors send each other messages without end, so that time stands still.

@@ -1,9 +1,8 @@
 /// Clients that write and read the data of a simulated cluster, and record what they see.
-///
-/// Each client has a connection to a node, sends some operations at once, and waits for
-/// all answers. Operations that failed for sure are not recorded; others without an answer
-/// may have happened. At the end, the history of every key must be linearizable (I10). All
-/// operations are valid, so an error, or an answer of another form, is a violation.
+/// Each client connects to a node, sends some operations at once, and waits for all answers.
+/// Operations that failed for sure are not recorded; others without an answer may have happened. At
+/// the end, the history of every key must be linearizable (design invariant I10). All operations
+/// are valid, so an error or a malformed answer is a violation, which fails the run.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -27,23 +26,24 @@ namespace troupe::lab {
 
 struct world_clients_config {
   std::size_t client_count = 4;
-  duration think_max = std::chrono::milliseconds{160};
+  duration think_max = std::chrono::milliseconds{160}; ///< Longest pause between batches.
   /// Operations that a client sends at once.
   std::size_t pipeline_max = 4;
   /// After this time without an answer, the result of an operation is unknown.
   duration deadline = std::chrono::seconds{5};
-  /// The part of the reads that use leases. The others use the read index.
+  /// The fraction of reads that rely on the master's lease. The others use Raft's read index.
   double lease_read_ratio = 0.5;
   std::size_t shard_count = 1;
   std::size_t keys_per_shard = 3;
 };
 
+/// Call `start`, later `stop`, the checks once `idle`, and finally `judge`.
 class world_clients {
 public:
   struct environment : probe_environment {
-    group_checks* groups = nullptr;
+    group_checks* groups = nullptr; ///< Checks acknowledged writes against the logs.
     run_trace* trace = nullptr;
-    const quiet_periods* calm = nullptr;
+    const quiet_periods* calm = nullptr; ///< Since when node pairs are free of faults.
   };
 
   world_clients(
@@ -71,7 +71,7 @@ public:
   [[nodiscard]] std::uint64_t acked_count() const { return acked_count_; }
   [[nodiscard]] std::uint64_t unknown_count() const { return unknown_count_; }
 
-  /// Writes that were sent again after their answer.
+  /// The number of writes that were sent again after their answer.
   [[nodiscard]] std::uint64_t repeat_count() const { return connecting_.repeat_count; }
 
   /// The shards that have acknowledged a write which began at or after `since`.
@@ -79,8 +79,8 @@ public:
 
   struct judgement {
     std::vector<std::string> violations;
-    std::size_t judged = 0;
-    std::size_t undecided = 0;
+    std::size_t judged = 0;    ///< Key histories checked.
+    std::size_t undecided = 0; ///< Histories for which the search gave up.
   };
   /// Checks the history of each key for linearizability.
   [[nodiscard]] judgement judge() const;

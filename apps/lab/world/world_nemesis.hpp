@@ -1,4 +1,5 @@
-/// Causes the faults of a plan in a simulated cluster, and ends them.
+/// The simulator's fault injector (nemesis): causes planned network, process, disk and clock
+/// faults. Call `begin`, run the simulation, then call `heal`.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -28,12 +29,12 @@ public:
     virtual_engine* engine = nullptr;
     sim::fabric* network = nullptr;
     const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    group_checks* groups = nullptr;
+    group_checks* groups = nullptr; ///< Knows the master of each shard.
     run_trace* trace = nullptr;
     std::size_t shard_count = 1;
     std::size_t replica_count = 3;
     std::size_t node_count = 3;
-    backup_probe* backups = nullptr;
+    backup_probe* backups = nullptr; ///< Takes and restores backups.
   };
 
   explicit world_nemesis(environment in) : in_{in}, calm_{in.node_count} {}
@@ -47,10 +48,10 @@ public:
   /// Ends all faults, drops the rest of the plan, and starts all nodes.
   void heal();
 
-  /// Causes the damage that only a living master can notice: a rollback, or zeros in place of
-  /// the log's end. The promises do not cover other faults at the same time, so call it after
-  /// `heal`, when the cluster works. Returns the time until the node starts again; 0 if no
-  /// such fault has struck.
+  /// Causes planned disk damage that only a live master can notice: a rollback, or zeros in place
+  /// of the log's end. troupe does not guarantee to survive that together with other faults, so
+  /// call this after `heal`, when the cluster works. Returns the time until the damaged node
+  /// restarts; 0 if no such fault has struck.
   duration cause_hidden_damage();
 
   /// Whether a node may have used a wrong wall clock for lack of peers to compare with. That holds
@@ -68,7 +69,7 @@ public:
   /// a leave. Returns whether a fault was the reason; then the node will be started.
   bool explain_end(machine& of, const error& why);
 
-  /// Call this when the node `from` sends a reply to the node `to`.
+  /// Call this when node `from` replies to node `to`. May reset their connection to lose the reply.
   void replying(std::size_t from, std::size_t to);
 
   /// How often each kind of fault occurred.
@@ -140,7 +141,7 @@ private:
   void mend_wall_clock();
   [[nodiscard]] std::vector<machine*> victims_of_outage(new_fault& x) const;
   void skip_time(duration length);
-  /// Writes an entry of the catalog, as an operator's command would. It may fail.
+  /// Writes to the catalog (the metadata shard), as an operator's command would. May fail.
   bool write_entry(const std::string& key, std::string value, random_source& random);
 
   environment in_;

@@ -30,23 +30,23 @@ inline constexpr auto hasty_resends_knob = std::string_view{"hasty_resends"};
 /// it for each node of the run. The default configuration stays valid.
 void turn_knobs(const std::vector<std::string>& names, config_set& config);
 
-/// The seed draws what the request leaves open.
+/// The parameters of one run. Those that the user's `sim_request` leaves open come from its seed.
 struct world_options {
   std::size_t node_count = 3;
   std::size_t shard_count = 1;
   std::size_t replica_count = 3;
   std::size_t client_count = 4;
-  duration latency_max{}; ///< Between two machines.
-  double lease_read_ratio = 0.5;
+  duration latency_max{};         ///< Between two machines.
+  double lease_read_ratio = 0.5;  ///< Fraction of reads that use the master's lease.
   std::vector<std::string> knobs; ///< Set to an extreme: `draw_knobs`.
-  lab::fault_kinds fault_kinds;   ///< Switched on.
-  fault_plan plan;
+  lab::fault_kinds fault_kinds;   ///< The enabled kinds.
+  fault_plan plan;                ///< Which fault strikes when.
 };
 
 /// Fails with ec::invalid_argument when the sizes of the request do not fit each other.
 [[nodiscard]] error check_sizes(const sim_request& request);
 
-/// @pre `check_sizes(request)` did not fail.
+/// Chooses the options of a run. @pre `check_sizes(request)` did not fail.
 [[nodiscard]] world_options draw_options(const sim_request& request);
 
 } // namespace troupe::lab

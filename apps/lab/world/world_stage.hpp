@@ -1,4 +1,5 @@
-/// Gives the workload of an app its time, random numbers and service calls in `troupe sim`.
+/// Implements `stage` for `troupe sim`: the interface through which an app's test workload gets
+/// time and random numbers, and calls services (here through a random simulated node).
 #pragma once
 
 #include "apps/lab/plan/run_trace.hpp"
@@ -19,7 +20,7 @@ public:
     virtual_engine* engine = nullptr;
     const std::vector<std::unique_ptr<machine>>* machines = nullptr;
     run_trace* trace = nullptr;
-    const duration* skipped_time = nullptr; ///< See `world_nemesis`.
+    const duration* skipped_time = nullptr; ///< Simulated outages; added to wall time.
   };
 
   world_stage(environment in, random_source random) : in_{in}, random_{random} {}
@@ -35,8 +36,8 @@ public:
     router::call_ended done) override;
   void note(const std::string& kind, const std::string& what) override;
 
-  /// The newest lines that `note` has added to the trace, oldest first: those from before
-  /// the first check, and those of the last check.
+  /// The newest lines that `note` has added to the run's trace, oldest first: those from before the
+  /// workload's first check of its results, and those of its last check.
   [[nodiscard]] std::vector<std::string> last_notes() const;
 
 private:
