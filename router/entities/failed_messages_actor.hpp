@@ -1,8 +1,7 @@
-/// Manages the dead letters, the outbox messages that could not be delivered, in the shards of
-/// which this node is the master. It counts them for alerts and metrics, tells the journal, and
-/// lets operators list, retry and delete them.
-///
-/// There may be any number of them, so it keeps only counts, and reads the rows on demand.
+/// Manages dead letters: messages that the outbox (a shard's durable queue of outgoing calls) has
+/// given up. For the shards of which this node is the master, the actor counts them for alerts and
+/// metrics, records them in the journal (the cluster's event log), and lets operators list, retry
+/// and delete them. Their number is unbounded, so it keeps only counts and reads rows on demand.
 #pragma once
 
 #include "actors/parts/journal_note.hpp"
@@ -21,10 +20,10 @@
 
 namespace troupe::router {
 
-struct failed_row {
+struct failed_row { ///< One stored dead letter.
   message_place where;
-  std::uint64_t version = 0;
-  outgoing_message what; ///< Its `failure` is set.
+  std::uint64_t version = 0; ///< The row's version, for conditional writes.
+  outgoing_message what;     ///< Its `failure` is set.
 
   /// Returns the id that the message had while it waited.
   [[nodiscard]] std::string id() const {
@@ -33,27 +32,27 @@ struct failed_row {
 };
 
 struct list_failed {
-  std::string id; ///< Empty: all, without their content.
+  std::string id; ///< Selects one message. Empty: all, without their content.
   std::size_t count_max = 1;
 };
 
 struct failed_list {
-  std::size_t count = 0;
+  std::size_t count = 0; ///< All matches, including those beyond `count_max`.
   std::vector<failed_row> newest;
 };
 
-struct change_failed {
-  std::string id; ///< Empty: all. A retry then leaves out those with a failure method.
+struct change_failed { ///< Retries or deletes dead letters.
+  std::string id;     ///< Empty: all; a retry then skips those with an `on_failure` call.
   bool retry = false; ///< False: the messages are deleted.
 };
 
 struct failed_changed {
-  std::size_t count = 0;
-  bool more = false; ///< Some may be left: the work stops after a second.
+  std::size_t count = 0; ///< Messages retried or deleted.
+  bool more = false;     ///< Some may be left: the work stops after a second.
 };
 
 using failed_messages_actor = caf::typed_actor<
-  // From the dispatcher; see `storage::outbox_listener`.
+  // From the dispatcher, which delivers the outbox: a shard was gained or lost, or has new rows.
   caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
   caf::replies_to<list_failed>::with<failed_list>,
   caf::replies_to<change_failed>::with<failed_changed>,
@@ -138,7 +137,7 @@ private:
   actors::wake_timer timer_;
 };
 
-/// @pre `environment` outlives the actor.
+/// Starts the actor and subscribes it to `dispatcher`. @pre `environment` outlives the actor.
 failed_messages_actor::behavior_type make_failed_messages(
   failed_messages_state::pointer self, const dispatcher_environment* environment,
   const dispatcher_actor& dispatcher, parts::journal_writer journal);

@@ -1,7 +1,7 @@
-/// The attachments that tell the receiver of an outbox message its order, sender or failure.
-///
-/// Their names begin with "entity ", so clients cannot set them, and entities do not pass them
-/// on to their own messages.
+/// Writes and reads the attachments (call metadata) that tell a receiver the order, sender or
+/// failure of a message from the outbox (the durable queue of outgoing calls). Their names begin
+/// with "entity ", so clients cannot set them, and entities (persistent actors) do not forward
+/// them.
 #pragma once
 
 #include "router/calls/call.hpp"
@@ -15,22 +15,23 @@ namespace troupe::router {
 /// Says that an entity must execute the message `which` only after the call `earlier`. Calls that
 /// inherit the attachment have other ids, and so no predecessor.
 void mark_predecessor(attachments& to, const call_id& which, const call_id& earlier);
+/// Returns the call that `mark_predecessor` has recorded for the call `of`, if any.
 [[nodiscard]] std::optional<call_id>
 predecessor_in(const attachments& x, const call_id& of);
 
 /// Records which outbox row retries the call `which`.
 void mark_sender(attachments& to, const call_id& which, const sender_row& x);
 
-/// Returns the row that retries `x`; none if a client has chosen its idempotency key.
-/// @pre `x.keyed`
+/// Returns the outbox row that retries `x`; none if a client has chosen the idempotency key.
+/// @pre `x.keyed`: the call's id is derived from an idempotency key.
 [[nodiscard]] std::optional<sender_row> sender_of(const invocation& x, wall_point now);
 
-/// The id that an `external_call` with this key gets.
+/// Returns the id that an `external_call` gets for the idempotency key `key`.
 [[nodiscard]] call_id id_of_external_call(
   const std::string& service, const std::string& method, const std::string& key);
 
-/// Tells a failure method the receiver, the request and the failure of `failed`.
-/// @pre `failed.failure` is set.
+/// Attaches the receiver, request and failure of the undeliverable message `failed`, for the method
+/// that handles the failure. `failed_message_in` reads them back. @pre `failed.failure` is set.
 void mark_failed_message(attachments& to, const outgoing_message& failed);
 [[nodiscard]] std::optional<outgoing_message> failed_message_in(const attachments& x);
 

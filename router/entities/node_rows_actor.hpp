@@ -1,5 +1,4 @@
-/// Gathers the rows of a listing from all nodes, for shell commands such as `entities` and
-/// `outbox`.
+/// Helpers for shell commands, such as `entities` and `outbox`, that list rows from all nodes.
 #pragma once
 
 #include "cluster/membership/ask_peer_actor.hpp"
@@ -15,7 +14,9 @@ namespace troupe::router {
 /// A node that takes longer is named as one that did not answer.
 inline constexpr auto node_rows_deadline = duration{std::chrono::seconds{2}};
 
-/// Collects the rows of all nodes in one reply, and names the nodes that do not answer.
+/// Sends the per-node `query` to all nodes, and answers `to` with their merged rows and the names
+/// of nodes that did not answer. `rows(reply)` returns a pointer to a reply's repeated field of
+/// rows.
 template <class Own, class Query, class Rows>
 void collect_node_rows(
   const parts::rpc_context& in, const Own& query, const parts::answer<Query>& to,
@@ -42,7 +43,7 @@ void collect_node_rows(
     });
 }
 
-/// Says in a last row what the table does not show.
+/// Adds footnotes to `out`: how many of `count` rows are omitted, and which nodes did not answer.
 template <class Names>
 void add_node_notes(std::size_t count, const Names& silent, parts::text_table& out) {
   if (count > out.rows.size())

@@ -1,4 +1,5 @@
-/// What the rows of the space `space::outbox` are, by the first letter of their keys.
+/// Row keys and message ids of the outbox (`space::outbox`), a shard's durable queue of outgoing
+/// calls. Entities are persistent actors, jobs are scheduled tasks. The first letter is the kind:
 ///
 ///     "e" ...     a message of an entity; see entity_rows.hpp
 ///     "f" ...     a call that has failed; see `place_of_stored_call`
@@ -25,8 +26,7 @@ inline constexpr auto job_message_mark = 'm';
 inline constexpr auto failed_mark = 'r';
 inline constexpr auto timer_mark = 't';
 
-/// Returns the key of the entity's state, if `key` is of one of its rows or messages.
-/// entity_rows.hpp describes the keys.
+/// Returns the prefix of `key` that is the key of its entity's state (entity_rows.hpp), or empty.
 [[nodiscard]] inline std::string_view entity_of_row(std::string_view key) {
   constexpr auto size_bytes = std::size_t{4};
   const auto slash = key.find('/');
@@ -37,19 +37,18 @@ inline constexpr auto timer_mark = 't';
   return end <= key.size() ? key.substr(0, end) : std::string_view{};
 }
 
-/// The row of a message.
+/// The address of a message's row.
 struct message_place {
-  slot in;
+  slot in; ///< The hash slot, which determines the shard.
   std::string key;
 
   friend auto operator<=>(const message_place&, const message_place&) = default;
 };
 
-/// A short name, because the bytes of a key cannot be typed: 4 hex digits of the slot, and 8 of
-/// a checksum of the key.
+/// Returns an id that operators can type: 4 hex digits of the slot, and 8 of the key's checksum.
 [[nodiscard]] std::string message_id(slot in, std::string_view key);
 
-/// Returns none if `id` is no result of `message_id`.
+/// Extracts the slot from a `message_id`. Returns none if `id` is malformed.
 [[nodiscard]] std::optional<slot> slot_of_message(std::string_view id);
 
 } // namespace troupe::router

@@ -1,12 +1,12 @@
-/// The undelivered outbox messages of one shard that are in memory, in their order.
+/// The in-memory window on one shard's outbox: the durable queue of messages that entities
+/// (persistent actors) send. `outbox_queue` uses it to deliver them in order.
 ///
 /// A *lane* has the messages that must arrive one after the other: those from one entity to
 /// another, the events of one entity that are not yet split into one message per subscriber, or its
 /// events for one entity. Every other message is a lane of its own.
 ///
-/// Only some messages fit into the memory. A lane keeps its first ones, and knows from where on it
-/// lacks some. The memory is shared evenly between services, and then between their entities.
-/// Failing messages are evicted first.
+/// If memory is short, a lane keeps its first messages and records where the gap begins. Memory is
+/// shared evenly between services, then between their entities. Failing messages are evicted first.
 ///
 /// Does no I/O. Not thread-safe. Cost: O(log messages), and `make_room` O(messages log messages)
 /// each time that it frees a sixteenth of the memory.
@@ -29,56 +29,58 @@ namespace troupe::router {
 
 struct stored_message {
   message_place where;
-  std::string bytes;
+  std::string bytes;         ///< An encoded `outgoing_message`.
   std::uint64_t version = 0; ///< The version of the row.
 };
 
 class outbox_lanes {
 public:
+  /// Sorts after every message. As a bound, it means that no message is missing.
   static constexpr auto behind_all
     = message_order{std::numeric_limits<std::uint64_t>::max(), 0};
 
-  /// Messages of a lane that are sent together.
+  /// The most messages of a lane that are sent together, as one *burst*.
   static constexpr std::size_t burst_max = 128;
 
   struct lane;
 
+  /// One message in memory.
   struct entry {
     message_place where;
-    outgoing_message what; ///< With `failure`, it is to be set aside.
-    bool readable = true;
+    outgoing_message what;     ///< With `failure` set, it must become a dead letter.
+    bool readable = true;      ///< False: `what` could not be decoded.
     std::uint64_t version = 0; ///< The version of the row.
     message_order order{};
-    std::size_t bytes = 0;
-    time_point since;
-    lane* in = nullptr; ///< Null: only its row is left to delete.
+    std::size_t bytes = 0; ///< Estimated memory use.
+    time_point since;      ///< When it was loaded into memory.
+    lane* in = nullptr;    ///< Null: only its row is left to delete.
 
     // Only `outbox_queue` changes the rest.
-    bool busy = false;  ///< Something is under way, so it stays in memory.
-    bool leads = false; ///< It is the first of its burst.
-    bool dropped = false;
+    bool busy = false;    ///< An operation is in flight, so it cannot be evicted.
+    bool leads = false;   ///< It is the first of its burst.
+    bool dropped = false; ///< An operator has asked to delete it.
     std::uint32_t failures = 0;
-    duration failing{}; ///< The pauses after errors that may last.
-    duration missing{}; ///< The pauses after its method was missing or forbidden.
+    duration failing{}; ///< Total back-off after errors that may be permanent.
+    duration missing{}; ///< Total back-off after its method was missing or forbidden.
     std::string last_error{};
   };
 
   struct lane {
     message_place name;
-    std::string service; ///< Empty for events that are not split yet.
-    bool ordered = false;
+    std::string service;  ///< Empty for events that are not split yet.
+    bool ordered = false; ///< False: the lane of a single message.
     std::map<std::pair<message_order, std::string>, entry*> messages{};
     message_order sure_below = behind_all;   ///< All earlier messages are in memory.
     message_order missing_from = behind_all; ///< Left on disk since its slot was read.
 
     // Only `outbox_queue` changes the rest.
-    std::size_t busy = 0; ///< Answers that it waits for.
-    std::size_t burst = burst_max;
-    bool got_no_answer = false;
-    bool probes = false;
+    std::size_t busy = 0;          ///< Answers that it waits for.
+    std::size_t burst = burst_max; ///< The size limit of the next burst.
+    bool got_no_answer = false;    ///< The last burst's first message got no reply.
+    bool probes = false;           ///< The burst tests a receiver that was unresponsive.
     std::optional<time_point> paused_until{};
-    std::uint64_t ticket = 0;
-    receiver_name to{}; ///< The receiver of the ticket, and then of the burst.
+    std::uint64_t ticket = 0; ///< Its place among the lanes waiting to send, or 0.
+    receiver_name to{};       ///< The receiver of the ticket, and then of the burst.
 
     [[nodiscard]] entry& first() const { return *messages.begin()->second; }
   };
@@ -106,6 +108,7 @@ public:
   [[nodiscard]] changed reading_ended(const storage::slot_range& slots);
   void slots_arrived(const storage::slot_range& slots);
 
+  /// Whether `service` uses less than an eighth of the memory limits.
   [[nodiscard]] bool has_room_for(const std::string& service) const;
   [[nodiscard]] lane* find_lane(const message_place& name);
   [[nodiscard]] std::map<message_place, entry>& messages() { return messages_; }

@@ -1,8 +1,8 @@
 /// The transactional outbox of one shard: decides when its messages are delivered, and to whom.
 ///
-/// A message is delivered until its receiver has acknowledged it, and deleted afterwards. Each
-/// delivery is the same call, so that an entity executes it once. A message that is refused or
-/// keeps failing is set aside (`failed_messages.hpp`), and so is a failed call that has expired.
+/// A message is retried until its receiver acknowledges it, and then deleted. All attempts are the
+/// same call, so an entity (a persistent actor) executes it once. A message that is refused, keeps
+/// failing or has expired is *set aside*: kept as a dead letter (`failed_messages.hpp`).
 ///
 /// The messages of a lane (an ordered queue; see `outbox_lanes`) are sent in *bursts*. Each message
 /// but the first names its predecessor, and the entity executes it only after that one. The next
@@ -40,16 +40,15 @@ public:
   struct delivery {
     place what;                                ///< Its key identifies the call.
     const outgoing_message* message = nullptr; ///< Valid until it is reported.
-    /// This delivery must be executed after the delivery before it in the output.
-    bool follows = false;
+    bool follows = false; ///< Must execute after the previous delivery in the output.
   };
 
-  /// Replace the rows of events by these, if all still have their versions. Report with
-  /// `split_ended`.
+  /// Replace `events` by `rows`, if their row versions are unchanged. Report with `split_ended`.
   struct split {
-    std::vector<std::pair<place, std::uint64_t>> events;   ///< All are in one slot.
+    std::vector<std::pair<place, std::uint64_t>> events;   ///< Of one hash slot.
     std::vector<std::pair<std::string, std::string>> rows; ///< Keys and bytes.
   };
+  /// `refused`: a version did not match. `failed`: the write failed, and is retried later.
   enum class split_result : std::uint8_t { done, refused, failed };
 
   /// Set the message aside, if its row still has this version. Report with `removed`.
@@ -65,27 +64,27 @@ public:
     std::vector<split> splits;
     std::vector<place> removals; ///< Delete these rows. Report with `removed`.
     std::vector<failed_delivery> set_aside;
-    /// Report with `page_read` or `page_failed`.
+    /// Read this page of outbox rows from disk. Report with `page_read` or `page_failed`.
     std::optional<outbox_reading::page> read;
-    /// Read the subscriptions from the catalog. Report with `subscriptions_read`.
+    /// Read the subscriptions from the catalog (cluster metadata). Report with
+    /// `subscriptions_read`.
     bool subscriptions = false;
   };
 
-  /// What people are shown of a message.
+  /// A waiting message, as shown to operators.
   struct status {
     std::string id;
     std::string to;
-    duration age{}; ///< Since it is in the memory.
+    duration age{}; ///< Time since it was loaded into memory.
     std::uint32_t failures = 0;
     std::string last_error;
   };
 
-  /// The size of a page.
+  /// The most rows and bytes to read for one `output::read`.
   static constexpr std::size_t page_count = 1'000;
   static constexpr std::size_t page_bytes = std::size_t{1} << 20;
 
-  /// @param midnight 1970-01-01 as a time of the node's clock.
-  /// @pre `config` outlives the queue.
+  /// `midnight` is the Unix epoch on the node's clock. @pre `config` outlives the queue.
   explicit outbox_queue(const outbox_config& config, time_point midnight = {})
       : config_{&config}, midnight_{midnight} {}
 
@@ -97,7 +96,7 @@ public:
   page_read(std::vector<stored_message> xs, std::optional<place> next, time_point now);
   [[nodiscard]] output page_failed(time_point now);
 
-  /// The shard has `slots` now, of which `arrived` are new. Both are ascending.
+  /// Reports that the shard now owns the hash `slots`, of which `arrived` are new. Both ascend.
   [[nodiscard]] output slots_moved(
     std::vector<storage::slot_range> slots,
     const std::vector<storage::slot_range>& arrived, time_point now);
@@ -107,6 +106,7 @@ public:
   subscriptions_read(const std::optional<subscriptions>& all, time_point now);
   [[nodiscard]] output split_ended(const split& what, split_result how, time_point now);
 
+  /// These report the result of a `delivery`.
   [[nodiscard]] output acknowledged(const place& what, time_point now);
   [[nodiscard]] output failed(const place& what, const error& why, time_point now);
 
@@ -120,7 +120,7 @@ public:
   /// Deletes the message with this id without delivering it. Returns none if there is none.
   [[nodiscard]] std::optional<output> drop(const std::string& id, time_point now);
 
-  /// Returns null if no such message waits.
+  /// Returns the message in memory with this `message_id`, or null.
   [[nodiscard]] const outbox_lanes::entry* find(const std::string& id) const;
 
   /// Lists the messages in memory, those with failures first.

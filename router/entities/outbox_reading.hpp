@@ -1,8 +1,7 @@
-/// Tracks which hash slots of a shard have outbox messages only on disk, and plans their reading.
-///
+/// Plans the disk reads of a shard's outbox (its durable queue of outgoing messages), which may not
+/// fit into memory. Tracks which hash slots have messages only on disk. The owner polls `next`.
 /// A *lane* is a queue of messages that must arrive in order (`outbox_lanes`). Keys do not sort in
 /// that order, so the first message of a lane is known only after its whole slot is read.
-///
 /// Does no I/O. Not thread-safe. Memory: O(slots x services) while messages do not fit into memory.
 #pragma once
 
@@ -22,9 +21,9 @@ namespace troupe::router {
 
 class outbox_reading {
 public:
-  struct page {
+  struct page { ///< A request to read one batch of rows.
     message_place from;
-    slot last;
+    slot last; ///< The last slot to read.
     /// The page begins a scan, which will find all that was left on disk in its slots.
     bool is_first = false;
   };
@@ -37,17 +36,17 @@ public:
 
   void slots_arrived(const storage::slot_range& x) { unread_.push_back(x); }
 
-  /// A message did not fit into the memory.
+  /// Records that a message for `service` did not fit into memory, so its slot must be read again.
   void left_on_disk(slot in, const std::string& service, time_point now);
-  /// A message did not fit into the memory, and no other message of its lane is in memory. Until
-  /// the slot is read again, a new message cannot be taken for the first of its lane.
+  /// Like `left_on_disk`, when no other message of the lane is in memory. Until the slot is read
+  /// again, a new message must not be treated as the first of its lane.
   void lane_left_on_disk(slot in, const std::string& service, time_point now);
-  /// A lane leaves the memory before its slot was read to the end.
+  /// Records that a lane has left memory before its slot was read to the end.
   void lane_left_unsure(slot in, const std::string& service);
   /// Asks to read the slot soon, because a lane waits for it.
   void hurry(slot in) { wanted_.insert(in); }
 
-  /// Whether a lane that is not in memory may have messages that no planned page has.
+  /// Whether a whole lane of `service` may be on disk, where no planned page will find it.
   [[nodiscard]] bool may_lack_lane(slot in, const std::string& service) const;
   /// Whether pages are planned that may have messages of a lane that is not in memory.
   [[nodiscard]] bool may_bring_lane(slot in, const std::string& service) const;
@@ -62,7 +61,7 @@ public:
   void page_failed(time_point now);
 
   [[nodiscard]] bool is_reading() const { return reading_; }
-  [[nodiscard]] time_point wake_at() const;
+  [[nodiscard]] time_point wake_at() const; ///< When to call `next` again.
 
 private:
   struct scan {

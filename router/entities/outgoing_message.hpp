@@ -1,5 +1,5 @@
-/// A message that an entity has stored for a service, or for all services that subscribe to
-/// its type; or a call that has failed, and is to be repeated.
+/// A row of the outbox, the durable queue of outgoing calls: a message that an entity (a persistent
+/// actor) has stored for a service or for an event's subscribers, or a failed call to be retried.
 #pragma once
 
 #include "router/calls/call.hpp"
@@ -23,7 +23,7 @@ struct failure_call {
   friend bool operator==(const failure_call&, const failure_call&) = default;
 };
 
-/// Why a message was set aside.
+/// Why delivery was given up, which made the message a dead letter.
 struct message_failure {
   std::string code{}; ///< A code of the app, or the name of an `ec`.
   std::string why{};
@@ -35,10 +35,9 @@ struct message_failure {
 
 /// The place of a message among those of its sender.
 struct message_order {
-  /// The version of the write that has stored it. 0: that of its row.
+  /// The version of the write that stored the message. 0: use the version of the message's row.
   std::uint64_t version = 0;
-  /// The position in that write, from 1. 0: the message has no order.
-  std::uint32_t position = 0;
+  std::uint32_t position = 0; ///< The position in that write, from 1. 0: unordered.
 
   friend auto operator<=>(const message_order&, const message_order&) = default;
 };
@@ -48,7 +47,7 @@ struct outgoing_message {
   std::string method{};
   std::string content{}; ///< As Protobuf, unless `form` says otherwise.
   std::string event{};   ///< The name of its type, if it is a published event.
-  router::attachments attachments{};
+  router::attachments attachments{}; ///< Call metadata, as in gRPC.
   std::string trace{}; ///< The trace of the call that has stored it, in 16 bytes.
   std::string from{};  ///< The service that has stored it.
 
@@ -56,12 +55,11 @@ struct outgoing_message {
   std::optional<call_id> call{};   ///< The id of a call that has failed.
   std::uint64_t expires_at_ms = 0; ///< Since 1970. 0: never.
 
-  /// The key of the receiver, if it is known to be an entity.
-  std::optional<std::string> to_entity{};
+  std::optional<std::string> to_entity{}; ///< The receiver's key, if a known entity.
   message_order order{};
   std::optional<failure_call> on_failure{};
   std::optional<message_failure> failure{};
-  std::uint64_t time_ms = 0; ///< See `sender_row`.
+  std::uint64_t time_ms = 0; ///< When first stored, or when its job's run was due.
 
   friend bool operator==(const outgoing_message&, const outgoing_message&) = default;
 };
@@ -91,13 +89,13 @@ order_of(const outgoing_message& x, std::uint64_t row_version) {
 /// Returns "shop.Mail.Send", "shop.Sold" or "shop.Sold -> shop.Audit".
 [[nodiscard]] std::string receiver_of(const outgoing_message& x);
 
-/// Attachments of this prefix tell an entity which calls it waits for.
+/// The name prefix of internal attachments, which tell an entity which calls it waits for.
 inline constexpr auto entity_mark = std::string_view{"entity "};
 
 /// Adds the attachments of the call that is being answered, unless `to` has their names.
 void inherit_attachments(outgoing_message& to, const attachments& from);
 
-/// Fails if the two are too large to be stored together.
+/// Sets `to.on_failure` to `call`. Fails with ec::too_large if both cannot be stored together.
 [[nodiscard]] error add_failure_call(outgoing_message& to, outgoing_message call);
 
 } // namespace troupe::router

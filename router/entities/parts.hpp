@@ -1,14 +1,14 @@
-/// The part of a node that delivers the messages of entities, and lists entities in the shell.
+/// The node module (*part*) for entities: persistent actors, whose state is stored in the shards.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::router {
 
-/// Delivers the messages that entities have stored. Publishes `dispatcher_actor`.
+/// Delivers entities' stored messages and lists entities. Offers `dispatcher_actor` to other parts.
 [[nodiscard]] parts::part entities_part();
 
-/// Adds the command `outbox` and its rpcs.
+/// Adds the shell command `outbox`, which manages undelivered messages, and its rpcs to `to`.
 void add_outbox_command(parts::part& to);
 
 } // namespace troupe::router

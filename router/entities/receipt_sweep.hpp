@@ -1,8 +1,7 @@
-/// Deletes the receipts, by which entities recognise repeated messages, once no repeat can come.
-///
-/// A pass reads the lists of some slots, one page at a time. It leaves to the next pass whatever
-/// fails. Its writes are conditional, so two nodes may sweep the same slot.
-///
+/// Garbage-collects *receipts*: replies that entities (persistent actors) store to deduplicate
+/// retried messages. A pass pages through the receipts of some hash slots, and deletes those whose
+/// senders retry no more. The next pass repeats what fails. Writes are conditional, so two nodes
+/// may sweep the same slot.
 /// Not thread-safe. Cost: a pass makes one search for each slot. For each page, it makes one read
 /// for each slot of senders, and one read and one write for each slot of receivers.
 #pragma once
@@ -22,17 +21,17 @@ namespace troupe::router {
 
 class receipt_sweep : public noncopyable {
 public:
-  struct tools {
+  struct tools { ///< Storage access and callbacks.
     row_reader read;
     std::function<void(data_write_request, rows_answered)> write;
     /// Whether senders that never acknowledge have had the time to repeat their calls.
     std::function<bool()> are_repeats_over;
-    std::function<void(std::size_t receipt_count)> deleted;
+    std::function<void(std::size_t receipt_count)> deleted; ///< Reports each deletion.
   };
 
   explicit receipt_sweep(tools with) : with_{std::move(with)} {}
 
-  /// Does nothing while a pass is under way.
+  /// Starts a pass over the receipts due by `wall_ms` (Unix time), unless a pass is under way.
   void begin(std::vector<storage::slot_range> slots, std::uint64_t wall_ms);
 
 private:

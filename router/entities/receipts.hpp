@@ -1,10 +1,9 @@
-/// Receipts: replies that an entity stores to deduplicate calls that an outbox or a job retries.
-///
+/// Receipts: replies that an entity (a persistent actor) stores to deduplicate calls that are
+/// retried by an outbox (a durable queue of outgoing calls) or by a scheduled job.
 /// A receipt does not expire. The sender acknowledges it by deleting its own row, and
-/// `receipt_sweep` then deletes the receipt. The slot keeps only its *horizon*: the latest time of
-/// a call whose receipt is deleted. A call at or before the horizon may have been executed,
+/// `receipt_sweep` then deletes the receipt. Each hash slot keeps only its *horizon*: the latest
+/// time of a call whose receipt is deleted. A call at or before the horizon may have been executed,
 /// although it has no receipt. So it runs only if its sender's row still exists.
-///
 /// Clocks decide when rows are read, and never whether a call runs.
 /// See docs/internals/decisions/0021-replies-of-entities.md.
 #pragma once
@@ -32,23 +31,25 @@ struct sender_row {
   std::uint64_t stored_by_ms = 0;
 };
 
-/// Where a call in the mode `failback` is stored.
+/// Returns the outbox row for a call in the mode `failback` (on failure, store and retry later).
 [[nodiscard]] message_place place_of_stored_call(const call_id& x);
 
 struct receipt {
-  std::string key;
+  std::string key; ///< The key of the row with the stored reply.
   sender_row sender{};
 };
 
-/// The row by which the sweep finds the receipts of one write, from `due_ms` on.
+/// Returns the write of an index row, by which the sweep finds the receipts `all` from `due_ms` on.
 /// @pre `all` is not empty, and belongs to one entity.
 [[nodiscard]] storage::effect
 receipt_list(const std::vector<receipt>& all, std::uint64_t due_ms);
 
-/// Returns none if the row is malformed.
+/// Decodes a row that `receipt_list` has made. Returns none if the row is malformed.
 [[nodiscard]] std::optional<std::vector<receipt>>
 receipts_in(std::string_view key, std::string_view bytes);
 
+/// The row with a slot's horizon. `of` decodes it. `is_unchanged` and `raised_to` return the
+/// precondition and the change for a conditional write.
 struct receipt_horizon {
   static constexpr auto key = std::string_view{"acked"};
 
@@ -64,8 +65,8 @@ enum class sender_state : std::uint8_t { unknown, repeats, acknowledged };
 
 using row_reader = std::function<void(data_read_request, rows_answered)>;
 
-/// Reads the rows of senders, with one request for each slot. Those without a key, and those
-/// whose shard does not answer, are `unknown`.
+/// Reads the senders' rows, batched by slot, and tells `done` whether each sender may still retry.
+/// Senders without a key, and those whose shard does not answer, are `unknown`.
 void ask_senders(
   const row_reader& read, const std::vector<sender_row>& senders,
   std::function<void(const std::vector<sender_state>&)> done);

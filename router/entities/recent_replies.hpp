@@ -4,8 +4,8 @@
 /// (`invocation::answered_below`). Those replies are dropped, and a late attempt of such a call is
 /// refused. A caller is forgotten when it has not called for `entity.retention`.
 ///
-/// All of this is one row, which is written together with the state. So the version of the state
-/// proves that a copy is current, and a new call needs no look at the shard. The row has at most
+/// The object is stored as one row, together with the entity's state. So the state's version proves
+/// that a cached copy is current, and a new call needs no storage read. The row has at most
 /// `entity.replies_bytes_max`; a reply that does not fit gets a row of its own.
 ///
 /// Not thread-safe. Cost: O(callers) and O(replies of the caller).
@@ -27,7 +27,7 @@
 
 namespace troupe::router {
 
-/// When a write is made, and its limits.
+/// The time of the current write, and the settings for retention and size.
 struct reply_terms {
   std::uint64_t now_ms = 0; ///< Since 1970.
   const entity_config& config;
@@ -41,10 +41,10 @@ struct reply_terms {
 class recent_replies {
 public:
   enum class verdict : std::uint8_t {
-    unknown,  ///< The call was not executed, or only a row of its own says so.
+    unknown,  ///< Not listed: not executed, or recorded only in a separate row.
     kept,     ///< It was executed; `reply` has its reply.
     in_row,   ///< It was executed, and its reply has a row of its own.
-    answered, ///< It has ended at its caller, and must not be executed any more.
+    answered, ///< The caller no longer waits for it, so it must not be executed.
   };
   struct answer {
     verdict what = verdict::unknown;
@@ -63,17 +63,16 @@ public:
   /// Forgets the callers that have not called for `entity.retention`.
   void drop_expired(const reply_terms& terms);
 
-  /// Stores a reply. Returns false if it does not fit, and needs a row of its own.
-  /// @pre the call is `unknown`.
+  /// Stores the reply to the call `to`; `is_repeat` means that this attempt is a retry. Returns
+  /// false if the reply does not fit, and needs a row of its own. @pre the call is `unknown`.
   [[nodiscard]] bool add(
     const call_id& to, std::uint64_t answered_below, bool is_repeat,
     std::string_view reply, const reply_terms& terms);
 
-  /// When the whole row may be deleted. It changes rarely, so that the index of expiry does, too.
+  /// When the whole row may be deleted. Rounded up, so that the expiry index rarely changes.
   [[nodiscard]] std::uint64_t expire_at_ms(const reply_terms& terms) const;
 
-  /// The size of `encode()`.
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; } ///< The size of `encode()`.
 
   /// See docs/internals/formats/store.md.
   [[nodiscard]] std::string encode() const;

@@ -1,5 +1,5 @@
-/// Which services receive which events, as entries of the catalog. So an event reaches a
-/// service that has no provider at the moment, as soon as it has one.
+/// Which services receive which published events, as entries of the catalog (the cluster's
+/// metadata). They persist, so a service that no node offers now gets its events once it is back.
 ///
 ///     subscription/shop.Sold/shop.Audit = "OnSold"
 ///     subscription/shop.Sold/shop.Mail = "OnSold@shop.Mail:2"
@@ -18,11 +18,11 @@ namespace troupe::router {
 
 inline constexpr auto subscription_prefix = std::string_view{"subscription/"};
 
-/// A method that receives something.
+/// A service method that subscribes to an event.
 struct receiver {
   std::string service;
   std::string method;
-  /// The field of the event with its key. 0: it is no entity.
+  /// For an entity (a keyed, persistent actor): the event's Protobuf field with the key. Else 0.
   std::uint32_t entity_field = 0;
 
   friend bool operator==(const receiver&, const receiver&) = default;
@@ -31,19 +31,20 @@ struct receiver {
 /// The receivers of each type of event.
 using subscriptions = std::map<std::string, std::vector<receiver>, std::less<>>;
 
+/// Returns the catalog key "subscription/EVENT/SERVICE".
 [[nodiscard]] std::string
 subscription_key(std::string_view event, std::string_view service);
 
-/// Returns what to call for `x`, whose method may name a service behind '@'.
+/// Returns what to call: splits a method "OnSold@shop.Mail:2" into service and method; else `x`.
 [[nodiscard]] receiver provider_of(const receiver& x);
 
-/// All groups and versions of a service have the same entry.
+/// Returns the key "subscription/#NAME", which all groups and versions of `service` share.
 [[nodiscard]] std::string entity_field_key(std::string_view service);
 
-/// Removes the group and the version from the name of a service.
+/// Returns the bare name of a service: "group/shop.Mail:2" gives "shop.Mail".
 [[nodiscard]] std::string_view interface_of_service(std::string_view service);
 
-/// Reads entries of the catalog, given by their keys. Ignores those of other kinds.
+/// Parses catalog entries (key -> value). Ignores those that are no subscriptions.
 [[nodiscard]] subscriptions
 subscriptions_in(const std::map<std::string, std::string>& entries);
 

@@ -1,7 +1,6 @@
-/// The timers of an entity, as plain values.
-///
-/// An entity has a table of its timers, which is written with its state. Each timer also has a
-/// row with a message for the entity, which enters the outbox when the timer is due. The entity
+/// The durable timers of an entity (a persistent actor), as plain values.
+/// An entity has a table of its timers, which is written with its state. Each timer also has a row
+/// with a message for the entity, which enters the outbox (the delivery queue) when due. The entity
 /// acts on that message only if its table still has the timer, and removes the timer in the same
 /// write. So a timer takes effect once, and never after it was replaced or cancelled.
 #pragma once
@@ -17,11 +16,11 @@ namespace troupe::router {
 
 /// The first byte of a timer's name in the table.
 enum class timer_kind : char {
-  named = 'n',   ///< The app's name follows.
+  named = 'n',   ///< The name that the application chose follows.
   unnamed = 'u', ///< The id follows.
   expiry = 'x',  ///< Erases the entity.
-  erasure = 's', ///< Continues to delete the rows if the node that began has ended.
-  job = 'j',     ///< Stores or removes the job whose name follows. Due at once.
+  erasure = 's', ///< Resumes deleting an erased entity's rows if its node has stopped.
+  job = 'j', ///< Stores or removes the scheduled task whose name follows. Due at once.
 };
 
 [[nodiscard]] inline std::string timer_name(timer_kind kind, std::string_view rest = {}) {
@@ -39,13 +38,13 @@ enum class timer_kind : char {
 
 struct entity_timer {
   std::uint64_t due_ms = 0; ///< Since 1970.
-  std::uint64_t id = 0;     ///< Tells it from earlier timers with its name.
-  bool removes_job = false;
+  std::uint64_t id = 0;     ///< Distinguishes it from earlier timers of the same name.
+  bool removes_job = false; ///< For `timer_kind::job`: remove instead of store.
 
   friend auto operator<=>(const entity_timer&, const entity_timer&) = default;
 };
 
-using timer_table = std::map<std::string, entity_timer>;
+using timer_table = std::map<std::string, entity_timer>; ///< By `timer_name`.
 
 struct new_timer {
   entity_timer what;
@@ -56,7 +55,7 @@ struct new_timer {
 /// By name. None: the timer is cancelled, or has taken effect.
 using timer_changes = std::map<std::string, std::optional<new_timer>>;
 
-/// An empty table has no bytes.
+/// Serializes the table. An empty table gives an empty string.
 [[nodiscard]] std::string encode(const timer_table& x);
 
 /// Returns none if the bytes have another format.

@@ -1,4 +1,5 @@
-/// Collects what a method of an entity does to its timers.
+/// Collects the timers that one method call of an entity (a persistent actor) sets or cancels, to
+/// be stored with the entity's state. Call `set`, `plan` or `cancel`, and finally `take`.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -17,16 +18,16 @@ namespace troupe::router {
 
 /// What the timers of all entities of a service have in common.
 struct timer_terms {
-  std::string service;   ///< The name without group and version.
-  std::string served_as; ///< The full name.
-  std::uint32_t key_field = 0;
-  std::uint32_t timers_max = 0;
+  std::string service;          ///< The name without group and version.
+  std::string served_as;        ///< The full name.
+  std::uint32_t key_field = 0;  ///< The Protobuf field number of the key in requests.
+  std::uint32_t timers_max = 0; ///< The limit for each entity.
 };
 
 /// Whether the timer has neither taken effect, nor been replaced or cancelled.
 [[nodiscard]] bool is_stored(const v1::DueTimer& x, const timer_table& in);
 
-/// Returns the timer that continues to erase an entity.
+/// Returns a timer that resumes deleting the rows of the entity `key`, in case this node stops.
 [[nodiscard]] new_timer
 erasure_timer(const timer_terms& with, const std::string& key, wall_point now);
 
@@ -37,16 +38,16 @@ class timer_plan {
 public:
   struct planned {
     v1::DueTimer what;
-    outgoing_message envelope;
+    outgoing_message envelope; ///< Carries `what` to the entity when it is due.
   };
   /// By `timer_name`. None: the timer is cancelled.
   using planned_timers = std::map<std::string, std::optional<planned>>;
 
-  /// @pre `with` outlives this object.
+  /// `key` identifies the entity. @pre `with` outlives this object.
   timer_plan(const timer_terms& with, std::string key)
       : with_{with}, key_{std::move(key)} {}
 
-  /// Sets a timer of the app. Fails if it could never take effect.
+  /// Sets an application timer that delivers `what`. Fails if the request lacks a needed key.
   [[nodiscard]] error set(
     const std::optional<std::string>& name, std::uint64_t due_ms, outgoing_message what);
 
@@ -56,8 +57,8 @@ public:
 
   [[nodiscard]] const planned_timers& changed() const { return changed_; }
 
-  /// Returns the changes of the method, which `call` has run. Fails if they and the `stored`
-  /// timers exceed `entity.timers_max`.
+  /// Returns and clears the changes, with timer ids derived from `call`. Fails if they and the
+  /// `stored` timers exceed `entity.timers_max`. `erases`: the call erases the entity.
   [[nodiscard]] expected<timer_changes>
   take(const call_id& call, const timer_table& stored, bool erases);
 

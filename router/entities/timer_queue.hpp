@@ -1,10 +1,8 @@
-/// Turns the due timers of one shard into messages of the outbox. Its master owns one.
-///
-/// The rows of timers are sorted by their due time in each slot. The queue knows only the earliest
-/// time of each slot. When that time has come, it reads a page of the slot from there, and
-/// replaces the due rows by messages with one write. So it never reads the timers that wait,
-/// except for the rest of a page.
-///
+/// Fires the stored timers of one shard: turns those that are due into messages of the outbox (the
+/// durable delivery queue). The shard's master owns one. Timer rows are sorted by due time in each
+/// hash slot, and the queue knows only each slot's earliest time. At that time, it reads a page of
+/// the slot from there, and replaces the due rows by messages with one write. So it never reads the
+/// timers that wait, except for the rest of a page.
 /// Does no I/O: the caller performs the output. Not thread-safe.
 /// Cost: memory O(slots), however many timers wait; an event O(log slots) and a page.
 #pragma once
@@ -26,17 +24,15 @@ namespace troupe::router {
 
 class timer_queue {
 public:
-  /// Slots that are read or written at the same time.
+  /// The most slots that are read or written at the same time.
   static constexpr auto under_way_max = std::size_t{64};
 
-  /// Report with `scanned` or `failed`.
-  struct scan {
+  struct scan { ///< A read of timer rows. Report with `scanned` or `failed`.
     slot in;
     storage::row_scan what;
   };
 
-  /// Report with `written`, `refused` or `failed`.
-  struct write {
+  struct write { ///< Fires due timers. Report with `written`, `refused` or `failed`.
     slot in;
     storage::conditional_write what;
     std::vector<std::uint64_t> due_ms; ///< The due times of its timers.
@@ -47,8 +43,8 @@ public:
     std::vector<scan> scans;
   };
 
-  /// The slot has the row of a timer with this key. Report the first one of each slot that the
-  /// shard has or gets, and each new one. Then call `tick`.
+  /// Registers the timer row `key`. Call it for the earliest timer of each slot that the shard has
+  /// or gets, and for each new timer. Then call `tick`.
   void found(slot in, std::string_view key);
 
   /// Forgets the slots that have moved to another shard.
@@ -57,17 +53,17 @@ public:
   [[nodiscard]] output
   scanned(slot in, const storage::row_page& page, time_point now, wall_point wall);
   [[nodiscard]] output written(slot in, time_point now, wall_point wall);
-  /// A timer of the write was replaced or cancelled meanwhile.
+  /// Reports that a write was rejected, because one of its timers was replaced or cancelled.
   [[nodiscard]] output refused(slot in, time_point now, wall_point wall);
   [[nodiscard]] output failed(slot in, time_point now, wall_point wall);
 
-  /// Call it when `wait` has passed.
+  /// Starts scans of the slots that are due. Call it when `wait` has passed.
   [[nodiscard]] output tick(time_point now, wall_point wall);
 
-  /// How long nothing happens by itself; none if there is nothing to wait for.
+  /// Returns the time until the next `tick`; none if there is nothing to wait for.
   [[nodiscard]] std::optional<duration> wait(time_point now, wall_point wall) const;
 
-  /// The slots with timers that wait.
+  /// The number of slots with waiting timers.
   [[nodiscard]] std::size_t size() const { return due_.size(); }
 
 private:

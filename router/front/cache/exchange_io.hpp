@@ -1,5 +1,5 @@
-/// Answers one request from the load balancer's response cache: at once, after its own fetch, or
-/// after that of another request. Otherwise passes it to the origin server. Runs on one loop.
+/// Answers one request from the load balancer's cache of responses (*pages*): at once, or after its
+/// own or another request's fetch. Otherwise passes it to the origin server. Single-threaded.
 #pragma once
 
 #include "router/front/cache/policy.hpp"
@@ -16,7 +16,8 @@ namespace troupe::router::front {
 
 class cache_exchange final : public http_exchange {
 public:
-  /// @pre the references outlive it.
+  /// `walk` is the request's routing state. `receive` starts the lookup.
+  /// @pre the references outlive the exchange.
   cache_exchange(
     loop_cache& cache, cache_client& client, route_walk& walk,
     const cache_request& wanted);
@@ -29,19 +30,20 @@ public:
 
   // `cache_fetch` calls the functions below. Those that respond may destroy the exchange.
 
-  /// Fetches the whole page (response), after a range response has shown that it is cacheable.
+  /// Fetches the whole page for the waiters of `flight`, after a range has proved it cacheable.
   void fetch_whole(flight_ptr flight);
 
   [[nodiscard]] bool wants_range() const { return wanted_.has_range; }
-  void pass_range() { pass("fwd=miss; detail=range"); }
+  void pass_range() { pass("fwd=miss; detail=range"); } ///< Bypasses the cache.
 
+  /// Sends a fetched page. `is_validated`: the origin said 304. `cookie`: a header line, or empty.
   void send_fetched(const page_ptr& page, bool is_validated, std::string_view cookie);
 
   /// Sends a stale page instead of an error. Returns false if there is none.
   [[nodiscard]] bool send_stale();
 
-  /// The fetch passes a response to the client. Unless `collected` is null, the exchange sends
-  /// that first, and then calls the fetch's `output_moved`.
+  /// Announces that the fetch streams its response straight to the client. The exchange first sends
+  /// `collected` (the body so far), unless it is null, and then calls the fetch's `output_moved`.
   void begin_relay(const page_body_ptr& collected);
   [[nodiscard]] cache_client& client() const { return client_; }
 

@@ -1,8 +1,7 @@
-/// Fetches a page (a response) from the origin server after a miss in the response cache, on behalf
-/// of all requests that want it. Runs on one loop.
-///
-/// It acts as the origin's client. It collects a response that may be shared, also when the request
-/// that began it has left. Any other response goes to that request alone, while it arrives.
+/// Fetches a page (an HTTP response) from the origin server after a miss in the load balancer's
+/// cache, for all requests that wait for it (its *flight*). Acts as the origin's client
+/// (`downstream`). Buffers a response that may be shared, even if the request that began the fetch
+/// has left. Streams any other response to that request alone. Runs on one event loop.
 #pragma once
 
 #include "router/front/cache/shared_cache_io.hpp"
@@ -36,8 +35,8 @@ public:
 
   /// Sends the request. `first`, unless null, gets the response and may be destroyed in this call.
   void start(cache_exchange* first);
-  void lose_client();
-  void output_moved();
+  void lose_client();  ///< Reports that `first` no longer wants the response.
+  void output_moved(); ///< Resumes streaming after the client has taken output.
 
   void send(const response_part& x) override;
   [[nodiscard]] std::size_t unsent_bytes() const override;

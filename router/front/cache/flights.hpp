@@ -1,8 +1,7 @@
-/// Request coalescing for the response cache. A *flight* is a fetch that is under way, with the
-/// requests that wait for it. Does no I/O; not thread-safe.
-///
-/// Only a response that is meant for one client sends all waiters to the server. After any other
-/// end, and after `wait_max`, they look again, and `page_flights::awaited` lets few of them fetch.
+/// Request coalescing for the load balancer's cache of responses (*pages*). A *flight* is a fetch
+/// in progress, with the requests that wait for it. Only a private response sends all waiters to
+/// the server. After any other result, and after `wait_max`, the waiters repeat their lookup, and
+/// `page_flights::awaited` lets few of them fetch. Does no I/O; not thread-safe.
 #pragma once
 
 #include "router/front/cache/page.hpp"
@@ -18,8 +17,8 @@
 namespace troupe::router::front {
 
 enum class fetch_end : std::uint8_t {
-  page,
-  outdated,  ///< A purge may have come between, or the fetch was cancelled.
+  page,      ///< Success: the response can be shared.
+  outdated,  ///< A purge (invalidation) may have intervened, or the fetch was cancelled.
   unshared,  ///< The response is for one client, so each request must ask the server.
   declined,  ///< The server has refused this request, or the memory is full.
   too_large, ///< The response is too large or too slow to be collected.
@@ -37,10 +36,10 @@ using page_waiter = std::function<void(const fetch_result&)>;
 /// What a request has learned from the fetches that gave it no page.
 class wait_history {
 public:
-  /// Returns false if the request must take the failure as its answer.
+  /// Records a fetch's result. Returns true to look up again, false to answer with the failure.
   [[nodiscard]] bool goes_on_after(fetch_end how);
 
-  /// The request fetches if fewer fetches of its page are under way.
+  /// The request may start its own fetch while fewer than this many are under way for its page.
   [[nodiscard]] std::size_t flights_max() const { return flights_max_; }
 
 private:
@@ -54,15 +53,15 @@ struct page_flight {
     page_waiter tell;
     time_point since;              ///< When the request arrived.
     std::uint64_t purge_count = 0; ///< Purges before it began to wait.
-    bool is_trusted = true;        ///< The store had missed no purge then.
+    bool is_trusted = true;        ///< The cache had missed no purge then.
   };
 
   std::string key;
-  std::string variant;
+  std::string variant; ///< The request's values of the headers in Vary.
   time_point began{};
   std::uint64_t purge_count = 0; ///< Purges before the fetch began.
-  std::string url_label{};
-  bool collects = true; ///< False: the page has just been too large.
+  std::string url_label{};       ///< Identifies the URL in purges.
+  bool collects = true; ///< False: do not buffer; the page was recently too large.
   std::vector<waiting> waiters{};
 };
 
@@ -70,11 +69,10 @@ using flight_ptr = std::shared_ptr<page_flight>;
 
 class page_flights {
 public:
-  /// What the waiters must be told.
-  using calls = std::vector<std::function<void()>>;
+  using calls = std::vector<std::function<void()>>; ///< Run these to wake the waiters.
 
-  /// The fetch to wait for. Null if fewer than `count_max` are under way, or if none has begun
-  /// after `late`. `key` ends with the variant.
+  /// Returns the fetch to wait for, or null if the caller should fetch: fewer than `count_max` are
+  /// under way, or none has begun after `late`. `key` ends with the variant.
   [[nodiscard]] flight_ptr
   awaited(const std::string& key, std::size_t count_max, time_point late) const;
 

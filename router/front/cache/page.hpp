@@ -1,5 +1,5 @@
-/// A *page* is a response in the load balancer's cache. Purges find it by its *labels*: URL and
-/// tags.
+/// A *page* is an HTTP response in the load balancer's cache. A purge (an invalidation) finds pages
+/// by their *labels*: strings for the URL and the tags.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -19,24 +19,21 @@ namespace troupe::router::front {
 /// last owner has gone: the fetch, the store, or a client that still reads it.
 class page_body : public noncopyable {
 public:
-  /// It is kept in pieces of this size, so that it grows without a copy.
+  /// The body is kept in pieces of this size, so that it grows without a copy.
   static constexpr std::size_t piece_bytes = std::size_t{64} << 10;
 
   explicit page_body(std::shared_ptr<std::atomic<std::size_t>> total)
       : total_{std::move(total)} {}
   ~page_body() { count_as(0); }
 
-  /// Sets its share of the total.
-  void count_as(std::size_t bytes);
+  void count_as(std::size_t bytes); ///< Sets how much this body adds to `total`.
 
   /// @pre `page_store::reserve` has made room.
   void append(std::string_view data);
 
-  /// Gives back what was reserved and not used.
-  void shrink();
+  void shrink(); ///< Releases what was reserved and not used.
 
-  /// The bytes from `first` to the end of their piece.
-  /// @pre `first < size()`.
+  /// Returns the bytes from offset `first` to the end of their piece. @pre `first < size()`.
   [[nodiscard]] std::string_view piece_at(std::size_t first) const {
     return std::string_view{pieces_[first / piece_bytes]}.substr(first % piece_bytes);
   }
@@ -61,17 +58,17 @@ struct cached_page {
   std::string etag{};
   std::string last_modified{};
 
-  /// A server crash would look like the body's end, so only waiting requests get the page.
+  /// The body ended only by a close, and may be truncated. So only waiting requests get the page.
   bool may_be_cut = false;
 
-  std::vector<std::string> vary{}; ///< Names of fields, in lower case.
+  std::vector<std::string> vary{}; ///< The header names in Vary, in lower case.
   std::string variant{};           ///< Their values in the request: `variant_of`.
   std::vector<std::string> labels{};
 
   time_point born{}; ///< When its age was 0.
   time_point fresh_until{};
-  time_point stale_until{}; ///< It may be sent while a new one is fetched.
-  time_point error_until{}; ///< It may be sent instead of an error.
+  time_point stale_until{}; ///< The end of stale-while-revalidate.
+  time_point error_until{}; ///< The end of stale-if-error.
 };
 
 using page_ptr = std::shared_ptr<const cached_page>;

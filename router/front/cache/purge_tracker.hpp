@@ -1,6 +1,6 @@
-/// Invalidates the response caches of all load balancers (*fronts*). On one node, it writes purges
-/// to the catalog, follows those of others, and says how long the cache may be trusted. Does no
-/// I/O; not thread-safe.
+/// Invalidates (*purges*) the response caches of all load balancers (*fronts*). On one node, it
+/// writes purges to the catalog (the cluster's replicated metadata), applies those of others, and
+/// says how long the cache may be trusted. Does no I/O; not thread-safe.
 ///
 /// One record in the catalog has the latest purges, as *labels* (URLs or tags), and the fronts that
 /// use a cache. A front trusts its cache for `lease` from the *beginning* of a read that lists it.
@@ -30,10 +30,10 @@
 namespace troupe::router::front {
 
 struct purge_record {
-  std::uint64_t last = 0;          ///< The number of the last label.
+  std::uint64_t last = 0;          ///< The sequence number of the last label.
   std::vector<std::string> labels; ///< The latest; the numbers have no gaps.
 
-  /// By the id of the node: 0, or a mark that no other version of the record has given.
+  /// Node id -> 0, or a mark if the front failed to confirm. Each record version uses a new mark.
   std::map<std::string, std::uint64_t> fronts;
 
   friend bool operator==(const purge_record&, const purge_record&) = default;
@@ -45,7 +45,7 @@ struct purge_record {
 class purge_tracker {
 public:
   static constexpr duration lease = std::chrono::seconds{2};
-  static constexpr duration lease_wait = lease + lease / 20;
+  static constexpr duration lease_wait = lease + lease / 20; ///< With clock drift.
   static constexpr duration read_interval = std::chrono::milliseconds{250};
 
   /// A request fails if the catalog has not answered it by then.
@@ -59,26 +59,26 @@ public:
   /// Asks `node` to `confirm`. Report its success with `confirmed`.
   struct confirm_request {
     std::string node;
-    std::uint64_t number = 0;
+    std::uint64_t number = 0; ///< The last label that `node` must have removed.
   };
 
-  struct ending {
+  struct ending { ///< The result of a `purge` or `confirm` request.
     std::uint64_t request = 0;
-    bool has_failed = false; ///< A purge may still take effect.
-    std::uint64_t number = 0;
+    bool has_failed = false;  ///< A purge may still take effect.
+    std::uint64_t number = 0; ///< The sequence number of the last label covered.
     std::size_t confirmed_count = 0;
     std::size_t silent_count = 0; ///< Fronts whose leases have ended instead.
   };
 
   /// What the caller must do, in this order.
   struct output {
-    std::vector<std::string> remove; ///< Labels to remove from this node's cache.
-    std::optional<time_point> trust_until;
-    std::optional<write> put; ///< Answer with `written` or `failed`.
-    bool read = false;        ///< Answer with `seen` or `failed`.
+    std::vector<std::string> remove;       ///< Labels to remove from this node's cache.
+    std::optional<time_point> trust_until; ///< The new end of this cache's lease.
+    std::optional<write> put;              ///< Answer with `written` or `failed`.
+    bool read = false; ///< Read the record. Answer with `seen` or `failed`.
     std::vector<confirm_request> confirm_requests;
     std::vector<ending> endings;
-    time_point wake_at = time_point::max();
+    time_point wake_at = time_point::max(); ///< When to call `tick`.
   };
 
   explicit purge_tracker(std::string self) : self_{std::move(self)} {}
@@ -95,6 +95,7 @@ public:
   confirm(std::uint64_t request, std::uint64_t number, time_point now);
   [[nodiscard]] output confirmed(const confirm_request& x, time_point now);
 
+  /// These report the result of `output::read` or `output::put`.
   [[nodiscard]] output seen(std::uint64_t version, const purge_record& x, time_point now);
   [[nodiscard]] output written(time_point now);
   [[nodiscard]] output failed(time_point now); ///< A conflict is a failure, too.

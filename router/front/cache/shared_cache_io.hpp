@@ -1,5 +1,5 @@
-/// The response cache of a node's load balancer: the locked store and the metrics that all threads
-/// share, and each thread's access to them.
+/// The load balancer's cache of HTTP responses (*pages*): the store and metrics that all threads
+/// share, and each thread's access to them. A *purge* invalidates pages by *label* (URL or tag).
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -27,10 +27,10 @@ struct cache_metrics {
   counter& hits;
   counter& stale;
   counter& misses;
-  counter& waited;
-  counter& passed;
+  counter& waited; ///< Answered by another request's fetch.
+  counter& passed; ///< Sent to the origin server without caching.
 
-  counter& bypassed;
+  counter& bypassed; ///< Skipped the cache, because a purge may have been missed.
   counter& evicted;
   counter& purges;
   gauge& objects;
@@ -39,7 +39,7 @@ struct cache_metrics {
 
 class shared_cache final : public cache {
 public:
-  /// `wake` tells the manager to call `is_used` and `take_purges`. The references outlive it.
+  /// `wake` asks the purge manager to call `is_used` and `take_purges`. The references outlive it.
   shared_cache(
     std::size_t bytes_max, const actors::node_clock& clock, metrics_registry& registry,
     std::function<void()> wake)
@@ -48,8 +48,7 @@ public:
   void rules_are(const front::rules& rules) override;
   [[nodiscard]] std::unique_ptr<cache_of_loop> open(actors::event_loop& loop) override;
 
-  /// Whether a route has a cache.
-  [[nodiscard]] bool is_used() const { return is_used_; }
+  [[nodiscard]] bool is_used() const { return is_used_; } ///< Any route has a cache.
 
   /// Returns "on", or "bypassed" or "partly bypassed" while the store may have missed a purge.
   [[nodiscard]] const char* state();
@@ -70,7 +69,7 @@ public:
   /// Removes the pages of a URL on this node, after a request has changed it.
   void invalidate(const std::string& url_label);
 
-  /// Removes pages here, and lets the manager purge them on all nodes.
+  /// Removes pages here, and queues the labels for `take_purges`, to be purged on all nodes.
   void purge(const std::vector<std::string>& labels);
   [[nodiscard]] std::vector<std::string> take_purges();
 
@@ -101,7 +100,7 @@ private:
 
 class cache_fetch;
 
-/// The cache on one loop of the front. Owns the fetches that began there.
+/// One event loop's access to the cache. Owns the fetches that began there, from `keep` to `drop`.
 class loop_cache final : public cache_of_loop {
 public:
   /// @pre the references outlive it.
@@ -114,10 +113,10 @@ public:
     const request_head& request, const response_start& response,
     std::string& rest) override;
 
-  /// Purges what a response names in `purge_field`. Returns whether it has that field.
+  /// Purges the tags in a response's Troupe-Purge header. Returns whether `fields` has that header.
   bool purge_as_told(std::string_view fields);
 
-  /// Whether a fetch may run without a client.
+  /// Whether few enough fetches run that one may go on without a client.
   [[nodiscard]] bool has_room_for_fetch() const;
   void keep(std::shared_ptr<cache_fetch> x) { fetches_.insert(std::move(x)); }
   void drop(const std::shared_ptr<cache_fetch>& x) { fetches_.erase(x); }

@@ -1,6 +1,5 @@
 /// The memory of the load balancer's response cache: an LRU map of responses (*pages*), and the
-/// fetches that are under way for them. Not thread-safe.
-///
+/// fetches in progress (*flights*), for which other requests can wait. Not thread-safe.
 /// Invariants: the entries and all bodies that exist need at most `bytes_max`; the least recently
 /// used page that nobody reads leaves first. A request that begins after a purge gets no page with
 /// the purged label (URL or tag) whose fetch began before.
@@ -37,28 +36,29 @@ public:
     time_point now;
     duration wait_max;           ///< After this time, one more fetch may begin.
     time_point since = now;      ///< When the request arrived.
-    std::size_t flights_max = 1; ///< See `wait_history`.
-    bool is_strict = true; ///< It must get no page whose purge the store may have missed.
+    std::size_t flights_max = 1; ///< Wait if this many fetches of the page are running.
+    bool is_strict = true;       ///< Ignore stored pages unless `is_trusted`.
   };
 
-  struct finding {
+  struct finding { ///< The result of `find`: what the caller must do.
     enum class kind : std::uint8_t {
       fresh,
       stale, ///< Send `page`. With a `flight`, also fetch a new one.
-      fetch, ///< `page` is an expired one, or null.
+      fetch, ///< Fetch from the server. `page` is an expired one, or null.
       wait,  ///< Call `wait` at once.
       pass,  ///< Ask the server, and store nothing.
     };
     kind is = kind::pass;
     page_ptr page{};
-    flight_ptr flight{}; ///< The caller must `end` it, unless it waits.
-    /// The store may have missed a purge, and has ignored its page.
-    bool is_bypassed = false;
+    flight_ptr flight{};      ///< The caller must `end` it, unless it waits.
+    bool is_bypassed = false; ///< Ignored stored pages: a purge may have been missed.
   };
 
   explicit page_store(std::size_t bytes_max) : bytes_max_{bytes_max} {}
 
+  /// Looks up a request, and registers a new flight if the caller must fetch.
   [[nodiscard]] finding find(const query& x);
+  /// Adds `waiter` to the callbacks that `end` returns for `flight`.
   void wait(page_flight& flight, const query& x, page_waiter waiter) const;
 
   /// The page that may be sent instead of an error, or null.
@@ -68,6 +68,7 @@ public:
   [[nodiscard]] page_flights::calls
   end(const flight_ptr& flight, const fetch_result& x, time_point now);
 
+  /// Returns an empty body that counts against `bytes_max`. Call `reserve` before appending.
   [[nodiscard]] std::shared_ptr<page_body> make_body() const {
     return std::make_shared<page_body>(body_bytes_);
   }
@@ -75,10 +76,10 @@ public:
   /// Lets `body` grow to `bytes`. Returns false, and removes no page, if there is no room.
   [[nodiscard]] bool reserve(page_body& body, std::size_t bytes);
 
-  void purge(const std::string& label);
+  void purge(const std::string& label); ///< Removes all pages with this URL or tag.
 
-  /// Purges a URL only if it has a page or a fetch. Most writes go to other URLs, and would push
-  /// the purges that fetches need out of the memory.
+  /// Purges a URL only if it has a page or a fetch. Most writes go to other URLs, and would flood
+  /// the bounded history of purges against which fetches are checked.
   void invalidate(const std::string& url_label);
 
   /// Sets the lease: before `when`, no purge can complete without this store having seen it.

@@ -1,7 +1,6 @@
-/// One order of a certificate for one host, with an HTTP-01 challenge (RFC 8555).
-///
-/// It does no I/O. Each event returns what to do next, until an output has a chain or a failure.
-/// The number of requests and the sum of the pauses are limited. Not thread-safe.
+/// The ACME state machine (RFC 8555, HTTP-01) that orders one host's TLS certificate for the load
+/// balancer. Call `start`, then perform each output until one has a chain or a failure. The number
+/// of requests and the sum of the pauses are limited. Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -25,23 +24,23 @@ struct acme_request {
 struct acme_failure {
   std::string problem;                ///< Printable ASCII of a limited length.
   std::chrono::seconds retry_after{}; ///< What the authority has asked for.
-  bool needs_new_account = false;
+  bool needs_new_account = false;     ///< The authority has rejected the account key.
 };
 
 class acme_order {
 public:
   struct terms {
-    std::string directory;
-    std::string contact; ///< A mail address, or empty.
+    std::string directory; ///< The URL of the authority's ACME directory.
+    std::string contact;   ///< A mail address, or empty.
     std::string host;
     signing_key account;
     std::string certificate_request; ///< In DER.
   };
 
   struct output {
-    /// All nodes must serve it before the request is sent.
+    /// A challenge that all nodes must serve before `request` is sent.
     std::optional<acme_challenge> publish{};
-    duration pause{};
+    duration pause{};                      ///< Wait this long before sending `request`.
     std::optional<acme_request> request{}; ///< Report its outcome with `answered`.
     std::optional<std::string> chain{};    ///< In PEM, as the authority has sent it.
     std::optional<acme_failure> failure{};
@@ -51,7 +50,7 @@ public:
 
   [[nodiscard]] output start();
 
-  /// @param now is needed only for a Retry-After that is a date.
+  /// Takes the response to the last request. `now` is needed only for a Retry-After that is a date.
   [[nodiscard]] output answered(const expected<actors::web_response>& x, wall_point now);
 
 private:

@@ -1,4 +1,5 @@
-/// The shell command `certificate`, and the rpcs behind it.
+/// The operator's command `certificate`, which lists, adds, removes and renews the load balancer's
+/// TLS certificates, and the rpc handlers behind it. A node module (*part*) registers both.
 #pragma once
 
 #include "actors/parts/command.hpp"

@@ -15,11 +15,11 @@
 
 namespace troupe::router::front {
 
-/// In the order of precedence.
+/// Where a certificate comes from, in the order of precedence.
 enum class certificate_source : std::uint8_t {
-  added,     ///< By `certificate add`.
+  added,     ///< By the shell command `certificate add`.
   setting,   ///< A file of `front.certificates`.
-  site,      ///< A file that a site names.
+  site,      ///< A file that a site (a virtual host) names.
   automatic, ///< By ACME.
 };
 
@@ -28,25 +28,24 @@ enum class certificate_source : std::uint8_t {
 
 struct known_certificate {
   certificate_source source{};
-  std::string name{}; ///< A host for the catalog's, and otherwise a path.
+  std::string name{}; ///< The path if it is from a file; otherwise its host.
   /// None: there is no usable certificate.
   std::optional<actors::certificate_summary> summary{};
-  std::string problem{};
-  site_tls named_by{};       ///< For the source `site`.
-  std::uint64_t version = 0; ///< The version of its entry in the catalog.
+  std::string problem{};     ///< Why loading or ordering has failed, or empty.
+  site_tls named_by{};       ///< For the source `site`: that site's TLS settings.
+  std::uint64_t version = 0; ///< Of its entry in the cluster's metadata. 0: a file.
 };
 
-/// Positions in the list of certificates.
+/// The chosen certificates, as indexes into the list given to `choose_certificates`.
 struct certificate_choice {
   std::map<std::string, std::size_t> by_host{};
-  std::optional<std::size_t> fallback{};
+  std::optional<std::size_t> fallback{}; ///< For all other hosts.
 
   friend bool operator==(const certificate_choice&, const certificate_choice&) = default;
 };
 
-/// Picks one for each host. A certificate that is valid `now` precedes one that is not. Then comes
-/// the one that the host's site asks for; then the source decides, the higher version, and the
-/// position.
+/// Picks a certificate for each host. Prefers, in this order: one valid at `now` (Unix seconds),
+/// the one that the host's site asks for, the better source, the higher version, the lower index.
 [[nodiscard]] certificate_choice choose_certificates(
   const std::vector<known_certificate>& all, const std::vector<site>& sites,
   std::int64_t now);

@@ -1,8 +1,7 @@
-/// Keeps the certificates of a node's load balancer up to date.
-///
-/// One thread reads files and the entries of the catalog, and raises alerts. A second thread,
-/// which starts with the first site that has `tls = "auto"`, orders certificates. All public
-/// functions are thread-safe, and none blocks except the constructor and `release`.
+/// Keeps the TLS certificates of a node's load balancer up to date. One thread reads files and the
+/// catalog (the cluster's replicated metadata), and raises alerts. A second thread, which starts
+/// with the first site (virtual host) that has `tls = "auto"`, orders certificates by ACME. All
+/// public functions are thread-safe, and none blocks except the constructor and `release`.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -38,14 +37,14 @@ struct catalog_call {
 /// What the manager needs of its node. Everything pointed to must be valid until `release`.
 struct manager_environment {
   const actors::actor_context* context = nullptr;
-  const cluster::tls_keys* keys = nullptr; ///< Null: the cluster has no key.
+  const cluster::tls_keys* keys = nullptr; ///< Encrypt stored secrets. Null: no key.
   std::shared_ptr<parts::alerts> alerts;
   std::function<void(catalog_call)> catalog;
-  parts::journal_writer journal;
-  std::string node;
+  parts::journal_writer journal; ///< Writes to the cluster's event log.
+  std::string node;              ///< This node's name.
   bool has_tls_port = false;
-  std::vector<std::string> files; ///< `front.certificates`
-  std::chrono::milliseconds files_interval{};
+  std::vector<std::string> files;             ///< `front.certificates`
+  std::chrono::milliseconds files_interval{}; ///< How often the files are read again.
   certificate_config config;
   acme_config acme;
 };
@@ -73,9 +72,8 @@ public:
   /// The certificates in this node's files.
   [[nodiscard]] std::vector<known_certificate> of_files() const;
 
-  /// Call it before the node leaves and forgets its former cluster keys. Re-encrypts the secrets
-  /// under those keys, then calls `done`. Tries until shortly before the deadline, and logs a
-  /// failure.
+  /// Re-encrypts the secrets that still use former cluster keys, then calls `done`. Call it before
+  /// the node leaves and forgets those keys. Tries until shortly before `deadline`; logs a failure.
   void leave(duration deadline, const std::function<void()>& done);
 
   /// Ends the threads, within about a second.

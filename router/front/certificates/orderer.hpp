@@ -1,11 +1,8 @@
-/// Orders the load balancer's TLS certificates by ACME when they are due, one at a time in the
-/// whole cluster.
-///
-/// The node that orders holds a lease in the catalog. Another node takes the lease when it has
-/// seen no renewal for the length of the lease, by its own clock. The lease only avoids needless
-/// orders: two at once would do no harm. An order counts as a failure in the catalog from its
-/// beginning, so the back-off holds for all nodes and over restarts.
-///
+/// Orders the load balancer's due TLS certificates by ACME, one at a time in the whole cluster.
+/// The ordering node holds a lease in the catalog (the cluster's replicated metadata). Another node
+/// takes the lease after seeing no renewal for its length, by its own clock. The lease only avoids
+/// needless orders: two at once would do no harm. An order counts as a failure in the catalog from
+/// its beginning, so the back-off holds for all nodes and over restarts.
 /// It blocks in the functions of `orderer_node`, and has no other I/O. Not thread-safe.
 #pragma once
 
@@ -43,9 +40,10 @@ public:
 
   [[nodiscard]] virtual time_point now() const = 0;
   [[nodiscard]] virtual wall_point wall_time() const = 0;
-  [[nodiscard]] virtual sealer seals() = 0;
+  [[nodiscard]] virtual sealer seals() = 0; ///< Encrypts secrets with the cluster key.
 
-  /// Whether other nodes may have a cluster key that this one does not use yet.
+  /// Whether the cluster key (the members' shared secret) is being rotated. Other nodes may then
+  /// have a key that this node does not use yet.
   [[nodiscard]] virtual bool is_changing_keys() const = 0;
 
   /// Whether all load balancers have said that they answer this challenge.
@@ -62,10 +60,11 @@ protected:
 
 class orderer {
 public:
-  /// @param self Differs from that of all other nodes and processes.
+  /// `self` names this process as the lease holder, and must be unique among nodes and restarts.
   orderer(orderer_node& node, acme_config config, std::string self);
 
-  /// Performs at most one order. Call it about once a second. `entries` may be stale.
+  /// Orders at most one due certificate for `hosts`. Call it about once a second. `entries` is a
+  /// copy of the catalog's TLS entries, and may be stale.
   void step(const std::set<std::string>& hosts, const tls_entries& entries);
 
   /// Why the last step could not use the catalog, or none.

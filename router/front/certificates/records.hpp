@@ -18,7 +18,7 @@ namespace troupe::router::front {
 using storage::sealed_text;
 using storage::sealer;
 
-// Keys of entries, and their beginnings.
+// Catalog keys and prefixes. Operators upload "added" certificates; ACME issues "auto" ones.
 inline constexpr auto tls_entries_prefix = std::string_view{"front/tls/"};
 inline constexpr auto added_prefix = std::string_view{"front/tls/added/"};
 inline constexpr auto automatic_prefix = std::string_view{"front/tls/auto/"};
@@ -31,11 +31,11 @@ using tls_entries = std::map<std::string, storage::catalog_entry, std::less<>>;
 struct certificate_record {
   std::string name{};               ///< Its first host.
   std::vector<std::string> chain{}; ///< In DER. Empty: no order has succeeded yet.
-  sealed_text key{};
-  std::int64_t begins = 0;
+  sealed_text key{};       ///< The private key, encrypted with the cluster's key.
+  std::int64_t begins = 0; ///< The start of the validity period.
   std::int64_t ends = 0;
 
-  // The rest is about orders.
+  // The state of ACME orders for this host.
   std::uint32_t failures = 0; ///< In a row.
   std::int64_t retry_at = 0;  ///< No order begins earlier.
   std::string problem{};      ///< Why the last order failed.
@@ -52,10 +52,10 @@ struct acme_challenge {
   friend bool operator==(const acme_challenge&, const acme_challenge&) = default;
 };
 
-/// The account, and the order that is under way.
+/// The cluster's ACME account, and the order that is under way.
 struct acme_record {
-  sealed_text account{};
-  std::string holder{}; ///< The node with the lease to order. Empty: nobody.
+  sealed_text account{}; ///< The account's private key, encrypted.
+  std::string holder{};  ///< The node with the lease to order. Empty: nobody.
   std::chrono::milliseconds lease{};
   std::uint64_t renewals = 0; ///< Counts the renewals of the lease.
   acme_challenge challenge{};
@@ -63,7 +63,7 @@ struct acme_record {
   friend bool operator==(const acme_record&, const acme_record&) = default;
 };
 
-struct ticket_record {
+struct ticket_record { ///< The keys for TLS session tickets, shared by all nodes.
   struct key {
     std::int64_t begins = 0; ///< It encrypts from then on, until the next one begins.
     sealed_text bytes{};
@@ -84,7 +84,7 @@ bool decode_record(const std::string& bytes, certificate_record& out);
 bool decode_record(const std::string& bytes, acme_record& out);
 bool decode_record(const std::string& bytes, ticket_record& out);
 
-/// Returns an empty record if the entry is missing or malformed.
+/// Decodes the entry at `key`. Returns an empty record if the entry is missing or malformed.
 template <class Record>
 [[nodiscard]] Record record_at(const tls_entries& all, std::string_view key) {
   auto result = Record{};

@@ -1,5 +1,6 @@
-/// The TLS certificates that a load balancer has loaded from files and from the catalog, and the
-/// alerts about them. Not thread-safe. Times are in seconds since 1970.
+/// The TLS certificates that a load balancer has loaded from files and from the catalog (the
+/// cluster's metadata), and the alerts about them. Not thread-safe. Times are in seconds since
+/// 1970.
 #pragma once
 
 #include "actors/net/tls_io.hpp"
@@ -24,11 +25,11 @@ describe_entry(const storage::catalog_entry& x, const sealer& seals);
 
 class certificate_store {
 public:
-  /// Reads the files of `front.certificates` and of the sites. Where that fails, the former
-  /// certificate stays. Blocks. Returns whether anything has changed.
+  /// Reads the files `paths` (`front.certificates`) and those of the sites (virtual hosts). Where
+  /// that fails, the former certificate stays. Blocks. Returns whether anything has changed.
   bool read_files(const std::vector<std::string>& paths, const std::vector<site>& sites);
 
-  /// Returns whether anything has changed.
+  /// Loads the catalog's certificates; `seals` decrypts their keys. Returns true on a change.
   bool read_entries(const tls_entries& entries, const sealer& seals);
 
   [[nodiscard]] std::vector<known_certificate> all() const;
@@ -65,9 +66,9 @@ private:
 };
 
 struct alert_settings {
-  std::string node;
+  std::string node;                  ///< This node's name.
   std::set<std::string> automatic{}; ///< The hosts of the sites with `tls = "auto"`.
-  std::chrono::seconds warning{};
+  std::chrono::seconds warning{};    ///< Alert this long before a certificate expires.
   std::int64_t now = 0;
 };
 

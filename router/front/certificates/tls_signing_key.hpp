@@ -1,4 +1,4 @@
-/// The cryptography of ACME, by OpenSSL.
+/// The keys with which the load balancer signs ACME and certificate requests. Wraps OpenSSL.
 #pragma once
 
 #include "actors/base/secret.hpp"
@@ -28,7 +28,7 @@ public:
   /// The hash of the public key, in base64url (RFC 7638).
   [[nodiscard]] std::string thumbprint() const;
 
-  /// ES256: the numbers r and s, of 32 bytes each (RFC 7518, 3.4).
+  /// Signs `text` with ES256. Returns the numbers r and s, of 32 bytes each (RFC 7518, 3.4).
   [[nodiscard]] std::string sign(std::string_view text) const;
 
   /// A request for a certificate for this key (RFC 2986), in DER.

@@ -1,5 +1,6 @@
-/// Maintenance of the load balancer's TLS entries in the catalog: when to renew or delete
-/// certificates, rotate ticket keys, and encrypt secrets again. Times are in seconds since 1970.
+/// Maintenance of the load balancer's TLS entries in the catalog (the cluster's replicated
+/// metadata): when to renew or delete certificates, rotate session ticket keys, and re-encrypt
+/// secrets. A `sealer` encrypts with the cluster's shared key. Times are in seconds since 1970.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -17,15 +18,15 @@
 
 namespace troupe::router::front {
 
-/// The catalog has 900 KiB, and the cluster cannot move a replica when it is full.
+/// The limit for all TLS entries. The catalog has 900 KiB, and no replica can move when it is full.
 inline constexpr auto tls_entries_bytes_max = std::size_t{400} << 10;
 
 [[nodiscard]] std::int64_t unix_seconds(wall_point x);
 
-/// "2027-01-31 12:00 UTC"
+/// Formats a time as "2027-01-31 12:00 UTC".
 [[nodiscard]] std::string utc_text(std::int64_t seconds);
 
-/// @param prefix `added_prefix` or `automatic_prefix`
+/// Returns the catalog key of a host's certificate. `prefix`: `added_prefix` or `automatic_prefix`.
 [[nodiscard]] std::string
 certificate_key(std::string_view prefix, const std::string& host);
 
@@ -33,13 +34,14 @@ certificate_key(std::string_view prefix, const std::string& host);
 [[nodiscard]] error
 check_room(const tls_entries& all, const std::string& key, std::size_t bytes);
 
-/// Whether `retry_at` is further ahead than the longest pause. It is ignored then.
+/// Whether `retry_at` is further ahead than the longest back-off, and must therefore be ignored.
 [[nodiscard]] bool is_from_wrong_clock(std::int64_t retry_at, std::int64_t now);
 
 /// Whether to order: when there is no usable certificate, and after two thirds of its life.
 [[nodiscard]] bool
 is_order_due(const certificate_record& x, bool is_key_lost, std::int64_t now);
 
+/// Returns the pause after so many failed orders: it doubles from `retry_min` up to `retry_max`.
 [[nodiscard]] std::chrono::seconds
 order_back_off(const acme_config& config, std::uint32_t failures);
 
@@ -47,8 +49,7 @@ order_back_off(const acme_config& config, std::uint32_t failures);
 [[nodiscard]] std::vector<storage::catalog_command>
 reseal_entries(const tls_entries& all, const sealer& seals);
 
-/// Returns the deletions of what ACME has left for hosts that are not `wanted`, a week after it
-/// has expired.
+/// Returns the deletions of ACME entries for hosts that are not `wanted`, a week after expiry.
 [[nodiscard]] std::vector<storage::catalog_command> forget_entries(
   const tls_entries& all, const std::set<std::string>& wanted, std::int64_t now);
 

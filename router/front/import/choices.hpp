@@ -1,7 +1,6 @@
-/// Turns what nginx does step by step into routes with conditions.
-///
-/// The translation follows one request that is not known yet. When it needs a fact about the
-/// request, it asks `choices`. `explore` repeats it until each question has had both answers.
+/// Symbolic execution for the import of nginx: turns its step-by-step logic into routes with
+/// conditions. The translation follows an unknown request, and asks `choices` for each fact about
+/// it. `explore` repeats that until each question has had both answers. Each run is one *way*.
 #pragma once
 
 #include "router/front/import/draft.hpp"
@@ -19,25 +18,25 @@
 namespace troupe::router::front::nginx {
 
 struct condition {
-  std::string subject; ///< A pattern (values.hpp).
+  std::string subject; ///< What is tested: a text with placeholders for request parts.
   std::string regex;
   std::vector<std::string> values{}; ///< If not empty: all texts that `regex` matches.
-  bool holds = true;
+  bool holds = true;                 ///< False: `subject` must not match.
 
   friend bool operator==(const condition&, const condition&) = default;
 };
 
 class choices {
 public:
-  /// Whether `subject` matches. What follows from earlier answers is no new question.
+  /// Whether `subject` matches on this way. Forks, unless earlier answers imply the result.
   [[nodiscard]] bool decide(
     const std::string& subject, const expression& test,
     const std::vector<std::string>& values = {});
 
   /// Returns the first index below `count` that passes `test`, or `count`. Skips those that have
   /// failed with the same answers before, so all ways through a list take linear time.
-  /// @pre a way uses `list` once. `test` depends only on the answers, and all its failures have
-  /// the same effect.
+  /// @pre a way uses `list` (an address that identifies the list) once. `test` depends only on the
+  /// answers, and all its failures have the same effect.
   [[nodiscard]] std::size_t first_of(
     const void* list, std::size_t count, const std::function<bool(std::size_t)>& test);
 
@@ -83,7 +82,7 @@ struct branch_list {
 [[nodiscard]] std::optional<branch_list>
 explore(const std::function<std::optional<route_draft>(choices&)>& follow);
 
-/// The conditions as lines of a route. `when_path` may be empty.
+/// Returns the conditions as TOML lines of a route. `when_path` is a regex for the path, or empty.
 [[nodiscard]] std::string
 condition_lines(const std::vector<condition>& conditions, const std::string& when_path);
 

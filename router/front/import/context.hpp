@@ -24,30 +24,30 @@ namespace troupe::router::front::nginx {
 /// What each directive, and each row of a map, adds to `import_context::steps_left`.
 inline constexpr auto steps_of_directive = std::size_t{1'000};
 
-inline constexpr auto value_bytes_max = std::size_t{48} << 10;
+inline constexpr auto value_bytes_max = std::size_t{48} << 10; ///< Of an expanded value.
 
-/// Differences that no single directive causes. translate.cpp describes them.
+/// Differences from nginx that the report lists, and that no single directive causes.
 enum class general : std::uint8_t {
-  origin_fields,
-  parameters,
-  relative_redirects,
-  own_fields,
-  own_bodies
+  origin_fields,      ///< Backends always get X-Forwarded-For and similar headers.
+  parameters,         ///< Some paths with ;parameters get 400.
+  relative_redirects, ///< A redirect to a path stays relative.
+  own_fields,         ///< The headers Server and Date differ.
+  own_bodies          ///< The bodies of errors and redirects differ.
 };
 
 struct import_context {
   const configuration& files;
   const import_options& options;
   const directive& http;
-  verdict_table& verdicts;
+  verdict_table& verdicts; ///< The report: the outcome for each directive.
   std::size_t& steps_left; ///< The budget of the whole import, with all its repetitions.
   std::string address_settings{}; ///< How the node finds a client's address.
   std::set<general> differences{};
   map_list maps{};
   limit_list limits{};
-  group_list groups{};
-  std::map<std::string, expected<expression>> expressions{};
-  std::map<std::string, std::string> spellings{{"host", "Host"}};
+  group_list groups{}; ///< The translated upstreams.
+  std::map<std::string, expected<expression>> expressions{};      ///< Caches `compile`.
+  std::map<std::string, std::string> spellings{{"host", "Host"}}; ///< For `field_name`.
 
   /// Counts work. A step is about the lookup of one variable. Throws known_failure if none is left.
   void spend(const directive& by, std::size_t steps) const;
@@ -55,7 +55,8 @@ struct import_context {
   /// The name of a header as the configuration has written it first, so that tables agree.
   [[nodiscard]] const std::string& field_name(const std::string& name);
 
-  /// Replaces each $NAME and $1 in `text`. Refuses `by` if the result is no valid pattern.
+  /// Replaces each $NAME and $1 in `text` with `value_of` its name. Refuses the directive `by` if
+  /// the result is no valid pattern (a text with placeholders for parts of the request).
   std::string expand(
     const directive& by, std::string_view text,
     const std::function<std::string(const std::string&)>& value_of) const;
@@ -77,7 +78,7 @@ struct import_context {
   amount(const directive& block, std::string_view name, std::uint64_t otherwise);
 };
 
-struct server_info {
+struct server_info { ///< What is known about one `server` block.
   const directive* block = nullptr;
   std::string first_name{};
   std::vector<std::string> hosts{};
@@ -86,9 +87,10 @@ struct server_info {
   bool takes_no_host = false;    ///< Whether it gets the requests without a host.
   bool has_right_address = true; ///< Whether the node finds a client as this server does.
 
-  /// Steps of the server, each with a variable, that run alike on all ways to a location.
+  /// Pairs of a server-level `set` or `if` and its variable that run alike before any location.
   std::set<std::pair<const directive*, std::string>> reliable_steps{};
 
+  /// Variable reads that were already checked for values carried over from other locations.
   std::set<std::tuple<const directive*, std::string, bool, bool>> checked_reads{};
   std::set<std::string> own_variables{}; ///< The names in `set`, in lower case.
 
@@ -97,7 +99,7 @@ struct server_info {
 };
 
 struct location_info {
-  /// `server` is the time before nginx has chosen a location.
+  /// How the location matches. `server` is the phase before nginx has chosen a location.
   enum class kind : std::uint8_t { server, prefix, exact, regex, named };
 
   const directive* block = nullptr; ///< The server, for requests that no location has.

@@ -1,4 +1,4 @@
-/// The routes and sites that the import of nginx has made, and their output as TOML.
+/// The load balancer routes and sites (virtual hosts) made by the import of nginx, and their TOML.
 #pragma once
 
 #include "router/front/import/syntax.hpp"
@@ -11,29 +11,29 @@
 
 namespace troupe::router::front::nginx {
 
-/// A line of the routes file.
+/// Returns the line "key = value". `value` must be TOML already.
 [[nodiscard]] std::string toml_line(std::string_view key, std::string_view value);
 
 struct route_draft {
   const directive* origin = nullptr; ///< The directive that produces the response.
   std::string selection{};           ///< Lines with the path and the conditions.
-  std::string answer{};              ///< Lines that a site cannot have.
+  std::string answer{}; ///< Lines for this route only, which cannot move to the site.
 
   // Settings that may move up to the site. A route lists only those that affect it.
 
   /// Lines that are inherited together, by the first key. Empty lines mean the default.
   std::map<std::string, std::string> options{};
-  std::map<std::string, toml_entries> tables{};
+  std::map<std::string, toml_entries> tables{}; ///< Inline TOML tables, by key.
 
-  std::string groups_from{}; ///< The expression for the path to which {1} refers.
-  bool uses_servers = false;
-  bool may_jump = false; ///< Whether it may need another route.
+  std::string groups_from{}; ///< The path regex whose captures {1}, {2}... refer to.
+  bool uses_servers = false; ///< Whether it forwards to backend servers.
+  bool may_jump = false;     ///< Whether it may redirect internally to another route.
 
   void add(std::string_view key, std::string_view value) {
     answer += toml_line(key, value);
   }
 
-  /// An empty `value` means the default.
+  /// Sets an option. An empty `value` means the default.
   void set(const std::string& key, std::string_view value) {
     options[key] = value.empty() ? "" : toml_line(key, value);
   }
@@ -49,13 +49,13 @@ class routes_text {
 public:
   void append(const directive* origin, std::string_view lines);
 
-  /// Writes a site. It gets the values that its routes share.
+  /// Writes a site with the lines `head`, then its routes. Settings they share move up to the site.
   void append_site(
     const directive& server, const std::string& head, std::vector<route_draft> routes);
 
   [[nodiscard]] const std::string& text() const { return text_; }
 
-  /// Null if no directive has caused the line. Lines count from 1.
+  /// Returns the nginx directive that produced `line` (counted from 1), or null.
   [[nodiscard]] const directive* origin_of(std::size_t line) const;
 
 private:

@@ -1,4 +1,4 @@
-/// A regular expression of nginx, which PCRE2 matches.
+/// Compiles, analyses and builds PCRE2 regular expressions for the import of nginx configurations.
 #pragma once
 
 #include "router/front/routes/re2_pattern.hpp"
@@ -14,9 +14,9 @@ namespace troupe::router::front::nginx {
 struct expression {
   std::string text;
   text_pattern compiled;
-  std::map<std::string, std::size_t> names{}; ///< The numbers of groups, in lower case.
+  std::map<std::string, std::size_t> names{}; ///< Lower-case capture name -> number.
 
-  /// Fails with ec::invalid_config, naming the mistake.
+  /// Compiles `text`. Fails with ec::invalid_config, naming the mistake.
   [[nodiscard]] static expected<expression> of_pcre(const std::string& text);
 
   /// False only if no text that begins with `start` matches.
@@ -26,10 +26,10 @@ struct expression {
   [[nodiscard]] bool must_match(std::string_view start) const;
 };
 
-/// The expression as conditions, hosts and maps of the routes file have it.
+/// Adds the prefix that marks a regex as PCRE in the load balancer's routes file.
 [[nodiscard]] std::string marked(std::string_view pcre);
 
-/// An expression that matches just `text`.
+/// Escapes the regex metacharacters in `text`. Adds no anchors.
 [[nodiscard]] std::string literally(std::string_view text);
 
 /// An expression that matches `texts` and no other.

@@ -1,4 +1,4 @@
-/// Translates nginx's `upstream` blocks and the addresses in `proxy_pass` into groups of servers.
+/// Imports nginx's `upstream` and `proxy_pass` as the load balancer's *groups* of backend servers.
 #pragma once
 
 #include "router/front/import/draft.hpp"
@@ -14,22 +14,22 @@
 
 namespace troupe::router::front::nginx {
 
-struct group_request {
+struct group_request {       ///< The group that one `proxy_pass` needs.
   const directive* by;       ///< The `proxy_pass`.
-  const directive* upstream; ///< Null if it names an address.
-  std::string address;       ///< Or the name of the upstream.
+  const directive* upstream; ///< Null if `proxy_pass` names an address.
+  std::string address;       ///< That address, or the name of the upstream.
   bool has_tls;
-  std::string lines; ///< Settings that a location has in nginx, and a group has here.
-  bool keeps_connections = false;
+  std::string lines; ///< TOML for settings of nginx's location that a group has here.
+  bool keeps_connections = false; ///< Whether the location allows backend keep-alive.
 };
 
 class group_list {
 public:
-  /// Returns the name of the group. An upstream becomes several groups if its locations differ
-  /// in deadlines or TLS.
+  /// Finds or creates the group, and returns its name. An upstream becomes several groups if its
+  /// locations differ in deadlines or TLS. Reports differences from nginx in `verdicts`.
   [[nodiscard]] std::string add(const group_request& wanted, verdict_table& verdicts);
 
-  void write(routes_text& into) const;
+  void write(routes_text& into) const; ///< Appends all groups as TOML. Call it last.
 
 private:
   struct group {

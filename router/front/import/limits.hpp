@@ -1,4 +1,4 @@
-/// Translates the zones of nginx's `limit_req` and `limit_conn` into named rate limits.
+/// Imports the zones of nginx's `limit_req` and `limit_conn` as the load balancer's named limits.
 #pragma once
 
 #include "router/front/import/draft.hpp"
@@ -16,10 +16,11 @@ struct import_context;
 
 class limit_list {
 public:
-  /// Returns the names of the limits that apply in `block`.
+  /// Records the limits that apply in `block`, and returns their names. `request` evaluates keys.
   [[nodiscard]] std::vector<std::string>
   add(symbolic_request& request, const directive& block);
 
+  /// Appends all limits as TOML, after the last `add`. Notes differences from nginx in `verdicts`.
   void write(routes_text& into, verdict_table& verdicts) const;
 
 private:
@@ -50,7 +51,7 @@ private:
   std::vector<limit> limits_;
 };
 
-/// The zone of a `limit_req` or `limit_conn`, or null.
+/// Returns the directive in `http` that defines the zone of a `limit_req` or `limit_conn`, or null.
 [[nodiscard]] const directive* find_zone(const directive& http, const directive& x);
 
 } // namespace troupe::router::front::nginx

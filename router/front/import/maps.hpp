@@ -1,4 +1,4 @@
-/// Translates each `map` of nginx into a table `[maps.NAME]` of the routes file.
+/// Imports each `map` of nginx as a lookup table `[maps.NAME]` of the load balancer's routes file.
 #pragma once
 
 #include "router/front/import/draft.hpp"
@@ -16,14 +16,14 @@ struct import_context;
 
 /// One table to write. Its values are *patterns*: texts with placeholders (values.hpp).
 struct map_draft {
-  std::string of{};
-  std::string otherwise{};
-  std::map<std::string, std::string> exact{};
-  std::vector<std::pair<std::string, std::string>> patterns{};
-  bool is_volatile = true;
+  std::string of{};                                            ///< The value to look up.
+  std::string otherwise{};                                     ///< The default result.
+  std::map<std::string, std::string> exact{};                  ///< Key -> result.
+  std::vector<std::pair<std::string, std::string>> patterns{}; ///< Regex and result.
+  bool is_volatile = true; ///< As nginx's `volatile`: the result is not cached.
 };
 
-struct map_source {
+struct map_source { ///< One `map` block of nginx.
   const directive* block = nullptr;
   std::set<std::string> variables{}; ///< The variables in its values.
 
@@ -34,7 +34,7 @@ struct map_source {
 
 class map_list {
 public:
-  /// The map of a variable in lower case, or null.
+  /// Returns the map that defines the variable `name` (in lower case), or null.
   [[nodiscard]] const map_source* find(import_context& context, const std::string& name);
 
   /// Translates `map`, and returns the placeholder for its result. `inputs` has the values of
@@ -50,11 +50,11 @@ public:
   /// Returns the possible values if `pattern` is a map of constants; otherwise none.
   [[nodiscard]] std::vector<std::string> values_of(const std::string& pattern) const;
 
-  /// If `pattern` is a map of URLs, fills `urls` and returns a map of their positions there.
+  /// If `pattern` is a map of URLs, fills `urls` and returns the placeholder of a map to indexes.
   [[nodiscard]] std::string number_urls(
     const directive& origin, const std::string& pattern, std::vector<std::string>& urls);
 
-  void write(routes_text& into) const;
+  void write(routes_text& into) const; ///< Appends all tables as TOML. Call it last.
 
 private:
   std::map<std::string, map_source> sources_;

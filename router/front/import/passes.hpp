@@ -1,5 +1,6 @@
-/// The passes that translate a configuration of nginx into routes, from the whole file down to
-/// one request. `translate` calls the first three, and these call the others.
+/// The passes that translate an nginx configuration into load balancer routes. `translate` calls
+/// the first three, and these call the others. To *refuse* a directive is to report it
+/// untranslatable.
 #pragma once
 
 #include "router/front/import/context.hpp"
@@ -23,13 +24,12 @@ void survey(directive& root, verdict_table& verdicts);
 
 // nginx has one set of regex capture groups for a request, so an expression of a map that matches
 // replaces the $1 of a location. Routes cannot do that.
-//
 // Source: ngx_http_regex_exec in nginx's src/http/ngx_http_variables.c.
 
 /// Refuses the directives that read a group which a map may have replaced.
 void refuse_lost_groups(const directive& http, verdict_table& verdicts);
 
-/// Writes the settings of the node as a comment, then the server groups and the sites.
+/// Writes the node's settings as a comment, then the backend groups and the sites (virtual hosts).
 void write_sites(import_context& context, routes_text& into);
 
 struct listen_address {
@@ -38,12 +38,12 @@ struct listen_address {
   bool has_tls;
 };
 
-/// The settings with which a node finds the address of a client as `server` does.
+/// Translates the `real_ip` directives of `server` into the settings that find a client's address.
 [[nodiscard]] std::string
 address_settings(import_context& context, const directive& server);
 
-/// The section `front` of troupe.toml, as a comment, and the table `real_ip`.
-/// Sets `context.address_settings`.
+/// Returns the load balancer's section `front` of troupe.toml, as a comment, and the table
+/// `real_ip`. Sets `context.address_settings`.
 [[nodiscard]] std::string
 node_settings(import_context& context, const std::vector<listen_address>& addresses);
 
@@ -51,8 +51,8 @@ node_settings(import_context& context, const std::vector<listen_address>& addres
 [[nodiscard]] std::vector<route_draft>
 routes_of_server(import_context& context, server_info& server);
 
-/// Follows a request through `if`, `set`, `rewrite` and `return`, and returns its route. Before a
-/// location is chosen, it is nothing if the server lets the request pass unchanged.
+/// Follows an unknown request through `if`, `set`, `rewrite` and `return`, and returns its route.
+/// Before a location is chosen, returns none if the server lets the request pass unchanged.
 [[nodiscard]] std::optional<route_draft> route_of(symbolic_request& request);
 
 /// The 301 with which nginx answers `/api` if the location `/api/` has `proxy_pass`.

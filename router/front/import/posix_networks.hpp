@@ -1,4 +1,4 @@
-/// Turns the ordered `allow` and `deny` of nginx into lists in which the smallest network wins.
+/// Imports nginx's `allow` and `deny` (first match wins) as lists in which the longest prefix wins.
 #pragma once
 
 #include "router/front/import/syntax.hpp"
@@ -15,12 +15,12 @@ struct access_lists {
   bool covers_all = false; ///< Whether one of the lists has "all".
 };
 
-/// The lists that apply in `block`. An entry within an earlier one is dropped. Of the remaining
-/// entries that have a client, the first one is then the smallest.
+/// Returns the lists that apply in `block`, and reports each directive in `verdicts`. Drops a
+/// network that lies within an earlier one, so the first match is also the longest prefix.
 [[nodiscard]] access_lists
 access_lists_of(const directive& block, verdict_table& verdicts);
 
-/// Whether `text` is an IP address, or a network of only one family.
+/// Whether `text` is an IP address or a CIDR network that does not span both IPv4 and IPv6.
 [[nodiscard]] bool is_network(const std::string& text);
 
 } // namespace troupe::router::front::nginx

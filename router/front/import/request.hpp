@@ -1,6 +1,5 @@
 /// Symbolic execution for the import of nginx: evaluates variables and conditions for a request
 /// whose content is unknown.
-///
 /// Values are *patterns*: texts with placeholders (values.hpp). *Groups* are regex captures. `by`
 /// is the directive being translated; to *refuse* it is to report it as untranslatable. `set` is
 /// evaluated only when its variable is read, so conditions that decide nothing cause no routes.
@@ -34,16 +33,15 @@ public:
   /// Replaces the variables in `text`. Refuses `by` if routes have no such value.
   [[nodiscard]] std::string evaluate(const directive& by, std::string_view text);
 
-  /// Evaluates a header's value. Returns nothing if it needs a merely informative variable.
+  /// Evaluates a header's value. None: omit it, as it needs an unsupported variable such as $msec.
   [[nodiscard]] std::optional<std::string>
   field_value(const directive& by, std::string_view text);
 
-  /// Evaluates what a condition or map tests. There, a request without a host has the name of
-  /// its server.
+  /// Evaluates what a condition or map tests. There, a missing host counts as the server's name.
   [[nodiscard]] std::string subject(const directive& by, std::string_view text);
 
-  /// Replaces maps with each of their values in turn, for a key that takes no template. The path
-  /// of a URL stays as it is.
+  /// Replaces each map in `pattern` with one of its values, forking for each, for a route setting
+  /// that allows no placeholders. The path of a URL stays as it is.
   [[nodiscard]] std::string chosen(const directive& by, std::string pattern);
 
   /// Rewrites `pattern` for a map or a limit, which cannot read the groups of a route.
@@ -52,7 +50,7 @@ public:
   /// The key of a limit, with the same pattern in an exact location as in others.
   [[nodiscard]] std::string limit_key(const directive& by, std::string_view text);
 
-  /// Whether `subject` matches. Asks `choices` if that depends on the request.
+  /// Whether `subject` matches; forks if that depends on the request. `values`: all matching texts.
   [[nodiscard]] bool fits(
     const std::string& subject, const expression& test,
     const std::vector<std::string>& values = {});
@@ -60,16 +58,17 @@ public:
   /// Tests like `fits`, and sets $1 and the named groups, as nginx does.
   [[nodiscard]] bool matches(const std::string& subject, const expression& test);
 
+  /// Whether `subject` is one of `values`; forks like `fits`.
   [[nodiscard]] bool equals(
     const directive& by, const std::string& subject, std::vector<std::string> values);
 
   /// Records a `set`, or an `if` of which only the `set` directives count.
   void assign(const directive& x);
 
-  /// Whether an `if` was true when `assign` took it.
+  /// Whether the condition of the `if` was true at the point where `assign` recorded it.
   [[nodiscard]] bool has_held(const directive& x);
 
-  /// What `rewrite` does. `new_query` comes before the old one, which stays if `keeps_query`.
+  /// Applies a `rewrite`. `new_query` comes before the old query, which stays if `keeps_query`.
   void rewrite(
     const directive& by, std::string new_path, const std::string& new_query,
     bool keeps_query);
@@ -77,7 +76,7 @@ public:
   [[nodiscard]] const std::string& path() const { return now_.path; }
   [[nodiscard]] std::string query(const directive& by);
 
-  /// Path and query for `new_path` and `go_to`.
+  /// Returns the current path and query, for the route settings `new_path` and `go_to`.
   [[nodiscard]] std::string target(const directive& by);
 
   /// The part of the path after `prefix`.
@@ -93,9 +92,10 @@ public:
   /// The expression for the path whose groups were read.
   [[nodiscard]] const std::string& groups_from() const { return groups_from_; }
 
+  /// Sets the value of $proxy_host.
   void set_proxy_host(std::string host) { proxy_host_ = std::move(host); }
 
-  [[nodiscard]] choices& ways() { return choices_; }
+  [[nodiscard]] choices& ways() { return choices_; } ///< Decides at each fork.
 
 private:
   struct assignment;

@@ -10,7 +10,7 @@
 
 namespace troupe::router::front::nginx {
 
-/// All valid directives with one of the names, in all blocks.
+/// Returns the valid directives at any depth of `block` with one of the blank-separated `names`.
 [[nodiscard]] std::vector<const directive*>
 everywhere(const directive& block, std::string_view names);
 
@@ -19,12 +19,13 @@ everywhere(const directive& block, std::string_view names);
 
 [[nodiscard]] bool sets_variable(const directive& x, const std::string& name);
 
-/// Whether an argument of `x` may have the variable. A longer name with this beginning counts.
+/// Whether an argument of `x` may read $name. A longer variable name with this prefix counts too.
 [[nodiscard]] bool reads_variable(const directive& x, const std::string& name);
 
-/// Whether so many `if` add to the variable that its values cannot each have a route.
+/// Whether so many `if` blocks append to the variable that its values cannot each have a route.
 [[nodiscard]] bool is_extended_often(const directive& block, const std::string& name);
 
+/// Whether a regex in the arguments of `x` has a capture group called `name`.
 [[nodiscard]] bool names_group(const directive& x, const std::string& name);
 
 [[nodiscard]] bool is_set_in_locations(const directive& server, const std::string& name);
@@ -32,8 +33,8 @@ everywhere(const directive& block, std::string_view names);
 /// Whether `x` is or has a `rewrite` after which the request goes on with another path.
 [[nodiscard]] bool changes_path(const directive& x);
 
-/// Whether a `rewrite` can take the value that a location has set to another one. The steps of
-/// the server do not run again then.
+/// Whether a `rewrite` can carry the variable's value from a location that sets it into another
+/// location. The steps of the server do not run again then.
 [[nodiscard]] bool
 is_carried_by_rewrite(const directive& server, const std::string& name);
 

@@ -1,5 +1,4 @@
-/// Reads the files of nginx into a tree of directives.
-///
+/// Parses nginx configuration files into a tree of directives, to import them as proxy routes.
 /// Source: ngx_conf_read_token in nginx's src/core/ngx_conf_file.c.
 #pragma once
 
@@ -21,7 +20,7 @@ struct directive {
   std::string file{};
   std::size_t line = 0;
 
-  /// Counts in the order of reading. A file that is included twice has the same numbers again.
+  /// A serial number in reading order. A file that is included twice has the same numbers again.
   std::size_t number = 0;
 
   bool is_block = false;
@@ -33,15 +32,15 @@ struct directive {
   std::string problem{};      ///< Why an `include` could not be followed.
   bool finds_nothing = false; ///< Whether no file fits the pattern of an `include`.
 
-  /// Set by `survey` if context and number of arguments are right. Only such directives are
-  /// found by the functions below.
+  /// Set by the pass `survey` if context and argument count are right. Lookups skip invalid ones.
   bool is_valid = false;
 
   /// An index of `children`. `own` fills it.
   mutable std::multimap<std::string, const directive*, std::less<>> by_name{};
 
-  [[nodiscard]] std::string place() const;
+  [[nodiscard]] std::string place() const; ///< "file:line"
 
+  /// Returns the direct children named `wanted`.
   [[nodiscard]] std::vector<const directive*> own(std::string_view wanted) const;
 
   /// The directives named `wanted` in the innermost block that has any, beginning with this one.
@@ -58,7 +57,7 @@ struct file_source {
 };
 
 struct configuration {
-  /// Its name is "main", or "http" for a file that belongs into that block.
+  /// The top block. Its name is "main", or "http" if the file is a fragment of an `http` block.
   std::unique_ptr<directive> root;
   std::string folder; ///< Relative paths of includes, keys and passwords begin here.
 };

@@ -1,4 +1,4 @@
-/// Translates a configuration of nginx into a routes file. docs/proxy/from-nginx.md describes it.
+/// Translates an nginx configuration into the load balancer's routes (docs/proxy/from-nginx.md).
 #pragma once
 
 #include "router/front/import/syntax.hpp"
@@ -12,24 +12,23 @@
 namespace troupe::router::front::nginx {
 
 struct import_options {
-  file_source files;
+  file_source files; ///< Reads included files.
 
-  /// nginx's prefix, where relative folders begin.
-  std::string prefix = "/usr/share/nginx";
+  std::string prefix = "/usr/share/nginx"; ///< Where nginx's relative folders begin.
 
   std::function<bool(const std::string& path)> exists;
 };
 
 struct translation {
-  /// `front set` accepts it. Where a directive is refused, its location or server answers 503.
+  /// TOML for the command `front set`. A block with an untranslatable directive answers 503.
   std::string routes;
-  std::vector<verdict> verdicts; ///< One for each directive.
+  std::vector<verdict> verdicts; ///< For each directive: whether it was translated.
 
-  /// Differences that concern this configuration, and that no single directive causes.
+  /// Differences from nginx's behaviour in this configuration that no single directive causes.
   std::vector<std::string_view> general_differences{};
 };
 
-/// Fails with ec::invalid_config if nginx could not read the text either.
+/// Translates `text`, the file at `path`. Fails with ec::invalid_config if nginx could not read it.
 [[nodiscard]] expected<translation>
 translate(std::string_view text, const std::string& path, const import_options& options);
 

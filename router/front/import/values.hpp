@@ -1,4 +1,4 @@
-/// Reads values as nginx writes them, and writes them as the routes file has them.
+/// Text helpers for the import of nginx: parse its values, and write the load balancer's TOML.
 #pragma once
 
 #include <cstdint>
@@ -24,13 +24,13 @@ namespace troupe::router::front::nginx {
 
 [[nodiscard]] std::optional<std::uint64_t> number_of(std::string_view text);
 
-/// Reads "10m".
+/// Parses a size such as "10m".
 [[nodiscard]] std::optional<std::uint64_t> bytes_of(std::string_view text);
 
 /// Reads "90", "500ms" or "1h 30m".
 [[nodiscard]] std::optional<std::uint64_t> milliseconds_of(std::string_view text);
 
-// Values of TOML.
+// These format a TOML value: a quoted string, "10 MiB", "30 s", or an array of strings.
 [[nodiscard]] std::string toml_text(std::string_view text);
 [[nodiscard]] std::string toml_size(std::uint64_t bytes);
 [[nodiscard]] std::string toml_time(std::uint64_t milliseconds);
@@ -45,13 +45,13 @@ using toml_entries = std::map<std::string, std::string>;
 
 [[nodiscard]] std::string placeholder(std::string_view name);
 
-/// The text before the first placeholder.
+/// These return the text before the first placeholder, and the text after the last.
 [[nodiscard]] std::string constant_start(std::string_view pattern);
 [[nodiscard]] std::string constant_end(std::string_view pattern);
 [[nodiscard]] std::string first_placeholder(std::string_view pattern);
 [[nodiscard]] bool is_constant(std::string_view pattern);
 
-/// The pattern as a template of the routes file.
+/// Returns the pattern in the syntax of the routes file, where a placeholder is {name}.
 [[nodiscard]] std::string template_of(std::string_view pattern);
 
 /// The placeholder `{?query}`. Its name has no `?`, which would be taken for the query's start.

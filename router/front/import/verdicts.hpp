@@ -1,5 +1,5 @@
-/// The report of the import of nginx: whether each directive is kept, not needed, different or
-/// refused.
+/// The report of importing an nginx configuration into the load balancer. Each directive is not
+/// needed, kept (translated exactly), differs (behaves differently) or is refused (untranslatable).
 #pragma once
 
 #include "router/front/import/syntax.hpp"
@@ -28,8 +28,8 @@ struct verdict {
 /// "nginx.conf:42: proxy_cache: differs: there is no cache"
 [[nodiscard]] std::string to_string(const verdict& x);
 
-/// A directive can count for many routes. It ends with the gravest of its verdicts, and with all
-/// reasons for that one.
+/// Collects the verdicts. A directive can be judged for many routes; it keeps the most severe
+/// verdict, with all reasons for that verdict.
 class verdict_table {
 public:
   void judge(const directive& x, verdict_kind kind, const std::string& reason);
@@ -43,7 +43,7 @@ public:
   /// Marks `x` as untranslatable, and *closes* its location, server or upstream: it answers 503.
   void refuse(const directive& x, const std::string& why);
 
-  /// Closes only the block `x` itself.
+  /// Marks the block `x` as untranslatable, and closes `x` itself instead of the enclosing block.
   void refuse_block(const directive& x, const std::string& why);
 
   /// Whether `block` or a block around it is closed. Its requests must get 503.
@@ -51,8 +51,7 @@ public:
 
   [[nodiscard]] std::size_t closed_count() const { return closed_.size(); }
 
-  /// In the order of reading.
-  [[nodiscard]] std::vector<verdict> all() const;
+  [[nodiscard]] std::vector<verdict> all() const; ///< In the order of the source.
 
 private:
   std::map<std::size_t, verdict> verdicts_; // By the number of the directive.

@@ -1,7 +1,7 @@
-/// Applies the rate limits of the load balancer to requests. The proxy's threads, and the actor
-/// that talks to other nodes, share the node's limiters through it.
-///
-/// Thread-safe. Each limit has a mutex. A request that needs no other node stays on its thread.
+/// Applies the load balancer's rate limits to requests, as a *gate* (an admission check). The
+/// proxy's threads, and the sync actor that exchanges tokens with other nodes, share the limiters
+/// through it. Thread-safe, with a mutex per limit. A request that needs no other node stays on its
+/// thread.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -22,14 +22,14 @@
 
 namespace troupe::router::front {
 
-/// What the gate needs done.
+/// Work for the sync actor.
 struct limits_output {
-  std::vector<std::pair<node_id, token_request>> questions{};
+  std::vector<std::pair<node_id, token_request>> questions{}; ///< To send to these nodes.
   time_point wake_at = time_point::max(); ///< Call `tick` then, at the latest.
   bool has_new_rules = false;             ///< `shared_names` may have changed.
 };
 
-struct limit_row {
+struct limit_row { ///< One limit's statistics, for operators.
   std::string name;
   limit_rule rule;
   limit_counts counts; ///< Since this node has had a limit of this name.
@@ -51,22 +51,22 @@ public:
   /// divided among nodes. Call it before `join`.
   void has_moving_address() { divides_active_ = false; }
 
-  /// Drops the handle of the actor, and the requests that wait.
+  /// Shuts down: drops the `send` callback, the limits, and the requests that wait.
   void release();
 
   void rules_are(const front::rules& rules) override;
   [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x) override;
 
-  void fronts_are(fronts_by_limit all);
+  void fronts_are(fronts_by_limit all); ///< Sets which nodes share each limit.
 
-  /// Answers another node. Returns none for an unknown limit; the asker takes that for silence.
+  /// Grants tokens to another node. Returns none for an unknown limit; then send no reply.
   [[nodiscard]] std::optional<token_answer> asked(const token_request& x);
   void answered(const node_id& from, const token_answer& x);
 
   /// Handles the timeouts of waiting requests. Returns when to call it again.
   [[nodiscard]] time_point tick();
 
-  /// The limits whose scope is the cluster.
+  /// Returns the names of the limits that count across the cluster.
   [[nodiscard]] std::set<std::string> shared_names() const;
 
   [[nodiscard]] std::vector<limit_row> rows() const;

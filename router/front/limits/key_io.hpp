@@ -9,11 +9,9 @@
 
 namespace troupe::router::front {
 
-/// Returns the same text for requests that count together, however they encode the value.
-///
-/// A request counts by its address if it lacks the cookie, field or argument. So does one that
-/// has different values for it, because servers disagree on which of them is valid.
-/// Returns nothing if the rule does not count the request.
+/// Returns the same key for requests that count together, however they encode the value; none if
+/// `rule` does not count the request. Falls back to the client's address if the rule's cookie,
+/// header or query argument is missing, or has conflicting values (servers disagree on which wins).
 [[nodiscard]] std::optional<std::string>
 counted_as(const limit_rule& rule, const request_info& x);
 

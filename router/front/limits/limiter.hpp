@@ -1,5 +1,4 @@
-/// One node's part of a rate limit that holds for all load balancers (*fronts*) of the cluster
-/// together.
+/// One node's part of a rate limit that all load balancers (*fronts*) of the cluster share.
 ///
 /// Each key has an *owner* among the fronts, which hands out its tokens. A node sends the owner a
 /// *question* (`token_request`) when a request finds no token. The answer says when the next one
@@ -35,7 +34,7 @@
 
 namespace troupe::router::front {
 
-struct key_record {
+struct key_record { ///< The token bucket of one key, such as a client address.
   static constexpr auto long_ago = time_point{duration::min() / 2};
 
   limit_key key = 0;
@@ -50,10 +49,10 @@ struct key_record {
   time_point asked_at = long_ago;
   std::uint64_t open_query = 0; ///< The number of the unanswered request, or 0.
   std::uint32_t tokens = 0;
-  std::uint32_t unreported = 0; ///< Admitted from the own share.
+  std::uint32_t unreported = 0; ///< Admitted from the own share; the owner is not told.
   std::uint64_t seen = 0;       ///< Requests since `asked_at`.
 
-  /// Whether a new record would admit no more than this one.
+  /// Whether the record can be evicted safely: a new record would admit no more requests.
   [[nodiscard]] bool is_idle(time_point now) const;
 };
 
@@ -71,12 +70,12 @@ public:
   /// Null if the key is unknown. Counts as a use.
   [[nodiscard]] key_record* find(limit_key key) { return records_.find(key); }
 
-  /// Adds the key if it is unknown, which may end the records of other keys.
+  /// Returns the key's record. Adds it if unknown, which may evict the records of other keys.
   [[nodiscard]] key_record& at(limit_key key, time_point now);
 
   [[nodiscard]] std::size_t size() const { return records_.size(); }
 
-  /// How many records had to go before they were idle.
+  /// How many records were evicted before they were idle.
   [[nodiscard]] std::uint64_t forgotten_count() const { return forgotten_count_; }
 
 private:
@@ -96,7 +95,7 @@ struct limit_counts {
   std::uint64_t refused = 0;
   std::uint64_t by_share = 0; ///< Requests that were decided without the owner.
   std::uint64_t questions = 0;
-  std::uint64_t forgotten = 0;
+  std::uint64_t forgotten = 0; ///< Keys evicted before they were idle.
   std::uint64_t keys = 0;
 };
 
@@ -116,8 +115,7 @@ public:
     std::vector<std::pair<ticket, limit_verdict>> verdicts;
   };
 
-  /// Exactly one of them is set.
-  struct outcome {
+  struct outcome { ///< The result of `request`. Exactly one field is set.
     std::optional<limit_verdict> verdict{};
     ticket waits_as = 0; ///< A later output has its verdict, within `wait_max`.
   };
@@ -133,7 +131,7 @@ public:
   /// Admits or refuses a request, or makes it wait for tokens. Appends only questions to `out`.
   [[nodiscard]] outcome request(limit_key key, time_point now, output& out);
 
-  /// With `active_max`, call it at the end of each request that was admitted.
+  /// Reports the end of an admitted request. Call it only with a concurrency limit (`active_max`).
   void ended(limit_key key);
 
   /// `asked` grants tokens as the owner of a key. `answered` takes an owner's answer.
@@ -141,11 +139,10 @@ public:
   [[nodiscard]] output
   answered(const node_id& from, const token_answer& x, time_point now);
 
-  /// Call it at `wake_at`.
+  /// Decides the requests that have waited `wait_max` for an owner. Call it at `wake_at`.
   [[nodiscard]] output tick(time_point now);
 
-  /// `time_point::max()` if no request waits.
-  [[nodiscard]] time_point wake_at() const;
+  [[nodiscard]] time_point wake_at() const; ///< `time_point::max()` if no request waits.
 
   [[nodiscard]] limit_counts counts() const;
 

@@ -1,4 +1,4 @@
-/// Registers the messages with which load balancers share a rate limit.
+/// Registers the wire codecs of the messages with which load balancers share a rate limit's tokens.
 #pragma once
 
 #include "actors/remote/codec.hpp"

@@ -9,16 +9,16 @@
 
 namespace troupe::router::front {
 
-/// The hash of what makes requests count together. It is the same on all nodes.
+/// The hash of what a limit counts by, such as the client's address. It is the same on all nodes.
 using limit_key = std::uint64_t;
 
 /// Asks the owner of a key for tokens. A token admits one request.
 struct token_request {
-  std::string limit;
+  std::string limit; ///< The limit's name.
   limit_key key = 0;
-  std::uint64_t number = 0; ///< 0: only asks whether the node answers.
+  std::uint64_t number = 0; ///< Echoed in the answer. 0: only a liveness probe.
   std::uint32_t wanted = 0;
-  std::uint32_t used = 0; ///< Requests that the asker has admitted from its own share.
+  std::uint32_t used = 0; ///< Requests admitted without a token, as the owner was late.
 
   friend bool operator==(const token_request&, const token_request&) = default;
 };

@@ -1,5 +1,5 @@
-/// Connects the rate limiters of this load balancer with those of the others: it carries their
-/// messages, runs their timer, and announces each shared limit in the registry.
+/// Connects this load balancer's rate limiters with those of other nodes: carries their messages,
+/// runs their timer, and announces each shared limit in the registry (the gossiped directory).
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -26,7 +26,7 @@ using limits_sync_actor = caf::typed_actor<
   // From the same actor on another node.
   caf::reacts_to<cluster::peer_identity, token_request>,
   caf::reacts_to<cluster::peer_identity, token_answer>,
-  // From the gate.
+  // From `limits_gate`: token requests to send, and when to wake it.
   caf::reacts_to<limits_output>,
   // From the registry: which nodes have which limits.
   caf::replies_to<registry::push>::with<std::uint64_t>,
@@ -36,8 +36,8 @@ using limits_sync_actor = caf::typed_actor<
 /// `context` and `gate` must outlive the actor.
 struct limits_sync_environment {
   const actors::actor_context* context = nullptr;
-  limits_gate* gate = nullptr;
-  cluster::links_actor links;
+  limits_gate* gate = nullptr; ///< Holds this node's rate limiters.
+  cluster::links_actor links;  ///< Sends messages to other nodes.
   registry::registry_actor registry;
   node_id self;
   cluster_id cluster;
@@ -54,7 +54,7 @@ public:
   void on(const cluster::peer_identity& from, const token_request& x);
   void on(const cluster::peer_identity& from, const token_answer& x) const;
   void on(const limits_output& x);
-  std::uint64_t on(const registry::push& x);
+  std::uint64_t on(const registry::push& x); ///< Returns `x.number`, to acknowledge it.
   void tick(std::uint64_t number);
 
 private:
@@ -69,7 +69,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
+/// Starts the actor, and connects `environment.gate` to it. Pass this function to `spawn`.
 limits_sync_actor::behavior_type make_limits_sync(
   limits_sync_actor::stateful_pointer<limits_sync_state> self,
   const limits_sync_environment& environment);

@@ -1,9 +1,7 @@
-/// Gives this node the public address of the load balancer while it has the lease
-/// (router/front/routes/address_lease.hpp).
-///
-/// Runs the program `ip`, and `arping` when the address has moved, so that the neighbours
-/// learn of it. Waits for them, so it needs a thread of its own. Kills one that runs for as
-/// long as the lease.
+/// Failover of the load balancer's floating IP address: assigns the address to this node while the
+/// node holds a cluster-wide lease (router/front/routes/address_lease.hpp). Runs the program `ip`,
+/// and `arping` after a move so that the neighbours learn of it. Waits for these programs, so the
+/// actor needs a thread of its own. Kills a program that runs for as long as the lease.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -24,25 +22,25 @@
 
 namespace troupe::router::front {
 
-/// The node leaves: gives the address to another one, and then calls `done`.
+/// Sent when the node leaves: the actor gives up the address, and then calls `done`.
 struct release_address {
   std::function<void()> done;
 
-  /// If the node has the address, it first calls this, and renews the address until the
-  /// argument is called. May be null.
+  /// Ends the clients' connections first, if this node has the address. The actor keeps renewing
+  /// the lease until `vacate` calls its argument. May be null.
   std::function<void(const std::function<void()>&)> vacate{};
 };
 
 using address_actor = caf::typed_actor<
   caf::reacts_to<release_address>,
-  // From the registry: renewals that other nodes announce.
+  // From the registry (the gossiped directory): lease renewals that other nodes announce.
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 struct address_environment {
   const actors::actor_context* context = nullptr;
-  data_client_actor data;
+  data_client_actor data; ///< Reads and writes the stored lease.
   registry::registry_actor registry;
   address_config config;
   std::string self; ///< The name of this node.
@@ -82,14 +80,14 @@ private:
   std::function<void()> released_ = [] {};
 };
 
-/// Spawn function.
+/// Starts the actor, which competes for the lease at once. Pass this function to `spawn`.
 address_actor::behavior_type make_address_holder(
   address_actor::stateful_pointer<address_actor_state> self,
   const address_environment& environment);
 
 class open_front;
 
-/// Drains the front of a node that leaves, and gives its address up. `holder` may be null.
+/// Gives up the address, drains the load balancer `front`, and calls `done`. `holder` may be null.
 void drain_front(
   const open_front& front, const address_actor& holder, duration within,
   std::function<void()> done);

@@ -1,5 +1,5 @@
 /// The interfaces between the reverse proxy and its response cache. router/front/cache implements
-/// them, and registers itself in `gates`.
+/// `cache`, and registers it in `gates`. An *exchange* produces the response to one request.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -15,12 +15,12 @@ class event_loop;
 
 namespace troupe::router::front {
 
-/// A request at a route with a cache. Its *origin* is the route's group or service.
+/// A request, as the cache sees it. Its *origin* is the route's backend servers or service.
 class cache_client : public downstream {
 public:
-  [[nodiscard]] virtual const route_walk& walk() const = 0;
+  [[nodiscard]] virtual const route_walk& walk() const = 0; ///< The routing state.
 
-  /// Appends what shapes the origin's request, besides the head. False: the origin is not asked.
+  /// Appends to the cache key what else shapes the origin's request. False: none would be sent.
   [[nodiscard]] virtual bool append_origin_key(std::string& key) const = 0;
 
   /// Returns an exchange that sends `head` to the origin for `other`, and may outlive this request.
@@ -32,32 +32,32 @@ public:
   /// @param status The line of Cache-Status.
   virtual void pass_cache(std::string status) = 0;
 
-  /// The response is in memory already, so nothing must keep a copy for a slow client.
+  /// Turns off buffering for a slow client, because the response is in the cache's memory already.
   virtual void sends_stored_page() = 0;
 
 protected:
   ~cache_client() = default;
 };
 
-/// The cache, as one loop of the front uses it. Its end cancels the fetches of that loop.
+/// One event loop's access to the cache. Destroying it cancels the fetches of that loop.
 class cache_of_loop : public noncopyable {
 public:
   virtual ~cache_of_loop() = default;
 
-  /// Returns an exchange, which begins with its first `receive`. Or returns null and sets
-  /// `status` as for `pass_cache`, if the request must not use the cache. `walk` is that of
-  /// `client`, and gets the value of {cache_status}.
+  /// Returns an exchange that answers via the cache, from its first `receive` on; or null to
+  /// bypass, with `status` set as for `pass_cache`. Sets {cache_status} in `walk`, the client's
+  /// `walk()`.
   [[nodiscard]] virtual std::unique_ptr<http_exchange>
   begin(cache_client& client, route_walk& walk, std::string& status) = 0;
 
-  /// Removes the pages that a response of an origin makes outdated. Returns true and sets `rest`
-  /// to the fields for the client, if they are not the same.
+  /// Invalidates the cached responses that an origin's `response` makes outdated. Returns true if
+  /// it has stripped headers; `rest` then has the header lines for the client.
   [[nodiscard]] virtual bool
   note(const request_head& request, const response_start& response, std::string& rest)
     = 0;
 };
 
-/// Thread-safe.
+/// The node's response cache. Each event loop calls `open` for its own access. Thread-safe.
 class cache : public noncopyable {
 public:
   cache() = default;

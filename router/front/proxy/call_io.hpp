@@ -1,7 +1,6 @@
-/// Answers requests to the load balancer with calls of services.
-///
-/// The load balancer does not know the cluster. It collects the body of a request, and passes the
-/// request to a `service_caller`, whose response it sends. Runs on the loop of the load balancer.
+/// The load balancer's gateway from HTTP to the cluster's RPC services. The load balancer does not
+/// know the cluster: a `call_exchange` collects the body of one request, passes the request to a
+/// `service_caller`, and sends the response. Runs on an event loop of the load balancer.
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
@@ -26,15 +25,15 @@ struct call {
   std::string service;
   std::string method; ///< The service's method.
   http_request request;
-  std::uint64_t body_bytes_max = 0; ///< The limit, if the body has exceeded it.
+  std::uint64_t body_bytes_max = 0; ///< The route's limit, for the error message.
   std::string trace;                ///< 32 hexadecimal digits.
 
-  /// Fields of the request, and `client_address`.
+  /// Call metadata: the request headers that the route selects, and `client_address`.
   std::map<std::string, std::string, std::less<>> attachments;
 
   std::string sender; ///< Separates the idempotency keys of different clients.
 
-  // For a route with `whole_request`.
+  // For a route with `whole_request`, whose method gets the whole HTTP request, not only the body.
   bool is_whole = false;
   bool is_encrypted = false;
   bool may_repeat = false; ///< Retry even if the call may have been executed.
@@ -45,7 +44,8 @@ using service_caller = std::function<void(call, http_responder)>;
 
 class call_exchange final : public http_exchange {
 public:
-  /// @pre the references outlive it, and the route of `client` has a service.
+  /// `all_held_bytes` counts the buffered request bodies of all exchanges.
+  /// @pre the references outlive the exchange, and the route of `client` has a service.
   call_exchange(
     const service_caller& caller, std::atomic<std::size_t>& all_held_bytes,
     actors::event_loop& loop, downstream& client)
@@ -78,7 +78,7 @@ private:
   std::shared_ptr<call_exchange*> self_ = std::make_shared<call_exchange*>(this);
 };
 
-/// Calls the service of a route.
+/// Does the work of a `service_caller`: sends `x` through `calls` on behalf of `who`, and responds.
 void call_for_front(
   const external_calls_actor& calls, call x, actors::client_identity who,
   const http_responder& respond);

@@ -1,6 +1,4 @@
-/// The reverse proxy's core: forwards one request to a backend server, and its response to the
-/// client.
-///
+/// Forwards one request of the reverse proxy to a backend server, and the response to the client.
 /// If a server fails, the request is repeated as often as its route allows: always if nothing of it
 /// was sent, and else only if its method is safe. It is never repeated after a part of the response
 /// has reached the client. Bodies are passed on while they arrive. Reading from one side pauses
@@ -23,8 +21,9 @@
 
 namespace troupe::router::front {
 
-/// The connections to servers that belong to one connection of a client, because a server may
-/// have bound the client's login to them. There is at most one for each group.
+/// Backend connections pinned to one client connection, because a server may have bound the
+/// client's login to them (as NTLM does). There is at most one for each group (pool of backend
+/// servers).
 class login_connections final : public connection_attachment {
 public:
   ~login_connections() override;
@@ -42,11 +41,13 @@ private:
   std::vector<std::weak_ptr<server_connection>> all_; // Their groups own them.
 };
 
+/// One forwarded request. Call `prepare`; the first `receive` then picks a server. The client's
+/// connection, the server's connection and the group's queue call the overrides, in three blocks.
 class exchange final : public http_exchange,
                        public connection_user,
                        public waiting_request {
 public:
-  /// @pre the route of `client` has a group.
+  /// @pre the route of `client` leads to a group of backend servers.
   explicit exchange(downstream& client);
   ~exchange() override;
 
@@ -57,17 +58,17 @@ public:
 
   void receive(std::string_view payload, bool last) override;
   [[nodiscard]] bool wants_body() const override;
-  void output_moved() override;
+  void output_moved() override; ///< The client has taken output.
   void client_ended() override;
 
   void connected() override;
   void received(std::string_view bytes) override;
-  void request_moved() override;
+  void request_moved() override; ///< The server has taken request bytes.
   void server_ended() override;
   void server_failed(server_failure why) override;
 
-  bool try_again() override;
-  void give_up() override;
+  bool try_again() override; ///< Leaves the queue for a server. False: all are busy.
+  void give_up() override;   ///< Stops waiting for a server, and answers 503.
 
 private:
   // These may destroy the exchange, so each call is the last action.

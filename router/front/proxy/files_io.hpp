@@ -1,7 +1,5 @@
-/// Finds files for the routes of the load balancer, and sends them.
-///
-/// A `worker` does all that may wait for the disk. A file is read in pieces, and no faster
-/// than its client takes them.
+/// Serves static files for the load balancer. A `worker` (a background thread) does all that may
+/// wait for the disk. A file is read in pieces, and no faster than its client takes them.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -20,24 +18,23 @@
 
 namespace troupe::router::front {
 
-/// The search for a file, and then that file. One thread at a time uses it: the loop waits while
-/// the worker does.
+/// A file lookup and the file that it opens. The event loop must not use it while the worker does.
 class served_file : public noncopyable {
 public:
   enum class outcome : std::uint8_t {
     nothing,
     file,
     index,       ///< The file is the index of a folder.
-    lacks_slash, ///< `path` names a folder.
-    no_index,
-    forbidden, ///< The node may not read it.
-    no_room,   ///< The node has no descriptors left.
+    lacks_slash, ///< `path` names a folder, but has no trailing slash.
+    no_index,    ///< A folder without an index file.
+    forbidden,   ///< The node may not read it.
+    no_room,     ///< The node has no descriptors left.
   };
 
   // What to look for:
   std::vector<file_candidate> candidates;
-  std::vector<std::string> indexes;
-  bool has_variants = false; ///< Look for FILE.br and FILE.gz.
+  std::vector<std::string> indexes; ///< Such as "index.html".
+  bool has_variants = false;        ///< Look for FILE.br and FILE.gz.
   bool accepts_br = false;
   bool accepts_gzip = false;
 
@@ -46,7 +43,7 @@ public:
   std::string path;        ///< The path in its URL.
   std::string name;        ///< On the disk, without the ending of `coding`.
   std::string_view coding; ///< "br", "gzip", or empty.
-  bool varies = false;     ///< Other clients get another variant.
+  bool varies = false;     ///< The response needs Vary: Accept-Encoding.
   std::uint64_t bytes = 0;
   wall_point changed{};
   std::string piece; ///< After `search`, all of a small file.
@@ -97,7 +94,7 @@ private:
   bool reading_ = false;
 };
 
-/// Fails with ec::invalid_config if this process runs as root, but must not.
+/// Fails with ec::invalid_config if this process runs as root and `allows_root` is false.
 [[nodiscard]] error check_front_user(bool allows_root);
 
 } // namespace troupe::router::front

@@ -1,5 +1,6 @@
-/// Connects the load balancer of this node with the cluster: applies the rules in the catalog,
-/// follows the servers that register themselves, and exchanges with other nodes which servers are
+/// Connects this node's load balancer (*front*) with the cluster. Applies the routing *rules* in
+/// the catalog (the replicated metadata). Through the registry (the gossiped directory), it follows
+/// the backend servers that register themselves, and shares with other nodes which servers are
 /// down.
 #pragma once
 
@@ -39,10 +40,10 @@ inline constexpr auto registered_servers_name = std::string_view{"front.servers"
 /// Access to the node's *front* (its load balancer), as long as its port is open. Thread-safe.
 class open_front {
 public:
-  front::rules file_rules; ///< Set before the port opens.
+  front::rules file_rules; ///< From the node's routes file. Set before the port opens.
 
   // These outlive the actor, which alone uses them.
-  std::uint64_t used_version = 0;
+  std::uint64_t used_version = 0; ///< The catalog version of the rules. 0: the file's.
   std::map<registry::owner_id, std::vector<front::registration>> registered;
   std::vector<front::registration> added; ///< The servers that operators have added.
 
@@ -55,7 +56,7 @@ public:
     return used_rules_;
   }
 
-  void use(const front::rules& rules) {
+  void use(const front::rules& rules) { ///< Sets what `used_rules` returns.
     auto copy = std::make_shared<const front::rules>(rules);
     const auto lock = std::lock_guard{mutex_};
     used_rules_.swap(copy);
@@ -66,7 +67,7 @@ public:
     return port_ != nullptr;
   }
 
-  void is(proxy_port* port) {
+  void is(proxy_port* port) { ///< Sets the listening port; null when it closes.
     const auto lock = std::lock_guard{mutex_};
     port_ = port;
   }
@@ -79,7 +80,7 @@ public:
       (port_->*function)(std::forward<Arguments>(arguments)...);
   }
 
-  /// Empty if the port is closed.
+  /// Lists the backend servers with their state. Empty if the port is closed.
   [[nodiscard]] std::vector<server_row> servers() const {
     const auto lock = std::lock_guard{mutex_};
     return port_ != nullptr ? port_->servers() : std::vector<server_row>{};
@@ -92,12 +93,12 @@ private:
     = std::make_shared<const front::rules>();
 };
 
-struct check_front_rules {
+struct check_front_rules { ///< Validates rules without applying them.
   front::rules rules;
 };
 
 struct rules_checked {
-  std::uint64_t number = 0;
+  std::uint64_t number = 0; ///< Identifies the background check that has ended.
   std::shared_ptr<const expected<checked_rules_ptr>> result;
 };
 
@@ -121,7 +122,7 @@ struct actor_environment {
   open_front* front = nullptr;
   node_id self;
   bool has_port = false; ///< Otherwise the node only announces `servers`.
-  std::vector<front::registration> servers{}; ///< They belong to this node.
+  std::vector<front::registration> servers{}; ///< Backends that this node registers.
 };
 
 class actor_state {
@@ -175,7 +176,7 @@ private:
   std::map<std::uint64_t, callback> checks_;
 };
 
-/// Spawn function.
+/// Starts the actor. Pass this function to `spawn`.
 front_actor::behavior_type make_front(
   front_actor::stateful_pointer<actor_state> self, const actor_environment& environment);
 

@@ -18,14 +18,13 @@
 
 namespace troupe::router::front {
 
-/// The request goes on if it has neither a status nor an answer.
+/// A gate's decision. The request passes if neither `status` nor `answer` is set.
 struct gate_verdict {
-  /// Refuses the request, with the route's error page if it has one.
-  unsigned status = 0;
-  std::optional<own_answer> answer{};
-  std::string fields{}; ///< Header lines for the response, whoever answers.
+  unsigned status = 0; ///< Not 0: refuses with this status, and the route's error page.
+  std::optional<own_answer> answer{}; ///< A complete response, such as a waiting page.
+  std::string fields{};               ///< Header lines for the response, whoever answers.
 
-  /// Set if a page of the rules may replace `answer`. Fills in the names in braces.
+  /// Set if a configured HTML page may replace `answer`. Fills in that page's {placeholders}.
   std::function<std::string(std::string_view page)> fill_page{};
 
   duration delay{};        ///< How long the request waits before it goes on.
@@ -33,10 +32,10 @@ struct gate_verdict {
   std::vector<std::shared_ptr<void>> held{}; ///< The request keeps these until it ends.
 };
 
-/// Any thread may call it, once. It does nothing if the client has left.
+/// Resumes a suspended request. Call it once, on any thread. Does nothing if the client has left.
 using gate_reply = std::function<void(gate_verdict)>;
 
-/// Valid only during `gate::check`.
+/// The request to decide on. Valid only during `gate::check`.
 struct gate_request {
   const front::rules& rules;
   const front::route& route;
@@ -47,9 +46,9 @@ struct gate_request {
   /// a deadline of its own.
   std::function<gate_reply()> wait;
 
-  unsigned denial = 0;     ///< The status of the verdict, unless a limit refuses first.
-  unsigned met_limits = 0; ///< From the verdicts at earlier routes.
-  std::span<const std::string> carried_limits{}; ///< See `route_walk`.
+  unsigned denial = 0; ///< Not 0: the status to refuse with, unless a limit does first.
+  unsigned met_limits = 0; ///< Limits that counted it before an internal redirect.
+  std::span<const std::string> carried_limits{}; ///< Limits to apply besides the route's.
 };
 
 /// Thread-safe. No function may block.
@@ -57,7 +56,7 @@ class gate : public noncopyable {
 public:
   gate() = default;
 
-  /// The front is about to use these rules. Requests may still come with the former ones.
+  /// Announces the proxy's next routing rules. Requests may still come with the former ones.
   virtual void rules_are(const front::rules& rules) = 0;
 
   /// Decides on a request. Returns none if it has called `x.wait` to reply later.
@@ -69,10 +68,10 @@ protected:
 
 class cache;
 
-/// Modules register here in `prepare`, through the node's service locator. Gates outlive the port.
+/// The proxy's plug-ins, or null. Node modules set them in their `prepare`. They outlive the proxy.
 struct gates {
   gate* limits = nullptr;
-  gate* room = nullptr;
+  gate* room = nullptr; ///< The waiting room, which queues excess visitors.
   front::cache* cache = nullptr;
 };
 

@@ -1,8 +1,6 @@
-/// Checks HTTP Basic authentication for the load balancer, on a thread of its own, because a good
-/// password hash takes long.
-///
-/// Browsers send the password with each request. So equal checks at the same time are made once,
-/// and a right password is remembered for a few seconds. Runs on one loop.
+/// Checks HTTP Basic authentication for the load balancer, on a background thread, because password
+/// hashes are slow. Browsers send the password with each request, so concurrent equal checks are
+/// made once, and a right password is cached for a few seconds. Use it from one event loop.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -25,7 +23,7 @@ public:
   logins(actors::event_loop& loop, const actors::node_clock& clock)
       : clock_{clock}, worker_{loop, "troupe-logins"} {}
 
-  /// Whether a recent check has passed.
+  /// Whether `x` has recently passed a check against the password `file`. Try it before `check`.
   [[nodiscard]] bool knows(const std::string& file, const basic_login& x) const;
 
   /// Checks `x` against the password file. Calls `done` later, if `owner` still exists: with 0 on

@@ -1,5 +1,5 @@
-/// The last stage of a response in the reverse proxy: compresses it, and buffers it for a slow
-/// client.
+/// The last stage of a response in the reverse proxy: compresses the response, and buffers
+/// (*keeps*) it for a slow client.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -18,18 +18,17 @@
 
 namespace troupe::router::front {
 
-/// What all spools of a node share. Thread-safe.
+/// The disk budget that all spools (body buffers) of a node share. Thread-safe.
 struct spool_space {
-  std::string folder{}; ///< Empty: there are no files.
+  std::string folder{}; ///< For temporary files. Empty: memory only.
   std::uint64_t bytes_max = 0;
   std::function<bool()> disk_has_room{};   ///< Empty: it always has.
-  actors::port_account* account = nullptr; ///< For the descriptors. May be null.
+  actors::port_account* account = nullptr; ///< Counts file descriptors. May be null.
   std::atomic<std::uint64_t> used_bytes = 0;
 };
 
 /// A FIFO buffer for a receiver that is slower than its sender: a little in memory, and the rest in
 /// an unlinked file.
-///
 /// Files are written and read on the calling thread. They are never synced, so that takes the
 /// time of a copy unless the machine is short of memory.
 class spool : public noncopyable {
@@ -44,7 +43,7 @@ public:
   spool(spool_space& space, content what) : space_{space}, what_{what} {}
   ~spool() { close(); }
 
-  /// Always keeps `bytes`. The sender must stop when `is_full()`.
+  /// Appends `bytes`, even beyond the limits. The sender must stop when `is_full()`.
   void append(std::string_view bytes, bool may_use_file = true);
 
   /// Moves the oldest bytes to `piece`, at least one. Returns false if the file cannot be read.
@@ -69,13 +68,14 @@ private:
   std::string tail_; // Follows the bytes of the file.
 };
 
-/// What the threads of a front share. Thread-safe.
+/// The resource usage that all threads of the proxy share. Thread-safe.
 struct resources {
   spool_space spools{};
   std::atomic<std::size_t> compressor_count = 0;
-  std::atomic<std::size_t> call_bytes = 0; ///< Bodies for services.
+  std::atomic<std::size_t> call_bytes = 0; ///< Buffered bodies of RPC calls.
 };
 
+/// Writes one response. Call `begin`, then `send`, and `send_kept` when the client takes output.
 class response_output : public noncopyable {
 public:
   /// @pre the references outlive it.
@@ -100,7 +100,7 @@ public:
   /// Sends as many buffered bytes as the client accepts. Returns false if the rest is lost.
   [[nodiscard]] bool send_kept();
 
-  /// As `http_client::unsent_bytes`, but 0 while more can be kept.
+  /// The backlog for flow control: the client's unsent bytes, but 0 while more can be buffered.
   [[nodiscard]] std::size_t unsent_bytes() const;
 
   [[nodiscard]] bool has_kept() const { return !kept_.empty(); }

@@ -1,5 +1,4 @@
-/// The parts (modules) of a node that make up the HTTP load balancer, and the shell command
-/// `front`.
+/// The node modules (*parts*) of the HTTP load balancer (*front*), and its shell command `front`.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -12,7 +11,7 @@
 
 namespace troupe::router::front {
 
-/// An action of the shell command `front` that another folder adds.
+/// A subcommand of `front` that another module adds. The `*_actions` functions return them.
 struct action {
   std::string_view name;      ///< The first argument of the command.
   std::string_view arguments; ///< Shown in the help: "[URL] [--tag TAG]".
@@ -31,16 +30,16 @@ struct file_text {
 
 [[nodiscard]] parts::command front_command(std::vector<action> actions);
 
-[[nodiscard]] parts::part front_cache_part();
+[[nodiscard]] parts::part front_cache_part(); ///< The response cache.
 [[nodiscard]] std::vector<action> cache_actions();
 
-[[nodiscard]] parts::part front_limits_part();
+[[nodiscard]] parts::part front_limits_part(); ///< Rate limits.
 [[nodiscard]] std::vector<action> limits_actions();
 
-[[nodiscard]] parts::part front_room_part();
+[[nodiscard]] parts::part front_room_part(); ///< Waiting rooms for excess visitors.
 [[nodiscard]] std::vector<action> room_actions();
 
-/// Gives the load balancer its certificates: from files, from the catalog, and by ACME.
+/// Gives the load balancer its TLS certificates: from files, the cluster's metadata, and ACME.
 [[nodiscard]] parts::part certificates_part();
 
 } // namespace troupe::router::front

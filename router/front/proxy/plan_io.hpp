@@ -1,7 +1,7 @@
-/// A *plan* is one version of the load balancer's routes, checked and ready for requests: with
-/// resolved names, TLS contexts and pools of servers.
-///
-/// A request keeps the version that it began with, so rules can change at any time.
+/// A *plan* is one version of the load balancer's *rules* (routes, and *groups* of backend
+/// servers), checked and ready for requests: with resolved names, TLS contexts and server pools. A
+/// request keeps its version, so rules can change at any time. Order: `check_rules`, `shared_plan`,
+/// `plan`.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -28,7 +28,7 @@ namespace troupe::router::front {
 struct checked_rules {
   front::rules rules;
   route_finder finder;
-  std::map<std::string, name_answer> names{}; ///< By the host of a server.
+  std::map<std::string, name_answer> names{}; ///< DNS results, by server host.
   std::map<std::string, std::shared_ptr<const tls_client>> tls{}; ///< By group.
 
   /// Why groups with TLS are missing in `tls`. Their servers are down.
@@ -45,13 +45,14 @@ using checked_rules_ptr = std::shared_ptr<const checked_rules>;
 enum class rules_origin : std::uint8_t {
   /// An operator submits the rules. Doubts, unknown names and unreadable files are errors.
   proposed,
-  /// The rules are in the catalog or the node's file. Such flaws must not disable other routes.
+  /// The cluster or the node's file has the rules. Such flaws must not disable other routes.
   stored,
 };
 
 /// Fails with ec::invalid_config if there are *doubts* (valid but surely unintended rules).
 [[nodiscard]] error refuse_doubts(const front::rules& rules);
 
+/// Converts the result of a DNS lookup of `host` into an entry of `checked_rules::names`.
 [[nodiscard]] name_answer
 name_answer_of(const std::string& host, const actors::lookup_result& found);
 
@@ -69,8 +70,7 @@ void check_rules(
 
 /// What the plans of all threads share.
 struct shared_plan {
-  /// Groups that `former` has too, unchanged, are the same objects. Its other groups
-  /// are retired. `former` may be null.
+  /// Reuses the pools of `former` (may be null) for unchanged groups, and retires its other pools.
   shared_plan(
     const pool_environment& environment, checked_rules_ptr rules,
     const server_names& names, random_source& random, const shared_plan* former);
@@ -79,13 +79,13 @@ struct shared_plan {
   std::map<std::string, std::shared_ptr<server_pool>> pools;
 };
 
-struct location {
+struct location { ///< One route with its runtime state.
   const route* rule = nullptr;
   std::shared_ptr<upstream> servers{}; ///< Null if the route has no group.
-  histogram* seconds = nullptr;
+  histogram* seconds = nullptr;        ///< The durations of its requests.
 };
 
-/// Belongs to one thread.
+/// One thread's view of a `shared_plan`, with that thread's backend connections.
 class plan : public noncopyable {
 public:
   /// Groups that `former` has too, unchanged, keep their connections. `former` may be null.
@@ -98,8 +98,7 @@ public:
   [[nodiscard]] const front::rules& rules() const { return checked_->rules; }
   [[nodiscard]] const route_finder& finder() const { return checked_->finder; }
 
-  /// The address of the client behind `peer`.
-  /// @pre the rules have `real_ip`.
+  /// Returns the client's address, from `head` if `peer` is trusted. @pre the rules have `real_ip`.
   [[nodiscard]] std::string
   client_of(std::string_view peer, const request_head& head) const;
 

@@ -1,7 +1,6 @@
 /// What all threads of a load balancer (*front*) share about one group of backend servers: their
 /// health and load, the balancing state, and the queue of waiting requests.
-///
-/// Thread-safe. A request takes the lock twice, for a few instructions each.
+/// `server` indexes `config().servers`. Thread-safe; a request takes the lock twice, briefly.
 #pragma once
 
 #include "actors/base/line_limit.hpp"
@@ -29,7 +28,7 @@
 
 namespace troupe::router::front {
 
-/// A server of a front, for operators.
+/// The status of one backend server, as listed for operators.
 struct server_row {
   std::string group;
   std::string server;
@@ -57,7 +56,7 @@ struct pool_environment {
   std::function<void(const server_health_news&)> health_changed;
 };
 
-/// The part of a group that belongs to one thread.
+/// One thread's side of a pool, through which the pool wakes that thread's queued requests.
 class pool_member : public noncopyable {
 public:
   pool_member() = default;
@@ -97,10 +96,10 @@ public:
   [[nodiscard]] server_group::choice pick(const server_group::pick_options& x);
   void ended(server_request x, server_group::outcome how, std::string_view cause);
   void probed(std::size_t server, bool passed, std::string_view cause);
-  void confirmed_down(std::size_t server);
+  void confirmed_down(std::size_t server); ///< Confirms another front's report.
   [[nodiscard]] bool is_up(std::size_t server) const;
 
-  /// Writes a warning, unless there were too many.
+  /// Logs a rate-limited warning about a failed request.
   void log_failure(std::size_t server, std::string_view cause, std::string_view request);
 
   struct recent_failures {
@@ -108,15 +107,15 @@ public:
     std::set<std::size_t> gone_down{}; ///< Because of requests.
   };
 
-  /// Call it regularly, on one thread. Returns what has happened since the last call.
+  /// Wakes queued requests, and returns the new failures. Call it regularly, on one thread.
   [[nodiscard]] recent_failures sweep();
 
-  /// The rules have this group no more, or another pool has replaced it.
+  /// Stops health reports. Call it when the group is removed, or another pool replaces this one.
   void retire();
 
   [[nodiscard]] std::set<std::string> down_names() const;
 
-  /// Takes back the news that these servers are down, because the rules have them no more.
+  /// Reports the servers `down` as up, to clear their state once they are no longer configured.
   void withdraw(const std::set<std::string>& down) const;
 
   [[nodiscard]] std::vector<server_row> rows() const;

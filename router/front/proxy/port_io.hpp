@@ -1,7 +1,5 @@
-/// The load balancer's public HTTP port: a reverse proxy for groups of backend servers.
-///
-/// Serves the configured routes and nothing else; what the node says about itself is on
-/// another port. docs/proxy/using.md explains the rules.
+/// The load balancer's public HTTP listener: a reverse proxy for groups of backend servers. Serves
+/// only the configured routes (*rules*; docs/proxy/using.md). The node's status is on another port.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -30,11 +28,10 @@ struct host {
   std::vector<actors::event_loop*> loops; ///< At least one. Nothing else should use them.
   const actors::node_clock* clock = nullptr;
   logger log{};
-  actors::port_account* account = nullptr; ///< Null: only the front's own limits apply.
+  actors::port_account* account = nullptr; ///< The node's descriptor budget, or null.
   std::shared_ptr<actors::name_lookup> lookup = actors::name_lookup::of_process();
 
-  /// For the files of buffered bodies. Empty: there are none.
-  std::string buffer_folder{};
+  std::string buffer_folder{}; ///< For the files of buffered bodies. Empty: no files.
   std::function<bool()> disk_has_room{}; ///< For those files. Empty: it always has.
 };
 
@@ -42,18 +39,17 @@ struct host {
 struct callbacks {
   std::function<void(const server_health_news&)> health_changed{};
 
-  /// The look-up of a server's name has failed. `failure` is empty when that is over.
+  /// Reports a failed DNS lookup of a server's name, and the recovery with an empty `failure`.
   std::function<void(const std::string& host, const std::string& failure)> name_failed{};
 
-  /// Handles the requests of routes that lead to a service.
-  service_caller call{};
+  service_caller call{}; ///< Handles the requests of routes that lead to an RPC service.
 
   /// Outlives the port. Null: the port reads `config::certificates` itself.
   site_certificates* certificates = nullptr;
 
-  front::gates gates{};
+  front::gates gates{}; ///< Rate limits, waiting rooms and the response cache.
 
-  std::function<bool()> is_held{}; ///< See `port_server::start`.
+  std::function<bool()> is_held{}; ///< While it returns true, no client is served yet.
 };
 
 class proxy_port : public noncopyable {
@@ -69,8 +65,8 @@ public:
   /// @pre not called on one of its loops.
   virtual ~proxy_port() = default;
 
-  /// Runs `check_rules` on the first loop, and calls `done` there, unless the port is destroyed
-  /// before. Any thread may call this.
+  /// Validates `rules` on the first event loop without applying them (`check_rules`), and calls
+  /// `done` there, unless the port is destroyed before. Thread-safe.
   virtual void check(
     front::rules rules, rules_origin origin,
     std::function<void(expected<checked_rules_ptr>)> done)
@@ -80,8 +76,7 @@ public:
   /// requests in progress keep their rules. Any thread may call this.
   virtual void change(checked_rules_ptr rules) = 0;
 
-  /// Another front has found this server down. Probes it, and avoids it if the probe fails.
-  /// Any thread may call this.
+  /// Probes a server that another front has found down, and avoids it if that fails. Thread-safe.
   virtual void suspect(const std::string& server) = 0;
 
   /// Lists the backend servers with their state. Any thread may call this.
@@ -94,8 +89,8 @@ public:
   /// Refuses new connections, closes the others after their responses, and then calls `done`.
   virtual void drain(duration within, std::function<void()> done) = 0;
 
-  /// An address in use, with the real port if 0 was asked for. The order is `listen`,
-  /// `more_listen`, `tls_listen`, `more_tls_listen`.
+  /// Returns the listening address with this index, with the real port if 0 was asked for. The
+  /// order is `listen`, `more_listen`, `tls_listen`, `more_tls_listen`.
   [[nodiscard]] virtual const actors::address& where(std::size_t number) const = 0;
   [[nodiscard]] const actors::address& where() const { return where(0); }
 };

@@ -17,11 +17,11 @@
 namespace troupe::router::front {
 
 struct request {
-  std::shared_ptr<const front::plan> plan; ///< Keeps what the next members refer to.
-  const location* where = nullptr;         ///< Null if no route fits.
-  access_subject subject;
-  std::string client; ///< The client's address.
-  time_point since{};
+  std::shared_ptr<const front::plan> plan; ///< The routes in use. Keeps `where` alive.
+  const location* where = nullptr;         ///< The matched route, or null.
+  access_subject subject;                  ///< What the access log shows of the request.
+  std::string client;                      ///< The client's address.
+  time_point since{};                      ///< When the request arrived.
   trace_parent trace;
   bool begins_trace = false; ///< The client has sent no trace id.
 };
@@ -30,7 +30,7 @@ struct request {
 struct report {
   const front::request& request;
   access_result result{};
-  server_metrics* server = nullptr; ///< The latest, if there were attempts.
+  server_metrics* server = nullptr; ///< The backend that was tried last, or null.
   std::size_t attempts = 0;         ///< How often a server was asked.
   bool answered = false;            ///< Whether the server has answered.
 };
@@ -39,23 +39,22 @@ class reporter : public noncopyable {
 public:
   reporter() = default;
 
-  virtual void ended(const report& x) = 0;
+  virtual void ended(const report& x) = 0; ///< Logs and counts a finished request.
 
 protected:
   ~reporter() = default;
 };
 
-/// The client, as the exchanges for servers, files and services see it. The front may answer a
-/// request with several of them in turn.
+/// The client, as an *exchange* (a handler for backend servers, files or services) sees it. The
+/// proxy may use several exchanges in turn for one request.
 class downstream : public http_client {
 public:
   [[nodiscard]] virtual const request& about() const = 0;
 
-  /// For the exchange to fill in whom it has asked.
+  /// Returns the report, in which the exchange records the servers that it has tried.
   [[nodiscard]] virtual front::report& report() = 0;
 
-  /// Answers with an error or its page. As `finish`, it must be the last action.
-  /// @pre nothing has been sent.
+  /// Sends an error or its page. May destroy the exchange, so call it last. @pre nothing was sent.
   virtual void refuse(unsigned status) = 0;
 
   /// Whether an error page or another route answers instead of this response. The exchange

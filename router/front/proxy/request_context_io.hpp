@@ -1,5 +1,4 @@
 /// Handles one HTTP request in the load balancer, from its headers to its line in the access log.
-///
 /// The context follows the routes (`route_walk`), waits for a password check or a file, and then
 /// lets an *exchange* make the response from a backend server, a file or a service. The context
 /// stands between that exchange and the client, so it can buffer the body, edit and compress the
@@ -29,19 +28,19 @@ namespace troupe::router::front {
 
 /// What the requests of one loop share. Outlives them.
 struct request_tools {
-  front::reporter& reporter;
-  resources& shared;
-  const service_caller caller;
+  front::reporter& reporter;   ///< Writes the access log and metrics.
+  resources& shared;           ///< Budgets for buffers and compression.
+  const service_caller caller; ///< Calls the cluster's RPC services.
   const actors::node_clock& clock;
   actors::event_loop& loop;
-  worker files{loop, "troupe-files"};
-  front::logins logins{loop, clock};
-  front::gates gates{};
+  worker files{loop, "troupe-files"};     ///< A thread for disk reads.
+  front::logins logins{loop, clock};      ///< Checks Basic authentication.
+  front::gates gates{};                   ///< Rate limits and other admission checks.
   std::unique_ptr<cache_of_loop> cache{}; ///< May be null.
 };
 
 struct request_origin {
-  front::entrance entrance;
+  front::entrance entrance;  ///< The port on which the request arrived.
   bool from_proxy = false;   ///< The sender is a trusted proxy.
   bool names_scheme = false; ///< Its X-Forwarded-Proto counts for the routes.
 };
@@ -57,7 +56,7 @@ public:
   void start();
   void start_with(const own_answer& x);
 
-  // For the connection:
+  // The client's connection calls these:
   void receive(std::string_view payload, bool last) override;
   [[nodiscard]] bool wants_body() const override;
   void output_moved() override;
@@ -65,7 +64,7 @@ public:
   void body_broken() override { report_.result.status = 400; }
   [[nodiscard]] bool is_endless() const override;
 
-  // For the exchange that answers:
+  // The exchange that makes the response calls these:
   void send(const response_part& x) override;
   void send_interim(unsigned status, std::string_view fields) override;
   [[nodiscard]] std::size_t unsent_bytes() const override {
@@ -88,7 +87,7 @@ public:
   [[nodiscard]] bool replaces(const response_head& x) override;
   void replace() override;
 
-  // For the cache:
+  // The response cache calls these:
   [[nodiscard]] const route_walk& walk() const override { return walk_; }
   [[nodiscard]] bool append_origin_key(std::string& key) const override;
   [[nodiscard]] std::unique_ptr<http_exchange>
