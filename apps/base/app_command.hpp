@@ -86,6 +86,7 @@ struct app_flag {
   std::string about;   ///< One line without a full stop. Help appends the default.
   flag_target into;    ///< Its variable must stay valid until `run` has returned.
   bool hidden = false; ///< Whether help omits the flag.
+  std::string group = "Options"; ///< The heading under which help lists the flag.
 };
 
 struct app_command {

@@ -132,9 +132,7 @@ private:
       option->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     if (flag.into.repeats() && !flag.name.starts_with('-'))
       option->expected(1, -1)->allow_extra_args();
-    if (flag.hidden)
-      option->group("");
-    return option;
+    return option->group(flag.hidden ? "" : flag.group);
   }
 
   /// Commands quote the names of files and nodes in their messages.

@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <initializer_list>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -125,6 +126,24 @@ std::string summary_with_default(const config_key& key) {
          + (value.empty() ? "" : " [" + value + "]");
 }
 
+std::string help_group_of(std::string_view section) {
+  static const auto groups = std::map<std::string_view, std::string>{
+    {"cluster", "Cluster"},
+    {"link", "Cluster"},
+    {"membership", "Cluster"},
+    {"storage", "Cluster"},
+    {"tls", "Client ports"},
+    {"resp", "Client ports"},
+    {"http", "Client ports"},
+    {"zookeeper", "Client ports"},
+    {"front", "Reverse proxy"},
+    {"acme", "Reverse proxy"},
+    {"sql", "SQL"},
+    {"backup", "Backups"}};
+  const auto found = groups.find(section);
+  return found == groups.end() ? "Node" : found->second;
+}
+
 /// Repeated flags of a list are joined with commas.
 app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags) {
   const auto full = "--" + key.full();
@@ -135,10 +154,12 @@ app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags
     return error{};
   };
   return {
-    key.flag.empty() ? full : std::string{key.flag} + "," + full, "",
+    key.flag.empty() ? full : std::string{key.flag} + "," + full,
+    "",
     is_common(key) ? summary_with_default(key) : std::string{key.summary()},
     flag_target{read, key.kind == key_kind::truth, key.kind == key_kind::list},
-    !is_common(key)};
+    !is_common(key),
+    help_group_of(key.section)};
 }
 
 } // namespace

@@ -104,6 +104,13 @@ class Manual(unittest.TestCase):
                     self.assertIn(flag, page[section.end():] + "--help", path)
         self.assertIn(["key", "make"], paths)
 
+    def test_the_help_of_a_node_groups_its_settings(self):
+        text = output_of(TROUPE, "node", "--help").stdout
+        groups = dict(re.findall(r"^(\w[\w ]*):\n((?: .*\n)+)", text, re.MULTILINE))
+        for heading, flag in (("Options", "--config"), ("Node", "--data-dir"),
+                              ("Cluster", "--join"), ("Reverse proxy", "--front.listen")):
+            self.assertIn(flag, groups[heading])
+
     def test_an_app_has_its_own_page(self):
         page = self.page(COUNTER)
         self.assertTrue(page.startswith("COUNTER(1)"), page[:100])
