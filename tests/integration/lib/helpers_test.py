@@ -3,6 +3,7 @@
 import os
 import socket
 import sys
+import threading
 import unittest
 from unittest import mock
 
@@ -67,6 +68,12 @@ class Background(unittest.TestCase):
         with mock.patch("threading.excepthook"), Workers(lambda _: 1 / 0) as workers:
             self.assertRaises(ZeroDivisionError, workers.results)
             self.assertRaises(ZeroDivisionError, workers.check)
+
+    def test_a_worker_that_does_not_stop_fails_the_test(self):
+        released = threading.Event()
+        with Workers(lambda _: released.wait(TIMEOUT)) as workers:
+            self.assertRaises(TimeoutError, workers.stop, 0.01)
+            released.set()
 
 
 class Skips(unittest.TestCase):

@@ -3,6 +3,7 @@
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future, wait
+from contextlib import nullcontext, suppress
 from typing import Any, Self
 
 from .processes import TIMEOUT
@@ -28,12 +29,14 @@ class Workers:
         return self
 
     def __exit__(self, failure: object, *_: object) -> None:
-        # After a failure, a work may wait for a server that never answers.
-        self.stop(TIMEOUT if failure else None)
+        # A work that waits for a dead server must not hide the failure of the test.
+        with suppress(TimeoutError) if failure else nullcontext():
+            self.stop()
 
-    def stop(self, timeout: float | None = None) -> None:
+    def stop(self, timeout: float = TIMEOUT) -> None:
         self.stopping.set()
-        wait(self.futures, timeout)
+        if running := wait(self.futures, timeout).not_done:
+            raise TimeoutError(f"{len(running)} works have not ended within {timeout} s")
 
     def check(self) -> None:
         """Raises the exception of a work that has already failed."""
