@@ -32,8 +32,7 @@ std::uint64_t figure::quantile(double q) const {
   return 0;
 }
 
-// Snapshots do not show their buckets. For the few hundred buckets of a histogram that has
-// changed, this takes some microseconds.
+// For the few hundred buckets of a histogram that has changed, this takes some microseconds.
 figure figure_of(const histogram_snapshot& x) {
   auto result = figure{x.sum(), {}};
   const auto last = histogram_layout::bucket_of(x.max());

@@ -25,7 +25,7 @@
 namespace troupe::router::front {
 
 /// The plan that all threads follow. Thread-safe.
-/// One thread of a front, with its own plan, kept connections, service and lines of the log.
+/// The current routes, which the proxy's threads pick up when the version changes.
 class published_plan {
 public:
   void set(std::shared_ptr<const shared_plan> next) {
@@ -60,6 +60,7 @@ struct commons {
   mutable front::resources resources{};
 };
 
+/// One thread of a front, with its own plan, kept connections, service and lines of the log.
 /// Create and destroy it on another thread, and use it on its loop only.
 class proxy_thread : public noncopyable {
 public:

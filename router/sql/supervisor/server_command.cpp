@@ -9,6 +9,7 @@ std::string_view to_string(command_kind x) {
     {"check", "seal", "open", "close", "admit", "follow", "confirm", "wait for slaves",
      "go alone", "dismiss", "acknowledge", "stop events", "adopt", "take domain",
      "conform"});
+  static_assert(names.size() == static_cast<std::size_t>(command_kind::conform) + 1);
   const auto index = static_cast<std::size_t>(x);
   return index < names.size() ? names[index] : "?";
 }
@@ -16,6 +17,7 @@ std::string_view to_string(command_kind x) {
 std::string_view to_string(server_job_kind x) {
   constexpr auto names = std::to_array<std::string_view>(
     {"install", "start", "restart", "replay", "copy", "cut log", "keep log"});
+  static_assert(names.size() == static_cast<std::size_t>(server_job_kind::keep_log) + 1);
   const auto index = static_cast<std::size_t>(x);
   return index < names.size() ? names[index] : "?";
 }
