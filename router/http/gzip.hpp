@@ -1,4 +1,4 @@
-/// Compresses texts and streams with zlib. Source: RFC 1952.
+/// Compresses and decompresses HTTP and gRPC bodies with zlib. Source: RFC 1952.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -15,7 +15,7 @@ struct z_stream_s;
 
 namespace troupe::router {
 
-/// Prefers speed to size.
+/// Compresses `text` in one step. Prefers speed to size.
 /// @pre `text` has less than 2 GiB.
 [[nodiscard]] std::string to_gzip(std::string_view text);
 
@@ -28,12 +28,12 @@ from_gzip(std::string_view packed, std::size_t bytes_max);
 /// Compresses a text that arrives in parts. Needs up to 270 KiB.
 class gzip_stream : public noncopyable {
 public:
-  /// `level` is from 1 to 9. If the size of the whole text is known, a small one needs less
-  /// memory and time.
+  /// `level` is from 1 to 9. `text_bytes` is the total size, if known: it makes small texts
+  /// cheaper.
   gzip_stream(unsigned level, std::optional<std::uint64_t> text_bytes);
   ~gzip_stream();
 
-  /// Appends bytes from which a reader gets all parts so far.
+  /// Compresses `part`, and appends to `result` enough for a reader to decode all parts so far.
   /// @pre `part` has less than 2 GiB, and no former one was the last.
   void append(std::string_view part, bool last, std::string& result);
 

@@ -1,4 +1,5 @@
-/// Lets a function answer HTTP requests that are small enough to hold in memory.
+/// Adapts a plain function to the streaming HTTP server, for requests that fit in memory. An
+/// *exchange* is the object that handles one request; `http_client` is where it sends the response.
 #pragma once
 
 #include "router/http/exchange.hpp"
@@ -25,10 +26,9 @@ struct http_request {
   std::string query; ///< Without the question mark.
   http_fields fields;
   std::string body;
-  /// The body was not read. The connection ends after the response.
-  bool is_too_large = false;
+  bool is_too_large = false; ///< The body was not read. Closes after the response.
 
-  /// Returns the value of the first such field, or an empty text.
+  /// Returns the value of the first header field with this name, or an empty text.
   [[nodiscard]] std::string field(std::string_view lower_case) const;
 };
 
@@ -39,11 +39,11 @@ struct http_response {
   unsigned status = 200;
   std::string content_type = "text/plain";
   std::string body;
-  http_fields fields; ///< Further ones.
+  http_fields fields; ///< Headers besides Content-Type and Content-Length.
 };
 
-/// Sends `x`, without its body if the request was HEAD. `fields` are whole lines. Does not finish
-/// the exchange. Returns the bytes of the body.
+/// Sends `x`, without its body if `is_head`. `fields` are extra header lines, each with CRLF. Call
+/// `client.finish()` afterwards. Returns the number of body bytes sent.
 std::size_t send_response(
   http_client& client, const http_response& x, bool is_head, std::string_view fields);
 
@@ -54,21 +54,21 @@ using http_responder = std::function<void(http_response)>;
 /// response to HEAD is that to GET: its body is not sent.
 using http_handler = std::function<void(http_request, http_responder)>;
 
-/// Lets `handler` answer when the body of a request has arrived. The handler must refuse
-/// requests with a larger body (`is_too_large`).
-/// @pre `loop` is that of the port.
+/// Returns an exchange that buffers the body, and then calls `handler`. The handler must refuse
+/// requests whose body exceeds `body_bytes_max` (`is_too_large`).
+/// @pre `loop` is the event loop of the HTTP port.
 [[nodiscard]] std::unique_ptr<http_exchange> collect_request(
   const request_head& head, http_client& client, actors::event_loop& loop,
   std::size_t body_bytes_max, http_handler handler);
 
-/// Answers at once, without the body of the request. `fields` are whole lines.
+/// Sends `x` and finishes, without reading the request's body. `fields` are header lines with CRLF.
 [[nodiscard]] std::unique_ptr<http_exchange> answer_at_once(
   const request_head& head, http_client& client, const http_response& x,
   std::string_view fields = "Cache-Control: no-store\r\n");
 
+/// Serves each request of an HTTP port with `collect_request`, whose rules apply to the handler.
 class http_handler_service final : public http_service {
 public:
-  /// The handler must refuse requests with a larger body (`is_too_large`).
   /// @pre `loop` is that of the port, and outlives the service.
   http_handler_service(
     actors::event_loop& loop, std::size_t body_bytes_max, http_handler handler)

@@ -19,7 +19,7 @@
 
 namespace troupe::router {
 
-/// Fields with a meaning for the engine.
+/// The header fields that the HTTP server and proxy interpret themselves.
 enum class field_id : std::uint8_t {
   other,
   connection,
@@ -58,10 +58,10 @@ struct http_head {
   bool is_1_0 = false;
   bool keep_alive = false;       ///< The sender allows another message after this one.
   std::string_view upgrade;      ///< The protocol to change to, or empty.
-  bool connection_names = false; ///< Connection names fields that end at this hop.
+  bool connection_names = false; ///< Connection lists further hop-by-hop fields.
 
-  /// What the views point into if the input has it in another form: the fields of a response
-  /// with bare line feeds, or the target of `http://host?query`. Usually null.
+  /// Usually null. Owns the text of views that had to be normalized: the fields of a response with
+  /// bare line feeds, or the target of `http://host?query`.
   std::shared_ptr<const std::string> rewritten;
 
   /// Returns the value of the first such field, or an empty view. Ignores letter case.
@@ -95,9 +95,9 @@ struct head_limits {
 
 struct head_result {
   enum class state : std::uint8_t { partial, complete, rejected };
-  state is = state::partial;
-  unsigned status = 0;     ///< If rejected: what to answer to a client.
-  std::string_view reason; ///< If rejected.
+  state is = state::partial; ///< Partial: parse again when more input has arrived.
+  unsigned status = 0;       ///< If rejected: what to answer to a client.
+  std::string_view reason;   ///< If rejected.
 };
 
 /// Parses the head at the start of `input`. The result is valid for as long as the input

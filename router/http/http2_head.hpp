@@ -1,7 +1,6 @@
-/// Turns the fields of an HTTP/2 request into a `request_head`.
-///
-/// They pass through the parser of HTTP/1.1, so both versions have the same checks and limits, and
-/// a proxy can copy the lines. Source: RFC 9113, sections 8.2 and 8.3.
+/// Turns the header fields of an HTTP/2 request into a `request_head`: `add` each, then `parse`.
+/// The fields pass through the HTTP/1.1 parser, so both versions have the same checks and limits,
+/// and a proxy can copy the lines. Source: RFC 9113, sections 8.2 and 8.3.
 #pragma once
 
 #include "router/http/head.hpp"
@@ -14,10 +13,10 @@ namespace troupe::router {
 
 class http2_head {
 public:
-  /// Drops what is beyond `limits`. A field that is not valid makes `parse` reject the head.
+  /// Stores a field, unless it is beyond `limits`. An invalid field makes `parse` reject the head.
   void add(std::string_view name, std::string_view value, const head_limits& limits);
 
-  /// Trailers only count towards the limit.
+  /// Adds the trailer's size to `bytes()`, and discards the trailer.
   void add_trailer(std::string_view name, std::string_view value);
 
   /// For the log: "GET /path HTTP/2.0", as far as these parts have arrived.
@@ -28,7 +27,8 @@ public:
   /// The size of all fields, also of dropped ones.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-  /// `result` points into `text`. It is never partial.
+  /// Writes the head as HTTP/1.1 to `text`, and parses it. `result` points into `text`. Never
+  /// partial.
   [[nodiscard]] head_result parse(
     bool has_body, const head_limits& limits, std::string& text,
     request_head& result) const;

@@ -17,27 +17,26 @@ struct http2_limits {
   std::uint32_t streams_max = 512; ///< Concurrent streams of one connection.
   /// How many streams of one connection may be reset per second before they are answered.
   std::uint32_t resets_max = 2'000;
-  /// For a connection without streams, and for a pause after `http_client::allow_pauses`.
+  /// Timeout of a connection without streams, and of a pause after `http_client::allow_pauses`.
   std::chrono::milliseconds idle_max{3'600'000};
-  /// Clients of gRPC send values with blanks at their ends, against RFC 9113, section 8.2.1.
+  /// Accept header values with blanks at their ends, as gRPC sends them despite RFC 9113, 8.2.1.
   bool allows_outer_blanks = true;
 };
 
 struct http_client_limits {
-  head_limits head{};
+  head_limits head{}; ///< Limits on the request line and headers.
   std::size_t connections_max = 256;
 
-  /// For a connection without a request.
-  std::chrono::milliseconds idle_max{60'000};
+  std::chrono::milliseconds idle_max{60'000}; ///< Timeout between requests.
 
-  /// For a whole head, counted from its first byte. Also for a pause of the client while
-  /// its body or our response is under way.
+  /// The time allowed for a request's headers, counted from the first byte. Also the longest pause
+  /// of a client while it sends its body or reads our response.
   std::chrono::milliseconds client_deadline{10'000};
 
   std::optional<http2_limits> http2{}; ///< None: the port speaks only HTTP/1.
 
-  /// While the port drains, it closes a connection of HTTP/1 unannounced only if that has been
-  /// idle for this long. The next request of a busy client may be on its way.
+  /// During a graceful shutdown, the port closes an HTTP/1 connection unannounced only after this
+  /// idle time, because the next request of a busy client may be on its way.
   std::chrono::milliseconds drain_idle_min{0};
 };
 
@@ -54,7 +53,7 @@ namespace troupe::router {
 class network_set;
 
 struct http_preface {
-  /// Clients that begin with a header of the PROXY protocol. Null: none.
+  /// The networks whose connections begin with a header of the PROXY protocol. Null: none.
   const network_set* proxies = nullptr;
 
   /// Returns the certificates for a new connection. Null: no TLS.

@@ -18,7 +18,7 @@ public:
   /// Adds "10.0.0.1", "10.0.0.0/8" or the same of IPv6. Fails with ec::invalid_config.
   [[nodiscard]] error add(const std::string& text);
 
-  /// False for what is no IP address.
+  /// Whether `address` is in one of the networks. False if it is not an IP address.
   [[nodiscard]] bool contains(std::string_view address) const;
 
 private:
@@ -29,7 +29,7 @@ private:
   std::vector<network> all_;
 };
 
-/// Where proxies name their client.
+/// The header field in which trusted proxies report the client's address.
 struct address_source {
   /// In lower case. Empty: X-Forwarded-For, recursively, or without that field, X-Real-IP.
   /// "proxy_protocol": no field.
@@ -43,10 +43,10 @@ struct address_source {
   const network_set& proxies, std::string_view peer, const request_head& x,
   const address_source& source = {});
 
-/// Returns 1.2.3.4 for ::ffff:1.2.3.4, which is how a port for IPv6 sees a client of IPv4.
+/// Formats `x`. Returns 1.2.3.4 for ::ffff:1.2.3.4, which is how an IPv6 port sees an IPv4 client.
 [[nodiscard]] std::string address_text(const boost::asio::ip::address& x);
 
-/// Returns what one client can have: an address of IPv4, or a network of 64 bits of IPv6.
+/// Returns what counts as one client: an IPv4 address itself, or the /64 prefix of an IPv6 address.
 /// @pre `address` is an IP address.
 [[nodiscard]] std::string network_of(const std::string& address);
 

@@ -1,8 +1,8 @@
 /// The server's side of one HTTP/2 connection, on libnghttp2. Each stream is an `http_client`.
-///
-/// It has no I/O: bytes and time in, bytes out. A stream gets its window back only for what its
-/// exchange has taken. Exchanges never run within a callback of the library, so a request that is
-/// reset within the same input does not begin. Not thread-safe. Source: RFC 9113.
+/// Does no I/O: the socket's owner calls `receive`, `take_output` and `tick`. An *exchange* is the
+/// handler of one request. A stream's flow-control window reopens only for what its exchange has
+/// taken. Exchanges never run within a callback of the library, so a request that is reset within
+/// the same input does not begin. Not thread-safe. Source: RFC 9113.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -18,8 +18,9 @@
 
 namespace troupe::router {
 
+/// What the server needs of the connection that carries its bytes.
 struct http2_peer {
-  std::string address;
+  std::string address; ///< The client's address.
   bool is_encrypted = false;
   /// Asks for a call of `take_output`, which must come after this function has returned.
   std::function<void()> wake;
@@ -41,12 +42,12 @@ public:
   /// Appends pending frames until `result` has `bytes_max`. Calls `wake` if it stops at that limit.
   virtual void take_output(std::size_t bytes_max, std::string& result) = 0;
 
-  /// Resets streams whose client takes too long, and leaves when the connection is idle. Times
-  /// count from the first tick that sees the wait.
+  /// Call it periodically. Resets streams whose client takes too long, and calls `leave` when the
+  /// connection is idle. Timeouts count from the first tick that sees the wait.
   virtual void tick(time_point now) = 0;
 
-  /// Sends GOAWAY twice, with a round trip between them, so that no request is lost. The
-  /// connection ends after its last response.
+  /// Shuts down gracefully: sends GOAWAY twice, with a round trip between them, so that no request
+  /// is lost. The connection ends after its last response.
   virtual void leave(time_point now) = 0;
 
   /// Ends all streams and the connection, with ENHANCE_YOUR_CALM and this reason.

@@ -1,4 +1,5 @@
-/// The address of the node's HTTP port. Modules below the monitor find it in the service locator.
+/// The address of the node's HTTP port, for modules that cannot depend on `monitor/`, which opens
+/// the port. They look this type up in the node's service locator.
 #pragma once
 
 #include "actors/base/address.hpp"

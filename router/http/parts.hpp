@@ -1,11 +1,11 @@
-/// The part of a node that configures TLS for its clients.
+/// Declares the part (pluggable component of a node) that configures TLS for outside clients.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::router {
 
-/// The settings of TLS, which all ports for clients share, and the rpc for the root.
+/// Provides the TLS settings of all client ports, and the rpc that returns the root certificate.
 [[nodiscard]] parts::part client_tls_part();
 
 } // namespace troupe::router

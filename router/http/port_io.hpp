@@ -1,5 +1,4 @@
 /// An HTTP port: accepts clients, and lets an `http_service` answer their requests.
-///
 /// What is not valid HTTP/1.1 is answered with 400, a head above its limits with 431, and
 /// the connection is closed. A client that takes too long is disconnected without an
 /// answer. Clients above `connections_max`, or for which the node has no descriptors, take
@@ -30,14 +29,14 @@ struct http_environment {
   actors::event_loop* loop = nullptr;
   const actors::node_clock* clock = nullptr;
   logger log;
-  actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
+  actors::port_account* account = nullptr; ///< Resource budget. Null: only own limits.
 };
 
 class http_port : public noncopyable {
 public:
   /// Listens at `where` until the port is destroyed, which closes all connections.
-  /// `setting` names the address in error messages. Fails with ec::in_use or ec::system,
-  /// naming address and remedy.
+  /// `setting` is the config key that error messages name. `preface` enables TLS or the PROXY
+  /// protocol. Fails with ec::in_use or ec::system, naming address and remedy.
   /// @pre `service` outlives the port.
   [[nodiscard]] static expected<std::unique_ptr<http_port>> open(
     const actors::address& where, std::string_view setting,

@@ -11,9 +11,9 @@ namespace troupe::router {
 
 struct proxy_header {
   enum class state : std::uint8_t { partial, complete, rejected };
-  state is = state::partial;
-  std::size_t bytes = 0;
-  std::string client{}; ///< Its IP address. Empty if the proxy speaks for itself.
+  state is = state::partial; ///< Partial: parse again when more input has arrived.
+  std::size_t bytes = 0;     ///< The length of a complete header.
+  std::string client{};      ///< The client's IP address. Empty if the header names none.
 };
 
 /// Parses the header at the start of `input`. Longer ones than 1 KiB are rejected.

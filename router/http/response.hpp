@@ -24,14 +24,14 @@ void append_status_line(
 void append_field(std::string_view name, std::string_view value, std::string& result);
 void append_field(std::string_view name, std::uint64_t value, std::string& result);
 
-/// Appends a chunk around `payload`.
+/// Appends `payload` as one chunk of the chunked transfer encoding.
 /// @pre `payload` is not empty.
 void append_chunk(std::string_view payload, std::string& result);
 
 inline constexpr std::string_view last_chunk = "0\r\n\r\n";
 
-// Fields as one text, each as `Name: value` and CRLF. Exchanges pass fields on in this form,
-// whatever the version of HTTP is, because a proxy can then copy them in runs.
+// `lines` holds header fields, each as `Name: value` and CRLF. Request handlers pass fields on in
+// this form in every version of HTTP, because a proxy can then copy many at once.
 
 /// Calls `visit(name, value)` for each line. Values have no blanks around them.
 template <class Visit>

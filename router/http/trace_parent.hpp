@@ -1,10 +1,9 @@
-/// The field `traceparent` of a request. It has the id of the trace, which all programs that
-/// handle the request write to their logs.
+/// Parses and creates the HTTP header `traceparent`, for distributed tracing. It has the id of the
+/// trace, which all programs that handle the request write to their logs.
 ///
 ///     traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
 ///
-/// These are the version, the trace, the caller's part of it, and flags.
-/// Source: W3C Trace Context, section 3.2.
+/// That is: version, trace id, parent span id, flags. Source: W3C Trace Context, section 3.2.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -27,7 +26,7 @@ public:
 
   [[nodiscard]] std::string_view text() const { return {text_.data(), text_.size()}; }
 
-  /// 32 hexadecimal digits.
+  /// The trace id, as 32 hexadecimal digits.
   [[nodiscard]] std::string_view trace() const { return text().substr(3, 32); }
 
 private:

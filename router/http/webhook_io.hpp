@@ -32,27 +32,25 @@ using webhook_headers = std::vector<std::pair<std::string, std::string>>;
 
 struct webhook_request {
   std::string method = "POST";
-  std::string json{}; ///< The body. Empty: none.
-  /// The same if the same request is sent again, for the header Idempotency-Key.
-  std::string id{};
-  webhook_headers headers{};              ///< They replace the usual ones of their names.
-  std::shared_ptr<webhook_trust> trust{}; ///< Null: that of the machine.
+  std::string json{};        ///< The body. Empty: none.
+  std::string id{};          ///< The header Idempotency-Key: the same for each retry.
+  webhook_headers headers{}; ///< Override default headers of that name.
+  std::shared_ptr<webhook_trust> trust{}; ///< Null: the system's CAs.
 };
 
-/// A request under way. Use it on the loop of its sockets only.
+/// One request in flight, with any HTTP method. Use it only on the thread that runs `sockets`.
 class webhook_post : public noncopyable {
 public:
   using callback = std::function<void(const error&)>;
 
-  /// Sends `what`. Calls `done` after `deadline` at the latest, without an error if the
-  /// server has accepted it (status 2xx). An HTTPS server needs a certificate that is
-  /// trusted. The error is ec::unreachable if nothing was sent, ec::wrong_state if
-  /// the server has answered, and else another one.
+  /// Sends `what`. Calls `done` within `deadline`, with no error for a status of 2xx. An HTTPS
+  /// server needs a trusted certificate. The error is ec::unreachable if nothing was sent,
+  /// ec::wrong_state if the server has answered, and another one if the outcome is unknown.
   webhook_post(
     boost::asio::io_context& sockets, const webhook_url& to, const webhook_request& what,
     duration deadline, callback done);
 
-  /// Ends it without calling `done`.
+  /// Cancels the request without calling `done`.
   ~webhook_post();
 
 private:

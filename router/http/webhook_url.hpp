@@ -15,10 +15,10 @@ struct webhook_url {
   /// The value of the header Authorization for the user and password of the URL, or empty.
   std::string authorization{};
 
-  /// For a URL that others may see, so it refuses a password. Fails with ec::invalid_argument.
+  /// Parses a URL that others may see, and so refuses credentials. Fails with ec::invalid_argument.
   [[nodiscard]] static expected<webhook_url> parse(std::string_view text);
 
-  /// Accepts `user:password@`, and blanks around the URL. Its errors quote nothing of it.
+  /// Like `parse`, but accepts `user:password@` and outer blanks. Errors never quote the URL.
   [[nodiscard]] static expected<webhook_url> parse_secret(std::string_view text);
 };
 

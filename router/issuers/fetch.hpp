@@ -16,25 +16,25 @@ inline constexpr auto key_set_bytes_max = std::size_t{1} << 20;
 struct key_source {
   std::string name;   ///< Name of the issuer in the cluster.
   std::string issuer; ///< As `iss` in its tokens.
-  std::string url;    ///< Address of its keys, or of the configuration that names them.
+  std::string url;    ///< Of the JWKS, or of an OpenID discovery document naming it.
 };
 
-/// One for each URL.
+/// Returns one source for each distinct `jwks_uri` among the issuers.
 [[nodiscard]] std::vector<key_source>
 sources_of(const std::vector<cluster::token_issuer>& issuers);
 
 struct fetched_keys {
-  cluster::key_document set; ///< It may have no key.
+  cluster::key_document set; ///< The parsed key set; may be empty.
   std::string text;          ///< The set as the issuer has sent it.
 };
 
-/// Blocks for one request, or two if the first gives a configuration. The text of an error
-/// names the URL that failed.
+/// Downloads and parses the keys. Blocks for one request, or two if the first returns a discovery
+/// document. The text of an error names the URL that failed.
 [[nodiscard]] expected<fetched_keys> fetch_keys(
   actors::web_client& client, const key_source& from, const cluster::token_config& config,
   const actors::cancellation& is_cancelled);
 
-/// What is wrong with a result of `fetch_keys`, or nothing.
+/// Describes why a result of `fetch_keys` has no keys. Empty if it has some.
 [[nodiscard]] std::string
 problem_of(const expected<fetched_keys>& x, const key_source& from);
 

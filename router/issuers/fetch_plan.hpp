@@ -1,9 +1,7 @@
 /// Decides when the public keys (JWKS) of each issuer of JWTs are downloaded.
-///
-/// A source is due at once, then after `keys_interval`, and sooner if a token had an unknown key
-/// or the last fetch has failed. Anybody can send such tokens, so `keys_pause` limits the rate.
-///
-/// Does no I/O. Not thread-safe.
+/// A source (the URL of an issuer's keys) is due at once, then after the setting `keys_interval`,
+/// and sooner if a token had an unknown key or the last fetch has failed. Anybody can send such
+/// tokens, so the setting `keys_pause` limits the rate. Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -19,7 +17,7 @@ namespace troupe::router {
 
 class fetch_plan {
 public:
-  /// Fewer failures in a row are no reason for an alert.
+  /// The number of consecutive failures from which `failures` lists a source.
   static constexpr unsigned failures_for_alert = 3;
 
   explicit fetch_plan(const cluster::token_config& config)
@@ -30,16 +28,16 @@ public:
 
   [[nodiscard]] bool has(const std::string& url) const { return entries_.contains(url); }
 
-  /// A token had an unknown key. Returns whether this may have changed `next_due`.
+  /// Reports a token with an unknown key. Returns whether this may have changed `next_due`.
   bool key_missed(const std::string& url);
 
-  /// None if there are no sources.
+  /// When to call `take` next, at the earliest `now`. None if there are no sources.
   [[nodiscard]] std::optional<time_point> next_due(time_point now) const;
 
   /// Returns the source that has been due longest. Call `ended` before the next call.
   [[nodiscard]] std::optional<key_source> take(time_point now);
 
-  /// @param problem empty if the fetch has given keys
+  /// Reports the end of a fetch. `problem` is empty if the fetch has returned keys.
   void ended(const std::string& url, std::string problem, time_point now);
 
   struct failure {

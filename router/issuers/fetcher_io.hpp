@@ -1,7 +1,6 @@
 /// Keeps the public keys of the JWT issuers that have a `jwks_uri` up to date.
-///
-/// It has a thread of its own, which starts with the first such issuer. Each node fetches for
-/// itself, so tokens are accepted without the catalog.
+/// The fetcher has its own thread, which starts with the first such issuer. Each node fetches for
+/// itself, so it accepts tokens even while the cluster's configuration store is unavailable.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -26,10 +25,10 @@ namespace troupe::router {
 /// What the fetcher needs of its node. Everything pointed to must be valid until `release`.
 struct fetcher_environment {
   const actors::actor_context* context = nullptr;
-  std::shared_ptr<cluster::client_gate> gate;
-  disk* data = nullptr;
-  std::shared_ptr<parts::alerts> alerts;
-  std::string node;
+  std::shared_ptr<cluster::client_gate> gate; ///< Checks tokens; gets the keys.
+  disk* data = nullptr;                  ///< The data directory, which caches the keys.
+  std::shared_ptr<parts::alerts> alerts; ///< Told when fetches keep failing.
+  std::string node;                      ///< This node's name, for alerts.
   cluster::token_config config;
 };
 

@@ -1,4 +1,5 @@
-/// The parts of a node for access control: keys and rights, issuers of JWTs, and join tokens.
+/// Declares the parts (pluggable components of a node) for access control and for joining a
+/// cluster. Parts pass values to each other through the node's service locator.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -9,21 +10,21 @@
 
 namespace troupe::router {
 
-/// Fetches the keys of the issuers that have a `jwks_uri`.
+/// Downloads the public keys of the JWT issuers (identity providers) that have a `jwks_uri`.
 [[nodiscard]] parts::part issuers_part();
 
-/// For `document::warnings`: says which keys cannot be fetched at the moment. That is no error,
-/// or a provider that is down would prevent all changes of the issuers.
+/// Passes `done` warnings (`document::warnings`) about issuers in `text` whose keys cannot be
+/// fetched now. If these were errors, a provider that is down would block all changes of issuers.
 void issuer_warnings(
   const parts::rpc_context& in, const std::string& text,
   const std::function<void(std::vector<std::string>)>& done);
 
-/// Revoked keys, rights, and issuers of tokens. Checks nobody if the nodes use no keys.
+/// Manages revoked access keys, rights and JWT issuers. Checks nobody if the nodes use no keys.
 /// Requires a `key_file_path` in the locator.
 [[nodiscard]] parts::part keys_part();
 
-/// Tokens for new machines, and the seeds in `join.seeds_dir`. Adds these seeds to the
-/// `founding_config` and the `seed_list` in the locator.
+/// Manages one-time tokens for new machines, and the seeds (addresses of members) stored in
+/// `join.seeds_dir`. Adds these seeds to the `founding_config` and `seed_list` in the locator.
 [[nodiscard]] parts::part join_part();
 
 } // namespace troupe::router

@@ -1,4 +1,4 @@
-/// Cron expressions, as crontab(5) describes them: `minute hour day month weekday`.
+/// Cron expressions for jobs, as in crontab(5): `minute hour day month weekday`.
 ///
 ///     0 6 * * mon-fri      at 06:00 on working days
 ///     */5 * * * *          every five minutes
@@ -6,12 +6,10 @@
 ///
 /// A field is a list of numbers, ranges and steps. Months and weekdays also have names of
 /// three letters, and Sunday is 0 or 7. If neither the day nor the weekday begins with
-/// `*`, one of them is enough.
+/// `*`, a date matches if either of the two fields does.
 ///
 /// As in Quartz, the day `L` is the last one of the month, `fri#2` the second Friday, and
 /// `friL` the last one. `?` is the same as `*`.
-///
-/// Cost: `next_after` checks each day until then, in the months that match.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -28,7 +26,7 @@ public:
   /// Fails with ec::invalid_argument, also if the expression never occurs.
   [[nodiscard]] static expected<cron_expression> parse(std::string_view text);
 
-  /// Returns the first matching time after `x`.
+  /// Returns the first matching time after `x`. Checks each day until then, in the matching months.
   [[nodiscard]] std::chrono::local_seconds next_after(std::chrono::local_seconds x) const;
 
   /// Whether the minute or the hour begins with `*`. Then the expression stands for a

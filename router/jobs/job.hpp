@@ -1,7 +1,7 @@
 /// A scheduled job as it is stored: its specification, its state and its last runs.
-///
-/// A job is one row in `space::outbox` of the slot (hash partition) of its name, so a shard's
-/// master finds its jobs without reading anything else. Each change is a compare-and-swap.
+/// A job is one row in the slot (hash partition) of its name, in `space::outbox`, the key space for
+/// pending work. So a shard's master (leader) finds its jobs without reading anything else. Each
+/// change is a compare-and-swap. A *run* is one execution; an *entity* is a persistent actor.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -20,10 +20,9 @@
 namespace troupe::jobs {
 
 enum class job_action : std::uint8_t {
-  call = 1, ///< Call a service, and wait for its answer.
-  /// Store a message for a service or an entity, which gets it exactly once.
-  message = 2,
-  get = 3, ///< Send an HTTP request.
+  call = 1,    ///< Call a service, and wait for its answer.
+  message = 2, ///< Store a message that a service or entity gets exactly once.
+  get = 3,     ///< Send an HTTP request.
   post = 4,
 };
 
@@ -65,16 +64,16 @@ struct job_spec {
   job_action action = job_action::call;
   std::string service{};
   std::string method{};
-  std::vector<std::string> urls{}; ///< Runs take turns. Others are used if one is down.
-  std::string content{};
-  bool is_protobuf = false; ///< False: `content` is JSON.
+  std::vector<std::string> urls{}; ///< For get and post: round-robin, with failover.
+  std::string content{};           ///< The body of the request.
+  bool is_protobuf = false;        ///< False: `content` is JSON.
 
   duration timeout = std::chrono::minutes{1}; ///< Limits each attempt.
   std::uint32_t retries = 3;
   overlap_rule overlap = overlap_rule::skip;
   crash_rule on_crash = crash_rule::repeat;
-  /// How long the target deduplicates requests. After that, a request is resent only to entities
-  /// (persistent actors), which always deduplicate.
+  /// How long the target deduplicates requests. After that, a request is resent only to entities,
+  /// which always deduplicate.
   duration retention = std::chrono::minutes{2};
 
   friend bool operator==(const job_spec&, const job_spec&) = default;
@@ -106,8 +105,7 @@ struct job {
   std::vector<job_run> running{};
   std::vector<job_run> history{}; ///< The latest one is the last.
   std::uint64_t started = 0;      ///< Number of runs.
-  /// With overlap_rule::queue: runs that were due up to this time have waited for another
-  /// one. Each of them runs, whatever happens to missed ones.
+  /// With overlap_rule::queue: runs due up to this time were queued, and run despite `spec.missed`.
   wall_point queued_until{};
 
   friend bool operator==(const job&, const job&) = default;
@@ -126,7 +124,7 @@ struct job {
 /// Returns none if the bytes have another format.
 [[nodiscard]] std::optional<job> decode_job(std::string_view bytes);
 
-/// A row as it is stored.
+/// A job's stored row. `bytes` come from `encode`, and `version` is for compare-and-swap.
 struct job_row {
   std::string name;
   std::string bytes;
@@ -137,17 +135,17 @@ struct job_row {
 [[nodiscard]] std::string
 run_id(std::string_view name, wall_point due, std::uint32_t attempt);
 
-/// How much later than its due time the job starts.
+/// Returns the job's jitter: how much later than its due time it starts (see `spread`).
 [[nodiscard]] duration delay_of(std::string_view name, const job_spec& x);
 
-/// Fails as `time_zones::find` and `cron_expression::parse`.
+/// Builds the job's schedule. Fails as `time_zones::find` and `cron_expression::parse`.
 [[nodiscard]] expected<schedule> schedule_of(const job_spec& x, time_zones& zones);
 
 /// Whether the job's next due time was computed by a wall clock that was ahead.
 [[nodiscard]] bool is_ahead(const job& x, const schedule& when, wall_point now);
 
-/// Lets such a job go on from `now`. An interval begins anew, so that its runs get other ids
-/// than those that have taken place.
+/// Reschedules a job that `is_ahead` from `now`. An interval begins anew, so that its runs get
+/// other ids than those that have taken place.
 void turn_back(job& x, const schedule& when, wall_point now);
 
 /// Returns the next `count_max` times at which the job will start. None if it is paused.

@@ -13,10 +13,8 @@
 
 namespace troupe::jobs {
 
-// Reads and changes the rows of jobs, from any node.
-//
-// A change is written if nobody else has changed the row since it was read, and is tried
-// again otherwise. The master of the shard is told of the row like of all others.
+// Each job is one row of a shard. Any node can change it with `change_row`, which retries a
+// compare-and-swap. The shard's master (leader) sees the changed row, and runs the job.
 
 /// The key of a job's row.
 [[nodiscard]] inline std::string job_key(const std::string& name) {
@@ -30,6 +28,7 @@ struct row_tools {
 };
 
 using row_receiver = std::function<void(expected<std::optional<job_row>>)>;
+/// Reads the row of the job `name`. `done` gets none if there is no such row.
 void fetch_row(const row_tools& by, const std::string& name, row_receiver done);
 
 /// Builds a write that requires the row to have `version`, or with none, to be absent. The answer
@@ -40,27 +39,26 @@ void fetch_row(const row_tools& by, const std::string& name, row_receiver done);
 
 struct changed_job {
   job what;
-  std::optional<wall_point> expires{};
+  std::optional<wall_point> expires{}; ///< When the row is deleted; none: never.
 };
 /// Computes the new job from the stored one, if any. Called again after each conflict.
 using job_change = std::function<expected<changed_job>(std::optional<job> present)>;
 
-/// Calls `done` with the changed job, or with the error of `change` or of the shard.
+/// Reads the job, applies `change` and writes the result. `done` gets the new job, or the error.
 void change_row(
   const row_tools& by, const std::string& name, const job_change& change,
   const std::function<void(expected<job>)>& done);
 
-// Each change below returns the changed job. They fail with ec::not_found if there is none.
+// For use in a `job_change`. These store nothing, and fail with ec::not_found if job `x` is absent.
 
-/// Accepts any text in UTF-8 of up to 64 KiB, so that a name can contain the key of an entity.
+/// Accepts a job name of up to 64 KiB of UTF-8, so that it can contain a persistent actor's key.
 [[nodiscard]] error check_name(const std::string& x);
 
 /// Fails with ec::invalid_argument if the job could never run.
 [[nodiscard]] error check(const std::string& name, const job_spec& x);
 
-/// Creates a job, or replaces one. Its runs under way continue. If the job repeats and is
-/// the same as before, nothing changes. Fails with ec::already_exists, and as
-/// `schedule_of`.
+/// Creates a job, or replaces `present`, whose active runs continue. An identical repeating job
+/// stays unchanged. Fails with ec::already_exists unless `may_replace`, and as `schedule_of`.
 [[nodiscard]] expected<changed_job> order_job(
   const job_spec& what, std::optional<job> present, bool may_replace, wall_point now,
   time_zones& zones);
@@ -70,7 +68,7 @@ void change_row(
 [[nodiscard]] expected<changed_job> order_job_late(
   const job_spec& what, std::optional<job> present, wall_point now, time_zones& zones);
 
-/// Lets it run once, also if it is paused.
+/// Requests one extra run at once, even if the job is paused.
 [[nodiscard]] expected<changed_job> run_now(std::optional<job> x, wall_point now);
 
 [[nodiscard]] expected<changed_job> pause(std::optional<job> x);
@@ -79,6 +77,7 @@ void change_row(
 [[nodiscard]] expected<changed_job>
 resume(std::optional<job> x, wall_point now, time_zones& zones);
 
+/// Marks the job as removed. Its row expires a minute later.
 [[nodiscard]] expected<changed_job> remove(std::optional<job> x, wall_point now);
 
 } // namespace troupe::jobs

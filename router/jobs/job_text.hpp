@@ -1,4 +1,4 @@
-/// Parses and formats scheduled jobs, for the shell and for apps.
+/// Parses and formats scheduled jobs, for the operator's shell (`jobs add`) and for applications.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -11,7 +11,7 @@
 
 namespace troupe::jobs {
 
-/// Reads when a job is due, in the time zone of `to`:
+/// Parses when a job is due into `to`, using the time zone `to.zone`:
 ///
 ///     0 6 * * mon-fri      a cron expression
 ///     every 10 min         an interval
@@ -28,7 +28,7 @@ read_time(std::string_view text, wall_point now, time_zones& zones, job_spec& to
 /// Returns `time_words` followed by the time zone.
 [[nodiscard]] std::string time_text(const job_spec& x);
 
-/// "call mall.Inventory Restock"
+/// Formats what the job does, such as "call mall.Inventory Restock".
 [[nodiscard]] std::string action_text(const job_spec& x);
 
 /// Leaves only scheme, host and port of each URL in `text`. People put tokens into all other parts.
@@ -42,13 +42,13 @@ struct typed_job {
   bool may_replace = false;
 };
 
-[[nodiscard]] std::vector<parts::flag> job_flags();
+[[nodiscard]] std::vector<parts::flag> job_flags(); ///< The flags of `jobs add`.
 
-/// Fails with ec::invalid_argument.
+/// Parses `jobs add NAME TIME ACTION...`, except for the time. Fails with ec::invalid_argument.
 [[nodiscard]] expected<typed_job> read_job(const parts::invocation& typed);
 
-/// What `read_job` needs to return `x`: the words behind the time, and the flags that
-/// differ from the defaults.
+/// The inverse of `read_job`: the words after the time, and the flags that are not at their
+/// default.
 [[nodiscard]] std::vector<std::string> action_words(const job_spec& x);
 [[nodiscard]] std::map<std::string, std::string> flag_values(const job_spec& x);
 

@@ -1,8 +1,7 @@
 /// The actor that runs the scheduled jobs of the shards whose master is this node (`shard_jobs`).
-/// It also moves due timers of entities into the outbox, the shard's queue of messages to deliver.
-///
-/// It also changes jobs for people and services, whose shard may have any master: it
-/// writes the row, and the master is told of it like of every other change.
+/// It also moves due timers of entities (persistent actors) into the outbox, the shard's queue of
+/// messages to deliver. For operators and services, it finds and changes the jobs of any shard: it
+/// writes the job's row, and that shard's master (leader) sees the change.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -36,7 +35,7 @@
 
 namespace troupe::jobs {
 
-/// Changes the job `name`; see `job_change`.
+/// Asks to store what `change` computes from the job `name`. `change` runs again after a conflict.
 struct change_job {
   std::string name;
   std::function<expected<changed_job>(
@@ -48,7 +47,7 @@ struct find_job {
   std::string name;
 };
 
-/// A job that has finished is found until its row expires.
+/// The reply to `find_job` and `change_job`. A finished job is found until its row expires.
 struct found_job {
   std::optional<job> what;
   std::vector<wall_point> next_starts{}; ///< For `find_job` only.
@@ -78,18 +77,19 @@ struct failing_jobs {
   std::vector<std::pair<std::string, std::string>> jobs; ///< Names and reasons.
 };
 
-/// What a web server has answered.
+/// The result of a job's HTTP request.
 struct web_answer {
-  std::uint64_t number = 0;
-  error why;
+  std::uint64_t number = 0; ///< Identifies the request.
+  error why;                ///< No error: success.
 };
 
 using jobs_actor = caf::typed_actor<
-  // From the dispatcher; see `storage::outbox_listener`.
+  // From the dispatcher: this node has gained or lost a shard; rows were written to its outbox.
   caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
-  // From the data router.
+  // From the data router: the map of shards and masters has changed.
   caf::reacts_to<router::data_changed>,
-  // No job starts during a restore drill, while the document `router::drill_entry_key` exists.
+  // Whether a drill (trial restore of a backup, `router::drill_entry_key`) is on. Then no job
+  // starts.
   caf::reacts_to<parts::document_text>,
   // Fails with what `change` returns, and as writes do.
   caf::replies_to<change_job>::with<found_job>,
@@ -102,17 +102,18 @@ using jobs_actor = caf::typed_actor<
 struct jobs_environment {
   const actors::actor_context* context = nullptr;
   node_id self;
-  router::dispatcher_actor dispatcher;
-  router::data_router_actor router;
-  router::data_client_actor data;
-  router::external_calls_actor calls;
+  router::dispatcher_actor dispatcher; ///< Delivers the outbox.
+  router::data_router_actor router;    ///< Tracks the shards' masters.
+  router::data_client_actor data;      ///< Reads and writes rows.
+  router::external_calls_actor calls;  ///< Calls services.
   jobs_config config;
   boost::asio::io_context* sockets = nullptr;   ///< Null in simulations: no web servers.
-  std::function<void(const std::string&)> note; ///< Writes to the journal.
-  /// Holds jobs until the drill document is reported, which happens even if it does not exist.
+  std::function<void(const std::string&)> note; ///< Writes to the cluster's event log.
+  /// Start no job until the first `document_text` has said whether a drill is on. One always comes.
   bool awaits_drill = false;
 };
 
+/// The actor's state and message handlers. `make_jobs` calls `start` first.
 class jobs_state {
 public:
   static inline constexpr const char* name = "jobs";
@@ -196,8 +197,7 @@ private:
   actors::wake_timer timer_;
 };
 
-/// Spawn function.
-/// @pre `environment` outlives the actor.
+/// The function to spawn the actor with. `environment` must outlive the actor.
 jobs_actor::behavior_type make_jobs(
   jobs_actor::stateful_pointer<jobs_state> self, const jobs_environment* environment,
   random_source random);

@@ -1,4 +1,4 @@
-/// The part of a node that runs scheduled jobs, and its shell command `jobs`.
+/// Declares the part (pluggable component of a node) for scheduled jobs, and its shell command.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -6,12 +6,12 @@
 
 namespace troupe::jobs {
 
-/// Runs jobs at their times. Publishes `jobs_actor`.
+/// Runs jobs at their times. Makes the `jobs_actor` available to the other parts.
 [[nodiscard]] parts::part jobs_part();
 
-[[nodiscard]] parts::command jobs_command();
+[[nodiscard]] parts::command jobs_command(); ///< `jobs` in the operator's shell.
 
-/// The names of jobs, for completion.
+/// Supplies the names of jobs for the shell's tab completion.
 [[nodiscard]] parts::name_source job_names();
 
 } // namespace troupe::jobs

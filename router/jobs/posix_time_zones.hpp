@@ -13,8 +13,8 @@ namespace troupe::jobs {
 
 class time_zone {
 public:
-  /// A time in which the local time is ahead of UTC by `offset`. The next one has the same
-  /// offset if only the zone's abbreviation changes.
+  /// A period in which local time is ahead of UTC by `offset`. The next period has the same offset
+  /// if only the zone's abbreviation changes.
   struct span {
     std::chrono::sys_seconds begin;
     std::chrono::sys_seconds end; ///< The first second after it.
@@ -23,11 +23,11 @@ public:
 
   struct rules; // Keeps Abseil out of this header.
 
-  /// UTC.
-  time_zone();
+  time_zone(); ///< UTC.
 
   explicit time_zone(const rules& x);
 
+  /// Returns the period that contains `x`.
   [[nodiscard]] span at(std::chrono::sys_seconds x) const;
 
   /// Returns the first moment at which clocks show `x`. If they skip it, returns the end

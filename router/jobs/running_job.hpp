@@ -1,13 +1,12 @@
-/// The state machine that runs one active scheduled job on the master of its shard.
+/// The state machine that runs one active scheduled job on the master (leader) of its shard.
 ///
-/// A run is identified by the job and its due time. The master first writes that it
-/// starts, then makes the request with that id, and at last writes the result. Each write
-/// also has the next due time, and requires that nobody else has changed the job. So a
-/// run starts once, whatever the clocks of the nodes show. Only after a clock was far ahead, an
-/// expression is due again at the times that it has passed (`turn_back`).
+/// A run (one execution) is identified by the job and its due time. The master records the start in
+/// the job's row, sends the request with that id, and records the result. Each write is a
+/// compare-and-swap that includes the next due time, so a run starts once, whatever the clocks
+/// show. Only after a clock was far ahead do the passed cron times come due again (`turn_back`).
 ///
 /// If the master dies, the next one finds the run in the row. It repeats the request with
-/// the same id, for as long as the target recognises it. An entity always does.
+/// the same id while the target still deduplicates it. An entity (persistent actor) always does.
 ///
 /// Does no I/O: the caller performs the output. Not thread-safe. An event costs O(runs under way).
 #pragma once
@@ -26,7 +25,7 @@ namespace troupe::jobs {
 
 /// The time on the clocks of a node.
 struct moment {
-  time_point now;
+  time_point now; ///< Monotonic.
   wall_point wall;
 };
 
@@ -36,7 +35,7 @@ enum class request_result : std::uint8_t {
   failed,       ///< The answer is an error.
   not_executed, ///< It has not reached the target.
   unknown,      ///< There was no answer.
-  too_late,     ///< It was not sent, because it `is_late`, and the target is no entity.
+  too_late,     ///< Not sent: the target may no longer deduplicate the repeat.
 };
 
 /// One node's term as the master of a shard.
@@ -49,9 +48,10 @@ struct mastership {
 
 class running_job {
 public:
+  /// A new state of the job, to be stored in its row.
   struct write {
     job what;
-    std::vector<job_run> messages; ///< To be stored in the same write.
+    std::vector<job_run> messages; ///< Runs whose message to store in the same write.
   };
 
   struct finished_run {
@@ -75,7 +75,7 @@ public:
     std::string name, const mastership& master, job what, std::uint64_t version,
     schedule when);
 
-  /// Goes on with what is stored. Call it first.
+  /// Resumes the stored runs, and begins those that are due. Call it first.
   [[nodiscard]] output start(moment at);
   /// Call it at `wake_at` and at `next_start`.
   [[nodiscard]] output tick(moment at);
@@ -89,6 +89,7 @@ public:
   [[nodiscard]] output fetched(job what, std::uint64_t version, schedule when, moment at);
   [[nodiscard]] output fetch_failed(moment at);
 
+  /// Reports the result of one of `output::requests`. `text` says why it has failed.
   [[nodiscard]] output
   answered(const job_run& to, request_result what, std::string text, moment at);
 
@@ -98,8 +99,8 @@ public:
   [[nodiscard]] bool is_changing() const { return writing_ || fetching_; }
   /// Whether a read, a write or a request is in flight.
   [[nodiscard]] bool is_busy() const;
-  [[nodiscard]] bool is_idle() const;
-  [[nodiscard]] time_point wake_at() const;
+  [[nodiscard]] bool is_idle() const;       ///< No run, read or write is pending.
+  [[nodiscard]] time_point wake_at() const; ///< The next retry; `max()` if none.
   /// When another run may start; none if the present ones must end first.
   [[nodiscard]] std::optional<wall_point> next_start() const;
 

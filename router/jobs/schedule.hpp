@@ -1,9 +1,8 @@
-/// When a job is due.
-///
-/// Where clocks are put forward or back, an expression for a time of the day is due once
-/// a day: right after the gap if the clocks skip the time, and the first time if they
-/// show it twice. A frequency, such as `*/5 * * * *`, and an interval follow the time
-/// that passes. Debian's cron does the same.
+/// Computes when a scheduled job is due: by a cron expression, at an interval, or once. When
+/// daylight saving shifts the clocks, an expression for a time of the day is due once a day: right
+/// after the gap if the clocks skip the time, and the first time if they show it twice. A
+/// frequency, such as `*/5 * * * *`, and an interval follow elapsed time. Debian's cron does the
+/// same.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -34,14 +33,13 @@ public:
   [[nodiscard]] std::optional<wall_point> next_after(wall_point x) const;
 
   /// Returns the latest due time up to `end`.
-  /// @pre `due` is one, and not after `end`.
+  /// @pre `due`, where the search starts, is a due time and not after `end`.
   [[nodiscard]] wall_point last_until(wall_point due, wall_point end) const;
 
-  /// Whether a job can be due next at `due` only because a clock was ahead of `now`.
-  ///
-  /// An interval is never due later than one interval from now. An expression does not
-  /// repeat its runs if the clock is put back a little: by a minute for a frequency, by three
-  /// hours for a time of the day.
+  /// Whether a stored next time `due` is so far after `now` that a fast clock must have computed
+  /// it. An interval is never due later than one interval from now. An expression repeats no runs
+  /// if the clock is put back a little: a minute for a frequency, three hours for a time of the
+  /// day.
   [[nodiscard]] bool is_too_far(wall_point due, wall_point now) const;
 
 private:
@@ -78,6 +76,7 @@ struct due_step {
   friend bool operator==(const due_step&, const due_step&) = default;
 };
 
+/// Decides which run, if any, to start for a job that has been due since `due`.
 /// @param punctual A run that starts later than this after its due time was missed.
 /// @pre `due` is a due time, and not after `now`.
 [[nodiscard]] due_step step_at(

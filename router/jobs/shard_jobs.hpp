@@ -1,10 +1,8 @@
-/// All jobs of one shard, in the order of their due times. `running_job` runs them.
-///
-/// The shard's master owns one instance, which gets the jobs that earlier masters have stored, and
-/// then each change. Jobs that are not due cost the memory of their row, and no time.
-///
-/// Does no I/O: the caller performs the output. Not thread-safe.
-/// Cost: an event O(log jobs), and O(jobs) if the wall clock was put back.
+/// Starts the scheduled jobs of one shard when they are due, each with a `running_job`. The shard's
+/// master (leader) owns one instance, and passes it the stored jobs (`read`) and each later change
+/// (`changed`). Each job is one row. Jobs that are not due cost that row's memory, and no time.
+/// Does no I/O: each event (call) returns an `output` for the caller to perform. Not thread-safe.
+/// An event costs O(log jobs), or O(jobs) if the wall clock was put back.
 #pragma once
 
 #include "router/jobs/running_job.hpp"
@@ -26,13 +24,14 @@ class shard_jobs {
 public:
   struct write {
     std::string name;
-    std::uint64_t version = 0; ///< The row must have it.
-    std::string bytes;
+    std::uint64_t version = 0; ///< Write only if the row still has this version.
+    std::string bytes;         ///< The encoded job.
     std::optional<wall_point> expires{};
-    std::vector<job_run> messages{}; ///< To be stored in the same write.
+    std::vector<job_run> messages{}; ///< Runs whose message to store with the row.
     const job_spec* spec = nullptr;  ///< Valid until the next event.
   };
 
+  /// One attempt of a run: the service call or HTTP request that `spec` describes.
   struct request {
     std::string name;
     job_run run;
@@ -43,37 +42,39 @@ public:
     std::string name;
     job_run run;
     duration late;        ///< How late the run began.
-    bool is_news = false; ///< See `running_job::finished_run`.
+    bool is_news = false; ///< The job has just begun or ceased to fail.
   };
 
   /// What the caller must do. Report a write with `written`, `refused` or `write_failed`, a fetch
   /// with `fetched` or `fetch_failed`, and a request with `answered`.
   struct output {
     std::vector<shard_jobs::write> writes;
-    std::vector<std::string> fetches;
+    std::vector<std::string> fetches; ///< Jobs whose row to read.
     std::vector<request> requests;
-    std::vector<finished_run> finished;                ///< Tell people.
+    std::vector<finished_run> finished;                ///< Report to operators.
     std::vector<std::pair<std::string, error>> errors; ///< Jobs that cannot run.
   };
 
-  /// Fails if this node cannot know when a job is due.
+  /// Builds a job's schedule. Fails if this node cannot, for example for an unknown time zone.
   using scheduler = std::function<expected<schedule>(const job_spec&)>;
 
   shard_jobs(const mastership& master, scheduler schedules)
       : master_{master}, schedules_{std::move(schedules)} {}
 
-  /// Jobs that were read from the shard.
+  /// Takes jobs that were read from the shard. May be called once per page.
   [[nodiscard]] output read(std::vector<job_row> all, moment at);
   /// Takes changed rows. Pass all changes since this node became master, in order, even our own.
   [[nodiscard]] output changed(std::vector<job_row> all, moment at);
 
-  /// Forgets the jobs whose slots have moved to another shard. Its master takes their runs over.
+  /// Forgets the jobs that fail `is_here`: they have moved to another shard, which takes their
+  /// runs.
   void keep_only(const std::function<bool(const std::string& name)>& is_here);
 
+  /// These report results. `refused`: the row had another version. `write_failed`: outcome unknown.
   [[nodiscard]] output written(const std::string& name, std::uint64_t version, moment at);
   [[nodiscard]] output refused(const std::string& name, moment at);
   [[nodiscard]] output write_failed(const std::string& name, moment at);
-  /// None: the job does not exist any more.
+  /// `x` is none if the job does not exist any more.
   [[nodiscard]] output
   fetched(const std::string& name, std::optional<job_row> x, moment at);
   [[nodiscard]] output fetch_failed(const std::string& name, moment at);
@@ -81,13 +82,12 @@ public:
     const std::string& name, const job_run& to, request_result what, std::string text,
     moment at);
 
-  /// Held jobs stay due, and do not start. Ask `wait` again afterwards.
+  /// Suspends or resumes the starting of all jobs; they stay due. Ask `wait` again afterwards.
   void hold(bool is_held) { is_held_ = is_held; }
 
-  /// Call it when `wait` has passed.
-  [[nodiscard]] output tick(moment at);
+  [[nodiscard]] output tick(moment at); ///< Call it when `wait` has passed.
 
-  /// How long nothing happens by itself; none if there is nothing to wait for.
+  /// Returns the time until the next `tick`; none if there is nothing to wait for.
   [[nodiscard]] std::optional<duration> wait(moment at) const;
 
   /// Returns the jobs whose name contains `part`, in the order of their names.

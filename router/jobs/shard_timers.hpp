@@ -1,7 +1,7 @@
-/// Moves the due timers of entities into the outbox, in one shard of which this node is the master.
-/// It performs the scans and writes that `router::timer_queue` asks for.
-///
-/// Create it with `std::make_shared`. Replies that arrive after its end are ignored.
+/// Fires the timers (calls stored for later) of entities (persistent actors) in one shard that this
+/// node leads: moves due ones into the outbox, the shard's queue of messages to deliver. It does
+/// the I/O that `router::timer_queue` asks for. Call `tick` when `queue().wait` has passed.
+/// Create it with `std::make_shared`. Replies that arrive after its destruction are ignored.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -17,10 +17,10 @@ class shard_timers : public std::enable_shared_from_this<shard_timers> {
 public:
   /// The references outlive the object.
   struct tools {
-    const row_tools& rows;
-    histogram& lateness;
+    const row_tools& rows; ///< Reads and writes the shard.
+    histogram& lateness;   ///< Records how late timers fire.
     std::function<moment()> now;
-    std::function<void()> changed; ///< `queue().wait` may return another time.
+    std::function<void()> changed; ///< Called when `queue().wait` may have changed.
   };
 
   explicit shard_timers(tools with) : with_{std::move(with)} {}

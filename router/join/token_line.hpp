@@ -1,4 +1,4 @@
-/// Commands that are printed for people to paste into a shell.
+/// Builds the command line that an operator pastes on a new machine to join it to the cluster.
 #pragma once
 
 #include <string>
@@ -9,9 +9,8 @@ namespace troupe::router {
 /// Returns `text` as one word of a POSIX shell, in quotes only if it needs them.
 [[nodiscard]] std::string as_shell_word(std::string_view text);
 
-/// Returns the command for a new machine. `echo` is a part of the shell, so the token is not an
-/// argument of any process.
-/// @param program Words of the shell, such as `sudo troupe`.
+/// Returns `echo TOKEN | PROGRAM join ADDRESS`. `echo` is a shell builtin, so the one-time token is
+/// not an argument of any process. `program`, such as `sudo troupe`, is inserted without quotes.
 [[nodiscard]] std::string
 token_line(std::string_view program, std::string_view token, std::string_view address);
 

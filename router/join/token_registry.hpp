@@ -1,11 +1,10 @@
-/// The one-time tokens with which machines join the cluster: which are open, and which machine has
-/// used each of the others.
+/// Tracks the one-time tokens with which machines join the cluster, and which machine has used
+/// each.
 ///
-/// The registry is the text of one entry in the catalog, which is changed only if nobody else has
-/// changed it since it was read. So two machines cannot use one token, not even at different
-/// nodes. A token that the registry does not list is refused. So expired ones can be dropped,
-/// whatever the clocks of other nodes say.
-///
+/// The registry is the text of one entry in the catalog, the cluster's replicated configuration.
+/// Callers `parse` the entry, change it, and store `text()` by compare-and-swap. So two machines
+/// cannot use one token, even at different nodes. Unlisted tokens are refused, so expired ones can
+/// be dropped whatever the clocks of other nodes say.
 /// Does no I/O. Times are in seconds since 1970. docs/internals/formats/join.md describes the text.
 #pragma once
 
@@ -29,15 +28,15 @@ inline constexpr auto token_life_max = std::chrono::seconds{3'600};
 /// A machine that wants to join.
 struct join_applicant {
   std::string claim; ///< The fingerprint of a secret that only this machine has.
-  std::string name;
-  bool name_is_chosen = false; ///< By a person, so it is not changed.
-  std::string link;
+  std::string name;  ///< The node name that it asks for.
+  bool name_is_chosen = false; ///< By a person. Else a taken name gets a number.
+  std::string link;            ///< Its "host:port" for connections between nodes.
 };
 
 /// A member whose name a new node may collide with.
 struct named_member {
   std::string name;
-  std::string link;
+  std::string link; ///< Its "host:port" for connections between nodes.
   bool is_running = false;
 };
 
@@ -50,14 +49,13 @@ public:
   [[nodiscard]] static token_registry parse(std::string_view text);
   [[nodiscard]] std::string text() const;
 
-  /// Adds an open token, and drops those that have expired. Fails with ec::too_large if the
+  /// Adds an unused token, and drops those that have expired. Fails with ec::too_large if the
   /// registry is full, and with ec::already_exists.
   [[nodiscard]] error
   add(const std::string& token, std::int64_t expires, std::int64_t now);
 
-  /// Gives the token to `x`, and returns the name for its node. The same machine may ask again.
+  /// Redeems the token for `x`, and returns the name for its node. The same machine may ask again.
   /// Fails, and changes nothing, with
-  ///
   /// - ec::unauthorized: the token is unknown, has expired, or belongs to another machine;
   /// - ec::already_exists: a running member has the chosen name;
   /// - ec::invalid_argument: a field of `x` is malformed.

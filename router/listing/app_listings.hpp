@@ -1,4 +1,5 @@
-/// Defines the scans that list the stored states of entities, their rows, and the rows of tables.
+/// Defines the scans that list what applications have stored in shards: the states of entities
+/// (persistent actors with a key), the extra rows of one entity, and the rows of key-value tables.
 #pragma once
 
 #include "router/calls/service.hpp"
@@ -16,33 +17,30 @@ namespace troupe::router {
 inline constexpr auto listed_state_type = static_cast<std::uint8_t>(entity_life::exists);
 
 struct app_listing {
-  row_listing rows;
-  /// The prefix of a stored key that the app does not see.
-  std::size_t skipped_bytes = 0;
+  row_listing rows;              ///< The scan to run.
+  std::size_t skipped_bytes = 0; ///< The internal key prefix, which `key_of` cuts.
 
   [[nodiscard]] std::string key_of(const storage::scanned_row& x) const {
     return x.at.key.substr(skipped_bytes);
   }
 };
 
-/// The states of all entities. `service` has no group and no version.
+/// Lists the states of all entities of `service`, which is a bare name without group and version.
 [[nodiscard]] app_listing states_listing(const std::string& service);
 
-/// The rows of an entity whose names begin with `family` and then `prefix`. Their keys lack
-/// `family`.
+/// Lists an entity's rows whose names begin with `family` + `prefix`. `key_of` strips `family`.
 [[nodiscard]] app_listing
 rows_listing(const entity_name& of, std::string_view family, std::string_view prefix);
 
 [[nodiscard]] app_listing table_listing(std::string_view table, std::string_view prefix);
 
-/// The method that lists the keys of a service of entities.
-///
-/// It is a call like any other. So all typed clients can make it, and rights and rules apply.
-/// The host of the service refuses outsiders whom no rule admits to it.
-/// Its request is a `v1::EntityKeysRequest`. No method in a .proto file can have this name.
+/// The name of the built-in method that lists the keys of a service's entities. It is an ordinary
+/// call, so all typed clients can make it, and rights and access rules apply: outside callers need
+/// a rule that admits them. It takes a `v1::EntityKeysRequest`. No .proto method can have this
+/// name.
 inline constexpr auto keys_method = std::string_view{"troupe.keys"};
 
-/// `service` has no group and no version.
+/// Implements `keys_method` for `service`, which is a bare name without group and version.
 /// @pre `runtime` outlives the method.
 [[nodiscard]] method_definition
 define_keys_method(std::string service, service_runtime& runtime);

@@ -1,11 +1,11 @@
-/// The part of a node that lists stored entities and tables.
+/// Declares the part (pluggable component of a node) that lets operators list application data.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::router {
 
-/// Has the shell commands that show what apps have stored.
+/// Provides the shell commands that show stored entities (persistent actors) and key-value tables.
 [[nodiscard]] parts::part listing_part();
 
 } // namespace troupe::router

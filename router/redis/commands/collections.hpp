@@ -18,14 +18,14 @@
 
 namespace troupe::router::redis {
 
-/// The limit on the elements of a sorted set or stream that are changed one by one, or drawn.
+/// The most elements of a sorted set or stream that one command may change or pick at random.
 inline constexpr auto one_command_elements_max = std::uint64_t{250'000};
 
-/// Bounds the memory of a script or transaction. A row that changes again counts again, so the
-/// limit of a record would be too low.
+/// The most bytes that a script or transaction may change, which bounds its memory. A row that
+/// changes again counts again, so the size limit of a log record would be too low.
 inline constexpr auto evaluation_changed_bytes_max = std::size_t{256} << 20;
 
-/// @param what in the plural, such as "members"
+/// Returns the error for a command with too many elements. `what` is a plural, such as "members".
 [[nodiscard]] inline std::string one_command_refusal(
   std::string_view what, std::uint64_t most = one_command_elements_max) {
   return fmt::format(
@@ -51,7 +51,7 @@ inline constexpr std::uint64_t visited_members_max = 4'000'000;
 [[nodiscard]] std::optional<std::uint64_t>
 parse_at_least(std::string_view text, std::int64_t least);
 
-/// A `keys_function` for arguments in which the one at `CountAt` says how many keys follow it.
+/// Returns the indexes of the keys, where the argument at `CountAt` says how many keys follow it.
 template <std::size_t CountAt>
 [[nodiscard]] std::vector<std::size_t> keys_behind_count(request_arguments arguments) {
   auto result = std::vector<std::size_t>{};
@@ -62,8 +62,8 @@ template <std::size_t CountAt>
   return result;
 }
 
-/// A `parse_function` that only checks. The master reads the options again with `Read`, which
-/// takes the arguments after the name.
+/// Validates a request at the Redis port, and keeps nothing: the shard's master parses the options
+/// again with `Read`, which takes the arguments after the name. Returns Redis's error, or "".
 template <class Options, std::string (*Read)(request_arguments, Options&)>
 [[nodiscard]] std::string only_check(request_arguments request, data_command& /*out*/) {
   auto options = Options{};
@@ -82,13 +82,13 @@ struct scan_options {
 /// The arguments of LMPOP and ZMPOP.
 struct multi_pop_options {
   request_arguments keys{};
-  bool is_from_back = false;
+  bool is_from_back = false; ///< RIGHT or MAX.
   std::uint64_t count = 1;
 };
 
 // The next four functions return Redis's error, or "" if there is none.
 
-/// The `parse_function` of SSCAN and ZSCAN.
+/// Validates the cursor of an SSCAN or ZSCAN request.
 [[nodiscard]] std::string check_scan_cursor(request_arguments request, data_command&);
 
 /// Reads `[MATCH pattern] [COUNT count]`.
@@ -103,10 +103,10 @@ struct multi_pop_options {
 [[nodiscard]] std::string
 check_random_count(request_arguments request, std::string_view option);
 
-/// Returns the random numbers of a command that is marked `with_seed`.
+/// Returns a generator seeded from `x` and the time, for a command that is marked `with_seed`.
 [[nodiscard]] random_source random_for(const data_command& x, const live_rows& rows);
 
-/// Appends elements to a reply, up to `reply_max`.
+/// Appends bulk strings to a reply, up to `limits.reply_max` bytes. Call `finish` at the end.
 class element_writer {
 public:
   /// The reply begins at the current end of `out`.
@@ -116,7 +116,7 @@ public:
   /// Whether so many elements can fit at all. If not, the reply is too large.
   [[nodiscard]] bool has_room_for(std::uint64_t count);
 
-  /// Returns false if the reply is too large.
+  /// Appends an element. Returns false instead if the reply is too large.
   bool put(std::string_view element);
 
   /// Replaces a reply that is too large by an error, and then returns false.

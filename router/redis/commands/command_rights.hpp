@@ -9,14 +9,13 @@
 
 namespace troupe::router::redis {
 
-/// Returns the error for a client whose rights do not cover all keys; else nothing. Reads need
-/// the right to read, writes that to write. Writes that could show what a key contained need
-/// both. Commands on a whole database need their right for `*`. A script is checked again at
-/// each of its commands.
+/// Returns a RESP error unless `rights` (null: all) cover all keys of `x`; else "". Reads need the
+/// read right, writes the write right, and writes that could reveal a value both. Commands on a
+/// whole database need their right for `*`. A script is checked again at each of its commands.
 [[nodiscard]] std::string
 refusal_of(const data_command& x, const actors::rights_ptr& rights);
 
-/// Checks the right for a channel. Publishing needs `right::write` to its name, and subscribing
+/// Like `refusal_of`, for a channel. Publishing needs `right::write`, and subscribing
 /// `right::read`.
 [[nodiscard]] std::string channel_refusal(
   std::string_view channel, actors::right needed, const actors::rights_ptr& rights);

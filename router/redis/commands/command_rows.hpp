@@ -1,5 +1,4 @@
 /// Builds the rows of the table of Redis commands: name, arity, keys and functions of each.
-///
 /// To add a command on data, add a row and its functions to the file of its group, such as
 /// `string_commands.cpp`. Its number must be free in all of them.
 #pragma once
@@ -15,12 +14,12 @@ namespace troupe::router::redis {
 /// The limits on values and replies, which the function of each command gets.
 using bounds = string_evaluator_config;
 
-inline constexpr auto one_key = key_positions{1, 1, 1};
+inline constexpr auto one_key = key_positions{1, 1, 1}; ///< First key, last key, step.
 inline constexpr auto all_keys = key_positions{1, -1, 1};
 inline constexpr auto keys_with_values = key_positions{1, -1, 2};
 
-/// The row of a read or write. Commands with options or numbers need `parse` and
-/// `verbatim_count`; see `command_spec`.
+/// Builds the row of a read or write; `number` is its id. A command with options or numbers needs
+/// `parse` for them, and `verbatim_count`: how many leading arguments go to the shard unparsed.
 /// @param execute the `answer_function` of a read, or the `evaluate_function` of a write
 template <class Function>
 constexpr command_spec data_spec(
@@ -41,6 +40,7 @@ constexpr command_spec data_spec(
   return result;
 }
 
+/// Adds a function that finds the keys, for a command whose keys have no fixed positions.
 [[nodiscard]] constexpr command_spec
 with_keys(command_spec::keys_function find, command_spec x) {
   x.find_keys = find;
@@ -55,7 +55,7 @@ constexpr command_spec with_seed(command_spec x) {
 
 /// The row of a command such as XGROUP. The rows of its subcommands are `data_spec`s with names
 /// like "xgroup|create". Their arguments begin with the subcommand.
-/// @param number one of a command that the port answers
+/// @param number an id outside the ranges of reads and writes
 [[nodiscard]] constexpr command_spec container_spec(
   std::string_view name, std::uint16_t number, std::string_view group,
   std::string_view since, std::string_view summary,

@@ -1,6 +1,6 @@
-/// The commands that the RESP port knows, found by name or number.
-///
-/// Each command is described once, by a `command_spec`: its *row* in the table (command_rows.hpp).
+/// The table of Redis commands, searchable by name or number. Each `command_spec` is a *row* of it
+/// (command_rows.hpp). The *port* is the node's Redis server: it parses requests, answers some
+/// itself, and sends reads and writes to a shard, which runs them on its stored data (`live_rows`).
 #pragma once
 
 #include <cstddef>
@@ -129,23 +129,22 @@ struct command_spec {
     const data_command& x, live_rows& rows, const string_evaluator_config& limits,
     std::string& out);
 
-  /// Sets the flags and the number of `out` from a request. Returns Redis's error, or ""
-  /// if there is none.
+  /// Parses options into `out.flags` and `out.number`. Returns Redis's error, or "" if there is
+  /// none.
   using parse_function = std::string (*)(request_arguments request, data_command& out);
 
-  /// Returns the indexes of the keys among the arguments after the name. These may be any that
-  /// the command `accepts`; if they are wrong, it may return no keys.
+  /// Returns the indexes of the keys among the arguments after the name. Only the number of
+  /// arguments was checked (`accepts`); for invalid ones, the function may return no keys.
   using keys_function = std::vector<std::size_t> (*)(request_arguments arguments);
 
   std::string_view name; ///< In lower case; a subcommand is "container|subcommand".
   command_id id;
-  /// Number of arguments, including the name. If negative, the minimum.
-  int arity;
+  int arity; ///< Number of arguments, including the name. If negative, the minimum.
   std::string_view flags; ///< As COMMAND reports them, separated by spaces.
   key_positions keys;
   command_kind kind;
-  std::string_view group;
-  std::string_view since;
+  std::string_view group; ///< For COMMAND DOCS, such as "list".
+  std::string_view since; ///< The Redis version that introduced the command.
   std::string_view summary;
   std::span<const command_spec> subcommands; ///< Ascending by name.
 
@@ -185,7 +184,7 @@ struct command_spec {
 [[nodiscard]] const command_spec*
 find_subcommand(const command_spec& container, std::string_view name);
 
-/// For the errors of commands with which users try to get their data out.
+/// A hint that is added to the errors of unsupported commands such as SAVE and SYNC.
 inline constexpr auto export_remedy = "'troupe redis export FILE' writes an RDB file";
 
 struct command_lookup {

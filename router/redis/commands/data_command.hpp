@@ -1,7 +1,6 @@
-/// A parsed Redis read or write, as a port sends it to the master of a shard.
-///
-/// The port checks all that can be checked without a row, so that a mistyped command
-/// costs no record of the log. docs/internals/formats/command.md describes the encoding.
+/// A parsed Redis read or write, as the port (the node's Redis server) sends it to the master
+/// (leader) of a shard. The port checks all that needs no stored data, so that a mistyped command
+/// costs no log record. docs/internals/formats/command.md describes the encoding.
 #pragma once
 
 #include "router/redis/commands/command_table.hpp"
@@ -33,15 +32,15 @@ enum class data_flag : std::uint16_t {
   expires = 128,     ///< `number` is an expiry.
   from_now = 256,    ///< `number` counts from the time of evaluation, not from 1970.
   replaces = 512,    ///< REPLACE
-  blocks = 1024,     ///< See `blocking.hpp`.
+  blocks = 1024,     ///< May wait, like BLPOP; `number` is the timeout in ms.
   has_waited = 2048, ///< The port repeats a blocked command.
 };
 
 /// What a command needs of the connection that has sent it.
 struct command_origin {
   resp_version protocol = resp_version::two;
-  database_terms database{};
-  /// Commands of a slot are ordered only within a lane (`storage::evaluator::lane_of`). Each
+  database_terms database{}; ///< The selected database: id, size limit, eviction policy.
+  /// Commands of a hash slot keep their order only if they have the same lane number. Each
   /// connection has its own lane, except in the database that spans all slots, which uses lane 0.
   std::uint64_t lane = 0;
 
@@ -49,8 +48,8 @@ struct command_origin {
 };
 
 struct data_command {
-  const command_spec* spec = nullptr;
-  std::uint16_t flags = 0;
+  const command_spec* spec = nullptr; ///< Which command it is.
+  std::uint16_t flags = 0;            ///< Bits of `data_flag`.
   /// An expiry in milliseconds, an increment, or a seed. 0 for commands that have none.
   std::int64_t number = 0;
   /// Keys and values, and other arguments that are sent verbatim.
@@ -108,8 +107,7 @@ parse_data_command(const command_spec& spec, request_arguments request);
 /// into `bytes`.
 [[nodiscard]] std::optional<data_command> decode_data_command(std::string_view bytes);
 
-/// Returns the first argument of an encoded command, without a check of the rest. Empty if
-/// there is none.
+/// Returns the first argument of an encoded command, or "". Does not check the rest.
 [[nodiscard]] std::string_view first_argument_of(std::string_view bytes);
 
 /// Like `first_argument_of`, for its origin.

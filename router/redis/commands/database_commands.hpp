@@ -1,5 +1,5 @@
 /// The ids, arguments and replies of SCAN, KEYS, FLUSHDB and the other Redis commands on a whole
-/// database. Both ports and masters use them.
+/// database. Shared by the Redis port, which sends them, and the shards, which execute them.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
@@ -22,13 +22,12 @@ inline constexpr auto flushdb_id = command_id{740};
 inline constexpr auto flushall_id = command_id{741};
 
 // No client can send these.
-/// Replies with a `database_size` as an array.
+/// Replies with an array: the numbers of keys, of keys with an expiry, and of bytes.
 inline constexpr auto database_size_id = command_id{434};
 /// Expires the rows whose keys are the arguments.
 inline constexpr auto expire_rows_id = command_id{744};
 inline constexpr auto delete_keys_id = command_id{745}; ///< DEL without notifications.
-/// Only evicts keys, as a write would.
-inline constexpr auto make_room_id = command_id{746};
+inline constexpr auto make_room_id = command_id{746}; ///< Only evicts, as a write would.
 
 /// A larger COUNT of SCAN counts as this.
 inline constexpr auto scan_count_max = std::size_t{1'000};
@@ -51,10 +50,10 @@ class key_matcher {
 public:
   explicit key_matcher(std::string_view pattern) : pattern_{pattern} {}
 
-  /// Whether `key` matches. False for the staging keys of imports, and once `has_given_up`.
+  /// Whether `key` matches. False for the temporary keys of imports, and once `has_given_up`.
   [[nodiscard]] bool operator()(std::string_view key);
   [[nodiscard]] bool has_given_up() const { return steps_left_ == 0; }
-  [[nodiscard]] std::size_t steps_for(std::string_view key) const;
+  [[nodiscard]] std::size_t steps_for(std::string_view key) const; ///< Cost of a match.
 
   static constexpr auto too_slow
     = "ERR the pattern takes too long to match; use a simpler one, or SCAN with a small COUNT";
@@ -70,11 +69,11 @@ private:
 [[nodiscard]] std::string
 scan_reply(std::uint64_t cursor, const std::vector<std::string>& keys);
 
-/// Encodes one of these commands.
+/// Encodes the command `id` for a shard. `database` has the database's id and eviction settings.
 [[nodiscard]] storage::command database_command(
   command_id id, const database_terms& database, request_arguments arguments = {});
 
-/// See `storage::evaluator::command_to_expire`. It may leave out some of the rows.
+/// Encodes the command that deletes the expired rows with these keys. Cuts a long list short.
 [[nodiscard]] storage::command
 command_to_expire_rows(std::uint32_t database, std::span<const std::string_view> rows);
 

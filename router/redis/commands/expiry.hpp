@@ -1,5 +1,5 @@
-/// The time to live of Redis keys: parses it in requests, and sets it in rows.
-///
+/// The time to live of Redis keys: parses it in requests, and sets it in stored rows. `rows` is a
+/// command's view of the data and the time; `found` is the row of `key`; `at` is in ms since 1970.
 /// Source: Redis 7.0, t_string.c and expire.c.
 #pragma once
 
@@ -40,7 +40,7 @@ void change_expiry(
 /// Makes the key persistent, and emits the keyspace notification.
 void remove_expiry(live_rows& rows, std::string_view key, const storage::row_ref& found);
 
-/// Puts `value` to expire `at`, or deletes the key when that is past.
+/// Stores `value` with the expiry `at`, or deletes the key if that time is past.
 void put_until(
   live_rows& rows, std::string_view key, storage::row value, std::int64_t at);
 

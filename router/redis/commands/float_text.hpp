@@ -1,5 +1,4 @@
-/// Floating-point numbers as Redis reads and writes them.
-///
+/// Parses and formats floating-point numbers exactly as Redis does, for INCRBYFLOAT and the like.
 /// Source: Redis 7.0, util.c, string2ld and ld2string.
 #pragma once
 
@@ -9,8 +8,7 @@
 
 namespace troupe::router::redis {
 
-/// Parses a number in any form of C, also "inf". Returns none for any other text, NaN, and
-/// numbers out of range.
+/// Parses what `strtold` accepts, also "inf". None for other text, NaN, and numbers out of range.
 [[nodiscard]] std::optional<long double> parse_float(std::string_view text);
 
 /// Writes up to 17 decimal places, without an exponent and without zeros at the end.

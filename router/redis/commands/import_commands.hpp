@@ -1,9 +1,8 @@
 /// The internal commands with which `troupe redis` imports data into shards. Hidden from clients.
-///
-/// A *run* numbers its steps, and sends them in batches. Each slot stores the run and the
-/// position of the last step in the same record as the batch, and skips what it has. So a batch
-/// may be sent again, also by the next process after a crash.
-/// docs/internals/formats/import.md has the bytes.
+/// A *run* (one import) numbers its *steps* (write commands), and sends them in batches. Each hash
+/// slot stores the run and its last step's position atomically with the batch, and skips steps that
+/// it has applied. So a batch may be sent again, also by the next process after a crash. Large
+/// values arrive in *pieces*. docs/internals/formats/import.md has the encoding.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
@@ -18,8 +17,8 @@
 
 namespace troupe::router::redis {
 
-/// While a database follows a Redis, this is added to each expiry. Only the source may decide
-/// that a key has expired: a command that renews it may still be on its way.
+/// Added to each expiry while a database replicates an external Redis. Only that source may decide
+/// that a key has expired: a command that renews the key may still be on its way.
 inline constexpr auto held_expiry = std::uint64_t{1} << 62;
 
 /// The key in which a value grows until its last piece has arrived. It belongs to the slot `in`,
@@ -29,7 +28,7 @@ inline constexpr auto held_expiry = std::uint64_t{1} << 62;
 struct import_step {
   std::uint64_t position = 0; ///< Ascends within a run, from 1.
   bool continues = false;     ///< It belongs to the transaction of the step before it.
-  storage::command what{};    ///< Without an origin.
+  storage::command what{};    ///< Encoded without a database; the batch sets it.
 };
 
 /// Builds a batch. Its reply is the number of steps done, at least 1; the caller resends the rest.
@@ -41,10 +40,10 @@ struct import_step {
 
 struct value_piece {
   std::string_view key{};
-  std::string_view items{}; ///< See `put_item`.
+  std::string_view items{}; ///< Elements, encoded by `put_item`.
   bool is_first = true;
-  bool is_last = true; ///< The value then replaces that of the key.
-  std::uint64_t expire_at_ms = 0;
+  bool is_last = true;            ///< The value then replaces that of the key.
+  std::uint64_t expire_at_ms = 0; ///< Since 1970; 0: never.
 };
 
 /// Builds the step that stores one piece of a value.
@@ -53,20 +52,20 @@ struct value_piece {
 /// Builds the step that subtracts `held_expiry` from the key's expiry, if it was added.
 [[nodiscard]] storage::command release_command(std::string_view key);
 
-/// How far the digest of a stored value is.
+/// The state of an incremental digest (checksum) of a stored value, for comparison with the source.
 struct digest_progress {
   value_type type = value_type::unknown; ///< Unknown if there is no such key.
   std::uint64_t expire_at_ms = 0;
   value_digest digest{};
-  walk_cursor at{};
+  walk_cursor at{}; ///< Where to continue.
   bool is_done = false;
 };
 
-/// A read that continues a digest for some milliseconds.
+/// Builds a read that continues a digest for some milliseconds. Repeat it until `is_done`.
 [[nodiscard]] storage::command digest_command(
   const database_terms& database, std::string_view key, const digest_progress& so_far);
 
-/// Returns none for an error.
+/// Decodes the reply to `digest_command`. Returns none for an error.
 [[nodiscard]] std::optional<digest_progress> read_digest_reply(std::string_view reply);
 
 // The progress of an import is a row of `space::app`. Its key is the prefix and a database's id.

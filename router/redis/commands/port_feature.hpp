@@ -1,7 +1,6 @@
-/// What a feature, such as scripts, adds to the RESP port.
-///
-/// The port knows a feature only by this interface. All loops of the port call it, so each
-/// function must be thread-safe and must not block.
+/// The plug-in interface by which a feature, such as scripts, adds commands and settings to the
+/// port (the node's Redis server). All event loops of the port call a feature, so each function
+/// must be thread-safe and must not block.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -30,7 +29,7 @@ struct port_client {
   std::string database_set{};
   std::uint32_t database_number = 0; ///< As SELECT names it.
 
-  /// It uses the port for cluster clients, which ask each master for its own keys.
+  /// The client uses the port for Redis Cluster clients, which ask each master for its own keys.
   bool own_shards_only = false;
 
   std::uint64_t id = 0; ///< As CLIENT ID says it.
@@ -47,8 +46,8 @@ struct port_task {
   std::vector<shard_id> own_shards{};
 };
 
-/// Takes the reply in the client's protocol. Call it once, on any thread, also before the
-/// function that got it returns, and within a deadline.
+/// Takes the reply, in the client's RESP version. Call it exactly once and within a deadline, on
+/// any thread, at once or later.
 using task_done = std::function<void(std::string reply)>;
 
 using config_values = std::vector<std::pair<std::string, std::string>>;
@@ -57,9 +56,8 @@ using config_values = std::vector<std::pair<std::string, std::string>>;
 struct preparation {
   std::string refusal{}; ///< The reply, if the command must not be sent.
 
-  /// The port passes the command to `run` as a task, ignores that reply, and prepares the
-  /// command once more. If the result is the same, it answers with `refusal`, or sends the command
-  /// if that is empty.
+  /// The feature needs asynchronous work first. The port calls `run`, ignores its reply, and
+  /// repeats `prepare` once. Then it answers with `refusal`, or sends the command if that is empty.
   bool needs_task = false;
 };
 
@@ -83,7 +81,7 @@ public:
     return {};
   }
 
-  /// Adds its names, in lower case, and their values for CONFIG GET.
+  /// Adds the feature's settings for CONFIG GET: names in lower case, and values.
   virtual void add_config(const port_client& /*client*/, config_values& /*out*/) const {}
 
   /// CONFIG SET of one of these names. The reply is `+OK` or an error.
@@ -95,25 +93,25 @@ public:
   }
 };
 
-// -- what INFO says about databases, which the port gets from the part that counts them
+// -- the statistics of databases that INFO shows
 
 struct database_report {
   std::uint32_t number = 0; ///< As SELECT names it.
-  database_terms terms{};
+  database_terms terms{};   ///< Id, size limit and eviction policy.
   database_size size{};
-  key_counts counts{};
+  key_counts counts{}; ///< Hits, misses, expired and evicted keys.
 };
 
-/// The databases of one set, ascending by number.
+/// The databases of one set (namespace), ascending by number.
 using keyspace_report = std::vector<database_report>;
 
-/// Thread-safe; no function blocks.
+/// Supplies the port with these statistics. Thread-safe; no function blocks.
 class keyspace_source : public noncopyable {
 public:
   virtual ~keyspace_source() = default;
 
-  /// Calls `done` once, on any thread, within about a second. It gets the last known numbers of
-  /// nodes and shards that do not answer.
+  /// Reports on the client's databases. Calls `done` once, on any thread, within about a second.
+  /// Uses the last known numbers of nodes and shards that do not answer.
   virtual void
   report(const port_client& client, std::function<void(keyspace_report)> done)
     = 0;

@@ -1,7 +1,6 @@
-/// EVAL, EVALSHA and their forms that only read, on their way from a port to a master.
-///
-/// A master knows no scripts by name. Each command carries the digest and the text of its script,
-/// so it means the same on every node, also when it is repeated after a failover.
+/// Prepares Redis's EVAL, EVALSHA and their _RO forms for the shard's master (leader), which runs
+/// them. A master knows no scripts by name. Each command carries the digest (SHA-1) and the text of
+/// its script, so it means the same on every node, also when it is repeated after a failover.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -16,7 +15,7 @@ namespace troupe::router::redis {
 
 /// What a script must know about its client.
 struct script_caller {
-  actors::rights_ptr rights{};
+  actors::rights_ptr rights{};       ///< Null: all rights.
   std::uint32_t database_number = 0; ///< As SELECT names it.
 };
 
@@ -29,7 +28,7 @@ struct script_caller {
 /// Returns Redis's error if the number of keys of a parsed command is wrong; else "".
 [[nodiscard]] std::string_view key_count_failure(const data_command& x);
 
-/// Gives a parsed command the form that a master executes. `x` then points to the arguments.
+/// Adds the script and its caller to a parsed command. The three texts must outlive `x`.
 /// @param digest `script_digest(text)`
 /// @param caller an encoded `script_caller`; empty for a client with all rights in database 0
 /// @pre `x` has no script yet.
@@ -37,6 +36,7 @@ void attach_script(
   data_command& x, std::string_view digest, std::string_view text,
   std::string_view caller = {});
 
+/// Whether `attach_script` was called.
 [[nodiscard]] bool has_script(const data_command& x);
 
 } // namespace troupe::router::redis

@@ -1,4 +1,4 @@
-/// What Redis scripts use of their node: its log and its clock.
+/// The log and the clock that a node provides to the Lua scripts of Redis clients.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -17,20 +17,18 @@ class script_log : public noncopyable {
 public:
   virtual ~script_log() = default;
 
-  /// @param level from 0, `redis.LOG_DEBUG`, to 3, `redis.LOG_WARNING`
+  /// Logs a line of the script with the SHA-1 `digest`. `level`: 0 (LOG_DEBUG) to 3 (LOG_WARNING).
   virtual void write(int level, std::string_view digest, std::string_view text) = 0;
 
-  /// The script has passed a limit.
+  /// Reports that the script was aborted because it exceeded a limit.
   virtual void stopped(std::string_view digest) = 0;
 };
 
-/// The time that scripts get from TIME.
-///
-/// Rate limiters use it as a unique name for a request, so no two scripts may see the same time.
-/// Thread-safe.
+/// The time that scripts get from TIME. Rate limiters use it as a unique name for a request, so no
+/// two scripts may see the same time. Thread-safe.
 class script_clock {
 public:
-  /// Without `source`, it goes by the times of the commands.
+  /// `source` is the wall clock. If it is null, `next` uses `of_command`, the command's timestamp.
   explicit script_clock(std::function<wall_point()> source)
       : source_{std::move(source)} {}
 

@@ -1,7 +1,5 @@
 /// What the Redis commands on sorted sets share: they parse scores and ranges, write members to
-/// replies, and save changed sets.
-///
-/// Source: Redis 7.0, t_zset.c.
+/// replies, and save changed sets. Source: Redis 7.0, t_zset.c.
 #pragma once
 
 #include "router/redis/commands/string_evaluator.hpp"
@@ -16,13 +14,12 @@
 
 namespace troupe::router::redis {
 
-/// Parses a number in any form of C, also "inf". Returns none for any other text, NaN, and
-/// numbers out of range.
+/// Parses what `strtod` accepts, also "inf". None for other text, NaN, and numbers out of range.
 [[nodiscard]] std::optional<double> parse_score(std::string_view text);
 
 enum class range_kind : std::uint8_t { rank, score, lex };
 
-/// One end of a range. Only the members for its kind have a meaning.
+/// One end of a range. `range_kind` says what counts: `rank`, `score`, or `member` and `infinity`.
 struct range_end {
   std::int64_t rank = 0; ///< If negative, from the end.
   double score = 0;
@@ -39,15 +36,15 @@ struct member_range {
   /// Reads the ends for `kind`. Returns Redis's error, or "" if there is none.
   [[nodiscard]] std::string read(std::string_view min_text, std::string_view max_text);
 
-  /// The result is within the set, and its end is not before its start.
+  /// Converts the range to ranks within `set`. The result's end is not before its start.
   [[nodiscard]] rank_range ranks_in(const stored_sorted_set& set) const;
 };
 
 /// How a reply shows a member.
 enum class member_form : std::uint8_t {
-  alone,
-  flat, ///< Its score follows it.
-  pair, ///< An array of it and its score.
+  alone, ///< Without its score.
+  flat,  ///< Its score follows it.
+  pair,  ///< An array of it and its score.
 };
 
 [[nodiscard]] constexpr member_form member_form_of(bool with_scores, resp_version in) {
@@ -64,7 +61,7 @@ public:
     std::string& out, std::uint64_t count, member_form form, resp_version in,
     std::uint64_t bytes_max);
 
-  /// Returns `fits()`.
+  /// These append one member, or all members at `ranks`. They return `fits()`.
   bool put(std::string_view member, double score);
   bool put(const stored_sorted_set& set, rank_range ranks, tree_direction direction);
 
@@ -79,15 +76,15 @@ private:
 
 // -- changes
 
-/// Saves a set that has changed, and notifies `event`, and "del" if the set is empty.
+/// Saves a changed set. Emits the keyspace notification `event`, and "del" if the set is empty.
 void save_sorted_set(
   stored_sorted_set& set, live_rows& rows, std::string_view key, std::string_view event);
 
-/// Returns an error if a command may not copy these members, or "".
+/// Returns an error if these members are too many or too large for one command to copy; else "".
 [[nodiscard]] std::string refusal_to_copy(
   const stored_sorted_set& set, rank_range ranks, const string_evaluator_config& most);
 
-/// Returns an error if a command may not remove these members, or "".
+/// Like `refusal_to_copy`, for the members that a removal of `ranks` must read.
 [[nodiscard]] std::string refusal_to_remove(
   const stored_sorted_set& set, rank_range ranks, const string_evaluator_config& most);
 

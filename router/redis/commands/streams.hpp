@@ -1,6 +1,5 @@
 /// What the Redis commands on streams share: they parse ids, write entries to replies, and track
 /// consumer groups. The `read_` functions return Redis's error, or "" if there is none.
-///
 /// Source: Redis 7.0, t_stream.c.
 #pragma once
 
@@ -19,18 +18,18 @@ namespace troupe::router::redis {
 inline constexpr auto bad_stream_id
   = "ERR Invalid stream ID specified as stream command argument";
 
-/// Parses "ms-sequence" or "ms".
+/// Parses "ms-sequence", or "ms", which gets the sequence `missing_sequence`.
 [[nodiscard]] std::optional<stream_id>
 parse_stream_id(std::string_view text, std::uint64_t missing_sequence = 0);
 
-/// Also parses "-" and "+".
+/// Like `parse_stream_id`, but also accepts "-" and "+", the lowest and the highest id.
 [[nodiscard]] std::optional<stream_id>
 parse_stream_bound(std::string_view text, std::uint64_t missing_sequence = 0);
 
 [[nodiscard]] std::string
 read_stream_ids(request_arguments words, std::vector<stream_id>& out);
 
-/// These also read "(id", and give the first or last id within the range.
+/// Parse the start or end of a range, also the exclusive form "(id". `out` is always inclusive.
 [[nodiscard]] std::string read_first_id(std::string_view text, stream_id& out);
 [[nodiscard]] std::string read_last_id(std::string_view text, stream_id& out);
 
@@ -47,7 +46,7 @@ void put_stream_entry_at(
   std::string& out, const stored_stream& stream, std::uint64_t from, std::uint64_t to,
   tree_direction direction, std::size_t size_max);
 
-/// The elements of an array whose length is not known in advance.
+/// Collects the elements of a RESP array whose length is not known in advance.
 struct counted_replies {
   std::size_t count = 0;
   std::string bytes{};
@@ -64,7 +63,7 @@ struct counted_replies {
   }
 };
 
-// Errors.
+// These return the texts of Redis's errors.
 [[nodiscard]] std::string no_key_or_group(std::string_view key, std::string_view group);
 [[nodiscard]] std::string no_such_group(std::string_view key, std::string_view group);
 /// @param x a subcommand of XGROUP or XINFO
@@ -82,7 +81,7 @@ public:
   /// Moves the group to the next entry, which is `id`.
   void advance(stream_group& group, stream_id id) const;
 
-  /// Returns how many entries the group has not read yet.
+  /// Returns how many entries the group has not read yet; none if that is unknown.
   [[nodiscard]] std::optional<std::int64_t> lag_of(const stream_group& group) const;
 
 private:
@@ -95,7 +94,7 @@ private:
   stream_id first_id_;
 };
 
-/// Returns the consumer, which was seen now. Creates it if it is new, and notifies that.
+/// Finds the consumer and updates its seen time, or creates it with a keyspace notification.
 stream_consumer meet_consumer(
   stored_stream& stream, const stream_group& group, std::string_view name,
   live_rows& rows, std::string_view key);

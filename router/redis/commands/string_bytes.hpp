@@ -15,8 +15,8 @@ namespace troupe::router::redis {
 inline constexpr auto string_too_long
   = "ERR string exceeds maximum allowed size (resp.bulk_max)";
 
-/// Returns the bytes of a string, to be changed in place, filled up with zeros to `size_min`.
-/// Further changes in the same evaluation rarely copy them again. `found` is invalid afterwards.
+/// Returns the string at `key` for changing in place, padded with zeros to `size_min`. Further
+/// changes in the same command, script or transaction rarely copy it again. Invalidates `found`.
 /// @param found what `rows.find(key)` has returned: a string, or none
 [[nodiscard]] std::string& revise_string(
   live_rows& rows, std::string_view key, const std::optional<storage::row_ref>& found,
@@ -24,8 +24,8 @@ inline constexpr auto string_too_long
 
 inline constexpr auto bad_bit_offset = "ERR bit offset is not an integer or out of range";
 
-/// Accepts what lies within 512 MiB, as Redis does. Writes have a lower limit.
-/// @param unit_bits what the number counts
+/// Parses an offset in units of `unit_bits`, and returns it in bits. None unless it lies within 512
+/// MiB, as in Redis. Writes have a lower limit.
 [[nodiscard]] inline std::optional<std::uint64_t>
 parse_bit_offset(std::string_view text, unsigned unit_bits = 1) {
   constexpr auto offset_max = std::int64_t{0xffff'ffff};

@@ -1,9 +1,8 @@
-/// Evaluates Redis commands on all data types against the rows of a shard, as Redis 7 does.
-///
-/// Bytes that are not a valid command get an error reply.
-/// One instance serves all shards of a node, from any thread. Its only state are statistics,
-/// the uses of keys by which evictions choose, the absent keys that are watched, and the time
-/// of the last script.
+/// Executes Redis commands against the rows of a shard: on all data types, despite the name. An
+/// *evaluation* computes the reply and the row changes, which the shard then replicates. Its
+/// *notes* are events for pub/sub and blocked clients. An invalid command gets an error reply.
+/// One instance serves all shards of a node, from any thread. Its only state is statistics, recent
+/// uses of keys (for eviction), watched absent keys, and the time of the last script.
 /// Source: Redis 7.0, t_string.c, expire.c, db.c.
 #pragma once
 
@@ -40,20 +39,19 @@ inline constexpr auto wrong_type
   = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
 struct string_evaluator_config {
-  /// Size of a value that APPEND may make; `resp.bulk_max`. A record of the log may hold
-  /// two such values (SET with GET), and must fit into a frame of a link.
+  /// The largest value that APPEND may make (setting `resp.bulk_max`). A log record may hold two
+  /// such values (SET with GET), and must fit into one message between nodes.
   byte_size value_max = mib(6);
 
-  /// Size of a reply to MGET; `resp.request_max`.
-  byte_size reply_max = mib(12);
+  byte_size reply_max = mib(12); ///< The largest reply, as to MGET; `resp.request_max`.
 
-  /// `resp.hash_fields_max`.
-  std::uint64_t hash_fields_max = 1'000'000;
+  std::uint64_t hash_fields_max = 1'000'000; ///< Per hash; `resp.hash_fields_max`.
 
-  /// Whether scripts end after `script_work_max`. Where time passes, their deadline ends them.
+  /// Whether scripts stop after `script_work_max` instructions. With a real clock, their deadline
+  /// stops them anyway.
   bool limits_script_work = true;
 
-  /// For the hashes that this node creates; see `stored_hash`. Clients must not know it.
+  /// Seeds the hash function of Redis hashes that this node creates. Clients must not know it.
   std::uint64_t hash_seed = 0;
 
   /// A larger hash takes several rows. Each change of a small one copies it, on every replica.
@@ -86,7 +84,7 @@ public:
     config_.watches = watches_.get();
   }
 
-  /// Writes only what format level 1 allows.
+  /// Calls `evaluate_at_level` with format level 1. `in` is the hash slot of the command's keys.
   [[nodiscard]] storage::evaluation evaluate(
     const storage::command& what, slot in, const storage::row_view& rows,
     std::uint64_t wall_ms) const override;
@@ -98,14 +96,20 @@ public:
   /// Hits, misses, expired and evicted keys of the evaluations on this node.
   [[nodiscard]] database_statistics& statistics() const { return *statistics_; }
 
+  /// Returns the first argument of the encoded command, usually a key.
   [[nodiscard]] std::string_view first_key(const storage::command& what) const override;
+  /// Returns the command's lane: within a slot, only commands of one lane keep their order.
   [[nodiscard]] std::uint64_t lane_of(const storage::command& what) const override;
+  /// Returns the command that deletes these expired keys; none if a plain deletion is enough.
   [[nodiscard]] std::optional<storage::command>
   command_to_expire(slot in, std::span<const std::string_view> keys) const override;
+  /// Whether the command only reads, deletes or drains queues, such as DEL and LPOP.
   [[nodiscard]] bool is_removal(const storage::command& what) const override;
+  /// These pass notes to `listener` when their log record is committed, dropped or appended.
   void committed(std::string_view notes) const override;
   void dropped(std::string_view notes) const override;
   void appended(slot in, std::string_view notes) const override;
+  /// Whether the command must wait so that blocked clients (BLPOP) get its keys first.
   [[nodiscard]] bool must_wait(
     const storage::command& what, slot in, bool is_behind_others,
     duration waited) const override;
@@ -113,6 +117,7 @@ public:
   /// Whether a read may have to wait for blocked clients, which only the replica can arrange.
   [[nodiscard]] bool concerns_waiters(const data_command& what) const;
 
+  /// Answers a read. Returns none if the read must delete expired rows, which needs `evaluate`.
   [[nodiscard]] std::optional<std::string> query(
     const storage::command& what, slot in, const storage::row_view& rows,
     std::uint64_t wall_ms) const override;
@@ -149,7 +154,7 @@ private:
 [[nodiscard]] std::string
 refusal_if_full(const live_rows& rows, const command_spec& spec);
 
-/// Appends the reply to `out`.
+/// Executes the read or write `x` on `rows`, and appends the reply to `out`.
 /// @pre the keys of `x` belong to the slot of `rows`.
 void execute_on(
   live_rows& rows, const data_command& x, const string_evaluator_config& limits,

@@ -11,8 +11,8 @@ namespace troupe::router::redis {
 inline constexpr std::size_t summary_texts_max = 10;
 inline constexpr std::size_t summary_text_bytes_max = 200;
 
-/// Returns a read that clients cannot name. It counts no hit, and no use for eviction.
-///
+/// Builds the internal read command that summarizes `key`. It counts no hit, and no use for
+/// eviction.
 /// Its reply is an array: the type as TYPE says it, the milliseconds to live or -1, the number of
 /// elements or of a string's bytes, and texts from the start of the value. These are elements,
 /// fields and values, members and scores, or the ids of a stream. Longer ones are cut, and end

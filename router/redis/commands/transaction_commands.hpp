@@ -1,5 +1,4 @@
-/// The commands that the port makes of WATCH and EXEC. Clients cannot name them.
-///
+/// The internal commands that the Redis port sends to a shard's master (leader) for WATCH and EXEC.
 /// A transaction is one command, and so one record of the log: atomic, and executed once.
 /// docs/internals/formats/command.md describes its arguments.
 #pragma once
@@ -20,12 +19,9 @@
 namespace troupe::router::redis {
 
 /// Lets WATCH notice that an absent key was created and deleted again, in the database that is
-/// spread over all slots.
-///
-/// No row is left of such a key. So the master remembers which absent keys are watched, and
-/// looks them up with each deletion; other writes and reads pay nothing. It is a table of fixed
-/// size. A key displaces another with the same place, which then counts as deleted.
-///
+/// spread over all hash slots. No row is left of such a key. So the master remembers the watched
+/// absent keys, and looks them up with each deletion; other commands pay nothing. The hash table
+/// has a fixed size: on a collision, the older key counts as deleted.
 /// Thread-safe. Memory: 512 KiB, from the first `begin` on.
 class absent_watches {
 public:
@@ -38,7 +34,7 @@ public:
   /// Whether `begin` was ever called. Until then, `deleted` has no effect.
   [[nodiscard]] bool is_used() const { return is_used_.load(std::memory_order_acquire); }
 
-  void deleted(std::string_view key);
+  void deleted(std::string_view key); ///< Reports the deletion of any key.
 
   /// Whether the key was deleted since `begin` has returned `since`. False if that was on
   /// another node, because this one cannot know.
@@ -64,20 +60,22 @@ private:
 /// The version that the master has reported for each watched key, as a RESP integer.
 using watched_keys = std::map<std::string, std::string, std::less<>>;
 
-/// Its arguments are keys, and its reply is an array with the version of each.
+/// The command behind WATCH. Its arguments are keys, and its reply has the version of each.
 [[nodiscard]] const command_spec& watch_versions_spec();
 
 /// Tells `watches` of the keys that the evaluation of `x` deletes.
 void end_absent_watches(
   const data_command& x, const storage::evaluation& done, absent_watches& watches);
 
-/// Returns a write whose reply is that of EXEC.
+/// Encodes `commands` as one write, which runs unless a watched key has changed, and replies as
+/// EXEC.
 /// @pre all keys belong to the slot that it is sent to, and no command has `data_flag::blocks`.
 [[nodiscard]] storage::command encode_transaction(
   const watched_keys& watched, std::span<const data_command> commands,
   const command_origin& origin);
 
-/// Tests the commands of a transaction, or else `x` itself.
+/// Whether `test` holds for each command in the transaction `x`, or for `x` if it is no
+/// transaction.
 [[nodiscard]] bool holds_for_all_commands(
   const data_command& x, const std::function<bool(const data_command&)>& test);
 

@@ -1,12 +1,12 @@
 /// The Redis databases of a cluster. A *set* is a namespace of 16 numbered databases, and an access
-/// key may be bound to one. Sets, bindings and settings are the text of an entry in the catalog:
+/// key may be bound to one. The list is stored in the catalog (replicated configuration) as text:
 ///
 ///     set 1 shop
 ///     key shop-app shop
 ///     database 17 max_bytes=104857600 policy=allkeys-lru ack=async
 ///
-/// The common set has the index 0, an empty name and no line. Ids and slots follow from the index
-/// of a set (`database.hpp`), so sets are never removed.
+/// The common (default) set has the index 0, an empty name and no line. A database's id and hash
+/// slot follow from the index of its set (`database.hpp`), so sets are never removed.
 #pragma once
 
 #include "router/redis/values/database.hpp"
@@ -21,11 +21,11 @@
 
 namespace troupe::router::redis {
 
-/// All that a port needs to send the commands of a database.
+/// The location and settings of a database: all that a Redis port needs to send its commands.
 struct database_place {
-  database_terms terms{};
+  database_terms terms{};                 ///< Id, size limit and eviction policy.
   std::optional<slot> home{};             ///< Its only hash slot. None: it spans all.
-  std::optional<storage::ack_mode> ack{}; ///< None: that of the shard.
+  std::optional<storage::ack_mode> ack{}; ///< Write durability. None: the shard's.
 
   /// The database replicates an external Redis. Ports refuse client writes with `followed_error`.
   bool is_followed = false;
@@ -54,20 +54,20 @@ public:
   [[nodiscard]] std::optional<database_place>
   find(std::string_view set, std::uint32_t number) const;
 
-  /// Returns the set that a key for apps is bound to; empty for the common one.
+  /// Returns the set that an access key is bound to; empty for the common one.
   [[nodiscard]] std::string set_of(std::string_view key_name) const;
 
-  /// Their names, by their indexes.
+  /// The names of the sets by index, and the map from names of access keys to names of sets.
   [[nodiscard]] const std::vector<std::string>& sets() const { return sets_; }
   [[nodiscard]] const key_bindings& bindings() const { return bindings_; }
 
   /// Does nothing if the set exists. Fails for a wrong name, and if there are too many sets.
   [[nodiscard]] error add_set(std::string_view name);
 
-  /// An empty `set` binds the key to the common set again.
+  /// Makes the clients with this access key use `set`; if that is empty, the common set.
   [[nodiscard]] error bind(std::string_view key_name, std::string_view set);
 
-  /// @param name "max_bytes", "policy", "ack" or "followed"
+  /// Changes a setting of one database. `name` is "max_bytes", "policy", "ack" or "followed".
   [[nodiscard]] error change(
     std::string_view set, std::uint32_t number, std::string_view name,
     std::string_view value);

@@ -10,18 +10,18 @@
 namespace troupe::router::redis {
 
 struct database_port {
-  std::string set;
-  actors::address where;
+  std::string set;       ///< The name of the port's set (namespace) of 16 databases.
+  actors::address where; ///< Where the port listens.
 };
 
-/// The part `redis_databases` has its schema.
+/// The setting as written. The node component `redis_databases` registers it, by `keys()`.
 struct database_ports_config {
   std::vector<std::string> database_ports; ///< Each is "SET=HOST:PORT".
 
   [[nodiscard]] static const std::vector<config_key>& keys();
   [[nodiscard]] error validate() const;
 
-  /// @pre `validate()` is none.
+  /// Returns the parsed entries. Call it only if `validate()` has found no error.
   [[nodiscard]] std::vector<database_port> ports() const;
 };
 

@@ -1,8 +1,8 @@
-/// The actor that follows and changes the list of Redis databases in the catalog, and runs commands
-/// on whole databases, such as SCAN. It gets its work from the `database_directory`.
-///
-/// The node also stores the list on disk: after a restart it must know the databases of an access
-/// key before it reaches the catalog, the cluster's replicated configuration.
+/// The actor that tracks and changes the list of Redis databases in the catalog (the cluster's
+/// replicated configuration), and runs commands on whole databases, such as SCAN. Its work comes
+/// from the `database_directory`, the node's thread-safe copy of the list. It also stores the list
+/// on disk: a restarted node must know the databases of an access key before it reaches the
+/// catalog.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -22,10 +22,10 @@
 namespace troupe::router::redis {
 
 struct passed_work {
-  database_work what;
+  database_work what; ///< A change of the list, a count of keys, or a command.
 };
 
-/// A `list_change` whose outcome is the reply.
+/// Asks to change the list with `apply`, which runs again after a conflict.
 struct list_edit {
   std::function<error(database_list&)> apply;
 };
@@ -44,17 +44,16 @@ using databases_actor = caf::typed_actor<
 struct databases_environment {
   const actors::actor_context* context = nullptr;
   database_directory* directory = nullptr;
-  const snapshot_cell* locator = nullptr;
-  /// The files of the node's data directory. Null: the list is not stored.
-  disk* files = nullptr;
-  data_client_actor client;
+  const snapshot_cell* locator = nullptr; ///< Has the current map of shards.
+  disk* files = nullptr;    ///< The data directory. Null: the list is not stored.
+  data_client_actor client; ///< Sends requests to shards.
   std::size_t reply_bytes_max = 0;
 };
 
-/// Reads the list of an earlier start, if there is one.
+/// Loads the list that an earlier start has stored, if any, into `to`.
 [[nodiscard]] error load_database_list(disk& files, database_directory& to);
 
-/// Spawn function. The actor blocks on the disk.
+/// The function to spawn the actor with. The actor blocks on the disk.
 databases_actor::behavior_type make_databases(
   databases_actor::pointer self, databases_environment in, random_source random);
 

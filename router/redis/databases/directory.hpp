@@ -1,9 +1,9 @@
 /// This node's copy of the list of Redis databases. It also serves commands such as SCAN and
 /// FLUSHDB. A *set* is a namespace of 16 databases; the *common* set is the default. The *spread*
 /// database spans all hash slots, and each other database lives in one.
-///
-/// The part `redis_databases` puts a `database_directory*` in the locator when it is prepared.
-/// Thread-safe; no function blocks.
+/// The list itself is in the *catalog*, the cluster's replicated configuration. The node component
+/// `redis_databases` publishes a `database_directory*` in the service locator when it is prepared.
+/// Thread-safe; no function blocks: a worker (`databases_actor`) does the slow work.
 #pragma once
 
 #include "router/redis/commands/port_feature.hpp"
@@ -34,15 +34,16 @@ struct list_change {
   std::function<void(const error&)> done;
 };
 
+/// Asks to count the keys of each database of a set.
 struct size_count {
   std::string set;
-  bool own_shards_only = false;
-  bool may_be_old = false; ///< See `database_directory::recent_sizes`.
+  bool own_shards_only = false; ///< Only in shards whose master is this node.
+  bool may_be_old = false;      ///< Cached counts will do, as in `recent_sizes`.
   sizes_done done;
 };
 
 struct keyspace_command {
-  port_task task;
+  port_task task; ///< SCAN, FLUSHDB or another command on a whole database.
   task_done done;
 };
 
@@ -54,7 +55,7 @@ public:
   /// Grows when `find` or `set_of` may return something else.
   [[nodiscard]] std::uint64_t version() const { return version_; }
 
-  /// Never null.
+  /// Returns a snapshot of the list. Never null.
   [[nodiscard]] std::shared_ptr<const database_list> list() const;
 
   /// Returns the set that an access key is bound to; empty for the common one. None if the key has
@@ -72,11 +73,12 @@ public:
   /// `done` gets the text of an error for a Redis client, or an empty one, on any thread.
   void open(std::string set, std::function<void(std::string)> done);
 
-  /// Counts the keys of a set without the spread database, and so reads one row of each other one.
+  /// Counts the keys of each database of a set, except the spread one. Reads one row per database.
   void one_slot_sizes(std::string set, sizes_done done);
 
-  /// Includes the spread database, answers within a fraction of a second, and never fails. The
-  /// counts may be old, and lack the databases that could not be counted yet.
+  /// Like `one_slot_sizes`, but includes the spread database, answers within a fraction of a
+  /// second, and never fails. The counts may be old, and lack the databases that were not counted
+  /// yet.
   void recent_sizes(
     std::string set, bool own_shards_only, std::function<void(database_sizes)> done);
 
@@ -88,18 +90,18 @@ public:
   [[nodiscard]] bool serves(const command_spec& spec) const override;
   void run(port_task task, task_done done) override;
 
-  /// `databases`, `maxmemory` and `maxmemory-policy`.
+  /// CONFIG GET and SET for `databases` (read-only), `maxmemory` and `maxmemory-policy`.
   void add_config(const port_client& client, config_values& out) const override;
   void set_config(
     const port_client& client, const std::string& name, const std::string& value,
     task_done done) override;
 
-  // For its part and its actor:
+  // Only for `redis_databases` and its actor:
 
   /// Replaces the list and returns true if `entry_version`, its version in the catalog, is newer.
   bool replace(database_list x, std::uint64_t entry_version);
 
-  /// Work fails at once while there is no worker.
+  /// Sets the worker. Work fails at once while there is none.
   void work_goes_to(std::function<void(database_work)> worker);
   void release() { work_goes_to({}); }
 
@@ -113,7 +115,7 @@ private:
   std::atomic<std::uint64_t> version_ = 0;
 };
 
-/// Answers work that cannot be done.
+/// Fails the work: calls its `done` with `why`.
 void refuse(const database_work& x, const error& why);
 
 } // namespace troupe::router::redis

@@ -1,7 +1,6 @@
-/// Iterates in batches over the keys of a Redis database, which lives in one slot or is spread over
-/// all, for KEYS, DBSIZE and FLUSHDB.
-///
-/// A walk sees each key that exists all the time, once. It is not a snapshot.
+/// Iterates in batches over the keys of a Redis database, for KEYS, DBSIZE and FLUSHDB. A database
+/// lives in one hash slot, or is *spread* over all. A walk is not a snapshot, but it sees each key
+/// that exists throughout exactly once.
 #pragma once
 
 #include "router/redis/databases/database_list.hpp"
@@ -18,8 +17,8 @@ namespace troupe::router::redis {
 
 /// A database, and how to reach it.
 struct keyspace {
-  shard_client ask;
-  database_place place{};
+  shard_client ask;       ///< Sends requests to shards.
+  database_place place{}; ///< The database's id, settings and slot.
   /// The slots to visit if the database is spread over all, ascending.
   std::vector<storage::slot_range> slots{};
 };
@@ -30,12 +29,12 @@ using batch_visitor
   = std::function<void(std::vector<spread_key>, std::function<void()> go_on)>;
 using walk_done = std::function<void(const error&)>;
 
-/// Visits at least the keys that match the pattern.
+/// Visits all keys that match the glob pattern, and perhaps others. Then calls `done`.
 void walk_keys(
   const keyspace& in, std::string pattern, batch_visitor visit, walk_done done);
 
-/// Counts the keys that `rights` permit to read. With `rights`, or in the spread database, that is
-/// a walk, and `bytes` is 0.
+/// Counts the keys that `rights` (null: all) permit to read. With limited rights, or in the spread
+/// database, this walks all keys, and the result's `bytes` is 0.
 void count_keys(
   const keyspace& in, const actors::rights_ptr& rights,
   std::function<void(expected<database_size>)> done);

@@ -1,5 +1,4 @@
-/// Executes SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB and FLUSHALL, by requests to the shards.
-///
+/// Executes Redis's SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB and FLUSHALL, by requests to the shards.
 /// A client sees and counts only the keys that it may read. To flush, it must have the right to
 /// write all keys. No I/O; not thread-safe.
 #pragma once
@@ -17,15 +16,16 @@
 namespace troupe::router::redis {
 
 struct task_environment {
-  shard_client ask;
+  shard_client ask; ///< Sends requests to shards.
   std::shared_ptr<const database_list> databases;
-  /// All slots, or those of the node's own shards; ascending.
+  /// The hash slots to cover, ascending: all, or those of the node's own shards.
   std::vector<storage::slot_range> slots;
-  spread_cursors* cursors = nullptr; ///< Must outlive the task.
+  spread_cursors* cursors = nullptr; ///< Cache of SCAN cursors; outlives the task.
   std::size_t reply_bytes_max = 0;
   std::uint64_t seed = 0; ///< For RANDOMKEY.
 };
 
+/// Starts the client's command `task`. Calls `done` once, now or later, with the RESP reply.
 void run_keyspace_task(port_task task, task_environment in, task_done done);
 
 } // namespace troupe::router::redis

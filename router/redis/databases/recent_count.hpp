@@ -1,5 +1,4 @@
 /// Caches the key counts of Redis databases for INFO, and queues callers while a count runs.
-///
 /// Counting takes at most a twentieth of the time, however often INFO asks. So the count of a small
 /// database is nearly always new, and that of a large one is repeated seldom.
 #pragma once
@@ -20,11 +19,12 @@ public:
 
   static constexpr auto timeout = duration{std::chrono::milliseconds{250}};
 
-  /// Returns whether the caller must begin to count. It then calls `counted` at the end, and
-  /// `tick` after `timeout`.
+  /// Passes the sizes to `to`: cached ones at once, or new ones within `timeout`. If it returns
+  /// true, the caller must start a count, call `counted` at its end, and call `tick` after
+  /// `timeout`.
   [[nodiscard]] bool ask(time_point now, receiver to);
 
-  /// After a failure, the former sizes stay.
+  /// Stores the result, and answers the waiting receivers. After a failure, the former sizes stay.
   void counted(time_point now, const expected<database_sizes>& result);
 
   /// Answers with the former sizes if counting takes too long.

@@ -11,8 +11,8 @@
 namespace troupe::router::redis {
 
 struct shard_request {
-  slot in;
-  storage::command what;
+  slot in;               ///< The hash slot, which selects the shard.
+  storage::command what; ///< The encoded Redis command.
   bool writes = false;
 };
 
@@ -20,10 +20,11 @@ struct shard_request {
 /// error of Redis becomes ec::app_failed.
 using shard_replies = std::function<void(expected<std::vector<std::string>>)>;
 
-/// Sends requests to the masters, all at the same time. It calls back later, in the same thread.
+/// Sends requests to the shards' masters (leaders) in parallel. Calls back later, in the same
+/// thread.
 using shard_client = std::function<void(std::vector<shard_request>, shard_replies)>;
 
-/// Returns the error in the reply of a master, if it is one.
+/// Converts a RESP error reply to ec::app_failed. Returns no error for any other reply.
 [[nodiscard]] error error_in_reply(const std::string& reply);
 
 /// Returns the text of an error for a Redis client, which begins with its code.
@@ -34,7 +35,7 @@ covers_all_keys(const actors::rights_ptr& rights, actors::right x) {
   return actors::permits(rights, x, "*"); // Only a pattern of stars matches a star.
 }
 
-/// The reply to a client that lacks these rights.
+/// The NOPERM reply to a client that may not write all keys.
 [[nodiscard]] std::string no_right_to_all_keys();
 
 } // namespace troupe::router::redis

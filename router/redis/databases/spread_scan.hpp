@@ -1,6 +1,5 @@
-/// Lists the keys of the *spread* database, the Redis database 0 whose keys lie in all slots, by
-/// scans of the masters (`storage/model/row_scan.hpp`).
-///
+/// Lists the keys of the *spread* database, the Redis database 0 whose keys lie in all hash slots,
+/// for SCAN and KEYS. It asks the shards' masters for pages of rows (`storage/model/row_scan.hpp`).
 /// The scan divides the slots into *parts* that one request can cover, and skips other databases.
 /// Repeat `requests`, `take`, and `move_in_order` or `take_all`. Does no I/O; not thread-safe.
 #pragma once
@@ -20,9 +19,9 @@
 namespace troupe::router::redis {
 
 struct spread_key {
-  storage::scan_place at;
-  std::uint8_t type = 0;
-  bool expires = false;
+  storage::scan_place at; ///< The slot and the key's name.
+  std::uint8_t type = 0;  ///< The stored row type; `value_type_of` gives the Redis type.
+  bool expires = false;   ///< The key has a time to live.
 };
 
 class spread_scan {
@@ -30,24 +29,25 @@ public:
   /// Lists the keys that begin with `prefix`, in the order of `slots`.
   spread_scan(std::span<const storage::slot_range> slots, std::string prefix);
 
-  /// Begins at this place.
+  /// Skips all keys before `from`.
   /// @pre the slots ascend, and nothing was asked yet.
   void skip_to(const storage::scan_place& from);
 
-  /// Returns requests for up to `part_count` parts, so that each has `key_count` keys at hand.
+  /// Returns requests for up to `part_count` parts, which fill each one's buffer to `key_count`
+  /// keys.
   [[nodiscard]] std::vector<shard_request>
   requests(std::size_t part_count, std::size_t key_count);
 
-  /// Takes the replies to the last requests.
+  /// Buffers the keys in the replies to the last `requests`. Pass the replies in the same order.
   [[nodiscard]] error take(const std::vector<std::string>& replies);
 
   /// Appends keys in their order, until `out` has `count` or a request is needed.
   void move_in_order(std::vector<spread_key>& out, std::size_t count);
 
-  /// Returns all keys at hand.
+  /// Removes and returns all buffered keys, even if earlier parts are unfinished.
   [[nodiscard]] std::vector<spread_key> take_all();
 
-  /// Where the keys begin that were not returned in order. None: there are no more.
+  /// The position of the first key that was not returned yet. None: the scan has ended.
   [[nodiscard]] std::optional<storage::scan_place> next() const;
 
 private:
@@ -69,20 +69,19 @@ private:
 // A cursor has a slot and 39 bits of a hash of the next key, the *mark*. So it is below 2^53,
 // which JavaScript can hold. The node that has made it remembers the key for some time. Any other
 // node looks for a key with that mark in the slot, and begins the slot again if there is none.
-//
-// Not thread-safe.
 
 [[nodiscard]] std::uint64_t spread_cursor_of(const storage::scan_place& x);
 
-/// Returns none if no slot has such a cursor.
+/// Returns the slot in a cursor; none if it is out of range.
 [[nodiscard]] std::optional<slot> slot_of_cursor(std::uint64_t cursor);
 
+/// A bounded cache from cursors to their keys. Not thread-safe.
 class spread_cursors {
 public:
-  /// Returns the cursor. Forgets the oldest ones if necessary.
+  /// Caches `x`, and returns its cursor. Forgets the oldest ones if necessary.
   std::uint64_t remember(const storage::scan_place& x);
 
-  /// Returns none if the key must be looked for.
+  /// Returns where the cursor continues. None if it is not cached: search the slot for the mark.
   /// @pre the cursor has a slot.
   [[nodiscard]] std::optional<storage::scan_place> find(std::uint64_t cursor) const;
 

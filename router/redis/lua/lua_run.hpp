@@ -1,5 +1,5 @@
 /// What the Lua libraries of Redis scripts share: the state of the current run, limits and errors.
-///
+/// *Work* measures CPU cost in Lua instructions (about 5 ns). The *host* executes `redis.call`.
 /// Lua is compiled as C++, so its errors are exceptions, and destructors run.
 #pragma once
 
@@ -17,7 +17,7 @@
 
 namespace troupe::router::redis::lua {
 
-/// The depth of JSON, MessagePack and replies. Each level needs a frame on the stack of the thread.
+/// The deepest nesting of JSON, MessagePack and replies. Each level needs a stack frame.
 inline constexpr auto nesting_max = 1'000;
 
 /// The settings of one instance of `cjson`.
@@ -37,21 +37,21 @@ struct json_settings {
 struct run_state {
   script_host* host = nullptr;
   const script_request* request = nullptr;
-  script_stop stop = script_stop::none;
-  std::exception_ptr failure{}; ///< An exception of the host.
+  script_stop stop = script_stop::none; ///< Why the script was aborted, if it was.
+  std::exception_ptr failure{};         ///< An exception of the host.
   std::uint64_t work = 0;
   std::uint64_t host_work = 0;     ///< Included in `work`.
-  std::uint64_t next_look_at = 0;  ///< The work at which `ticks` is asked again.
+  std::uint64_t next_look_at = 0;  ///< The `work` at which limits are checked again.
   std::int64_t memory_bytes = 0;   ///< Allocated less freed.
-  bool was_refused_memory = false; ///< For lack of time.
-  bool has_large_values = false;
-  coarse_ticks ticks{};
+  bool was_refused_memory = false; ///< A large allocation would have taken too long.
+  bool has_large_values = false;   ///< If so, limits are checked more often.
+  coarse_ticks ticks{};            ///< Says when to read the clock.
   resp_version protocol = resp_version::two; ///< The protocol of `redis.call`.
   std::uint64_t random = 0;                  ///< The state of `math.random`.
   json_settings json{};
 };
 
-/// The argument of `allocate`.
+/// The allocator's state for one Lua interpreter: the `to_heap` of `allocate`.
 struct heap {
   lua_State* main = nullptr;
   std::size_t bytes = 0;
@@ -73,10 +73,10 @@ void count_instructions(lua_State* in);
 /// Stops the script if a step that costs `work` would exceed its time.
 void announce(lua_State* in, std::uint64_t work);
 
-/// Stops the script if its work or its time exceeds the limit. Call it before a long step.
+/// Adds `work` to the run, and stops the script at its work or time limit. Call before a long step.
 void charge(lua_State* in, std::uint64_t work);
 
-/// Stops the script if a library is about to hold that many bytes outside of Lua.
+/// Stops the script if a library's buffer of `bytes` outside of Lua would exceed the run's limits.
 void check_room(lua_State* in, std::uint64_t bytes);
 
 [[noreturn]] void stop_script(lua_State* in, script_stop why);
@@ -88,7 +88,7 @@ inline void push_text(lua_State* in, std::string_view x) {
   lua_pushlstring(in, x.empty() ? "" : x.data(), x.size());
 }
 
-/// Converts a number in place. Empty for other types.
+/// Returns the string at a stack index. Converts a number in place. Empty for other types.
 [[nodiscard]] inline std::string_view text_at(lua_State* in, int index) {
   auto size = std::size_t{0};
   const auto* bytes = lua_tolstring(in, index, &size);
@@ -137,7 +137,7 @@ void push_error_table(lua_State* in, std::string_view text);
 /// @pre `reply` is valid RESP2 or RESP3.
 void push_reply(lua_State* in, std::string_view reply);
 
-/// Pops the result of a script, and appends the reply to its client.
+/// Pops the result of a script, and appends it to `out` as a RESP reply.
 void pop_reply(lua_State* in, const script_request& to, std::string& out);
 
 } // namespace troupe::router::redis::lua

@@ -1,7 +1,6 @@
-/// Lets a script ask for the time only every few milliseconds.
-///
-/// Counting instructions is not enough: a single instruction of Lua can take long, such as the
-/// comparison of two large strings.
+/// A cheap test of the kernel's coarse clock, so that a Redis Lua script checks its deadline only
+/// every few milliseconds. Counting instructions is not enough: a single Lua instruction can take
+/// long, such as the comparison of two large strings.
 #pragma once
 
 namespace troupe::router::redis {

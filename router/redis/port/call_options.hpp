@@ -13,12 +13,12 @@ namespace troupe::router::redis {
 
 struct resp_call_options {
   std::optional<duration> deadline;
-  router::attachments attachments;
+  router::attachments attachments; ///< Names and values, like gRPC's metadata.
 };
 
 [[nodiscard]] bool is_call_option(std::string_view word);
 
-/// Fails with ec::invalid_argument or ec::too_large.
+/// Parses the words after CALL's JSON argument. Fails with ec::invalid_argument or ec::too_large.
 [[nodiscard]] expected<resp_call_options>
 parse_call_options(std::span<const std::string> words);
 

@@ -1,7 +1,7 @@
-/// The connections that CLIENT LIST shows, or that CLIENT KILL closes.
-///
-/// A client sees only connections to its own set of databases. Unless it is an operator, it closes
-/// only those with its own key.
+/// Selects the connections that Redis's CLIENT LIST shows, or that CLIENT KILL closes. A client
+/// sees only connections to its own set (namespace) of databases. Unless it is an operator, it
+/// closes only those that have logged in with its own access key.
+/// Check `refusal`, test each connection with `matches`, and then send `reply`.
 #pragma once
 
 #include "router/redis/port/client_state.hpp"
@@ -16,17 +16,17 @@ namespace troupe::router::redis {
 
 class client_filter {
 public:
-  /// @pre `task` is CLIENT LIST or CLIENT KILL.
+  /// Parses the arguments of `task`, which must be CLIENT LIST or CLIENT KILL.
   explicit client_filter(const port_task& task);
 
-  /// The reply if the request is wrong; else nothing.
+  /// The error reply if the arguments are invalid; else empty.
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
 
   [[nodiscard]] bool kills() const { return kills_; }
   [[nodiscard]] bool
   matches(const client_state& x, const client_activity& activity) const;
 
-  /// @param lines of the `count` connections that have matched
+  /// Builds the reply for `count` matching connections. `lines` are their lines of CLIENT LIST.
   [[nodiscard]] std::string reply(std::size_t count, const std::string& lines) const;
 
 private:

@@ -28,12 +28,12 @@ class pubsub_hub;
 struct connection_terms {
   bool readonly = false;        ///< Start as if the client had sent READONLY.
   bool is_cluster_port = false; ///< The port for Redis Cluster clients.
-  std::string database_set{};   ///< That of its port; empty for the common one.
-  time_point since{};
-  cross_slot_advisor* cross_slots = nullptr; ///< May be null.
+  std::string database_set{};   ///< The set of its port; empty for the default set.
+  time_point since{};           ///< When it was accepted.
+  cross_slot_advisor* cross_slots = nullptr; ///< Reports CROSSSLOT; may be null.
 
   pubsub_hub* hub = nullptr; ///< Null: no command subscribes or blocks.
-  /// Must make the connection call `woken` soon. See `pubsub_client`.
+  /// Called when `hub` has news for this client. Must make the connection call `woken` soon.
   std::function<void()> wake{};
 };
 
@@ -54,20 +54,20 @@ struct client_state {
   /// The role is `none` until the client has authenticated.
   actors::client_identity who{};
   std::string key;              ///< Checked again when it may have become invalid.
-  std::uint64_t checked_at = 0; ///< See `port_environment::key_version`.
+  std::uint64_t checked_at = 0; ///< `port_environment::key_version` at that check.
 
   std::uint32_t database_number = 0; ///< As SELECT names it.
   // Set by `find_database`:
   std::string database_set{};
-  database_place database{};
-  bool has_database = false; ///< If not, the directory must open its set.
-  std::optional<std::uint64_t> database_version{};
+  database_place database{}; ///< The selected database's settings and hash slot.
+  bool has_database = false; ///< If not, call `database_directory::open`.
+  std::optional<std::uint64_t> database_version{}; ///< Of the list of databases used.
 
   const command_spec* last_command = nullptr;
   time_point active_at{};
   reply_mode replies = reply_mode::on;
 
-  /// Whether it sees one plain Redis instead of a cluster.
+  /// Whether the client sees one plain Redis instead of a cluster.
   [[nodiscard]] bool is_standalone() const {
     return database.home.has_value() || !database_set.empty();
   }
@@ -86,8 +86,8 @@ struct client_activity {
   std::size_t shard_channel_count = 0;
   std::optional<std::size_t> queued_count{}; ///< None outside MULTI.
   bool is_blocked = false;
-  std::size_t reply_bytes = 0;
-  std::size_t held_bytes = 0;
+  std::size_t reply_bytes = 0; ///< Replies that are not sent yet.
+  std::size_t held_bytes = 0;  ///< The connection's memory.
   bool is_monitor = false;
 
   [[nodiscard]] bool is_subscribed() const {
@@ -95,7 +95,7 @@ struct client_activity {
   }
 };
 
-/// Which feature serves a command.
+/// Maps each command to the feature (plug-in of the port, such as scripts) that serves it.
 class feature_table {
 public:
   /// Ignores null. The feature must outlive the table.
@@ -117,18 +117,17 @@ private:
 using key_check = std::function<expected<actors::client_identity>(
   std::string_view text, std::string_view peer)>;
 
-/// Valid during the call only. Each pointer may be null.
+/// What a command can use of the node. Valid during one call only. Each pointer may be null.
 struct port_environment {
   const cluster_view& cluster;
   const port_info& info;
-  near_rows* rows = nullptr;
+  near_rows* rows = nullptr;       ///< Reads directly from replicas on this node.
   const key_check* keys = nullptr; ///< Null: clients need no key.
   std::uint64_t key_version = 0;   ///< Changes when keys or rights may have changed.
   const feature_table* features = nullptr;
-  /// Null: only the common set, with its defaults.
-  database_directory* databases = nullptr;
-  std::uint64_t database_version = 0;
-  command_tally* tally = nullptr;
+  database_directory* databases = nullptr; ///< Null: only the default set.
+  std::uint64_t database_version = 0;      ///< Changes with the list of databases.
+  command_tally* tally = nullptr;          ///< Statistics per command.
   time_point now{};
   const std::function<wall_point()>* wall_time = nullptr;
 

@@ -1,5 +1,4 @@
-/// The connections of the RESP port that live on one loop, and their calls to shards.
-///
+/// The connections of the Redis (RESP) port that live on one event loop, and their calls to shards.
 /// Commands that arrive in the same *turn* (iteration) of the event loop are executed in batches,
 /// across connections. At the end of each turn, one message goes to each shard that was asked, and
 /// one system call sends the replies of each connection.
@@ -33,21 +32,18 @@ namespace troupe::router::redis {
 class resp_clients;
 class resp_connection;
 
-/// Passes events from actors to the loop of the RESP port: answers, broken links to
-/// nodes, new maps, and what features tell to connections.
-///
-/// Actors add events from any thread, without waiting. The port takes all of
-/// them at once, and is woken only for the first one since it last did so. Replicas keep
-/// the mailbox until they have answered, which may be after the end of the port; after
-/// `close` it ignores events. The number of events is bounded by the requests of the
-/// port.
+/// Passes events from actors to the port's loop: answers of shards, broken links to nodes, new maps
+/// of shards, and posted functions. Actors add events from any thread, without waiting. The port
+/// takes all of them at once, and is woken only for the first. Replicas keep the mailbox until they
+/// have answered, perhaps after the port's end; after `close` it ignores events. The port's
+/// requests bound the number of events.
 class resp_mailbox final : public data_sink, public data_watcher {
 public:
   struct content {
     std::vector<std::vector<storage::data_answer>> answers; ///< Each of one shard.
-    std::vector<node_id> lost;
+    std::vector<node_id> lost; ///< Nodes whose link has broken.
     std::vector<std::function<void(resp_clients&)>> posted;
-    bool changed = false; ///< The locator has a new snapshot.
+    bool changed = false; ///< There is a new map of shards.
 
     [[nodiscard]] bool empty() const {
       return answers.empty() && lost.empty() && posted.empty() && !changed;
@@ -55,8 +51,7 @@ public:
     void clear();
   };
 
-  /// `wake` is called from any thread. It must make the port call `take_all` soon, on its
-  /// loop.
+  /// `wake` is called from any thread. It must make the port call `take_all` soon, on its loop.
   explicit resp_mailbox(std::function<void()> wake) : wake_{std::move(wake)} {}
 
   void take(shard_id from, std::vector<storage::data_answer> answers) override;
@@ -85,25 +80,26 @@ private:
 /// What a connection needs to know when its call has ended.
 struct resp_call {
   std::uint64_t ticket = 0; ///< Identifies the command in the connection's pipeline.
-  std::uint64_t write_number = 0; ///< In the write session; 0 for reads and waits.
-  time_point since;
+  std::uint64_t write_number = 0;     ///< Numbers the connection's writes; 0 for others.
+  time_point since;                   ///< When the call was sent.
   const command_spec* spec = nullptr; ///< For statistics; may be null.
-  std::optional<slot> takes_from{};   ///< See `pipeline_request::takes`.
-  std::uint16_t inquiry_count = 0;    ///< See `inquiry_about`.
+  std::optional<slot> takes_from{};   ///< Hash slot of a write that pops values.
+  std::uint16_t inquiry_count = 0;    ///< How often its lost reply was asked for.
 };
 
+/// Owns the connections of one loop. `shared` has the settings and state common to all loops.
 class resp_clients final : public actors::port_protocol {
 public:
   resp_clients(resp_shared& shared, actors::event_loop& loop, std::uint64_t seed);
 
-  /// @pre `close` was called, and the loop has settled since.
+  /// @pre `close` was called, and the loop has since run its pending handlers.
   ~resp_clients() override = default;
 
   void start() override;
 
-  /// The connection begins as `resp_shared::listeners` says.
+  /// Starts a connection with the options in `resp_shared::listeners[listener]`.
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
-  void refuse(boost::asio::ip::tcp::socket socket) override;
+  void refuse(boost::asio::ip::tcp::socket socket) override; ///< Sends an error; closes.
 
   [[nodiscard]] bool has_connections() const override { return !connections_.empty(); }
 
@@ -123,16 +119,16 @@ public:
 
   [[nodiscard]] resp_shared& shared() const { return shared_; }
   [[nodiscard]] time_point now() const { return shared_.environment.clock->now(); }
+  /// A cheaper `now` that may be slightly old.
   [[nodiscard]] time_point recent() const { return shared_.environment.clock->recent(); }
   [[nodiscard]] resp_tally& tally() { return tally_; }
 
-  /// For commands that have arrived by now.
+  /// Returns a reader of this node's replicas, valid for commands that have arrived by now.
   [[nodiscard]] direct_reader reader() const {
     return {shared_, *snapshot_->map, local_, loop_};
   }
 
-  /// Returns what a pipeline needs to execute commands. The result is valid until the next
-  /// event.
+  /// Returns what a connection needs to execute commands. Valid until the next event.
   [[nodiscard]] port_environment info(direct_reader& rows) {
     auto result = info_.at(recent());
     result.rows = &rows;
@@ -144,7 +140,7 @@ public:
     return result;
   }
 
-  /// For a new connection. Null: no TLS.
+  /// Returns the certificates for a new connection. Null: no TLS.
   [[nodiscard]] std::shared_ptr<const actors::tls_certificates> certificates() const {
     const auto& of_port = shared_.environment.certificates;
     return of_port ? of_port() : nullptr;
@@ -172,7 +168,7 @@ public:
     return account->memory().is_full() ? memory_pressure::full : memory_pressure::tight;
   }
 
-  /// Calls `resume` of the connection soon, because it has found the memory full.
+  /// Calls `x.memory_may_be_free` soon. For a connection that has found the memory full.
   void waits_for_memory(resp_connection& x);
 
   /// Reports a client that is disconnected because it does not read its replies.

@@ -1,4 +1,4 @@
-/// The cluster as clients of Redis Cluster see it.
+/// Presents troupe's shards and nodes as a Redis Cluster, for the CLUSTER commands and MOVED.
 ///
 /// In Redis Cluster a node is either the master of some slots or a replica of one master.
 /// A node of troupe holds replicas of many shards, and may be master of some and slave of
@@ -12,8 +12,7 @@
 ///
 /// If clients want to read from slaves, each slave is shown as a node of its own. Its port is
 /// that of its node plus `slave_port_offset`, and its id has the number of its shard.
-///
-/// Immutable. Make a new one for each `data_map`.
+/// Immutable. Make a new view for each `data_map` (the map of slots, shards and their nodes).
 #pragma once
 
 #include "router/data/map.hpp"
@@ -48,14 +47,14 @@ struct shown_endpoint {
 
 struct shown_node {
   node_id id;
-  shown_endpoint resp;
-  std::uint16_t plain_port = 0; ///< That of `resp.advertise`.
-  std::uint16_t link_port = 0;
-  bool present = false;
+  shown_endpoint resp;          ///< The address that Redis clients are given.
+  std::uint16_t plain_port = 0; ///< The ordinary Redis port (`resp.advertise`).
+  std::uint16_t link_port = 0;  ///< The port for traffic between nodes.
+  bool present = false;         ///< If false, the node is shown as failed.
   bool speaks_resp3 = false;
   std::vector<storage::slot_range> slots; ///< The slots of a master: ascending, merged.
   std::optional<node_id> master;          ///< Only set for a replica.
-  epoch at; ///< The highest of its shards; a replica has its master's.
+  epoch at; ///< The highest election term of its shards; a replica has its master's.
 
   [[nodiscard]] bool is_replica() const { return master.has_value(); }
 };
@@ -72,7 +71,7 @@ struct shown_shard {
   std::vector<storage::slot_range> slots; ///< Ascending; at least one.
   node_id master;
   std::vector<node_id> replicas;     ///< Its slaves that are not shown as masters.
-  std::vector<shown_slave> slaves{}; ///< All of them, instead of `replicas`.
+  std::vector<shown_slave> slaves{}; ///< With a port offset, replaces `replicas`.
 };
 
 class cluster_view {
@@ -93,14 +92,13 @@ public:
   /// Whether this node holds a replica of the slot's shard, as master or slave.
   [[nodiscard]] bool holds(slot in) const;
 
-  /// Returns the address of the slot's master for clients. None if the master is this
-  /// node or is unknown.
+  /// Returns the client address of the slot's master. None if that is this node, or unknown.
   [[nodiscard]] std::optional<shown_endpoint> elsewhere(slot in) const;
 
   /// Whether a node of an earlier version is running.
   [[nodiscard]] bool has_node_without_resp3() const;
 
-  /// The shards that are shown at this node.
+  /// The shards whose master this node is shown to be.
   [[nodiscard]] std::vector<shard_id> own_shards() const;
 
   /// Slots that belong to a shard, and those among them whose shard has a master.
@@ -110,8 +108,7 @@ public:
   /// Nodes that are shown as masters.
   [[nodiscard]] std::size_t master_count() const;
 
-  /// The number of present slaves of the shard that has the fewest. Counts shards with
-  /// slots only.
+  /// The lowest number of present slaves of any shard that has slots.
   [[nodiscard]] std::size_t slave_count() const;
 
 private:
@@ -128,10 +125,8 @@ private:
   std::size_t served_count_ = 0;
 };
 
-// Replies to the subcommands of CLUSTER.
-//
-// Source: Redis 7.0, cluster.c; the forms that redis-py, redis-cli and redis-benchmark
-// read.
+// Replies to the subcommands of CLUSTER, in the forms that redis-py, redis-cli and redis-benchmark
+// read. Source: Redis 7.0, cluster.c.
 
 /// One entry for each range of slots, with its master and replicas: [first, last, [host,
 /// port, id, []] ...].

@@ -1,8 +1,7 @@
 /// Redis reads and writes that are parsed before the first of them is executed, so that their rows
 /// can be prefetched from memory together.
-///
-/// A batch only looks at the input. A command that is not executed is parsed again later.
-/// Does no I/O. Not thread-safe.
+/// A batch only peeks at the input, so a command that is not executed is parsed again later. Call
+/// `add` for each connection, prefetch, execute, and `clear`. Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -23,7 +22,7 @@ namespace troupe::router::redis {
 /// A valid read or write. It points into the buffer of a parser.
 struct parsed_command {
   data_command what;
-  slot in{};
+  slot in{};                     ///< The hash slot of its keys.
   std::size_t request_bytes = 0; ///< Its size in the input.
 
   // Set by `near_rows::prefetch`:
@@ -36,13 +35,13 @@ using parsed_commands = std::span<parsed_command>;
 
 class command_batch {
 public:
-  /// More would let a command wait for longer, and fetch no more rows at once.
+  /// A larger batch would delay commands without fetching more rows at once.
   static constexpr std::size_t capacity = 32;
 
   /// Parses up to `count_max` of the next requests of `input`. Stops before the first that is
   /// incomplete, long, or no valid command on the data of one slot. The result is valid until
   /// `clear`, or until the buffer of `input` changes.
-  /// @param home the slot of the selected database, unless that is the spread one
+  /// @param home the only slot of the selected database; none if the database spans all slots
   [[nodiscard]] parsed_commands
   add(const resp_parser& input, std::size_t count_max, std::optional<slot> home = {});
 
@@ -65,9 +64,9 @@ public:
   /// @pre together they are no more than a `command_batch` holds.
   virtual void prefetch(std::span<const parsed_commands> groups) = 0;
 
-  /// Appends the reply to `out`, and returns the newest record that it may show. Returns none,
-  /// with `out` as it was, if the shard must be asked. With `seen`, a slave may answer, if it
-  /// shows at least these records.
+  /// Executes a read locally. Appends the reply to `out`, and returns the newest log position that
+  /// it may reflect. Returns none, with `out` unchanged, if the shard must be asked. With `seen`,
+  /// the log positions that the client has observed, a slave (follower) that has them may answer.
   /// @pre `x` is a read, and was passed to `prefetch`.
   [[nodiscard]] virtual std::optional<seen_record>
   read(const parsed_command& x, const seen_records* seen, std::string& out) = 0;

@@ -1,10 +1,8 @@
 /// Decides when a pipelined Redis command must wait for earlier commands of its connection.
-///
-/// A master keeps the order only within a slot: another shard may have no master, and a row of
-/// another slot may be on disk. But a client of "one Redis" relies on the order of all its
-/// commands, for example to release a lock after its writes.
-///
-/// Does no I/O. Cost: O(1). Not thread-safe; each connection owns one.
+/// A shard's master (leader) keeps the order only within a hash slot: another shard may have no
+/// master, and a row of another slot may be on disk. But a client that expects a single Redis
+/// relies on the order of all its commands, for example to release a lock after its writes.
+/// Does no I/O. Cost: O(1). Not thread-safe; each connection owns one `command_order`.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
@@ -16,7 +14,8 @@
 
 namespace troupe::router::redis {
 
-/// Which commands may be under way in several slots at once. Reads always may.
+/// Which commands may be in flight in several slots at once. `nothing`: only reads with reads.
+/// `loads`: also `order_class::load` writes with each other. `all`: any commands.
 enum class overlap_mode : std::uint8_t { nothing, loads, all };
 
 [[nodiscard]] std::string_view to_string(overlap_mode x);
@@ -32,8 +31,8 @@ enum class order_class : std::uint8_t {
 
 class command_order {
 public:
-  /// Ask before sending a command to the hash slot `in`. Then call `began`, and `ended` on its
-  /// reply.
+  /// Whether a command to the slot `in` must wait for earlier replies. If not, send it and call
+  /// `began`. Call `ended` on its reply.
   [[nodiscard]] bool must_wait(order_class what, slot in, overlap_mode mode) const;
 
   void began(order_class what, slot in) {
@@ -45,6 +44,7 @@ public:
 
   void ended(order_class what) { --of(what).count; }
 
+  /// The number of such commands in flight.
   [[nodiscard]] std::size_t count_of(order_class what) const {
     return all_[static_cast<std::size_t>(what)].count;
   }

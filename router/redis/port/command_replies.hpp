@@ -1,5 +1,5 @@
-/// Replies to COMMAND and its subcommands.
-///
+/// Builds the RESP replies to Redis's COMMAND and its subcommands, which describe the known
+/// commands.
 /// Source: Redis 7.0, server.c (form), each command's page (content).
 #pragma once
 

@@ -4,7 +4,8 @@
 /// A command on data leaves at once, unless it would overtake another (`command_order`). A command
 /// that may concern any key, such as CALL, SCAN or PUBLISH, begins when all earlier ones are
 /// answered, and the later ones wait for its reply.
-///
+/// The connection calls `go_on`, then `execute` while it `has_room` and is not `is_busy`. It sends
+/// the requests in `out` to shards, reports each with `ended`, and takes replies from `queue()`.
 /// Does no I/O, except through features. Not thread-safe; each connection owns one.
 #pragma once
 
@@ -30,7 +31,7 @@ public:
     connection_terms terms);
 
   /// Executes a request, and adds what the caller must do to `out`.
-  /// @pre not `is_busy()`, and `go_on` has seen this environment.
+  /// @pre not `is_busy()`, and `go_on` was called with this `in`.
   void
   execute(request_arguments request, const port_environment& in, pipeline_output& out);
 
@@ -43,7 +44,8 @@ public:
   void
   refuse_input(std::string_view why, const port_environment& in, pipeline_output& out);
 
-  /// Reports the outcome of the request with this ticket. Call `go_on` afterwards.
+  /// Reports the outcome of a request from `out`, identified by its ticket. Call `go_on`
+  /// afterwards.
   void ended(std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out);
 
   /// Continues the command in progress, and forwards pub/sub messages.
@@ -64,12 +66,14 @@ public:
            && queue_.reply_bytes() + queue_.expected_bytes() < config_.output_max.bytes;
   }
 
+  /// Whether the connection's state allows `try_parsed`, the fast path.
   [[nodiscard]] bool takes_batches() const {
     return client_.has_database && !transaction_.is_open() && !pubsub_.only_subscribes()
            && !queue_.is_muted() && !pubsub_.is_monitored();
   }
   [[nodiscard]] bool has_quit() const { return has_quit_; }
 
+  /// The memory of pending commands, replies and the open transaction.
   [[nodiscard]] std::size_t held_bytes() const {
     return queue_.held_bytes() + held_bytes_ + transaction_.held_bytes()
            + (job_ ? job_->held_bytes() : 0);

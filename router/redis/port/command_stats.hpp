@@ -45,7 +45,7 @@ struct command_counts {
   friend bool operator==(const command_counts&, const command_counts&) = default;
 };
 
-/// By the first word of the error.
+/// Counts errors by their first word, such as WRONGTYPE.
 using error_counts = std::map<std::string, std::uint64_t, std::less<>>;
 
 struct command_totals {
@@ -53,7 +53,7 @@ struct command_totals {
   error_counts errors;
 };
 
-/// The counts of one loop. Only its thread may call the public functions.
+/// The per-command counts of one event loop. Only that loop's thread may call the public functions.
 class command_tally {
 public:
   /// Call it once for each command that is executed, whatever its reply.
@@ -97,14 +97,13 @@ private:
   error_counts errors_;
 };
 
-/// Thread-safe.
+/// Owns the tallies of all event loops, and sums them. Thread-safe.
 class command_stats {
 public:
-  /// The result lives as long as this object.
+  /// Creates the tally of one loop. It lives as long as this object.
   [[nodiscard]] command_tally& add_tally();
 
-  /// Since the last reset.
-  [[nodiscard]] command_totals totals() const;
+  [[nodiscard]] command_totals totals() const; ///< The sums since the last `reset`.
   void reset();
 
 private:
@@ -115,10 +114,11 @@ private:
   std::map<command_id, command_counts> at_reset_;
 };
 
+/// The exported metrics of the Redis port, shared by all event loops.
 struct resp_metrics {
   explicit resp_metrics(metrics_registry& registry);
 
-  /// @pre `x` is not `done`.
+  /// The counter of commands that no shard has answered, for the reason `x`, which is not `done`.
   [[nodiscard]] counter& failures_of(data_status x) const {
     return *failures[static_cast<std::size_t>(x)];
   }
@@ -131,9 +131,9 @@ struct resp_metrics {
   counter& received_bytes;
   counter& sent_bytes;
   counter& commands;
-  counter& rejected; ///< Protocol errors, unknown and malformed commands.
-  counter& redirects;
-  counter& cross_slots;
+  counter& rejected;    ///< Protocol errors, unknown and malformed commands.
+  counter& redirects;   ///< MOVED replies.
+  counter& cross_slots; ///< Errors about keys in several hash slots.
   std::array<counter*, static_cast<std::size_t>(data_status::disk_full) + 1> failures{};
   histogram& read_latency;
   histogram& write_latency;
@@ -141,8 +141,7 @@ struct resp_metrics {
   std::shared_ptr<command_stats> by_command = std::make_shared<command_stats>();
 };
 
-/// Durations for a histogram. The commands of a batch have equal ones, which are recorded in one
-/// step.
+/// Buffers equal durations, as the commands of a batch have. `publish` records them in one step.
 class latency_tally {
 public:
   explicit latency_tally(histogram& target) : target_{target} {}
@@ -171,7 +170,7 @@ struct resp_tally {
       : metrics{target}, read_latency{target.read_latency},
         write_latency{target.write_latency}, by_command{target.by_command->add_tally()} {}
 
-  /// Call it before replies are sent, so that a client finds its commands counted.
+  /// Moves the counts to `metrics`. Call it before sending replies, so clients see current counts.
   void publish();
 
   const resp_metrics& metrics;

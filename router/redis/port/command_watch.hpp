@@ -1,9 +1,7 @@
-/// Detects clients that send a part of a command and never the rest.
-///
+/// Detects Redis clients that send a part of a command and never the rest. Unrelated to WATCH.
 /// An unfinished command occupies a connection and its buffer. The limit is on the time
 /// for the whole command, so that a client cannot extend it by sending one byte at a
 /// time. Time in which the port does not read from the client does not count.
-///
 /// Does no I/O. Not thread-safe; each connection owns one.
 #pragma once
 

@@ -1,10 +1,10 @@
-/// One connection to the RESP port: its socket, its command pipeline, and its calls to shards.
-///
+/// One connection to the Redis (RESP) port: its socket, its command pipeline, and its calls to
+/// shards. `resp_clients` owns and drives all connections of an event loop.
 /// Runs on the loop of the port. When a client quits, breaks the protocol or shuts down its side of
 /// the connection, it still gets all replies. Then the port shuts down its own side, and discards
 /// further input for a while before it closes the socket: closing at once could destroy the last
 /// reply on its way. If the client is gone while calls are under way, the object lives until they
-/// have ended, because they belong to its write session.
+/// have ended, because they belong to its write session (the numbering that deduplicates writes).
 #pragma once
 
 #include "actors/net/socket_stream_io.hpp"
@@ -38,13 +38,14 @@ public:
   /// Takes over the socket, and starts reading. Call it once.
   void start(boost::asio::ip::tcp::socket socket);
 
-  /// Return and execute the commands parsed for prefetching (`resp_pipeline::look_ahead`).
+  /// `ahead` returns the commands that were parsed early for prefetching; `take_ahead` executes
+  /// them.
   [[nodiscard]] parsed_commands ahead() const { return pipeline_.ahead(); }
   void take_ahead(const port_environment& in);
 
-  /// Reports the outcome of a call. Call `resume` after the last of several.
+  /// Reports the outcome of a call to a shard. Call `resume` after the last of several.
   void settled(const resp_call& call, data_outcome&& outcome, time_point now);
-  void resume();
+  void resume(); ///< Continues with the commands that have waited.
 
   /// Resumes taking commands after a wait for memory (`resp_clients::waits_for_memory`).
   void memory_may_be_free();
@@ -52,20 +53,20 @@ public:
   /// Sends the replies that are ready, and reads from the socket if the pipeline allows it.
   void flush();
 
-  void close();
+  void close(); ///< Closes at once, and drops pending replies.
 
   /// Closes the connection when its commands are answered, including one that has arrived in part.
   void leave();
 
-  /// Sends a Sentinel event if the client has subscribed and uses that `set` of databases.
+  /// Sends a Sentinel event if the client has subscribed and uses that `set` (database namespace).
   void announce(const std::string& set, const sentinel_event& x);
 
   [[nodiscard]] bool is_closed() const { return phase_ == phase::closed; }
   [[nodiscard]] const client_state& client() const { return pipeline_.client(); }
   [[nodiscard]] client_activity activity() const { return pipeline_.activity(); }
 
-  /// Mark the connection as queued in the flushing or settled list of `resp_clients`. Return false
-  /// if it was queued already.
+  /// Mark the connection as queued in `resp_clients` for a call of `flush` or `resume`,
+  /// respectively. Return false if it was queued already.
   [[nodiscard]] bool enter_flushing() { return !std::exchange(in_flushing_, true); }
   [[nodiscard]] bool enter_settled() { return !std::exchange(in_settled_, true); }
 
