@@ -1,6 +1,6 @@
-/// The sessions (`branch`) that one client of the SQL port has in the server groups. This class
-/// opens them on demand, keeps their settings equal, and runs statements in them whose answers
-/// the client does not get.
+/// The *branches* of one client of the SQL proxy: its sessions, one per server group (a master with
+/// its slaves). Opens them on demand, keeps their settings equal, and runs internal queries in
+/// them. A `step` is a completion callback; an `outcome_step` also gets the error, if any.
 #pragma once
 
 #include "router/sql/port/dispatcher_component_io.hpp"
@@ -23,7 +23,7 @@ public:
   [[nodiscard]] const login_info& login() const { return login_; }
   /// Returns the branch that has executed the last command, and so has the newest settings.
   [[nodiscard]] branch* leader() const { return leader_; }
-  /// Returns null if the supervisor has not published the group yet.
+  /// Finds or creates the branch in `group`. Returns null if that group is not known yet.
   [[nodiscard]] branch* branch_of(std::string_view group);
   /// Returns the branch of the current database, which executes statements without tables.
   [[nodiscard]] branch& home();
@@ -39,10 +39,10 @@ public:
   void settle(step then);
   /// Gives a branch the client's settings and database, and makes it the leader.
   void enter(branch& x, step then);
-  void ask(branch& x, std::string_view text, result_step done);
+  void ask(branch& x, std::string_view text, result_step done); ///< Runs one query.
   /// Lets a server check a statement without executing it.
   void ask_to_prepare(branch& x, std::string_view text, outcome_step done);
-  void run(batch x, outcome_step done);
+  void run(batch x, outcome_step done); ///< Runs several queries.
   void run_or_fail(batch x, step then) { run(std::move(x), or_fail(std::move(then))); }
   /// Saves the warnings of a piece (a statement's query for one shard) before the next clears them.
   void gather_warnings(branch& at, step then);

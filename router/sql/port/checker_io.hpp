@@ -1,4 +1,4 @@
-/// The SQL port's periodic health check of one database server, with troupe's own account.
+/// The SQL proxy's periodic health check of one database server, with troupe's own account.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -29,10 +29,11 @@ public:
   using rows_callback = std::function<void(const std::optional<std::vector<sql_row>>&)>;
   using answer_callback = std::function<void(std::string_view)>;
 
-  /// @pre `all` outlives it.
+  /// Checks the server with index `server` in the group `all`, and reports to `all`, which must
+  /// outlive the checker. The check reads the server's version, role and replication state.
   checker(boost::asio::io_context& context, servers& all, std::size_t server);
 
-  /// Begins a check that is due, or ends one that takes too long.
+  /// Starts a check that is due, or fails one that takes too long. Call it regularly.
   void sweep(time_point now);
 
   /// Checks as soon as possible.
@@ -49,7 +50,7 @@ public:
   /// The server's address when it was looked up last.
   [[nodiscard]] const boost::asio::ip::tcp::endpoint& where() const { return where_; }
 
-  /// Whether it is a MySQL server that does not answer `mysql_hidden_query`.
+  /// Whether this is a MySQL server on which troupe cannot see the variables and locks of sessions.
   [[nodiscard]] bool hides_sessions() const { return hides_sessions_; }
 
 private:

@@ -1,5 +1,5 @@
-/// One client of the SQL port: its socket, its login, and the commands that need no
-/// server. Runs on the loop of the port.
+/// One client connection of the SQL proxy ("port"). Handles the socket, the login and commands that
+/// need no database server; a `dispatcher` executes the others. Runs on the proxy's event loop.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -33,21 +33,21 @@ public:
   /// @param number the connection id, which is unique in the cluster.
   port_client(clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
 
-  void start(boost::asio::ip::tcp::socket socket);
+  void start(boost::asio::ip::tcp::socket socket); ///< Begins the MySQL handshake.
 
   /// Use instead of `start` to reject the client with the error `why`.
   void refuse(boost::asio::ip::tcp::socket socket, const sql_error& why);
 
   /// Closes the connection when no command and no transaction is in progress.
   void leave();
-  void close();
+  void close(); ///< Closes the connection at once.
 
   /// Closes the connection if the client has timed out.
   void check(time_point now);
 
   [[nodiscard]] std::uint32_t number() const override { return number_; }
 
-  /// Null before the login.
+  /// Returns the object that routes this client's commands to servers. Null before the login.
   [[nodiscard]] sql::dispatcher* dispatcher() const { return dispatcher_.get(); }
 
   /// Returns the client's row in the process list. @pre `dispatcher()` is not null.

@@ -1,5 +1,5 @@
-/// Read/write splitting for one SQL client in one server group. Both classes are members of an
-/// `executor`, which their callbacks keep alive.
+/// Read/write splitting for one client of the SQL proxy in one group (a master with its slaves).
+/// Both classes are members of the `executor`, which runs the commands. Callbacks keep it alive.
 #pragma once
 
 #include "router/sql/port/connection_io.hpp"
@@ -19,41 +19,41 @@ class executor;
 /// their *chores* (queries that read back session state), and lends the connections to the pool.
 class connection_pair {
 public:
+  /// Holds one of the two connections, or null. Unrelated to the slots of sharding.
   struct slot {
     sql::side side;
     std::shared_ptr<server_connection> connection{};
-    bool has_chore = false;
+    bool has_chore = false;            ///< A chore is running.
     std::function<void(bool)> saved{}; ///< Waits for the end of `save`.
   };
 
   connection_pair(executor& owner, servers& group, client_session& session)
       : owner_{owner}, servers_{group}, session_{session} {}
 
-  /// These three implement the functions of `connection_user`.
+  /// Before the pool gives `x` to another client, it asks `must_save`, and if so calls `save` to
+  /// read back the session state. `done(true)` permits the hand-over; `connection_taken` reports
+  /// it.
   [[nodiscard]] bool must_save(const server_connection& x) const;
   void save(server_connection& x, const std::function<void(bool)>& done);
   void connection_taken(server_connection& x);
 
-  void do_chores(slot& x);
-  void end_chores(slot& x);
+  void do_chores(slot& x);  ///< Runs all due chores, then calls `end_chores`.
+  void end_chores(slot& x); ///< Resumes whatever has waited for the chores.
   [[nodiscard]] bool has_chores() const { return reader.has_chore || writer.has_chore; }
   void after_chores(std::function<void()> done) { after_chores_ = std::move(done); }
 
   /// Whether the session needs this very connection.
   [[nodiscard]] bool keeps(const slot& x) const;
-  /// Lets others take the connection, if the session can do without it.
-  void rest(slot& x);
-  /// Returns the connection to the pool.
-  void release(slot& x);
-  /// Closes the connection.
-  void discard(slot& x);
+  void rest(slot& x);    ///< Lets other clients take the connection, unless `keeps(x)`.
+  void release(slot& x); ///< Returns the connection to the pool.
+  void discard(slot& x); ///< Closes the connection.
   void release_all();
   [[nodiscard]] slot& slot_of(const server_connection& x) {
     return &x == writer.connection.get() ? writer : reader;
   }
 
-  slot reader{side::reader};
-  slot writer{side::writer};
+  slot reader{side::reader};   ///< The connection to a slave.
+  slot writer{side::writer};   ///< The connection to the master.
   slot* active = nullptr;      ///< Its connection executes the current command.
   bool defers_command = false; ///< The command goes on when the chores are done.
 
@@ -74,6 +74,7 @@ public:
     executor& owner, servers& group, connection_pair& pair, request& current,
     connection_needs& wanted, bool uses_slaves);
 
+  /// Resets the choice. Call it before each command, then `choose`.
   void next_command() {
     use_master = knows_writes_ = false;
     guess_ = guess::right;
@@ -88,7 +89,7 @@ public:
   [[nodiscard]] bool waits_for_check();
   /// Whether the slave's read was given up because of a wrong guess. Forgets that guess.
   [[nodiscard]] bool take_wrong_guess();
-  [[nodiscard]] destination place() const { return place_; }
+  [[nodiscard]] destination place() const { return place_; } ///< Where it may run.
 
   bool use_master = false; ///< No slave can execute the current command.
 

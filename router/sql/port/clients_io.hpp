@@ -1,5 +1,5 @@
-/// The client connections of the SQL port, and what they share: the account cache, the login keys
-/// and the cluster-wide process list. Runs on the port's event loop.
+/// The client connections of the SQL proxy ("port"), and what they share: account cache, login keys
+/// and process list. A *group* (`servers`) is a master with its slaves. Runs on the proxy's loop.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -40,7 +40,7 @@ public:
   directory(const sql::config& config, asker ask)
       : config_{config}, ask_{std::move(ask)} {}
 
-  /// Lists the clients that the user `by` may see, according to its privileges at `servers`.
+  /// Lists the clients that user `by` may see. `only_locking`: those that may hold a named lock.
   void list(
     sql::servers& servers, const credentials& by, bool only_locking,
     std::function<void(process_list)> done);
@@ -84,6 +84,7 @@ struct client_metrics {
   counter& refused_logins;
 };
 
+/// Owns this node's client connections. The listener passes each new socket to `serve` or `refuse`.
 class clients final : public actors::port_protocol {
 public:
   using account_callback = std::function<void(const std::optional<sql::account>&)>;
@@ -106,7 +107,7 @@ public:
   void refuse(boost::asio::ip::tcp::socket socket) override;
   [[nodiscard]] duration sweep_interval() const override;
   [[nodiscard]] bool has_connections() const override { return !all_.empty(); }
-  void leave() override;
+  void leave() override; ///< Closes each client once it is idle, for a shutdown.
 
   /// Closes none: a transaction needs only its server, not this node's shards. So clients stay
   /// until `close`, and a COMMIT can succeed while the node hands over.
@@ -116,15 +117,16 @@ public:
   void sweep() override;
   void close() override;
 
-  /// Selects the range of connection ids for new clients. See `range_of`.
+  /// Selects this node's range of connection ids, which keeps the ids unique in the cluster.
   void use_range(std::uint32_t x) { range_ = x % range_count; }
 
+  /// Sets a callback that each `sweep` runs.
   void each_sweep(std::function<void()> what) { on_sweep_ = std::move(what); }
 
-  /// Lists or ends clients of this node.
+  /// Answers a node's process list or KILL request for the clients of this node.
   [[nodiscard]] process_list answer(const clients_query& x);
 
-  /// Counts the statements and transactions that use schemas which are on hold for a move.
+  /// Counts the clients that still use a schema which is blocked for a move to another group.
   [[nodiscard]] std::uint32_t users_of_held() const;
 
   /// Call after each change of the sharding map.
@@ -132,13 +134,13 @@ public:
 
   // For `port_client`:
 
-  /// Finds an account in memory or at a server. None: no server answers within
-  /// `sql.wait_max`.
+  /// Looks up an account in the cache (unless `must_be_new`) or at a server. `done` gets nullopt if
+  /// no server answers within `sql.wait_max`. Gives up if `has_left` says that the client is gone.
   void find_account(
     sql::servers& group, const std::string& user, bool must_be_new,
     std::function<bool()> has_left, account_callback done);
 
-  void forget(const port_client& x);
+  void forget(const port_client& x); ///< Removes a client that has closed.
 
   [[nodiscard]] port_groups& groups() { return groups_; }
 

@@ -1,5 +1,5 @@
-/// A connection to a database server. It is logged in with the account of a client, and
-/// executes one command at a time. Runs on the loop of the SQL port.
+/// A pooled connection from the SQL proxy to a database server, logged in with a client's account.
+/// Call `connect`, then run one command at a time with `ask` or `begin`. Runs on the proxy's loop.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -35,10 +35,10 @@ class connection_user : public noncopyable {
 public:
   connection_user() = default;
 
-  /// `output` has more of the answer.
+  /// Called when more of the answer has arrived in `output()`.
   virtual void answer_moved(server_connection& /*from*/) {}
 
-  /// The server accepts more of the command.
+  /// Called when the send buffer has room for more of the command.
   virtual void command_moved(server_connection& /*from*/) {}
 
   /// The connection is closed, and not by its user.
@@ -49,8 +49,7 @@ public:
     return false;
   }
 
-  /// Reads from the connection what its user may still need. `done` says whether another
-  /// client may have it then.
+  /// Reads back the session state. `done` gets whether another client may then have the connection.
   virtual void save(server_connection& /*x*/, const std::function<void(bool)>& done) {
     done(true);
   }
@@ -75,7 +74,7 @@ public:
   using answer_callback
     = std::function<void(const sql_answer& answer, const std::string& bytes)>;
 
-  /// @param number identifies the connection within the process.
+  /// `server` is the server's index in its group. `number` is an id for the connection.
   server_connection(
     boost::asio::io_context& context, actors::socket_poller& poller, std::size_t server,
     std::uint64_t number, closed_callback closed);
@@ -97,7 +96,8 @@ public:
   void ask(std::string_view payload, answer_kind kind, answer_callback done);
 
   /// Starts to relay a client's command. Then pass its bytes to `send`, and drain `output`.
-  /// @pre no command is in progress.
+  /// `last_number`: the command's last packet number. `statement`: the client's id for a new
+  /// prepared statement. `reports`: its session tracking. @pre no command is in progress.
   void begin(
     answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
     sql::reports reports = {});
@@ -109,7 +109,7 @@ public:
   /// The part of the answer that has not been taken yet. The user empties it.
   [[nodiscard]] std::string& output() { return output_; }
   [[nodiscard]] const sql_answer& answer() const { return answer_; }
-  void file_sent() { answer_.file_sent(); }
+  void file_sent() { answer_.file_sent(); } ///< Ends a LOAD DATA LOCAL upload.
 
   /// Stops reading the answer until `go_on`.
   void pause() { paused_ = true; }
@@ -140,8 +140,8 @@ public:
   [[nodiscard]] std::string own_address() const { return own_address_.to_string(); }
 
   connection_state state;  ///< The session state that is set up on this connection.
-  time_point idle_since;   ///< Set by its owner.
-  time_point rights_since; ///< When the server has looked at the client's rights.
+  time_point idle_since;   ///< Set when the connection returns to the pool.
+  time_point rights_since; ///< When the server last checked the client's privileges.
 
 private:
   enum class phase : std::uint8_t {

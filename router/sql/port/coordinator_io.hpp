@@ -1,5 +1,6 @@
-/// Begins, commits and rolls back a SQL client's transaction in all its *branches* (its sessions,
-/// one per server group). `sql_transaction` has the rules; this class sends the statements.
+/// Begins, commits and rolls back a client's transaction in the SQL proxy. The client has one
+/// session (*branch*) per server group (a master with its slaves). `sql_transaction` has the rules;
+/// this class sends the statements. `step` and `outcome_step` are completion callbacks.
 #pragma once
 
 #include "router/sql/port/dispatcher_component_io.hpp"
@@ -29,19 +30,19 @@ public:
 
   // These functions execute and answer a statement of the client.
   void begin_transaction();
-  void end_transaction();
-  void pass_savepoint();
-  void set_next_transaction();
-  void set_write_scope();
+  void end_transaction();      ///< COMMIT or ROLLBACK.
+  void pass_savepoint();       ///< SAVEPOINT, RELEASE or ROLLBACK TO.
+  void set_next_transaction(); ///< SET TRANSACTION.
+  void set_write_scope(); ///< SET @troupe_transactions, which decides `allows_several`.
 
   /// Records the accesses. If the transaction forbids them, fails the statement and returns false.
   [[nodiscard]] bool admits_accesses(std::span<sql_access> all);
-  /// Lets the branches join the transaction, if there is one. The first is then the leader.
+  /// Adds branches to the transaction; `needs_begin` forces one. The first becomes the current one.
   void join(std::vector<branch*> all, bool needs_begin, outcome_step done);
   void join_or_fail(std::vector<branch*> all, bool needs_begin, auto then) {
     join(std::move(all), needs_begin, or_fail(std::move(then)));
   }
-  void note_joined(branch& x);
+  void note_joined(branch& x); ///< Records the transaction that is open in `x`, if any.
   /// Looks whether the transaction has begun or ended in a group. If it has ended, the other groups
   /// roll back, because a server does not tell a commit from a rollback. `done` gets an error if
   /// the answer to the statement would hide that.
@@ -53,25 +54,27 @@ public:
   void commit_first(step then);
   /// Commits before DDL and the like, but as a server does only if the statement parses.
   void commit_implicitly(branch& parser, step then);
-  void unlock_all(step then);
+  void unlock_all(step then); ///< If tables are locked, commits and sends UNLOCK TABLES.
   void statement_ended();
 
   /// A commit in several groups keeps the dispatcher alive, even if the client leaves.
   [[nodiscard]] bool is_committing() const { return committing_ != nullptr; }
+  /// Gives up such a commit, and returns the pointer that has kept the dispatcher alive.
   [[nodiscard]] auto abandon_commit() { return std::exchange(committing_, nullptr); }
 
   /// Whether the next statement must fail, because the transaction was lost.
   [[nodiscard]] bool is_lost() const { return pending_.has_value(); }
+  /// Returns and clears the error for that statement. @pre `is_lost()`.
   [[nodiscard]] sql_error take_loss() { return *std::exchange(pending_, std::nullopt); }
 
   // A schema's move to another group waits for the transactions that have touched the schema.
   // Before a retry, `untouch` forgets the statement's schemas, unless `keep_touched` was called
   // because the statement holds locks there.
-  void touch_targets();
+  void touch_targets(); ///< Records the current statement's schemas as touched.
   void untouch();
   void keep_touched() { current_.touched_before = touched_.size(); }
   [[nodiscard]] std::size_t touched_count() const { return touched_.size(); }
-  [[nodiscard]] bool uses_held() const;
+  [[nodiscard]] bool uses_held() const; ///< Whether a move waits for a touched schema.
 
 private:
   [[nodiscard]] std::vector<branch*> joined() const;

@@ -1,6 +1,6 @@
-/// Executes a SQL client's statements about databases, accounts and the definitions of sharded
-/// tables. They concern all server groups, or need a job of the keeper, which is the cluster's
-/// coordinator of sharded databases.
+/// Executes DDL and account statements in the SQL proxy, and answers the client. They concern all
+/// server groups (each a master with its slaves), or need a background *job* of the cluster's
+/// coordinator of sharded databases. The current statement comes from the base class.
 #pragma once
 
 #include "router/sql/port/dispatcher_component_io.hpp"
@@ -16,14 +16,14 @@ class ddl_runner final : public dispatcher_component {
 public:
   using dispatcher_component::dispatcher_component;
 
-  /// Tries CREATE, ALTER or the like on an empty schema. A job then applies it to the slots.
+  /// Tries CREATE, ALTER or the like on an empty schema. A job then applies it to all shards.
   void define();
-  /// @param groups those that are left to try, if no group has the database.
+  /// Runs CREATE DATABASE. Pass no `groups`; a retry passes those that are left to try.
   void create_database(std::vector<std::string> groups);
-  void drop_database();
-  void show_databases();
-  void change_accounts();
-  /// Starts jobs that repair the copies of the global tables which the transaction has written.
+  void drop_database();   ///< Runs DROP DATABASE; a job empties any shards.
+  void show_databases();  ///< Merges SHOW DATABASES of all groups.
+  void change_accounts(); ///< Runs CREATE USER, GRANT or the like in all groups.
+  /// Starts jobs that resync the global tables (copied to each shard) that the transaction wrote.
   void repair_copies();
 
 private:

@@ -1,5 +1,5 @@
-/// Executes the commands of one client of the SQL port in the server groups that have its data.
-///
+/// Executes one client's commands in the SQL proxy ("port"), in the server groups (each a master
+/// with its slaves) that have the data. Call `open`, then `execute` for each command, then `leave`.
 /// The dispatcher splits a command into statements, plans each (`router/sql/plan/plan.hpp`), hands
 /// the plan to one of its components, and sends the answer. With a single group and no sharding
 /// map, it forwards commands unread. A *branch* is the client's session in one group, and the
@@ -40,15 +40,15 @@ public:
   void open(bool omits_init_connect) {
     branches_.leader()->executor().open(omits_init_connect);
   }
-  void reset();
-  void execute(std::string_view payload, std::size_t size);
-  [[nodiscard]] bool expects_upload() const;
-  [[nodiscard]] std::size_t upload(std::string_view bytes);
-  void go_on();
-  void interrupt(bool with_connection);
-  void leave();
-  void describe(client_row& row) const;
-  [[nodiscard]] std::size_t held_bytes() const;
+  void reset(); ///< Serves COM_RESET_CONNECTION.
+  void execute(std::string_view payload, std::size_t size); ///< `upload` adds any rest.
+  [[nodiscard]] bool expects_upload() const; ///< More of a command or file is due.
+  [[nodiscard]] std::size_t upload(std::string_view bytes); ///< Returns the bytes taken.
+  void go_on(); ///< Resumes the answer after the client's output has drained.
+  void interrupt(bool with_connection); ///< Serves KILL QUERY, or KILL CONNECTION.
+  void leave(); ///< Releases the server connections, because the client is gone.
+  void describe(client_row& row) const; ///< Fills in the row for SHOW PROCESSLIST.
+  [[nodiscard]] std::size_t held_bytes() const; ///< The memory in use for this client.
   [[nodiscard]] const auto& credentials() const { return branches_.login().credentials; }
   /// Returns the session with the newest settings.
   [[nodiscard]] client_session& session() const { return branches_.leader()->session(); }
@@ -58,15 +58,17 @@ public:
     return is_direct_ ? session().database() : branches_.database;
   }
   [[nodiscard]] bool in_transaction() const;
-  [[nodiscard]] std::uint16_t status() const;
+  [[nodiscard]] std::uint16_t status() const; ///< The MySQL server status flags.
   [[nodiscard]] bool may_have_lock() const;
-  /// Whether the statement or the transaction uses a schema that a move holds.
+  /// Whether the statement or transaction uses a schema that is blocked for a move between groups.
   [[nodiscard]] bool uses_held() const { return coordinator_.uses_held(); }
   /// Ends the client if its locks or variables stay behind in a group that its database has left.
   void map_changed();
 
   // -- for the branches and the components
 
+  /// Plans and runs the first statement in `text`. `is_payload`: the command can be forwarded as
+  /// is.
   void begin_statement(std::string_view text, bool is_payload);
   [[nodiscard]] plan_context context() const;
   /// Whether planning or merging would block the loop for some milliseconds.
@@ -75,13 +77,12 @@ public:
   void in_worker(std::function<void()> work, step then);
   /// Sends a command to the leader `to`, and relays the answer to the client.
   void pass(branch& to, std::string_view payload, step then);
-  void take_answer(std::string_view bytes);
-  [[nodiscard]] relay_options relay_part() const;
+  void take_answer(std::string_view bytes);       ///< Takes a chunk of a server's answer.
+  [[nodiscard]] relay_options relay_part() const; ///< How to rewrite that answer.
   /// Back-pressure: calls `then` once the client's unsent output is at most `unsent_max`.
   void with_room(step then);
-  /// Ends a statement whose answer a server has given.
-  void passed();
-  void conclude(bool has_failed);
+  void passed();                  ///< Ends a statement that a server has answered.
+  void conclude(bool has_failed); ///< Starts the next statement, or ends the command.
   /// Ends the client's connection.
   /// @param is_unanswered a branch will never answer what it was asked.
   void end(const sql_error* why, bool is_unanswered = false);

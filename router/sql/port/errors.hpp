@@ -1,4 +1,5 @@
-/// The SQL port's errors for statements that concern several server groups.
+/// Builds and classifies the SQL proxy's errors for statements that span several server groups
+/// (each a master with its slaves). A *slot* is one shard of a database, stored as a schema.
 #pragma once
 
 #include "router/sql/protocol/result.hpp"
@@ -18,13 +19,13 @@ inline constexpr auto unknown_thread = 1094;
 /// Whether a statement may have failed because its schema has left the group.
 [[nodiscard]] bool is_missing_schema(std::uint16_t code);
 
-/// The error of an UPDATE that assigns the key, if a slot that lacks that key has answered so.
+/// Checks the answer to an UPDATE that assigns the sharding key, from a slot that does not own the
+/// new key. Returns a refusal if a row matched there, and otherwise the slot's own error, if any.
 [[nodiscard]] std::optional<sql_error> failure_of_other_slot(const query_result& x);
 
-/// After KILL QUERY.
-[[nodiscard]] sql_error query_interrupted();
+[[nodiscard]] sql_error query_interrupted(); ///< The error after KILL QUERY.
 
-/// After `max_statement_time`, or MySQL's `max_execution_time`.
+/// The error after `max_statement_time`, or MySQL's `max_execution_time`.
 [[nodiscard]] sql_error out_of_time(bool is_mysql);
 
 /// A server commits before DDL only if it can parse it, so troupe prepares the DDL first. Given the
@@ -34,10 +35,9 @@ inline constexpr auto unknown_thread = 1094;
 /// The refusal of a statement of which troupe cannot tell whether it commits or rolls back.
 [[nodiscard]] sql_error may_end_unseen(std::string_view detail = {});
 
-/// The client has named the schema of a slot.
-[[nodiscard]] sql_error slot_is_hidden();
+[[nodiscard]] sql_error slot_is_hidden(); ///< Refuses direct use of a slot's schema.
 
-/// The snapshot of the transaction is older than the rows that have arrived in its group.
+/// The error if `schema` has moved to a group after the transaction took its snapshot there.
 [[nodiscard]] sql_error moved_in_transaction(std::string_view schema);
 
 } // namespace troupe::sql

@@ -1,5 +1,4 @@
-/// Executes the commands of one SQL client in one server group, one after the other.
-///
+/// Executes the commands of one SQL proxy client in one group (a master with its slaves), in order.
 /// For each command, the executor chooses a connection, restores the session state on it, and
 /// relays the answer. `router/sql/protocol/session.hpp` has the rules. Runs on the port's loop.
 #pragma once
@@ -28,7 +27,7 @@ namespace troupe::sql {
 /// The limit of unsent bytes to a client or server. Beyond it, the other side has to wait.
 inline constexpr std::size_t unsent_max = std::size_t{256} << 10;
 
-/// The client of an executor.
+/// The callbacks through which an executor reaches its client.
 class executor_owner : public noncopyable {
 public:
   executor_owner() = default;
@@ -37,23 +36,21 @@ public:
   virtual void reply(std::string_view bytes) = 0;
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
 
-  /// The answer is complete.
-  virtual void executed() = 0;
+  virtual void executed() = 0; ///< Called when the answer is complete.
 
   /// The result of `open`. Null: the session is ready.
   virtual void opened(const sql_error* why) = 0;
 
-  /// The server takes more of the command, or of a file.
-  virtual void wants_upload() = 0;
+  virtual void wants_upload() = 0; ///< The server can take more; call `upload`.
 
-  [[nodiscard]] virtual std::uint32_t number() const = 0;
+  [[nodiscard]] virtual std::uint32_t number() const = 0; ///< The client's connection id.
 
   /// Ends statements or connections on any node. `done` gets an error if it cannot.
   virtual void
   kill(const kill_request& x, std::function<void(const std::optional<sql_error>&)> done)
     = 0;
 
-  /// Finds the clients of all nodes.
+  /// Lists the clients of all nodes. `only_locking`: just those that may hold a named lock.
   virtual void list_clients(bool only_locking, std::function<void(process_list)> done)
     = 0;
 
@@ -88,8 +85,7 @@ public:
   /// Serves COM_RESET_CONNECTION: forgets the session's state, and calls `open`.
   void reset();
 
-  /// Executes a command. `payload` is its beginning if `size` is larger; then the rest
-  /// follows by `upload`.
+  /// Executes a command of `size` bytes. If `payload` is shorter, the rest follows by `upload`.
   /// @pre the previous command has ended with `executor_owner::executed`.
   void execute(std::string_view payload, std::size_t size);
 
@@ -106,8 +102,7 @@ public:
   /// @param with_connection the client ends, too.
   void interrupt(bool with_connection);
 
-  /// The client is gone.
-  void leave();
+  void leave(); ///< Releases the server connections, because the client is gone.
 
   /// Fills in the executor's columns of the client's row in the process list.
   void describe(client_row& row) const;
@@ -133,13 +128,14 @@ public:
   [[nodiscard]] bool has_left() const override { return client_ == nullptr; }
 
   // For `connection_pair` and `server_chooser`:
-  void work();
-  void answer_moved(server_connection& from) override;
-  void drop_answer(bool keeps_reader);
-  void refuse(const sql_error& why);
-  void end(const sql_error& why);
+  void work(); ///< Takes the next step towards executing the command.
+  void answer_moved(server_connection& from) override; ///< Relays new answer bytes.
+  void drop_answer(bool keeps_reader); ///< Retries a slave's read. False: disconnects.
+  void refuse(const sql_error& why);   ///< Answers the command with an error.
+  void end(const sql_error& why);      ///< Disconnects the client.
   [[nodiscard]] bool has_sent() const { return progress_.sent; }
   [[nodiscard]] std::uint64_t command_number() const { return commands_; }
+  /// Whether the command with this `command_number` is still running. For late callbacks.
   [[nodiscard]] bool still_executes(std::uint64_t number) const {
     return commands_ == number && is_busy_ && !has_left();
   }

@@ -1,5 +1,6 @@
-/// The server groups (each a master with its slaves) behind the SQL port, and their schemas. The
-/// *keeper* is the cluster's coordinator of sharded databases. Runs on the port's event loop.
+/// The server groups (each a master with its slaves) behind the SQL proxy ("port"), and their
+/// schemas. The *keeper* is the cluster's coordinator of sharded databases. Runs on the port's
+/// loop.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -36,6 +37,7 @@ public:
     boost::asio::io_context& context, const sql::config& config, servers_maker make,
     keeper_caller ask_keeper, std::uint64_t seed);
 
+  /// These adopt a group's new master and slaves, and a new map of schemas to groups.
   void follow(const std::string& group, const published_roles& roles);
   void follow(std::shared_ptr<const sharding_map> x) { places_.follow(std::move(x)); }
 
@@ -47,15 +49,14 @@ public:
   /// Returns the group that provides the settings, clock and poller. It may have no servers.
   [[nodiscard]] servers& base() const { return *base_; }
 
-  /// The group whose version and defaults a greeting has.
+  /// Returns the healthiest group. The handshake with clients uses its version and defaults.
   [[nodiscard]] servers& first() const;
 
-  /// Returns null if the supervisor has not published the group yet.
+  /// Returns the group of this name, or null if its roles have not been published yet.
   [[nodiscard]] servers* find(std::string_view group) const;
   [[nodiscard]] std::string_view name_of(const servers& x) const;
 
-  /// Finds the groups that may check a login, the best one last. If there is none, the error
-  /// says why.
+  /// Finds the groups that may check a login, the best one last. If none, the error says why.
   void find_for_login(
     const std::string& database,
     const std::function<void(std::vector<servers*>, const sql_error&)>& done);
@@ -65,7 +66,7 @@ public:
 
   /// Calls `what` after the next change of the map, or the next sweep.
   void later(std::function<void()> what) { waiting_.push_back(std::move(what)); }
-  void wake();
+  void wake(); ///< Runs the callbacks that `later` has queued.
 
   /// Repeats the query until the keeper answers, or `deadline` has passed.
   void ask_keeper(const keeper_query& x, time_point deadline, reply_callback done);
@@ -79,6 +80,7 @@ public:
   /// Stops generating ids up to `x.above`. Returns whether a claim conflicts with `x.given`.
   [[nodiscard]] bool yield_ids(const id_request& x);
 
+  /// Returns a random number other than 0, such as the id that a request keeps across retries.
   [[nodiscard]] std::uint64_t draw_ticket() {
     return random_.between(1, ~std::uint64_t{1});
   }
@@ -86,7 +88,7 @@ public:
   /// Returns the ids that a server has given to this node's connections for clients.
   [[nodiscard]] std::vector<std::uint32_t> threads_at(std::string_view server) const;
 
-  void sweep();
+  void sweep(); ///< Drives health checks, timeouts and retries. Call it regularly.
   void close();
 
   [[nodiscard]] const by_name& all() const { return all_; }

@@ -1,5 +1,6 @@
-/// Serves AUTO_INCREMENT in sharded tables for one SQL client: it reserves new ids, checks that
-/// ids from the client are unique in all slots, and tracks LAST_INSERT_ID() across server groups.
+/// Serves AUTO_INCREMENT in sharded tables for one client of the SQL proxy: reserves new ids,
+/// checks that the client's own ids are unique in all shards, and tracks LAST_INSERT_ID() across
+/// servers.
 #pragma once
 
 #include "router/sql/port/dispatcher_component_io.hpp"
@@ -26,11 +27,10 @@ public:
 
   /// Whether the plan has its ids. If not, gets them and calls `again`, or fails the statement.
   [[nodiscard]] bool has_values(const plan& x, const step& again);
-  /// Sets LAST_INSERT_ID() in a branch, for a statement that may read or change it.
+  /// Sets LAST_INSERT_ID() in the server session `to`, for a statement that may read or change it.
   void give_insert_id(branch& to, const step& then);
-  /// These two record the id in the answer to a piece, and to a plain statement.
-  void note_ids(const command_ending& x);
-  void note_plain();
+  void note_ids(const command_ending& x); ///< Records the insert id of a shard's answer.
+  void note_plain(); ///< Does the same for a statement that was forwarded unchanged.
 
   [[nodiscard]] bool has_insert_id() const { return insert_id_stamp_ != 0; }
   /// Whether the client has assigned the variable `insert_id`.

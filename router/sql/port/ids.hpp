@@ -18,15 +18,13 @@
 
 namespace troupe::sql {
 
-/// The ids of one table that this node has reserved.
-///
-/// A block lasts a second. So a node that is cut off soon stops using it, and ids stay dense while
-/// inserts are rare.
+/// The ids of one table that this node has reserved. A block lasts a second. So a node that is cut
+/// off soon stops using it, and ids stay dense while inserts are rare.
 class id_block {
 public:
   static constexpr auto life = duration{std::chrono::seconds{1}};
 
-  /// The first of `count` consecutive ids above `above`. None: the keeper has to be asked.
+  /// Takes `count` consecutive ids above `above`, and returns the first. None: ask the keeper.
   [[nodiscard]] std::optional<std::uint64_t>
   take(std::uint64_t count, std::uint64_t above, time_point now);
 
@@ -47,8 +45,8 @@ private:
 
 /// The ids that a statement is about to write. No look-up finds their rows yet.
 struct id_claim {
-  slots_by_id given;
-  /// The first id of each range, by its last.
+  slots_by_id given; ///< Maps each given id to the slot of its row.
+  /// The ranges of generated ids: maps the last id of each range to the first.
   std::map<std::uint64_t, std::uint64_t> generated;
 
   /// Whether the statement may write one of these ids to another slot.
@@ -58,20 +56,18 @@ struct id_claim {
 /// What a node knows about the ids of one table.
 struct table_ids {
   id_block block;
-  /// Programs may give ids up to this one, so none of them is generated.
-  std::uint64_t floor = 0;
+  std::uint64_t floor = 0;   ///< Clients may give ids up to here, so none is generated.
   std::uint64_t settled = 0; ///< Given ids up to this one need no check at `map_version`.
-  std::uint64_t map_version = 0;
+  std::uint64_t map_version = 0; ///< A version of the sharding map.
   std::vector<std::weak_ptr<const id_claim>> claims;
 
-  /// The claim counts as long as the caller keeps it.
+  /// Registers an empty claim, which counts as long as the caller keeps the pointer.
   [[nodiscard]] std::shared_ptr<id_claim> add_claim();
-  [[nodiscard]] bool contests(const slots_by_id& ids) const;
+  [[nodiscard]] bool contests(const slots_by_id& ids) const; ///< Whether any claim does.
 };
 
-/// A query for each group, which returns one of `ids` that a slot other than its own has.
-/// @param index the unique index of the id.
-/// @param lock the locking clause.
+/// Builds the duplicate check: for each server group, a query that finds one of `ids` in a slot
+/// other than its own. `index` is the id's unique index, and `lock` the locking clause.
 [[nodiscard]] std::map<std::string, std::string> id_look_ups(
   const sharding_map& map, std::string_view database, std::string_view table,
   const slots_by_id& ids, std::string_view index, std::string_view lock);
@@ -82,7 +78,7 @@ struct table_ids {
 /// generated, and only such an id changes LAST_INSERT_ID().
 class id_history {
 public:
-  /// @param stamp counts the statements of the client in all groups.
+  /// Records an answer's id. `stamp` is the statement's sequence number within the client.
   void add(std::uint64_t id, std::uint64_t stamp);
 
   /// Records a statement that may have changed the value without telling, such as CALL.
@@ -91,7 +87,7 @@ public:
   /// Returns the stamp of the statement that set the server's LAST_INSERT_ID() to `value`, or 0.
   [[nodiscard]] std::uint64_t stamp_of(std::uint64_t value) const;
 
-  [[nodiscard]] std::uint64_t newest() const { return newest_; }
+  [[nodiscard]] std::uint64_t newest() const { return newest_; } ///< The highest stamp.
 
 private:
   struct entry {

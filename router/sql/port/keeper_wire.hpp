@@ -1,4 +1,5 @@
-/// Protobuf conversions that the SQL port shares with the keeper of sharded databases.
+/// Converts requests for AUTO_INCREMENT ids, and the SQL error in a reply's `failure` field, to and
+/// from protobuf. Shared by the SQL proxy and the *keeper*, the coordinator of sharded databases.
 #pragma once
 
 #include "router/sql/map/admin.pb.h"

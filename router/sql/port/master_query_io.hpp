@@ -1,5 +1,5 @@
-/// A query to the master whose answer many clients share. Each gets the answer to a query
-/// that was sent after it has asked. Runs on the loop of the SQL port.
+/// Lets many clients of the SQL proxy share one query to the master database. Each caller of `ask`
+/// gets the answer to a query sent after its call, so never a stale one. Runs on the proxy's loop.
 #pragma once
 
 #include <functional>
@@ -14,8 +14,7 @@ namespace troupe::sql {
 template <class Result>
 class master_query {
 public:
-  /// Null: no master has answered.
-  using callback = std::function<void(const Result*)>;
+  using callback = std::function<void(const Result*)>; ///< Null: no master answered.
 
   /// Sends the query, and calls its argument once.
   using sender = std::function<void(callback)>;

@@ -7,10 +7,10 @@
 
 namespace troupe::sql {
 
-/// One MySQL address in front of a master and its slaves.
+/// The SQL proxy: one MySQL address in front of a master and its slaves (a *group*).
 [[nodiscard]] parts::part sql_part();
 
-/// Coordinates sharded databases: their map, DDL and ids.
+/// Coordinates sharded databases: the placement of shards, DDL and AUTO_INCREMENT ids.
 [[nodiscard]] parts::part sql_keeper_part();
 
 /// Answers the rpcs of `sql explain` and `sql check FILE`.
@@ -22,8 +22,7 @@ namespace troupe::sql {
 /// Supervises groups of database servers.
 [[nodiscard]] parts::part sql_group_part();
 
-/// Reads the password of `sql.user`. Empty if there is no file. Fails with
-/// ec::invalid_config.
+/// Reads the password of `sql.user`. Empty if there is no file. Fails with ec::invalid_config.
 [[nodiscard]] expected<std::string> read_sql_password(const std::string& path);
 
 } // namespace troupe::sql

@@ -1,4 +1,4 @@
-/// Verifies clients' passwords by logging in to a MySQL server. Runs on the SQL port's event loop.
+/// Verifies passwords for the SQL proxy by logging in to a MySQL server. Runs on the proxy's loop.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -23,28 +23,29 @@ class servers;
 /// login, and those that guess cannot occupy the server.
 class password_checks {
 public:
-  using verdict = std::variant<known_password, sql_error>;
+  using verdict = std::variant<known_password, sql_error>; ///< Accepted, or refused.
 
   struct attempt {
     sql::credentials credentials;
-    std::string stamp;   ///< Changes when the account changes.
-    std::string address; ///< The client's IP address.
-    std::function<bool()> has_left;
+    std::string stamp;                        ///< Changes when the account changes.
+    std::string address;                      ///< The client's IP address.
+    std::function<bool()> has_left;           ///< Whether the client has disconnected.
     std::function<void(const verdict&)> done; ///< Called within about `sql.wait_max`.
-    time_point deadline{};
+    time_point deadline{};                    ///< Set by `check`.
   };
 
+  /// A client that waits because of too many wrong passwords. `has_turn` is false on timeout.
   struct guesser {
     std::string user;
     std::string address;
     std::function<void(bool has_turn)> done; ///< Called within about `sql.wait_max`.
-    time_point deadline{};
+    time_point deadline{};                   ///< Set by `wait_for_turn`.
   };
 
   /// @pre `servers` outlives it.
   explicit password_checks(sql::servers& servers) : servers_{servers} {}
 
-  void check(attempt x);
+  void check(attempt x); ///< Queues the attempt; `x.done` gets the verdict.
 
   /// Calls `x.done` when the rate limit for wrong passwords allows another attempt, or on timeout.
   void wait_for_turn(guesser x);
@@ -56,7 +57,7 @@ public:
     guessers_.clear();
   }
 
-  [[nodiscard]] known_passwords& known() { return known_; }
+  [[nodiscard]] known_passwords& known() { return known_; } ///< The accepted passwords.
 
 private:
   struct user_queue {

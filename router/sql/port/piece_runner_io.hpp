@@ -1,5 +1,5 @@
-/// Executes a statement on sharded tables. Its plan has one *piece* for each slot. This class
-/// appends or merges the rows of reads, and makes a write take effect in all slots or in none.
+/// Executes a statement on sharded tables in the SQL proxy, as one query (*piece*) per shard.
+/// Appends or merges the rows of reads, and makes a write take effect in all shards or in none.
 #pragma once
 
 #include "router/sql/port/dispatcher_component_io.hpp"
@@ -14,14 +14,14 @@ class piece_runner final : public dispatcher_component {
 public:
   using dispatcher_component::dispatcher_component;
 
-  void execute_pieces();
+  void execute_pieces(); ///< Runs the current statement's plan, and answers the client.
   /// Rolls back the statement but not the client's transaction, and repeats or fails it.
   void undo_pieces(const sql_error& why);
 
   /// Counts the values that the merge has received since `restart`.
   [[nodiscard]] std::size_t merged_values() const { return merged_values_; }
   void restart() { merged_values_ = 0; }
-  void drop_results() { results_ = {}; }
+  void drop_results() { results_ = {}; } ///< Frees the shards' answers to a write.
 
 private:
   void pass_piece(std::size_t i, relay_options part, step then);

@@ -1,5 +1,5 @@
-/// Finds the server group of a SQL schema: the one in the sharding map, or else the only one that
-/// lists the schema.
+/// Tells the SQL proxy which server group (a master with its slaves) has a schema: the group that
+/// the cluster's sharding map names, or else the only one that lists the schema.
 #pragma once
 
 #include "router/sql/map/map.hpp"
@@ -20,7 +20,7 @@ namespace troupe::sql {
 /// If both members are empty, no group has listed the schema.
 struct place_of_schema {
   std::optional<std::string_view> group{}; ///< Valid until the places change.
-  std::optional<sql_error> why{};
+  std::optional<sql_error> why{}; ///< Set if the schema is ambiguous or not served here.
 };
 
 class places {
@@ -34,6 +34,7 @@ public:
   /// Adopts a sharding map, unless it is older than the current one.
   void follow(std::shared_ptr<const sharding_map> x);
 
+  /// Registers a group whose schemas are not known yet.
   void add(const std::string& group) { listed_.try_emplace(group); }
 
   /// Records a group's schemas. `marks` has the map versions that the group's servers store.
@@ -44,6 +45,7 @@ public:
   [[nodiscard]] bool has_doubts() const {
     return !outdated_.empty() || !silent_group().empty();
   }
+  /// Whether the servers show that this node's map is stale for `database`.
   [[nodiscard]] bool is_outdated(std::string_view database) const {
     return outdated_.contains(database);
   }
@@ -53,14 +55,13 @@ public:
   /// Whether a connection to the group can have this current database.
   [[nodiscard]] bool has(std::string_view group, std::string_view database) const;
 
-  /// Whether clients should see that a group lists this schema. Slots are hidden, and so are the
-  /// copies that a move makes or leaves.
+  /// Whether SHOW DATABASES includes the schema. Hides shards, and the copies that a move causes.
   [[nodiscard]] bool shows(std::string_view group, std::string_view schema) const;
 
   /// The groups for a new database, those with the fewest schemas first.
   [[nodiscard]] std::vector<std::string> emptiest() const;
 
-  /// A group that has never told its schemas. Empty: there is none.
+  /// Returns a group for which `add` was called but not yet `listed`. Empty if there is none.
   [[nodiscard]] std::string_view silent_group() const;
 
   [[nodiscard]] const std::shared_ptr<const sharding_map>& map() const { return map_; }

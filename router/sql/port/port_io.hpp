@@ -1,5 +1,4 @@
-/// The SQL port: one MySQL address in front of a master and its slaves.
-///
+/// The SQL proxy ("port"): one MySQL address in front of a master and its slaves (a *group*).
 /// A client logs in with an account of the servers. Its reads go to slaves, all else to
 /// the master, and results pass through as they are. docs/sql/port.md explains the rules, and
 /// `router/sql/protocol/session.hpp` what a connection keeps.
@@ -44,7 +43,7 @@ struct environment {
   /// Gives the certificates for a new connection. Empty: no TLS.
   std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
   std::uint64_t seed = 0;
-  actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
+  actors::port_account* account = nullptr; ///< Shared resource limits. Null: none.
 
   /// Asks the ports of all nodes. Calls its second argument once, on any thread; with none if
   /// the node cannot ask.
@@ -55,7 +54,7 @@ struct environment {
   /// Like `ask_all`, but requests this node's range of connection ids.
   std::function<void(std::function<void(std::optional<std::uint32_t>)>)> ask_range{};
 
-  /// Asks the keeper of sharded databases in the same way.
+  /// Like `ask_all`, but asks the cluster's coordinator of sharded databases for DDL jobs or ids.
   keeper_caller ask_keeper{};
 
   actors::workers* workers = nullptr; ///< Null: the loop does all work.
@@ -64,9 +63,9 @@ struct environment {
 /// A database server, for operators.
 struct status_row {
   std::string server;
-  std::string state;  ///< The name of a `server_health`.
-  std::string remedy; ///< Why it is not used, and what to do.
-  std::string position;
+  std::string state;    ///< "master", "slave", "late", "down", ...: a `server_health`.
+  std::string remedy;   ///< Why it is not used, and what to do.
+  std::string position; ///< The replication position, as GTIDs.
   std::optional<duration> lag;
   std::size_t connections = 0;
   std::uint64_t reads = 0;
@@ -75,11 +74,11 @@ struct status_row {
   std::string group{}; ///< Empty: it is not supervised.
 };
 
-/// Counts the clients that still use schemas which a move holds.
+/// Counts the clients that still use schemas which are blocked for a move to another group.
 struct held_users {
-  std::uint64_t map_version = 0;
+  std::uint64_t map_version = 0; ///< The version of the port's sharding map.
   std::uint32_t count = 0;
-  bool contests_ids = false;
+  bool contests_ids = false; ///< A statement may write a queried id to another shard.
 };
 
 class sql_port : public noncopyable {
@@ -93,22 +92,22 @@ public:
   /// @pre not called on the loop's thread.
   virtual ~sql_port() = default;
 
-  /// @pre called on the loop of the port.
+  /// Returns a row for each database server. @pre called on the loop of the port.
   [[nodiscard]] virtual std::vector<status_row> status() = 0;
 
   /// Lists or ends clients. @pre called on the loop of the port.
   [[nodiscard]] virtual process_list clients(const clients_query& x) = 0;
 
-  /// @pre called on the loop of the port.
+  /// Counts those clients. Also stops generating AUTO_INCREMENT ids up to `ids.above`, and checks
+  /// `ids.given` for conflicts. @pre called on the loop of the port.
   [[nodiscard]] virtual sql::held_users held_users(const id_request& ids) = 0;
 
   /// Pass on a group's new roles, or a new sharding map. Both are thread-safe.
   virtual void follow(std::string group, published_roles roles) = 0;
   virtual void follow(std::shared_ptr<const sharding_map> map) = 0;
 
-  /// Refuses new clients, and closes each connection after its present statement or
-  /// transaction, all of them after `within`. Then calls `done` on the loop's thread.
-  /// Call it once, on any thread.
+  /// Refuses new clients, and closes each connection after its current statement or transaction, or
+  /// after `within` at the latest. Then calls `done` on the loop. Call it once, on any thread.
   virtual void drain(duration within, std::function<void()> done) = 0;
 };
 

@@ -1,6 +1,6 @@
-/// Executes the prepared statements of one SQL client across server groups. A statement on sharded
-/// tables is prepared on their empty models, and executed as a text with its values. Any other
-/// statement is prepared in each group that executes it.
+/// Executes one client's prepared statements in the SQL proxy. A statement on sharded tables is
+/// prepared on empty tables of the same definition, and executed as text with its values. Any other
+/// statement is prepared in each server group (a master with its slaves) that executes it.
 #pragma once
 
 #include "router/sql/port/dispatcher_component_io.hpp"
@@ -20,18 +20,16 @@ public:
   void reset() { statements_ = {}; }
   [[nodiscard]] std::size_t held_bytes() const { return statements_.held_bytes(); }
 
-  /// These two begin and end COM_STMT_PREPARE.
-  void prepare();
-  void note_prepared(std::string_view answer);
-  /// Begins any other COM_STMT command.
-  void take_prepared_command();
-  /// Copies the statement to a branch. Returns false if its long data is in another one.
+  void prepare();                              ///< Begins COM_STMT_PREPARE.
+  void note_prepared(std::string_view answer); ///< Records the server's answer to that.
+  void take_prepared_command();                ///< Begins any other COM_STMT command.
+  /// Copies the statement to the session `to`. False: COM_STMT_SEND_LONG_DATA went to another one.
   [[nodiscard]] bool share_prepared(branch& to);
   /// Starts the execution again, with literals in place of the parameters.
   void put_parameters();
   [[nodiscard]] bool is_bulk() const { return texts_.size() > 1; }
-  void plan_bulk();
-  void command_ended();
+  void plan_bulk(); ///< Plans all parameter rows of a bulk execution, and runs one write.
+  void command_ended(); ///< Frees the buffers of the command.
 
 private:
   void close_prepared(std::size_t from);

@@ -1,5 +1,5 @@
-/// Finds the server groups that have the schemas of a SQL statement, and lets the statement wait
-/// while a schema moves. It also forwards the *plain* statements, which need no rewriting.
+/// Finds a statement's *targets* in the SQL proxy: its schemas, and the server groups that have
+/// them. Lets it wait while a schema moves, and forwards *plain* statements, which need no rewrite.
 #pragma once
 
 #include "router/sql/port/dispatcher_component_io.hpp"
@@ -15,7 +15,7 @@ public:
   using dispatcher_component::dispatcher_component;
 
   void reset() { variables_at_ = nullptr; }
-  void note_lock_tables() { has_listed_locks_ = true; }
+  void note_lock_tables() { has_listed_locks_ = true; } ///< Call it for LOCK TABLES.
 
   /// Adds a schema and its group to the targets. False: the statement waits, or has failed.
   [[nodiscard]] bool add_target(std::string_view schema);
@@ -30,8 +30,8 @@ public:
   /// Ends a statement that has nothing to undo. `otherwise` answers it if there is no error.
   void end_reading(const std::optional<sql_error>& why, step otherwise);
 
-  void execute_plain();
-  void pass_plain(branch& to);
+  void execute_plain(); ///< Chooses the group for a plain statement, and runs it there.
+  void pass_plain(branch& to); ///< Sends the statement to `to`, and relays the answer.
 
 private:
   [[nodiscard]] std::optional<sql_error> check_session(const target& x) const;

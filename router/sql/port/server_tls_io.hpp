@@ -1,4 +1,4 @@
-/// TLS between the node and the database servers, with OpenSSL.
+/// TLS for the SQL proxy's connections to database servers, with OpenSSL.
 #pragma once
 
 #include "actors/net/tls_io.hpp"
@@ -8,7 +8,7 @@
 
 namespace troupe::sql {
 
-/// Immutable.
+/// The client-side TLS context that those connections share. Immutable.
 class server_tls {
 public:
   /// `authorities`: the path of a PEM file, as `sql.server_ca`. Empty: any certificate is
@@ -19,7 +19,7 @@ public:
   /// Returns the state for a new connection, which the caller owns.
   [[nodiscard]] SSL* begin(const std::string& host) const;
 
-  [[nodiscard]] static bool is_established(const SSL* x);
+  [[nodiscard]] static bool is_established(const SSL* x); ///< The handshake is done.
 
 private:
   std::shared_ptr<SSL_CTX> context_;

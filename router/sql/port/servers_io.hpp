@@ -1,5 +1,6 @@
-/// One group of servers behind the SQL port: health checks, roles, metrics, connection pools, and
-/// the clients that wait for a connection. Runs on the loop of the port.
+/// One group (a master with its slaves) behind the SQL proxy ("port"): health checks, roles,
+/// metrics and connection pools. Servers have indexes; a `position` is a GTID set. Runs on the
+/// port's loop.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -41,12 +42,12 @@ namespace troupe::sql {
 struct server_metrics {
   server_metrics(metrics_registry& registry, const actors::address& server);
 
-  std::string name;
+  std::string name; ///< The server's address.
   histogram& read_seconds;
   histogram& write_seconds;
-  counter& failures;
+  counter& failures; ///< Statements during which the connection was lost.
   gauge& lag_seconds;
-  gauge& serves;
+  gauge& serves; ///< 1 for the master and for slaves that answer reads, otherwise 0.
 };
 
 /// Counts the statements that the port itself has answered with an error.
@@ -57,20 +58,20 @@ class checker;
 /// The requirements for the connection that a client waits for.
 struct connection_needs {
   sql::credentials credentials{};
-  bool of_master = false; ///< False: a slave is preferred.
-  position own{};         ///< Transactions that the slave should have.
-  bool has_database = false;
+  bool of_master = false;    ///< False: a slave is preferred.
+  position own{};            ///< Transactions that the slave should have.
+  bool has_database = false; ///< The client has a current database.
   time_point deadline{};
 };
 
 /// What the global settings of the master mean for a new session.
 struct defaults {
   std::uint16_t status = status_autocommit;
-  sql::tracking tracking{};
+  sql::tracking tracking{};      ///< The `session_track_*` variables.
   bool has_init_connect = false; ///< A reset would undo it, and not repeat it.
 };
 
-/// Waits for a connection.
+/// A client that waits for a connection. `servers::seek` answers with `found` or `not_found`.
 class connection_waiter : public noncopyable {
 public:
   connection_waiter() = default;
@@ -96,7 +97,7 @@ public:
     std::shared_ptr<const server_tls> tls, logger log);
   ~servers();
 
-  /// Adopts the roles (master, slaves) that the group's supervisor has published.
+  /// Adopts the roles (master, slaves) that the group's failover supervisor has published.
   void follow(const published_roles& x);
 
   /// Gives `who` a connection, perhaps before this returns.
@@ -167,10 +168,10 @@ public:
   /// Asks any server with troupe's own account. No rows: no server has answered.
   void ask(const std::string& query, const rows_callback& done);
 
-  /// The master has refused a write, because it is read-only now.
+  /// Reports that the master has refused a write as read-only, and checks that server again soon.
   void master_refuses(std::size_t server);
 
-  /// Chooses the slave for a read that must see `own`. `present` may be null.
+  /// Chooses a slave for a read that must see `own`. `present`: the client's current one, or null.
   [[nodiscard]] std::optional<std::size_t>
   reader_for(const position& own, const server_connection* present);
 
@@ -199,8 +200,9 @@ public:
   [[nodiscard]] const sql::credentials& own_credentials() const { return own_; }
   [[nodiscard]] std::shared_ptr<server_connection>
   make_connection(std::size_t server, server_connection::closed_callback closed);
+  /// Enables TLS on `x` if `sql.server_tls` asks for it with these credentials.
   void secure(server_connection& x, const sql::credentials& credentials) const;
-  void checked(std::size_t server, server_info info);
+  void checked(std::size_t server, server_info info); ///< Reports a successful check.
 
   /// Reports a failed health check. `is_lost`: the server's connections are unusable.
   void failed(std::size_t server, const std::string& why, bool is_lost);

@@ -1,5 +1,5 @@
-/// Keeps the parameters of a SQL client's prepared statements across server groups. A statement on
-/// sharded tables is executed as a text with its values.
+/// The SQL proxy's record of one client's prepared statements and their parameters, across server
+/// groups (each a master with its slaves). On sharded tables, they run as text with their values.
 #pragma once
 
 #include "router/sql/plan/plan.hpp"
@@ -25,16 +25,16 @@ public:
     std::string database{};
     parameter_state parameters{};
     prepared_columns columns{{}, false};
-    std::optional<std::uint64_t> mapped_in{}; ///< A version in which it was not plain.
+    /// The version of the sharding map under which the statement could not be forwarded unchanged.
+    std::optional<std::uint64_t> mapped_in{}; ///< Saves planning it again.
     bool has_sent_data = false;               ///< Long data waits in `group`.
-    bool has_lost_data = false;
+    bool has_lost_data = false; ///< Long data was dropped, so the next `bind` fails.
   };
 
-  /// The result is valid until `close`.
+  /// Stores a statement under the client's id `number`. The result is valid until `close`.
   entry& add(std::uint32_t number, entry x) { return all_[number] = std::move(x); }
 
-  /// Null if there is none.
-  [[nodiscard]] entry* find(std::uint32_t number);
+  [[nodiscard]] entry* find(std::uint32_t number); ///< Returns null if there is none.
   void close(std::uint32_t number);
 
   /// Discards the long data (parameters sent in chunks) of `x`.
@@ -57,11 +57,11 @@ private:
   std::size_t long_data_bytes_ = 0;
 };
 
-/// Makes one write of the rows of a bulk execution.
+/// Combines the plans for the parameter rows of COM_STMT_BULK_EXECUTE into one write.
 struct bulk_write {
   sql::plan plan{};
   std::size_t row_count = 0;
-  std::size_t bytes = 0;
+  std::size_t bytes = 0; ///< The memory of the queries in `plan`.
   std::optional<std::uint64_t> first_id{};
 
   /// Adds the plan of one row. `id` is the first AUTO_INCREMENT id generated for the row.
@@ -69,6 +69,6 @@ struct bulk_write {
   add(sql::plan row, std::optional<std::uint64_t> id);
 };
 
-[[nodiscard]] sql_error too_many_values();
+[[nodiscard]] sql_error too_many_values(); ///< The error for values beyond 15 MiB.
 
 } // namespace troupe::sql

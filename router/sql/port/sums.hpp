@@ -1,4 +1,5 @@
-/// Checks and adds up the results of a SQL write whose *pieces* run in several slots (shards).
+/// Checks and adds up the results of a write that the SQL proxy has split into *pieces*: one query
+/// for each slot (shard). A *global* table is not split, but duplicated in each slot.
 #pragma once
 
 #include "router/sql/plan/plan.hpp"
@@ -17,10 +18,10 @@ namespace troupe::sql {
 /// Collects and checks the answers to the pieces of a write, in order. A write to a global table
 /// runs in the table's *home* schema, and is repeated in each slot as a *copy*.
 struct write_results {
-  bool locks_gaps = true;    ///< False: a copy may meet rows that its home has not.
-  bool has_diverged = false; ///< A copy has met such rows. The write can be repeated.
+  bool locks_gaps = true;              ///< The isolation level prevents phantom rows.
+  bool has_diverged = false;           ///< A copy wrote more rows than its home. Retry.
   std::vector<query_result> answers{}; ///< Omits the answers of copies.
-  std::set<std::string> changed{};     ///< The schemas of those that have changed rows.
+  std::set<std::string> changed{};     ///< The schemas in which rows have changed.
 
   /// Whether the piece is the copy of a write that has changed nothing.
   [[nodiscard]] bool skips(const sql::plan& plan, std::size_t piece) const;
@@ -39,7 +40,7 @@ struct write_results {
 /// Converts the error of one piece to the error of the whole write.
 [[nodiscard]] sql_error failure_of_piece(const sql_error& x, std::string_view sql_mode);
 
-/// A write that sees `seconds` as the present time, so that all copies get the same values.
+/// Rewrites a write to see `seconds` as the current time, so that all copies get the same values.
 [[nodiscard]] std::string
 at_time(std::string_view text, std::string_view seconds, const sql::syntax& syntax);
 

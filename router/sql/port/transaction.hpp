@@ -1,5 +1,6 @@
-/// A SQL transaction over several server groups: what a group executes when it joins, where writes
-/// are allowed, and the commit order. Does no I/O. docs/internals/sql-port.md explains the rules.
+/// The SQL proxy's rules for a transaction over several groups (each a master with its slaves): how
+/// a group joins, where writes may go, and the commit order. No I/O. See
+/// docs/internals/sql-port.md.
 #pragma once
 
 #include "router/sql/map/map.hpp"
@@ -29,8 +30,8 @@ public:
     bool commits_writes = false;
   };
 
-  /// The readers prove that they still have their locks, and keep them until the writers have
-  /// committed, in the given order.
+  /// Takes group names. The readers prove that they still have their locks, and keep them until the
+  /// writers have committed, in the given order.
   /// @param callers readers in which a function may have written. They commit after the writers.
   commit_steps(
     const std::vector<std::string>& writers, const std::vector<std::string>& readers,
@@ -58,12 +59,12 @@ private:
 struct sql_access {
   enum class kind : std::uint8_t {
     read,
-    lock,
-    search, ///< A write without the key, which may change nothing there.
+    lock,   ///< A locking read.
+    search, ///< A write without the sharding key, which may change nothing there.
     call,   ///< A call of a function that may write.
     write,
-    original, ///< A write to a global table in its home schema.
-    copy,     ///< A write to a global table in a slot.
+    original, ///< A write to the original of a *global* table, which all shards copy.
+    copy,     ///< A write to a shard's copy of a global table.
   };
 
   kind what = kind::read;
@@ -88,7 +89,7 @@ public:
   /// @param begins whether to include a BEGIN even if the client has sent none.
   [[nodiscard]] std::vector<std::string> joining(bool begins) const;
 
-  /// The transaction has begun in a group. A repetition changes nothing.
+  /// Records that the transaction has begun in a group. A repeated call changes nothing.
   /// @param number the transaction's number in the group's session. Not 0.
   /// @param map the current map. The group's snapshot may lack schemas that move there later.
   void join(
@@ -101,10 +102,9 @@ public:
   check(std::span<const sql_access> all, bool allows_several = false) const;
   void note(const sql_access& x);
 
-  [[nodiscard]] commit_steps commit() const;
+  [[nodiscard]] commit_steps commit() const; ///< Returns the statements that commit it.
 
-  /// A statement has ended without a transaction.
-  void forget_accesses();
+  void forget_accesses(); ///< Call it when a statement ends outside a transaction.
 
   /// Ends the transaction. With `chains` (AND CHAIN), another of the same kind begins at once.
   void end(bool chains = false);

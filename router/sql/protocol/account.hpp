@@ -1,5 +1,4 @@
-/// The user accounts of MariaDB and MySQL servers, and how the SQL port checks a client's login
-/// against them.
+/// The user accounts of MariaDB and MySQL, and how the SQL proxy checks a login against them.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -23,7 +22,7 @@ inline constexpr auto own_charset = std::uint8_t{45};
 /// One account of a MySQL server.
 struct account_host {
   std::string host;
-  std::string method;
+  std::string method; ///< The authentication plugin.
   bool has_password = false;
   bool requires_tls = false;
 };
@@ -34,11 +33,9 @@ struct account {
   std::vector<std::string> locked_passwords; ///< The hashes of locked accounts.
   std::string other_method; ///< The login method of an account without such a hash.
 
-  /// Changes with the global rights and roles. See `credentials`.
-  std::string rights;
+  std::string rights; ///< A checksum of the global privileges and roles.
 
-  /// Slaves would accept its writes, so it must not use them.
-  bool ignores_read_only = false;
+  bool ignores_read_only = false; ///< Slaves would accept its writes, so it avoids them.
 
   std::vector<std::string> tls_passwords{}; ///< The hashes of accounts with REQUIRE SSL.
 
@@ -54,16 +51,15 @@ struct account {
 /// Enough to log in to any server as a client.
 struct credentials {
   std::string user;
-  std::string key; ///< SHA1(password).
-  std::uint64_t features = 0;
+  std::string key;            ///< SHA1(password).
+  std::uint64_t features = 0; ///< The client's capability flags.
   std::uint8_t charset = 0;
 
   /// A copy of `account::rights`. Servers read global privileges only at login, so after a change,
   /// new clients must not reuse older connections.
   std::string rights{};
 
-  /// The client's IP address, which the servers take for that of the connection. Empty:
-  /// they see the node's.
+  /// The client's IP address, which servers take for the connection's. Empty: they see the node's.
   std::string address{};
   bool is_encrypted = false; ///< The client uses TLS.
 
@@ -85,7 +81,7 @@ struct credentials {
 [[nodiscard]] sql_error
 login_denied(std::string_view user, std::string_view address, bool has_password);
 
-[[nodiscard]] std::string draw_challenge(random_source& random);
+[[nodiscard]] std::string draw_challenge(random_source& random); ///< Makes a login nonce.
 
 /// The login of a client, from the greeting to the proof of its password. In front of MySQL,
 /// `mysql_login` takes over after the first packet.
@@ -93,7 +89,7 @@ class client_login {
 public:
   explicit client_login(random_source& random) : random_{random} {}
 
-  /// Returns the first packet of the connection. `client` is its number.
+  /// Returns the first packet of the connection. `client` is the connection id.
   [[nodiscard]] std::string greeting(
     std::string_view version, std::uint32_t client, bool offers_tls,
     std::uint16_t status = status_autocommit, sql_dialect dialect = sql_dialect::mariadb);
@@ -139,8 +135,7 @@ private:
 [[nodiscard]] std::string mysql_account_query(std::string_view user);
 [[nodiscard]] account read_mysql_account(const std::vector<sql_row>& rows);
 
-/// Whether the host of an account includes this IP address. None: that depends on the name
-/// of the address.
+/// Whether an account's host pattern includes this IP address. None: that depends on its DNS name.
 [[nodiscard]] std::optional<bool>
 host_includes(std::string_view host, std::string_view address);
 

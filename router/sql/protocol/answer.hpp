@@ -1,12 +1,7 @@
-/// Follows a server's answer to a command while it passes to the client.
-///
-/// Rows and definitions of columns are not parsed: only the first byte of each packet is
-/// read, to find the end. The end has the status of the server. With it comes what the
-/// server tells troupe about the session, of which the client gets only what it has asked
-/// for.
-///
-/// Servers answer in the form without CLIENT_DEPRECATE_EOF, and with
-/// CLIENT_SESSION_TRACK.
+/// Scans a MySQL server's answer while the SQL proxy streams it to the client. Rows and column
+/// definitions are not parsed: only the first byte of each packet is read, to find the end. The end
+/// has the server's status and its *reports* (session tracking data), of which the client gets only
+/// those it asked for. Servers answer with CLIENT_SESSION_TRACK and without CLIENT_DEPRECATE_EOF.
 #pragma once
 
 #include "router/sql/protocol/packet.hpp"
@@ -53,6 +48,7 @@ struct reports {
   bool is_understood = false;       ///< False: the client gets no reports.
 };
 
+/// The scanner. For each command, call `begin`, then `read` until `ended`, then `outcome`.
 class sql_answer {
 public:
   /// Expects the answer to a command whose last packet has the number `command`. The

@@ -1,4 +1,4 @@
-/// A certificate for a database server or a port that has none, so that it can speak TLS.
+/// Makes a certificate for a database server or SQL proxy that has none, so that it can use TLS.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -7,8 +7,7 @@
 
 namespace troupe::sql {
 
-/// A new private key and a self-signed certificate that does not expire, as PEM. Fails with
-/// ec::system.
+/// Returns a new private key and a non-expiring self-signed certificate as PEM, or ec::system.
 [[nodiscard]] expected<std::string> make_server_certificate();
 
 } // namespace troupe::sql

@@ -1,7 +1,6 @@
-/// The compressed form of the MySQL protocol, which clients can ask for at their login.
-///
-/// `[u24 length LE][u8 number][u24 length before][zlib]` has any part of the usual packets.
-/// A length before of 0 means that they are not compressed.
+/// The compressed MySQL protocol, which a client of the SQL proxy can request at login. A frame is
+/// `[u24 length LE][u8 sequence number][u24 original length][zlib]`, and carries any part of the
+/// usual packets. An original length of 0 means that the content is not compressed.
 #pragma once
 
 #include <cstddef>
@@ -13,18 +12,17 @@ namespace troupe::sql {
 
 class compressor {
 public:
-  /// Takes input of the client.
+  /// Buffers bytes from the client. Then call `unpack` until it returns false.
   void add(std::string_view bytes) { input_ += bytes; }
 
-  /// Appends the content of the next frame. Returns false if none is complete, or if it is
-  /// malformed.
+  /// Appends the next frame's content to `out`. Returns false if it is incomplete or malformed.
   [[nodiscard]] bool unpack(std::string& out);
   [[nodiscard]] bool is_malformed() const { return malformed_; }
 
   /// Input that is not unpacked yet.
   [[nodiscard]] std::size_t held_bytes() const { return input_.size(); }
 
-  /// Returns the frames for output.
+  /// Compresses `bytes` into frames for the client.
   [[nodiscard]] std::string pack(std::string_view bytes);
 
 private:

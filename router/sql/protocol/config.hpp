@@ -1,4 +1,5 @@
-/// The settings of the SQL port. `keys()` describes them.
+/// The settings `sql.*` of the SQL proxy, which serves MySQL clients from a master and its slaves
+/// (a *group*). In a *supervised* group, troupe also performs the failovers.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -23,7 +24,7 @@ enum class sql_switch : std::uint8_t { automatic, on, off };
   return x == sql_switch::automatic ? "auto" : x == sql_switch::on ? "on" : "off";
 }
 
-/// To how many slots, or groups, one transaction may write.
+/// To how many groups a transaction may write. Only `one` is always atomic.
 enum class transactions : std::uint8_t { one, several };
 
 [[nodiscard]] constexpr std::string_view to_string(transactions x) {
@@ -34,32 +35,32 @@ enum class transactions : std::uint8_t { one, several };
 inline constexpr auto all_groups = std::string_view{"*"};
 
 struct config {
-  actors::address listen{};
-  std::vector<actors::address> servers{};
-  std::string group{};
-  std::string user = "troupe";
-  std::string password_file{};
-  bool require_tls = true;
-  sql_switch server_tls = sql_switch::automatic;
-  std::string server_ca{};
-  sql_switch check_hosts = sql_switch::automatic;
-  read_freshness reads = read_freshness::all;
+  actors::address listen{}; ///< Where clients connect. Empty: the proxy is off.
+  std::vector<actors::address> servers{}; ///< The master and slaves, in any order.
+  std::string group{};                    ///< A supervised group, instead of `servers`.
+  std::string user = "troupe"; ///< The account for checks and for reading accounts.
+  std::string password_file{}; ///< Its first line is the password of `user`.
+  bool require_tls = true; ///< Refuses clients without TLS, if there are certificates.
+  sql_switch server_tls = sql_switch::automatic; ///< To servers. auto: as the client.
+  std::string server_ca{}; ///< PEM file of the servers' CAs. Empty: accept any.
+  sql_switch check_hosts = sql_switch::automatic; ///< Match account hosts to clients.
+  read_freshness reads = read_freshness::all;     ///< Which writes a read must see.
   std::size_t clients_max = 10'000;
-  std::size_t connections_max = 100;
-  std::chrono::milliseconds connect_deadline{3'000};
-  std::chrono::milliseconds wait_max{10'000};
-  std::chrono::milliseconds own_writes_wait{50};
-  std::chrono::milliseconds lag_max{5'000};
-  std::chrono::milliseconds check_interval{500};
-  std::chrono::milliseconds check_deadline{2'000};
-  std::chrono::milliseconds accounts_interval{10'000};
-  std::chrono::milliseconds client_deadline{60'000};
-  std::chrono::milliseconds idle_max{8 * 60 * 60 * 1'000};
-  std::chrono::milliseconds kept_max{60'000};
-  byte_size statement_buffer = mib(1);
-  byte_size answer_buffer = kib(64);
+  std::size_t connections_max = 100;                 ///< Per server.
+  std::chrono::milliseconds connect_deadline{3'000}; ///< To connect to a server.
+  std::chrono::milliseconds wait_max{10'000};    ///< For a master or a free connection.
+  std::chrono::milliseconds own_writes_wait{50}; ///< For a slave to catch up.
+  std::chrono::milliseconds lag_max{5'000}; ///< A slave further behind gets no reads.
+  std::chrono::milliseconds check_interval{500};       ///< Between health checks.
+  std::chrono::milliseconds check_deadline{2'000};     ///< Then a silent server is down.
+  std::chrono::milliseconds accounts_interval{10'000}; ///< How long accounts are cached.
+  std::chrono::milliseconds client_deadline{60'000};   ///< For a login, or a stall.
+  std::chrono::milliseconds idle_max{8 * 60 * 60 * 1'000}; ///< For an idle client.
+  std::chrono::milliseconds kept_max{60'000}; ///< For an unused server connection.
+  byte_size statement_buffer = mib(1); ///< Longer statements stream, without retries.
+  byte_size answer_buffer = kib(64);   ///< Held back, so that a read can be retried.
   sql::transactions transactions = sql::transactions::one;
-  byte_size merge_max = mib(8);
+  byte_size merge_max = mib(8); ///< Limits the rows sorted or grouped across shards.
 
   [[nodiscard]] bool is_on() const { return !listen.host.empty(); }
 

@@ -1,6 +1,6 @@
-/// The two kinds of servers. They speak one protocol, and differ in logins, positions,
-/// variables and statements. A server's greeting says which one it is, and all servers of
-/// a group have the same.
+/// Tells MariaDB and MySQL servers apart. They share a protocol, but differ in logins, GTIDs,
+/// variables and statements. The handshake shows the dialect; a master and its slaves have the
+/// same.
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
@@ -20,7 +20,7 @@ enum class sql_dialect : std::uint8_t { mariadb, mysql };
 /// which is right even if a MariaDB server is told to claim another version.
 [[nodiscard]] sql_dialect sql_dialect_of(std::string_view version);
 
-/// The first MySQL that has all names with SOURCE and REPLICA, as `version_number`.
+/// The oldest supported MySQL, 8.0.26: the first that has all names with SOURCE and REPLICA.
 inline constexpr auto mysql_version_min = std::uint32_t{80026};
 
 /// Why troupe cannot use such a server, and the remedy. Empty if it can.

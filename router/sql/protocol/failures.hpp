@@ -1,4 +1,6 @@
-/// The errors with which the SQL port itself answers MySQL clients. Each names the remedy.
+/// The errors with which the SQL proxy itself answers MySQL clients. Each names the remedy. Clients
+/// share pooled server connections, so state can get lost. The comments say when each error
+/// applies.
 #pragma once
 
 #include "router/sql/protocol/dialect.hpp"
@@ -20,7 +22,7 @@ sql_refusal(std::string_view reason, std::string_view remedy) {
   return {not_supported, "42000", std::string{reason}.append(". ").append(remedy)};
 }
 
-/// The client can repeat its transaction. All drivers know the code as that of a deadlock.
+/// The transaction was rolled back and can be retried. Has the deadlock code, which drivers know.
 /// @param why how the connection to the master was lost, as for the next two.
 [[nodiscard]] sql_error transaction_lost(std::string_view why);
 
@@ -39,10 +41,10 @@ sql_refusal(std::string_view reason, std::string_view remedy) {
 /// The connection that knew the last value of a sequence has gone to another client.
 [[nodiscard]] sql_error lost_sequence();
 
-/// The client sets `@troupe_reads` to something that is no level.
+/// The client sets `@troupe_reads` (read consistency) to other than 'all', 'own', 'any' or NULL.
 [[nodiscard]] sql_error wrong_reads();
 
-/// The statement is about the one before, whose connection another client has by now.
+/// The statement asks about the previous one, whose connection another client has by now.
 [[nodiscard]] sql_error lost_last();
 
 /// The statement is too long for what the client does with it.
@@ -51,7 +53,7 @@ sql_refusal(std::string_view reason, std::string_view remedy) {
 /// The prepared statements of the client have reached their limit.
 [[nodiscard]] sql_error too_many_prepared(std::size_t bytes_max);
 
-/// The statement may be the cause of the failures, so it is not repeated again.
+/// Two servers failed during the statement. It may be the cause, so it is not retried again.
 [[nodiscard]] sql_error lost_two_servers();
 
 [[nodiscard]] sql_error no_server_for_login();

@@ -1,7 +1,6 @@
-/// Tracks the health of one master and its slaves for the SQL port, and chooses slaves for reads.
-///
-/// In a supervised group, the supervisor decides which server is the master. Otherwise the roles
-/// follow from the health checks. Most callers need only `roles`.
+/// Tracks the health of a *group* (a master and its slaves) for the SQL proxy, and chooses slaves
+/// for reads. If the group has a *supervisor* (troupe's failover manager), that names the master.
+/// Otherwise the roles follow from the health checks. Most callers need only `roles`.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -45,9 +44,9 @@ struct server_info {
   std::uint32_t id = 0; ///< server_id
   bool is_read_only = false;
   bool is_slave = false;
-  std::optional<duration> lag{}; ///< None: it does not replicate now.
-  std::string failure{};         ///< Why it does not replicate.
-  sql::position position{};
+  std::optional<duration> lag{};        ///< None: it does not replicate now.
+  std::string failure{};                ///< Why it does not replicate.
+  sql::position position{};             ///< The transactions that it has, as GTIDs.
   std::vector<std::uint32_t> sources{}; ///< The server_id of its masters, if known.
 
   /// The global settings that change results, and that no session can set.
@@ -58,7 +57,7 @@ struct server_info {
   std::string unsupported{};         ///< Why troupe cannot use it, and the remedy.
 };
 
-/// Ordered by how bad it is.
+/// A server's state, from best to worst. Only `master` and `slave` serve clients.
 enum class server_health : std::uint8_t {
   master,
   slave,
@@ -77,6 +76,7 @@ enum class server_health : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(server_health x);
 
+/// The verdict on one server, as operators see it.
 struct server_row {
   server_health state = server_health::unknown;
   std::string remedy; ///< Why it is not used, and what to do. Empty for a healthy server.
@@ -96,10 +96,10 @@ public:
   /// From now on, the supervisor alone decides who is the master.
   void follow(decision x, time_point now);
 
-  /// A server has answered a check.
+  /// Records a successful health check, and updates the roles.
   void checked(std::size_t server, server_info info, time_point now);
 
-  /// A server cannot be reached, or refuses the check.
+  /// Records that a server is unreachable or refuses the check, and updates the roles.
   void failed(std::size_t server, std::string why, time_point now);
 
   /// Records that the server has applied the transactions of `x`.
@@ -110,8 +110,7 @@ public:
   /// Marks a slave that did not catch up in time. No read waits for it until the next check.
   void is_slow(std::size_t server) { servers_[server].is_slow = true; }
 
-  /// Returns the slave for a read that has to see the transactions of `own`. None: use
-  /// the master.
+  /// Returns the slave for a read that must see the transactions of `own`. None: use the master.
   /// @param used the number of clients of each server.
   /// @param present the slave that the client uses now. It changes only if another one
   ///   has less than half of the clients, for example because it was down.
@@ -139,7 +138,7 @@ public:
   /// Whether the supervisor is making another server the master, and nothing hinders it.
   [[nodiscard]] bool is_switching() const;
 
-  /// What the supervisor says about the missing master. Empty if it is soon there.
+  /// Returns the supervisor's reason why there is no master. Empty if one is expected soon.
   [[nodiscard]] std::string_view failure() const {
     return decision_ ? std::string_view{decision_->failure} : std::string_view{};
   }

@@ -1,5 +1,4 @@
-/// Replication positions of database servers, as global transaction ids (GTIDs).
-///
+/// Replication positions as global transaction ids (GTIDs), to tell whether a server has a write.
 /// MariaDB names the last transaction of each replication domain: `DOMAIN-SERVER-NUMBER`,
 /// and several of them with commas. MySQL names all transactions, as a set.
 #pragma once
@@ -20,9 +19,7 @@ namespace troupe::sql {
 /// A set of MySQL's GTIDs, such as `3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:9`. Several
 /// sources have commas between them. Since MySQL 8.3, a tag may stand before intervals:
 /// `UUID:1-5:batch:1-3`. Each tag counts its transactions by itself.
-///
-/// Takes memory for each interval, not for each transaction. All operations take time in
-/// proportion to the intervals.
+/// Memory and the time of all operations grow with the intervals, not with the transactions.
 class gtid_set {
 public:
   gtid_set() = default;
@@ -41,7 +38,7 @@ public:
   [[nodiscard]] bool empty() const { return intervals_.empty(); }
   bool operator==(const gtid_set&) const = default;
 
-  /// Has only letters, digits and `_-:,`.
+  /// Formats the set as above, with only letters, digits and `_-:,`.
   friend std::string to_string(const gtid_set& x);
 
 private:
@@ -64,6 +61,7 @@ private:
   std::vector<interval> intervals_; // Sorted. No two of one source touch.
 };
 
+/// The transactions that a server has or that a read needs, in MariaDB's or MySQL's form.
 class position {
 public:
   position() = default;
@@ -105,9 +103,9 @@ class own_writes {
 public:
   /// Returns null if the writes are unknown.
   [[nodiscard]] const position* known() const { return is_known_ ? &all_ : nullptr; }
-  void forget() { is_known_ = false; }
+  void forget() { is_known_ = false; } ///< Marks the writes as unknown.
 
-  /// @param covers_earlier a slave that has `x` also has all earlier writes.
+  /// Records a write. `covers_earlier`: a slave that has `x` also has all earlier writes.
   void add(const position& x, bool covers_earlier) {
     all_.demand(x);
     is_known_ = is_known_ || covers_earlier;

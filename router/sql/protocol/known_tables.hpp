@@ -1,5 +1,4 @@
-/// Caches for read/write splitting which tables a slave may read, and which routines keep a lock.
-///
+/// Caches for the SQL proxy which tables a slave may read, and which stored routines keep a lock.
 /// A view looks like a table, but may call any function. So each name is looked up once, with
 /// the rights of the client. All is forgotten when a server has changed a definition.
 #pragma once
@@ -20,12 +19,13 @@ namespace troupe::sql {
 class known_tables {
 public:
   struct verdict {
-    bool is_safe = true;
+    bool is_safe = true;                 ///< False: the master must execute the read.
     std::optional<table_name> missing{}; ///< It has to be looked up first.
   };
 
   /// Decides whether a slave may read `tables`. `database` is the current database. If a table is
-  /// `missing`, run `query_for`, pass the result to `learn`, and ask again.
+  /// `missing`, run `query_for`, pass the result to `learn`, and ask again. `depth` counts nested
+  /// views in the recursion; callers omit it.
   [[nodiscard]] verdict judge(
     std::string_view user, std::string_view database,
     const std::vector<table_name>& tables, int depth = 0) const;
@@ -38,7 +38,7 @@ public:
     const std::optional<std::vector<sql_row>>& rows, bool is_mysql = false);
 
   /// Whether one of these routines may take a lock and not release it.
-  /// @param routines the `sql_id` of their names.
+  /// @param routines the hashes (`sql_id`) of their names.
   [[nodiscard]] bool may_lock(const std::vector<std::uint64_t>& routines) const;
 
   /// The query for `learn_locking`. It needs the right to read `mysql.proc`.
@@ -46,7 +46,7 @@ public:
   void learn_locking(const std::vector<sql_row>& rows);
   [[nodiscard]] bool knows_locking() const { return knows_locking_; }
 
-  void forget();
+  void forget(); ///< Clears the cache. Call it after DDL.
 
 private:
   struct entry {

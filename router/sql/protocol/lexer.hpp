@@ -1,5 +1,4 @@
-/// Splits a SQL statement into tokens ("words") as a server does, and reads troupe's hints in it.
-///
+/// Splits SQL into tokens ("words") as MySQL does, and reads the SQL proxy's hints in comments.
 /// Comments are skipped, but code in `/*! ... */` is read if the server executes it.
 /// Optimizer hints are comments. A prefix, as in `X'1f'` or `_utf8'a'`, is a word of its own.
 #pragma once
@@ -14,7 +13,7 @@
 
 namespace troupe::sql {
 
-/// The writes that a read sees.
+/// The read consistency level: which writes a read from a slave must see.
 enum class read_freshness : std::uint8_t {
   all, ///< Each that the master has acknowledged.
   own, ///< The writes of the same connection.
@@ -28,7 +27,7 @@ enum class read_freshness : std::uint8_t {
 /// The name of the user variable, and the word in a comment, that choose the level.
 inline constexpr auto reads_name = std::string_view{"troupe_reads"};
 
-/// What decides where a word ends.
+/// The settings of the session and the server that affect tokenizing.
 struct syntax {
   /// Character sets in which a backslash or a backtick can be the second byte of a character.
   enum class pairs : std::uint8_t { none, big5, gbk, sjis };
@@ -83,7 +82,7 @@ public:
   lexer(std::string_view text, const sql::syntax& syntax)
       : rest_{text}, syntax_{syntax} {}
 
-  [[nodiscard]] lexeme next();
+  [[nodiscard]] lexeme next(); ///< Returns the next token; `kind::end` after the last.
 
   /// The level that a comment has asked for so far: `/* troupe_reads=any */`.
   [[nodiscard]] std::optional<read_freshness> hint() const { return hint_; }
@@ -125,7 +124,7 @@ private:
 /// "10.11.19-MariaDB", also after "5.5.5-", becomes 101119.
 [[nodiscard]] std::uint32_t version_number(std::string_view version);
 
-/// Whether it may be a part of a name without quotes.
+/// Whether the byte may occur in an unquoted name.
 [[nodiscard]] inline bool is_sql_name_byte(char x) {
   return is_alnum(x) || x == '_' || x == '$' || static_cast<unsigned char>(x) >= 0x80;
 }

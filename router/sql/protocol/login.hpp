@@ -1,5 +1,5 @@
-/// The handshake of the MySQL protocol: the server's greeting, and the client's reply. The SQL port
-/// is a server to its clients, and a client of the database servers.
+/// The MySQL handshake: the server's greeting, and the client's reply. The SQL proxy plays both
+/// sides. A *method* is an authentication plugin; a *proof* is its response to a random challenge.
 #pragma once
 
 #include "router/sql/protocol/dialect.hpp"
@@ -26,7 +26,7 @@ enum feature : std::uint64_t {
   feature_many_statements = 1U << 16,
   feature_plugin_login = 1U << 19,
   feature_attributes = 1U << 20,
-  feature_long_proof = 1U << 21,
+  feature_long_proof = 1U << 21, ///< The proof has a length-encoded size.
   feature_session_tracking = 1U << 23,
   feature_progress = 1ULL << 32,
   feature_bulk = 1ULL << 34,
@@ -45,7 +45,7 @@ struct greeting {
   std::string challenge;
   std::uint8_t charset = 0;
   bool offers_tls = false;
-  std::uint16_t status = 0;
+  std::uint16_t status = 0; ///< The server status flags.
   sql_dialect dialect = sql_dialect::mariadb;
   std::string method{}; ///< The method of the first proof. Empty: `login_method`.
 };
@@ -56,14 +56,14 @@ struct greeting {
 /// Reads a server's greeting. None if it is malformed.
 [[nodiscard]] std::optional<greeting> read_sql_greeting(std::string_view payload);
 
-/// The packet with which a client asks for TLS. It has the beginning of a login.
+/// The size of SSLRequest, the truncated login packet with which a client asks for TLS.
 inline constexpr std::size_t tls_request_bytes = 36;
 
 /// Whether the first input of a client is that packet. None: there is too little input.
 [[nodiscard]] std::optional<bool> wants_sql_tls(std::string_view input);
 
 struct login_reply {
-  std::uint64_t features = 0;
+  std::uint64_t features = 0; ///< `feature` flags.
   std::uint8_t charset = 0;
   std::string user;
   std::string proof;
@@ -85,7 +85,7 @@ read_sql_change_of_user(std::string_view payload, const login_reply& former);
 /// Returns the payload with which troupe asks a server for TLS. `x` needs `feature_with_tls`.
 [[nodiscard]] std::string tls_request_payload(const login_reply& x);
 
-/// A request for a proof by another method, or for another challenge.
+/// AuthSwitchRequest: the server asks for a proof by another method, or for another challenge.
 struct login_request {
   std::string method;
   std::string challenge;
@@ -94,7 +94,7 @@ struct login_request {
 [[nodiscard]] std::string
 login_request_payload(std::string_view challenge, std::string_view method = login_method);
 
-/// @pre the payload begins with 0xfe.
+/// Parses an AuthSwitchRequest. @pre the payload begins with 0xfe.
 [[nodiscard]] login_request read_login_request(std::string_view payload);
 
 } // namespace troupe::sql

@@ -1,8 +1,7 @@
-/// Authenticates a client of a SQL port in front of MySQL servers, after its first packet.
-///
-/// A stored `caching_sha2_password` hash does not let troupe check a proof, and each server
-/// needs the password once. So the first login of a user at a node is a full one, and a
-/// server checks the password. Later ones are checked against `known_passwords`.
+/// Authenticates a client of the SQL proxy in front of MySQL servers, after its first packet. A
+/// stored `caching_sha2_password` hash does not let troupe check a *proof* (challenge response),
+/// and each server needs the password once. So a user's first login at a node sends the password,
+/// and a server checks it. Later logins are checked against `known_passwords`.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -25,7 +24,7 @@
 namespace troupe::sql {
 
 struct known_password {
-  std::string key{};                     ///< The `password_key`.
+  std::string key{};                     ///< SHA1(password).
   std::optional<std::string> password{}; ///< Only caching_sha2_password needs it.
   std::string host{}; ///< The host of the account that the server has chosen.
 };
@@ -40,8 +39,7 @@ public:
 
   void add(const std::string& user, const std::string& stamp, known_password x);
 
-  /// Whether a password of this user from this address may be checked now. After 10 wrong
-  /// ones, that is one each second.
+  /// Whether this user and address may try a password now. After 10 wrong ones: once per second.
   [[nodiscard]] bool
   may_guess(const std::string& user, const std::string& address, time_point now) const;
 
@@ -59,34 +57,34 @@ private:
   std::map<std::pair<std::string, std::string>, time_point> guesses_;
 };
 
+/// One login, without I/O. Call `next` and perform its step, until that is `admitted` or `refused`.
 class mysql_login {
 public:
   struct client {
     login_reply login{};
-    /// The proof in `login` answers it. Empty: a new one is needed.
-    std::string challenge{};
+    std::string challenge{}; ///< What `login.proof` answers. Empty: needs a new one.
     std::string address{};
     bool is_encrypted = false;
   };
 
-  /// What the node knows of the user in one group.
+  /// What the node knows of the user in one server group (a master with its slaves).
   struct info {
     const sql::account& account;
     bool is_new = false; ///< The account was read for this login.
     std::span<const known_password> known{};
-    bool may_guess = true; ///< The rate limit for wrong passwords is not reached.
-    bool checks_hosts = false;
+    bool may_guess = true;     ///< The rate limit for wrong passwords is not reached.
+    bool checks_hosts = false; ///< The account's host must match the client's address.
   };
 
   // The steps that `next` can ask the caller to perform:
   struct ask_client {
     std::string payload; ///< `received` takes the answer.
   };
-  struct read_account {};  ///< It may have changed. Call `next` with a new one.
-  struct wrong_proof {};   ///< It counts for `may_guess`. Then call `next` again.
+  struct read_account {};  ///< Reload the account, then call `next` again.
+  struct wrong_proof {};   ///< Call `guessed_wrong`, then `next` again.
   struct wait_for_turn {}; ///< Call `next` again as soon as `may_guess` holds.
   struct ask_server {
-    sql::credentials credentials; ///< If it accepts them, call `admit`.
+    sql::credentials credentials; ///< Try them at a server; on success, call `admit`.
   };
   struct admitted {
     sql::credentials credentials;
@@ -94,7 +92,7 @@ public:
   };
   struct refused {
     sql_error why;
-    bool is_guess = false; ///< It counts for `may_guess`.
+    bool is_guess = false; ///< Call `guessed_wrong`.
   };
   using step = std::variant<
     ask_client, read_account, wrong_proof, wait_for_turn, ask_server, admitted, refused>;
@@ -112,6 +110,7 @@ public:
   /// Returns the login's next step. After `refused`, it may be called for another server group.
   [[nodiscard]] step next(const info& x);
 
+  /// Returns the final step, after a server has accepted the password of `ask_server`.
   [[nodiscard]] step admit(const info& x, const known_password& password) const;
 
   /// The error for a wrong password.

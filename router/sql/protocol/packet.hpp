@@ -1,5 +1,4 @@
-/// Packets and commands of the MySQL protocol, and the values in them.
-///
+/// Reads and writes MySQL protocol packets for the SQL proxy. A `number` is a packet's sequence id:
 /// `[u24 length LE][u8 number][payload]`. A payload of 2^24 - 1 bytes continues in the
 /// next packet. Source: mariadb.com/kb/en/clientserver-protocol.
 #pragma once
@@ -29,7 +28,7 @@ enum server_status : std::uint16_t {
   status_more_results = 0x0008,
   status_has_cursor = 0x0040,
   status_no_escapes = 0x0200,
-  status_out_parameters = 0x1000, ///< The result has those of a procedure.
+  status_out_parameters = 0x1000, ///< The result has a procedure's OUT parameters.
   status_in_read_only = 0x2000,   ///< The transaction is read-only.
   status_session_changed = 0x4000,
   status_ansi_quotes = 0x8000,
@@ -43,8 +42,7 @@ struct sql_error {
   bool operator==(const sql_error&) const = default;
 };
 
-/// Reads values from a payload. After the first one that is incomplete, all others are
-/// empty, and `failed` is true.
+/// Reads values from a payload. After a truncated value, all others are empty and `failed` is true.
 class reader {
 public:
   explicit reader(std::string_view payload) : rest_{payload} {}
@@ -70,8 +68,8 @@ private:
   bool failed_ = false;
 };
 
-void put_length(std::string& to, std::uint64_t value);
-void put_text(std::string& to, std::string_view text);
+void put_length(std::string& to, std::uint64_t value); ///< Appends it length-encoded.
+void put_text(std::string& to, std::string_view text); ///< Appends its length and bytes.
 
 /// Returns the length in a header.
 /// @pre `header` has at least `sql_header_bytes` bytes.
@@ -85,13 +83,12 @@ void put_text(std::string& to, std::string_view text);
 /// Returns an error to send in place of the greeting. The client does not expect an SQLSTATE yet.
 [[nodiscard]] std::string refusal_packet(const sql_error& x);
 
-/// `changes`: reports about the session, for a client that has asked for them.
+/// Builds an OK. `changes` is session tracking data, for a client that has asked for it.
 [[nodiscard]] std::string
 ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes = {});
 [[nodiscard]] std::string eof_packet(std::uint8_t number, std::uint16_t status);
 
-/// Reads an error.
-/// @pre the payload begins with 0xff.
+/// Parses an ERR packet. @pre the payload begins with 0xff.
 [[nodiscard]] sql_error read_sql_error(std::string_view payload);
 
 /// The first byte of what a client sends.

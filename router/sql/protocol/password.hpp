@@ -29,7 +29,7 @@ inline constexpr std::size_t challenge_bytes = 20;
 /// The client's answer to a challenge.
 [[nodiscard]] std::string native_proof(std::string_view key, std::string_view challenge);
 
-/// Returns the key of a client. None if the proof is wrong.
+/// Verifies a native proof, and returns the client's key. None if the proof is wrong.
 /// @param stored what the server keeps, as in mysql.user: "*" and 40 hexadecimal digits,
 ///   or empty for an account without a password.
 [[nodiscard]] std::optional<std::string>
@@ -38,7 +38,7 @@ proven_key(std::string_view proof, std::string_view challenge, std::string_view 
 inline constexpr auto sha2_method = std::string_view{"caching_sha2_password"};
 
 /// Payloads between the proof and the end of the login.
-inline constexpr auto more_mark = '\x01'; ///< Begins those of the server.
+inline constexpr auto more_mark = '\x01'; ///< Begins each such payload of the server.
 inline constexpr auto fast_login_done = std::string_view{"\x01\x03"};
 inline constexpr auto full_login_needed = std::string_view{"\x01\x04"};
 inline constexpr auto public_key_wanted = std::string_view{"\x02"};
@@ -47,8 +47,8 @@ inline constexpr auto public_key_wanted = std::string_view{"\x02"};
 [[nodiscard]] std::string
 sha2_proof(std::string_view password, std::string_view challenge);
 
-/// The password of a full login without TLS. None if `public_key` is no RSA key in PEM, or
-/// too small for the password.
+/// Encrypts the password for a full login without TLS. None if `public_key` is no RSA key in PEM,
+/// or too small for the password.
 [[nodiscard]] std::optional<std::string> encrypted_password(
   std::string_view password, std::string_view challenge, std::string_view public_key);
 

@@ -1,5 +1,4 @@
-/// The policy of the SQL port's connection pool: which connection to a server a client gets.
-///
+/// The policy of the SQL proxy's connection pool for one server. Connections are only ids here.
 /// An idle client leaves its connections here, and takes them back with its next command.
 /// Another client gets them only when the server has no room for more.
 #pragma once
@@ -15,9 +14,9 @@ namespace troupe::sql {
 class pool {
 public:
   enum class advice : std::uint8_t {
-    use,     ///< This connection.
-    open,    ///< A new one.
-    replace, ///< Close this one, and open a new one.
+    use,     ///< Take `choice::connection`.
+    open,    ///< Open a new connection, and `add` it.
+    replace, ///< Close `choice::connection`, and open a new one.
     wait,    ///< All connections are busy.
   };
   struct choice {
@@ -34,11 +33,11 @@ public:
   /// connection that has one, because no command deselects a database.
   [[nodiscard]] choice choose(std::string_view login, bool has_database) const;
 
-  /// A new connection. It is busy.
+  /// Registers a new connection as busy. `login` identifies its credentials.
   void add(std::uint64_t connection, std::string login);
   void remove(std::uint64_t connection);
 
-  void busy(std::uint64_t connection);
+  void busy(std::uint64_t connection); ///< Marks a connection as in use.
 
   /// Marks a connection as idle. `has_client`: its client is still connected. `is_precious`: it has
   /// state that this client may need, so other clients get it last.
@@ -54,7 +53,7 @@ public:
   /// Whether `choose` advises everybody to wait.
   [[nodiscard]] bool is_full() const { return idle_ == 0 && all_.size() >= max_; }
 
-  /// The connections that have a client.
+  /// Counts the connections that have a client.
   [[nodiscard]] std::size_t used() const { return used_; }
 
 private:

@@ -1,5 +1,5 @@
-/// The settings of a server on which failovers and moves depend. One table yields the server's
-/// options, the queries of checks, the corrections and the refusals.
+/// The MySQL and MariaDB settings that failovers and moves of schemas between servers require. One
+/// table yields the server's startup options, the check queries, the corrections and the refusals.
 #pragma once
 
 #include "router/sql/protocol/dialect.hpp"
@@ -16,20 +16,20 @@ namespace troupe::sql {
 enum class remedy : std::uint8_t {
   set,       ///< troupe's options or `SET GLOBAL` set it.
   restart,   ///< Only troupe's options set it.
-  essential, ///< Like `restart`, and a server without it cannot be a member.
+  essential, ///< Like `restart`, and required to join a replication group.
   remove,    ///< No later option undoes a filter, so an operator has to remove it.
 };
 
 struct precondition {
-  std::string_view name;
-  std::string_view value;
+  std::string_view name;  ///< The server variable.
+  std::string_view value; ///< Its required value.
   sql::remedy remedy = sql::remedy::set;
   bool operator==(const precondition&) const = default;
 };
 
 struct wrong_setting {
   precondition wanted;
-  std::string value;
+  std::string value; ///< The actual value.
   bool operator==(const wrong_setting&) const = default;
 };
 
@@ -41,7 +41,7 @@ using sql_wrong_settings = std::vector<wrong_setting>;
 /// filters) for a server that is not in a group yet, because it may lack plugins.
 [[nodiscard]] std::string precondition_columns(sql_dialect x, bool only_filters = false);
 
-/// Only this query shows the filters of the binlog. It may wait while commits wait.
+/// Returns the only query that shows the binlog's filters. It may block while commits block.
 [[nodiscard]] std::string binlog_query(sql_dialect x, std::string_view version);
 
 /// Finds violations in the rows of `precondition_columns`, `binlog_query` and `SHOW SLAVE STATUS`.

@@ -1,7 +1,6 @@
-/// The prepared statements of a client of the SQL port.
-///
-/// A client sees its own numbers. A statement is prepared on a connection to a server
-/// when that connection executes it for the first time, and has another number there.
+/// The prepared statements of a client of the SQL proxy. The client sees its own statement ids
+/// ("numbers"). Each server connection ("there") prepares a statement on first use, with another
+/// id.
 #pragma once
 
 #include "actors/base/containers.hpp"
@@ -18,8 +17,8 @@
 namespace troupe::sql {
 
 struct prepared {
-  std::string text; ///< Empty if it is too long to be kept.
-  statement_info what;
+  std::string text;    ///< Empty if it is too long to be kept.
+  statement_info what; ///< The statement's classification, for routing.
 
   /// What the client had when it prepared the statement. Names and literals keep that meaning.
   std::string database;
@@ -35,9 +34,9 @@ struct prepared {
 /// The prepared statements of one session, by the client's numbers.
 class prepared_registry {
 public:
-  /// A client has one numbering for its sessions in all groups.
+  /// The id counter, which a client's sessions in all server groups share.
   struct numbering {
-    std::uint32_t last = 0;
+    std::uint32_t last = 0;       ///< The last id given to the client.
     bool has_last_failed = false; ///< The last COM_STMT_PREPARE has given no number.
   };
 
@@ -78,9 +77,8 @@ using statements_there = std::map<std::uint32_t, prepared_there>;
 [[nodiscard]] std::vector<std::string>
 text_parameters(std::string_view payload, const prepared& statement);
 
-/// Makes a client's command fit for a connection: puts the number there, and the types of
-/// the parameters if the connection does not know them. Remembers types that the client
-/// sends.
+/// Rewrites a client's command for a connection: puts in the server's statement id, and the
+/// parameter types if the connection lacks them. Remembers the types that the client sends.
 [[nodiscard]] std::string
 payload_for_server(std::string_view payload, prepared& statement, prepared_there& there);
 

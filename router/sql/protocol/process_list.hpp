@@ -1,7 +1,5 @@
-/// SHOW PROCESSLIST and connection ids ("numbers") for the SQL clients of all nodes.
-///
-/// Each node has a range of numbers. All of them are above those that a server gives its own
-/// connections, which are in the same list.
+/// Cluster-wide SHOW PROCESSLIST and KILL for the SQL proxies ("ports"). Each node has a range of
+/// connection ids ("numbers"), above the ids of a database server, which appear in the same list.
 #pragma once
 
 #include "router/sql/protocol/arguments.hpp"
@@ -23,7 +21,7 @@ inline constexpr std::uint32_t range_count = 1U << 10; ///< All numbers are belo
 /// The process list cuts statements to this length.
 inline constexpr std::size_t listed_bytes_max = 1'024;
 
-/// The range of a node. It depends on other nodes only if their hashes collide.
+/// Returns the index of a node's range. It depends on other nodes only if their hashes collide.
 /// @param nodes a hash for each node, `own` included.
 [[nodiscard]] std::uint32_t range_of(std::uint64_t own, std::vector<std::uint64_t> nodes);
 
@@ -42,19 +40,19 @@ struct client_row {
 struct process_list {
   std::vector<client_row> clients{};
   std::vector<std::uint32_t> threads{}; ///< The ports' connections at the master.
-  std::optional<std::string> only_of{}; ///< The caller may not see other users.
+  std::optional<std::string> only_of{}; ///< If set, only this user's rows are shown.
 };
 
 /// Asks ports for their clients.
 struct clients_query {
   std::string servers{}; ///< Ports in front of other servers do not answer.
-  std::string master{};
+  std::string master{};  ///< The address of the server whose `threads` are wanted.
   std::optional<kill_request> kill{};   ///< Ends these clients, and lists only them.
   std::optional<std::string> only_of{}; ///< Clients of other users are not ended.
   bool only_locking = false;            ///< Lists only those that may have a named lock.
 };
 
-/// What a client may do about those of other users.
+/// Whether a client may list and kill the connections of other users.
 struct rights {
   bool sees_all = false;
   bool kills_all = false;

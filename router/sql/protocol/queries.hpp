@@ -1,5 +1,5 @@
-/// The queries with which the SQL port checks the health and the position of servers. Their columns
-/// have the same names for MariaDB and MySQL.
+/// The queries with which the SQL proxy checks the health and GTID position of servers, and the
+/// `read_*` parsers of their results. Columns have the same names for MariaDB and MySQL.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -29,20 +29,20 @@ void read_replication(const std::vector<sql_row>& rows, server_info& to);
 /// Returns the privilege that `replication_query` needs.
 [[nodiscard]] std::string_view replication_right(sql_dialect x);
 
-/// The result of this query changes when a MySQL server defines a table or a view. MariaDB has such a
-/// column in the first query.
+/// The result of this query changes when a MySQL server defines a table or a view. MariaDB has such
+/// a column in `info_query`.
 [[nodiscard]] std::string_view mysql_definitions_query();
 
 /// The global settings with which a session begins.
 [[nodiscard]] std::string defaults_query(sql_dialect x);
 
-/// Waits until a slave has these transactions. Then the column `late` is 0.
+/// Returns a query that waits until a slave has `x`. Its column `late` is 0 on success.
 [[nodiscard]] std::string
 wait_query(sql_dialect dialect, const position& x, duration within);
 
 /// Looks from another connection for user variables and named locks of a connection to MySQL.
 /// An ordinary account cannot see its own.
-/// @param connection its number in the greeting. 0: the one that asks.
+/// @param connection the server's id of that connection. 0: the one that asks.
 [[nodiscard]] std::string mysql_hidden_query(std::uint32_t connection);
 
 /// Whether the result of that query proves that there are none.
@@ -51,7 +51,8 @@ wait_query(sql_dialect dialect, const position& x, duration within);
 /// Queries the position of the master, before reads that must see all writes.
 class master_position {
 public:
-  /// A master that does not log what it had replicated has that in the second position only.
+  /// MariaDB's query. A master that did not log what it replicated has that only in the slave
+  /// GTIDs.
   static constexpr auto query = std::string_view{
     "SELECT CONCAT(@@read_only, ';', @@gtid_binlog_pos, ';', @@gtid_slave_pos) AS p"};
 

@@ -16,11 +16,11 @@ namespace troupe::sql {
 
 struct column_definition {
   std::string schema{};
-  std::string table{}; ///< The alias of `own_table`.
-  std::string own_table{};
-  std::string name{}; ///< The alias of `own_name`.
-  std::string own_name{};
-  std::optional<std::string> extended{}; ///< Needs `feature_extended_types`.
+  std::string table{};                   ///< The table's alias in the query.
+  std::string own_table{};               ///< The table's real name.
+  std::string name{};                    ///< The column's alias in the query.
+  std::string own_name{};                ///< The column's real name.
+  std::optional<std::string> extended{}; ///< MariaDB's extended type info, if enabled.
   std::uint16_t collation = 0; ///< Applies to the values as they are sent. 63: bytes.
   std::uint32_t length = 0;
   std::uint8_t type = 0;
@@ -29,12 +29,11 @@ struct column_definition {
   bool operator==(const column_definition&) const = default;
 };
 
-/// None if the payload is malformed.
+/// Parse and build a column definition packet. Parsing returns nullopt if it is malformed.
 [[nodiscard]] std::optional<column_definition> read_column(std::string_view payload);
 [[nodiscard]] std::string column_payload(const column_definition& x);
 
-/// None stands for NULL.
-using sql_values = std::vector<std::optional<std::string>>;
+using sql_values = std::vector<std::optional<std::string>>; ///< A row; nullopt is NULL.
 
 /// An error, an OK, or rows in text.
 struct query_result {
@@ -51,7 +50,7 @@ struct query_result {
 /// Reads the packets of an answer with one result. None if they are malformed.
 [[nodiscard]] std::optional<query_result> read_sql_result(std::string_view answer);
 
-/// The packets of an answer, numbered from 1.
+/// Serializes `x` as the packets of an answer, numbered from 1.
 [[nodiscard]] std::string print_result(const query_result& x);
 
 using sql_row = std::map<std::string, std::string, std::less<>>;

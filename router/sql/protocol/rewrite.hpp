@@ -1,8 +1,7 @@
-/// Replaces what a server would answer about its connection by the answer for the client.
-///
-/// A client uses several connections, and shares them with others. So `CONNECTION_ID()`,
-/// the process list and the like become literals. Their columns keep their names. Stored
-/// programs are not changed.
+/// Rewrites SQL that asks about its own connection. A client of the SQL proxy uses several shared
+/// server connections, so a server would answer wrongly. `CONNECTION_ID()`, the process list and
+/// the like therefore become literals. Their columns keep their names. Stored programs are not
+/// changed.
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
@@ -17,13 +16,13 @@ namespace troupe::sql {
 
 /// The values to substitute. An unset member leaves its function or variable unchanged.
 struct replacements {
-  std::optional<std::uint32_t> own_number{};
+  std::optional<std::uint32_t> own_number{}; ///< For CONNECTION_ID().
   std::optional<std::uint64_t> found_rows{};
   std::optional<std::int64_t> row_count{};
   std::optional<std::uint64_t> warning_count{};
   std::optional<std::uint64_t> error_count{};
-  const process_list* clients = nullptr;
-  std::string_view database{}; ///< The current one.
+  const process_list* clients = nullptr; ///< For the process list.
+  std::string_view database{};           ///< The client's current database.
 };
 
 /// Returns `text` with the replacements. If they would take too much memory or time, returns a

@@ -1,5 +1,6 @@
-/// Which servers of a supervised SQL group are master and slaves, as the catalog publishes it under
-/// the key `sql/<group>/roles`. roles_wire.cpp has the functions.
+/// Which database servers of a replication group are master and slaves. The failover supervisor
+/// publishes this for the SQL proxies in the catalog (the cluster's metadata store), under the key
+/// `sql/<group>/roles`. roles_wire.cpp has the functions.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -27,19 +28,19 @@ struct published_roles {
   /// The servers that are, or will be, slaves of the master. Some of them may be late or down.
   std::vector<actors::address> readers{};
   std::string failure{};     ///< Explains `lost` to operators.
-  bool checks_hosts = false; ///< The default of `sql.check_hosts` for this group.
+  bool checks_hosts = false; ///< By default, match account hosts to client addresses.
   bool operator==(const published_roles&) const = default;
 };
 
 [[nodiscard]] std::string_view to_string(published_roles::state x);
 
-/// Returns the key of the entry.
+/// Returns the group's key in the catalog.
 [[nodiscard]] std::string roles_key(std::string_view group);
 
-/// Fails with ec::malformed.
+/// Parses the value under that key. Fails with ec::malformed.
 [[nodiscard]] expected<published_roles> read_sql_roles(std::string_view value);
 
-/// The entry of a group without a supervisor, for tests.
+/// Serializes such a value, for tests of a group without a supervisor.
 [[nodiscard]] std::string print_sql_roles(const published_roles& x);
 
 } // namespace troupe::sql

@@ -1,4 +1,4 @@
-/// The login of troupe at a server, from its reply to the greeting to the server's OK.
+/// The client side of the MySQL handshake, with which troupe logs in to a database server. No I/O.
 #pragma once
 
 #include "router/sql/protocol/account.hpp"
@@ -18,11 +18,10 @@ public:
   struct output {
     std::optional<std::string> payload{}; ///< The packet to send to the server.
     std::optional<sql_error> failure{};
-    bool is_done = false;
+    bool is_done = false; ///< The login has succeeded.
   };
 
-  /// @param is_encrypted the connection has TLS.
-  /// @pre `credentials` outlives it.
+  /// `is_encrypted`: the connection has TLS. @pre `credentials` outlives this object.
   server_login(
     const sql::credentials& credentials, const sql::greeting& greeting,
     bool is_encrypted);

@@ -1,5 +1,5 @@
-/// The session state of a SQL client, and which server may execute its next command. The *writer*
-/// is its connection to the master, and the *reader* that to a slave.
+/// The session state of a client of the SQL proxy, and which server may execute its next command.
+/// The *writer* is its connection to the master, and the *reader* that to a slave.
 ///
 /// Both connections are pooled, and may change between commands. The session learns its state from
 /// the servers' *reports* (session tracking). For each command, call `read`, `place_of`, `adopt`,
@@ -34,7 +34,7 @@
 
 namespace troupe::sql {
 
-/// Begins the hint that gives one write at MySQL its time.
+/// The start of the MySQL optimizer hint that fixes the timestamp of one write.
 constexpr auto time_hint = std::string_view{"/*+ SET_VAR(timestamp="};
 
 /// One of the two connections of a session.
@@ -46,19 +46,19 @@ struct connection_state {
   std::string database;
   sql::settings settings;           ///< Empty: the server's defaults.
   std::uint64_t insert_id = 0;      ///< The value of LAST_INSERT_ID().
-  std::uint64_t transaction = 0;    ///< The session's number of it. 0: none is open.
-  std::uint64_t last_statement = 0; ///< The session's number of it. 0: one of troupe.
+  std::uint64_t transaction = 0;    ///< The open transaction's serial number. 0: none.
+  std::uint64_t last_statement = 0; ///< Its serial number. 0: one of troupe's own.
   std::uint64_t last_select = 0;    ///< The statement that has set FOUND_ROWS().
   std::string login_results{}; ///< `character_set_results` after the login, if known.
   /// MySQL's character set of the login, as `SET NAMES` takes it.
   std::optional<std::string> login_names{};
-  statements_there statements{};
+  statements_there statements{};   ///< The statements that are prepared here.
   bool is_new = true;              ///< It has the present global settings.
   bool is_writable = false;        ///< It has seen that its server is not read-only.
   bool reports_changes = false;    ///< The server reports all that troupe needs.
   bool reports_for_client = false; ///< It has the client's `session_track_*` instead.
-  bool reports_gtids = false;      ///< MySQL's setting for them.
-  bool has_login_names = true;     ///< A reset of MySQL loses them.
+  bool reports_gtids = false;      ///< MySQL's `session_track_gtids` is on.
+  bool has_login_names = true;     ///< `login_names` applies. A MySQL reset undoes that.
   bool takes_many = false;         ///< Several statements in one command.
   bool has_warnings = false;
   bool needs_reset = false;
@@ -85,9 +85,9 @@ struct request {
   bool is_bound = false;      ///< The server keeps rows or parameters of it.
 
   /// Filled in by the caller:
-  bool lacks_database = false; ///< The current one does not exist any more.
-  std::optional<process_list> clients{};
-  bool has_plain_tables = false; ///< None of them is a view that calls a routine.
+  bool lacks_database = false;           ///< The current database has been dropped.
+  std::optional<process_list> clients{}; ///< The process list, if the statement needs it.
+  bool has_plain_tables = false;         ///< No table is a view that calls a routine.
 
   [[nodiscard]] bool executes() const {
     return command == sql::command::query || command == sql::command::execute
@@ -104,11 +104,11 @@ enum class destination : std::uint8_t {
   conflict, ///< It needs both that snapshot and the master.
 };
 
-/// A command of troupe on a connection of a session.
+/// An internal command that sets up a connection (a *step*) or reads its state back (a *chore*).
 struct setup_step {
   enum class kind : std::uint8_t {
     reset,
-    check_role,
+    check_role, ///< Checks that the server is not read-only.
     set_option,
     report, ///< Makes the server report values.
     settings,
@@ -117,7 +117,7 @@ struct setup_step {
     rollback,
     close_statement,
     prepare,
-    warnings, ///< Gives the connection those of the session.
+    warnings, ///< Recreates the session's warnings on the connection.
     client_tracking,
     read_tracking,
     read_results, ///< Reads the collation of results.
@@ -150,7 +150,7 @@ enum class recovery : std::uint8_t {
 struct session_start {
   std::uint32_t client = 0; ///< The connection id, which is not 0.
   std::string database{};
-  bool takes_many = false;
+  bool takes_many = false;    ///< The client may send several statements in one command.
   bool reads_reports = false; ///< The client has CLIENT_SESSION_TRACK.
   sql::tracking tracking{};
   std::uint32_t version = syntax{}.version;
@@ -179,13 +179,13 @@ public:
   /// The answer to SHOW WARNINGS or ERRORS, if no connection has them any more.
   [[nodiscard]] std::optional<std::string> saved_answer(const request& x);
 
+  /// Decides whether the master or a slave should execute the request.
   [[nodiscard]] destination place_of(const request& x) const;
 
-  /// The level that the statement or the session has asked for.
+  /// Returns the read consistency that the statement or session has asked for, or `otherwise`.
   [[nodiscard]] read_freshness reads_of(const request& x, read_freshness otherwise) const;
 
-  /// Takes over a connection that may have the state of another session. Call it before
-  /// `next_step`.
+  /// Takes over a connection that may have another session's state. Call it before `next_step`.
   void adopt(connection_state& there) const;
 
   /// Returns the next step on a connection; none if it is ready.
@@ -200,13 +200,12 @@ public:
   /// Whether `x` asks about an earlier statement that only the reader knows.
   [[nodiscard]] bool needs_saved_reader(const request& x) const;
 
-  /// A step has succeeded, or a chore has ended. `bytes` is its answer.
+  /// Records that a step has succeeded, or that a chore has ended. `bytes` is its answer.
   void stepped(
     const setup_step& x, const sql_answer& answer, std::string_view bytes,
     connection_state& there, sql::side side);
 
-  /// Makes the payload of a request fit for a connection that needs no further step. None:
-  /// it fits as it is.
+  /// Rewrites a request's payload for a connection that needs no further step. None: send it as is.
   [[nodiscard]] std::optional<std::string>
   payload_there(const request& x, std::string_view payload, connection_state& there);
 
@@ -216,16 +215,14 @@ public:
   /// Whether the client may get this outcome from a slave.
   [[nodiscard]] static bool is_final(const answer_end& x);
 
-  /// The request has been answered. `is_small`: troupe could keep the answer.
+  /// Updates the session from a server's answer. `is_small`: troupe could buffer the whole answer.
   void answered(
     const request& x, std::string_view payload, const sql_answer& answer,
     connection_state& there, sql::side side, bool is_small = true);
 
-  /// troupe has answered a command itself, with an OK.
-  void answered_itself();
+  void answered_itself(); ///< Records that troupe itself has answered with an OK.
 
-  /// troupe has answered a command itself, with an error.
-  void refused(const request& x);
+  void refused(const request& x); ///< Records that troupe has answered with an error.
   void closed_statement(std::uint32_t number);
 
   /// Forgets everything but the database, a role and its own writes.
@@ -247,8 +244,7 @@ public:
   /// Aborts the transaction. The next chores roll it back.
   void abort_transaction();
 
-  /// All further statements need the same connection.
-  void pin() { writer_.pin(); }
+  void pin() { writer_.pin(); } ///< Ties all further statements to one connection.
   void set_takes_many(bool x) { start_.takes_many = x; }
 
   /// Records the master's position, which includes all writes of the client.
@@ -275,10 +271,10 @@ public:
     return writer_.chores.has(sql::chores::save);
   }
 
-  /// An audit has released a lock that troupe did not know of.
+  /// Whether an *audit* (a search for unreported state) has released a lock unknown to troupe.
   [[nodiscard]] bool has_lost_lock() const { return has_lost_lock_; }
 
-  /// Whether the session could miss something after it has saved its writer.
+  /// Whether the writer has state that a hand-over may lose, such as the last value of a sequence.
   [[nodiscard]] bool is_attached() const;
 
   /// Returns the name hashes of the routines called since the last audit for unreported state.
@@ -300,7 +296,7 @@ public:
   /// A variable such as `wait_timeout`. None unless the session has set it.
   [[nodiscard]] std::optional<std::chrono::seconds> timeout(std::string_view name) const;
 
-  /// The OK after a login.
+  /// Returns the OK packet that ends the login. `number` is its sequence id.
   [[nodiscard]] std::string welcome(std::uint8_t number) const;
 
   [[nodiscard]] std::uint16_t status() const { return status_; }
@@ -323,9 +319,9 @@ public:
   void share(std::uint32_t number, sql::prepared statement);
 
   [[nodiscard]] sql::last_answer last_answer() const;
-  void take_over(const sql::last_answer& x);
+  void take_over(const sql::last_answer& x); ///< Adopts another session's `last_answer`.
 
-  /// Null if there is none.
+  /// Returns the prepared statement with the client's id `number`, or null.
   [[nodiscard]] const sql::prepared* prepared(std::uint32_t number) const {
     return prepared_.find(number);
   }

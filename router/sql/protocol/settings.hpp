@@ -1,4 +1,4 @@
-/// The values of a session's system variables, as its server has reported them.
+/// A MySQL session's system variables, which the SQL proxy replays on each pooled connection.
 #pragma once
 
 #include <map>
@@ -9,16 +9,16 @@
 
 namespace troupe::sql {
 
-/// Copies are cheap, and share their values.
+/// Maps variable names to values. Copy-on-write; `is_same` compares identity, not content.
 class settings {
 public:
   [[nodiscard]] bool empty() const { return !values_; }
 
-  /// Empty if it is unknown, or NULL.
+  /// Returns a variable's value. Empty if it is unknown, or NULL.
   [[nodiscard]] std::string_view get(std::string_view name) const;
   [[nodiscard]] std::vector<std::string> names() const;
 
-  /// A name that begins with `@` is that of a user variable.
+  /// Stores a value. A name that begins with `@` is that of a user variable.
   void set(const std::string& name, std::string_view value);
 
   /// Returns a copy that takes from `other` the variables which affect parsing.
@@ -52,8 +52,8 @@ results_setting(std::string_view charset, std::string_view collation);
 /// What a client has asked its server to report (`session_track_*`).
 struct tracking {
   std::string variables; ///< A list with commas, or "*".
-  bool database = false;
-  bool state = false;
+  bool database = false; ///< Report changes of the current database.
+  bool state = false;    ///< Report that any session state has changed.
   std::string transactions = "OFF";
   std::string gtids{}; ///< Empty for MariaDB. `assignments` leaves it out.
 

@@ -8,7 +8,7 @@
 
 namespace troupe::sql {
 
-/// What a client has sent and nobody has taken yet.
+/// A queue of the bytes that the SQL proxy has received from a client and not yet consumed.
 class input {
 public:
   void add(std::string_view bytes) { bytes_ += bytes; }
@@ -41,7 +41,7 @@ public:
     empty_packet, ///< A file ends with an empty packet.
   };
 
-  /// `first`: the number that the server expects of the first packet.
+  /// Starts an upload; then call `take` until `ended`. `first` is the first packet's sequence id.
   void begin(ending how, std::uint8_t first) { *this = upload{how, first}; }
 
   /// Returns how many of the bytes belong to the upload, and appends them to `out`. The

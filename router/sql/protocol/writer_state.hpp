@@ -1,5 +1,5 @@
-/// The state of a SQL session that only its connection to the master (the *writer*) has, and that
-/// ends with it. A *chore* is a query between two commands that reads such state.
+/// The state of a SQL proxy session that only its connection to the master (the *writer*) has, and
+/// that ends with it. A *chore* is a query between two commands that reads such state.
 #pragma once
 
 #include <algorithm>
@@ -14,15 +14,15 @@ namespace troupe::sql {
 enum class pin : std::uint8_t { none, until_reset, for_good };
 
 enum class session_clock : std::uint8_t {
-  running,
-  stopped_by_hint, ///< A chore starts it again.
-  set_by_client,
+  running,         ///< NOW() is the real time.
+  stopped_by_hint, ///< troupe has fixed `timestamp` for a write. A chore undoes that.
+  set_by_client,   ///< The client has set `timestamp`.
 };
 
-/// Reports that MySQL holds back until its next OK.
+/// Whether MySQL holds back session tracking data until its next OK. `urgent`: fetch the data now.
 enum class late_reports : std::uint8_t { none, possible, urgent };
 
-/// What the server has not reported, so that a chore has to ask.
+/// The set of due chores: what the server has not reported, so that the proxy has to ask.
 class chores {
 public:
   enum kind : std::uint8_t {
@@ -44,9 +44,9 @@ private:
 };
 
 struct held_locks {
-  std::set<std::string> names{}; ///< SQL expressions for possibly held GET_LOCK names.
-  bool has_unknown_names = false;
-  bool has_tables = false;
+  std::set<std::string> names{};  ///< SQL expressions for possibly held GET_LOCK names.
+  bool has_unknown_names = false; ///< The name of some GET_LOCK lock is unknown.
+  bool has_tables = false;        ///< The session holds table locks.
 
   [[nodiscard]] bool any() const {
     return has_tables || has_unknown_names || !names.empty();

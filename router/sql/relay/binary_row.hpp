@@ -1,4 +1,4 @@
-/// Converts rows of the MySQL text protocol to the binary rows of a prepared statement.
+/// Converts MySQL text rows to binary rows, for prepared statements that the SQL proxy ran as text.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace troupe::sql {
 
-/// The types of columns and parameters that troupe tells apart.
+/// The protocol's type codes (MYSQL_TYPE_*) of columns and parameters.
 enum class wire_type : std::uint8_t {
   old_decimal = 0,
   int8 = 1,

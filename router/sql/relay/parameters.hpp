@@ -14,7 +14,8 @@
 
 namespace troupe::sql {
 
-/// What the port knows of a prepared statement besides its text.
+/// What the SQL proxy knows of a prepared statement's parameters. *Long data* are values that the
+/// client has sent ahead with COM_STMT_SEND_LONG_DATA.
 struct parameter_state {
   std::uint16_t count = 0;
   std::string types{}; ///< Two bytes each. Clients send them only when they change.
@@ -37,12 +38,11 @@ check_sql_parameters(std::string_view text, const sql::syntax& syntax);
 struct prepared_columns {
   std::vector<std::string> names{};
 
-  /// No column loses digits as text, as FLOAT and DOUBLE(10,2) do. So `relay` can convert
-  /// the rows.
+  /// No column loses digits as text, as FLOAT and DOUBLE(10,2) do. So text rows can become binary.
   bool is_exact_as_text = true;
 };
 
-/// @param answer all its packets.
+/// Parses the answer to COM_STMT_PREPARE. `answer` has all its packets.
 [[nodiscard]] prepared_columns read_prepared_columns(std::string_view answer);
 
 } // namespace troupe::sql

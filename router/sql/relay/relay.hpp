@@ -1,8 +1,6 @@
-/// Streams the answers of several slots (shards) to a SQL client as one answer.
-///
-/// It numbers the packets, and hides the schemas of slots in definitions of columns and in
-/// errors. It keeps no more than one packet, and passes long rows on in parts unless it has to
-/// convert them.
+/// Streams the answers (*parts*) of several slots (shards) to a client of the SQL proxy as one.
+/// Renumbers the packets, and hides the slots' schema names in column definitions and errors. Keeps
+/// at most one packet, and passes long rows on in chunks unless it has to convert them.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -17,9 +15,9 @@
 
 namespace troupe::sql {
 
-/// What happens to the answer of one statement. All that is pointed to outlives that answer.
+/// How to rewrite one part. Everything pointed to must outlive that part.
 struct relay_options {
-  /// Schemas of this sharded database get its name. Empty: no name changes.
+  /// The sharded database whose name replaces the schema names of its slots. Empty: no renaming.
   std::string_view database{};
 
   /// The rows continue those of the part before, so the definitions are left out. If the
@@ -45,14 +43,13 @@ public:
   relay();
   ~relay();
 
-  /// The client has sent a command, whose last packet has the number `command`. The first
-  /// packet of its answer gets the next number.
+  /// Call it first for each command. `command` is its last packet's number; the answer counts on.
   void begin_command(std::uint8_t command = 0);
 
-  /// The answer to a statement follows. It may have several results, as that of CALL.
+  /// Starts a part: one server's answer to a statement. It may have several results, as for CALL.
   void begin_part(const relay_options& x);
 
-  /// Takes a part of that answer, and appends to `out` what the client gets.
+  /// Takes the next bytes of the part, and appends to `out` what the client gets.
   void read(std::string_view bytes, std::string& out);
 
   /// Ends the answer with an error of troupe, between two parts.
@@ -75,7 +72,7 @@ private:
   std::unique_ptr<state> state_;
 };
 
-/// A text of a server, in which the schemas of a sharded database have that one's name.
+/// Returns a server's message with `database` in place of the schema names of its slots.
 [[nodiscard]] std::string without_slots(std::string_view text, std::string_view database);
 
 } // namespace troupe::sql

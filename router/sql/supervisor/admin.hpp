@@ -1,4 +1,4 @@
-/// The admin interface of supervised SQL replication groups: their rpcs, and the command `sql`.
+/// The operator's interface to the MySQL and MariaDB replication groups that troupe supervises.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -8,8 +8,8 @@
 
 namespace troupe::sql {
 
-[[nodiscard]] std::vector<parts::rpc> group_rpcs();
+[[nodiscard]] std::vector<parts::rpc> group_rpcs(); ///< The rpcs that a node serves.
 
-[[nodiscard]] parts::command sql_command();
+[[nodiscard]] parts::command sql_command(); ///< The command `sql` of `troupe shell`.
 
 } // namespace troupe::sql

@@ -1,8 +1,7 @@
-/// The *agent* installs, restarts and copies the SQL servers on this machine for their supervisor.
-///
-/// Work can take hours, so nobody waits for an answer. The supervisor sends the
-/// same message again and again until it is done. Each server has a worker with a thread
-/// of its own, which does one thing at a time.
+/// The *agent* installs, restarts and copies the database servers on this machine for the
+/// *supervisor*, which manages their replication group. Work can take hours, so the supervisor
+/// polls by repeating its request. Each server has a worker with its own thread, for one task at a
+/// time.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -24,12 +23,13 @@
 
 namespace troupe::sql {
 
+/// Asks the agent to start a task on a server, or whether that task is done.
 struct work_request {
   std::string ticket;     ///< Identifies the work across repeated requests.
-  std::uint64_t term = 0; ///< Work from an older term is refused.
+  std::uint64_t term = 0; ///< The supervisor's term. Older terms are refused.
   server_job_kind what = server_job_kind::start;
-  member on{};
-  member from{};            ///< For `copy`.
+  member on{};              ///< The server to work on.
+  member from{};            ///< The source server, for `copy`.
   std::uint32_t domain = 0; ///< The GTID domain of the group.
 };
 
@@ -41,7 +41,7 @@ struct work_state {
 struct copy_read {
   std::string ticket;
   std::uint64_t number = 0; ///< Counts from 0, which begins a new copy.
-  process from{};
+  process from{};           ///< The source server.
 };
 
 struct copy_part {
@@ -49,18 +49,18 @@ struct copy_part {
 };
 
 struct inspect_port {
-  std::uint16_t port = 0;
+  std::uint16_t port = 0; ///< Asks for a description of the local server at this port.
 };
 
 struct disk_query {
-  process of{};
+  process of{}; ///< Asks for the free disk space of this server.
 };
 
 struct free_disk {
   std::uint64_t free_bytes = 0; ///< For data and binlogs.
 };
 
-/// Tells the program `sql.script` of a new role.
+/// Runs the operator's hook `sql.script`, to announce a server's new role.
 struct run_script {
   std::vector<std::string> command;
 };
@@ -106,7 +106,7 @@ using work_by_port = std::map<std::uint16_t, work_progress>;
 
 struct agent_environment {
   const actors::actor_context* context = nullptr;
-  sql::owner owner;
+  sql::owner owner; ///< The supervisor's database account.
 
   /// Asks the node of a server for a part of its data. `done` runs in `self`.
   std::function<void(
@@ -118,6 +118,7 @@ struct agent_environment {
   std::shared_ptr<work_by_port> works = std::make_shared<work_by_port>();
 };
 
+/// The state of a worker actor, which does the blocking work.
 class worker_state {
 public:
   static inline constexpr const char* name = "sql-worker";
@@ -145,6 +146,7 @@ private:
   std::uint64_t next_part_ = 0;
 };
 
+/// The state of the agent actor, which passes requests to workers and tracks their progress.
 class agent_state {
 public:
   static inline constexpr const char* name = "sql-agent";
@@ -162,7 +164,7 @@ public:
   /// The worker that reads the copy with this ticket.
   [[nodiscard]] worker_actor reader_of(const std::string& ticket);
 
-  /// @param key the port of a server, the ticket of a copy that is read, or a task.
+  /// Finds or spawns the worker for `key`: a server's port, the ticket of a copy, or a task name.
   [[nodiscard]] worker_actor worker_of(const std::string& key);
 
 private:
@@ -173,8 +175,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn functions.
-/// @pre `environment` outlives the actor.
+/// These return the actors' behaviors; pass them to `spawn`. @pre `environment` outlives the actor.
 agent_actor::behavior_type make_agent(
   agent_actor::stateful_pointer<agent_state> self, const agent_environment* environment);
 worker_actor::behavior_type
