@@ -1,5 +1,6 @@
-/// What a replica starts with: its identity, the settings of its node, and its state on disk.
-/// Settings that all replicas of a shard must share are in the CONFIG record
+/// What a shard's Raft replica starts with: its identity, its node's settings and its state on
+/// disk. The *master* is the leader, *slaves* follow, and the *store* is the database of applied
+/// records. Settings that all replicas share are in the CONFIG record
 /// (`storage/model/shard_config.hpp`).
 #pragma once
 
@@ -19,7 +20,7 @@
 namespace troupe::storage {
 
 struct replica_config {
-  identity who;
+  identity who; ///< The ids of cluster, shard and replica.
 
   /// Counts the starts of the node. Peers use it to ignore messages from earlier starts.
   troupe::incarnation incarnation{1};
@@ -34,15 +35,14 @@ struct replica_config {
   /// Whether a shard's first master skips `format_after`, since there is no update to roll back.
   bool format_at_founding = false;
 
-  /// Seed of all random decisions.
-  std::uint64_t seed = 0;
+  std::uint64_t seed = 0; ///< Seed of all random decisions.
 
   /// A master hands over when a sync of its log takes longer. Shorter detects a failing
   /// disk sooner; longer tolerates a busy one.
   duration disk_stall = std::chrono::seconds{2};
 
-  /// Maximum bytes of records in one Ship message. Larger needs fewer messages; smaller
-  /// delays other messages less.
+  /// Maximum bytes of records in one Ship (AppendEntries) message. Larger needs fewer messages;
+  /// smaller delays other messages less.
   std::size_t batch_bytes = std::size_t{256} << 10;
 
   /// Longest time that a write waits for others, so that they share their syncs and
@@ -68,7 +68,7 @@ struct replica_config {
   /// Bytes of applied records that a master keeps in memory for slaves that lack them.
   std::size_t tail_bytes = std::size_t{8} << 20;
 
-  /// Replaces `tail_bytes` while slots are copied to another shard, which needs their changes.
+  /// Replaces `tail_bytes` while hash slots move to another shard, which needs their changes.
   std::size_t move_tail_bytes = std::size_t{64} << 20;
 
   /// Bytes of applied records that stay in memory when no slave or slot move needs them. A
@@ -99,26 +99,26 @@ struct replica_config {
   /// Caps the time that a master spends on one event, so a long election timeout delays no clients.
   duration turn_max = std::chrono::milliseconds{20};
 
-  /// Changes of a worker's record that enter the row table in one event.
+  /// Row changes of a slow command's record that enter the master's row cache in one event.
   std::size_t effects_at_once_max = 8'192;
 
-  /// The share of the commands that go to a worker although they are short. For simulations.
+  /// The share of short commands that go to a worker thread like slow ones. For simulations.
   double long_ratio = 0;
 
   /// Maximum bytes of replies whose reads are not confirmed yet. Above it, reads are
   /// answered with Busy. A single reply may be larger.
   std::size_t reading_bytes_max = std::size_t{64} << 20;
 
-  dedup_limits dedup;
+  dedup_limits dedup; ///< Limits of the table that detects repeated writes.
 };
 
 /// What is on disk when a replica starts.
 struct recovered {
-  hard_state hard;
-  epoch_history history;
-  lsn durable;
-  std::vector<record_ptr> tail; ///< All records behind `applied.at`.
-  applied_state applied;
+  hard_state hard;              ///< Raft's term (*epoch*) and vote.
+  epoch_history history;        ///< Where each epoch begins in the log.
+  lsn durable;                  ///< Index of the last record on disk.
+  std::vector<record_ptr> tail; ///< All records after `applied.at`.
+  applied_state applied;        ///< The store's log position and metadata.
 
   /// Why the files are damaged, if they are. All other fields are ignored then.
   std::optional<std::string> damage;

@@ -1,5 +1,5 @@
-/// Converts the messages between replicas to Protobuf and back, except those with records
-/// (`shipment_bytes.hpp`). docs/internals/formats/shard.md describes the format.
+/// Converts the Raft messages between a shard's replicas to Protobuf and back, except those with
+/// log records (`shipment_bytes.hpp`). docs/internals/formats/shard.md describes the format.
 #pragma once
 
 #include "storage/replica/bundles.hpp"
@@ -17,17 +17,17 @@ namespace troupe::storage {
 /// Registers the codecs of the messages below.
 void register_replica_codecs(actors::message_codecs& codecs);
 
-/// @pre the body is not a `ship`.
+/// Serializes one message. @pre the body is not a `ship` (AppendEntries).
 [[nodiscard]] std::string encode(const message& x);
 
-/// Fails with `ec::malformed` on bytes that no replica sends. The core asserts what is
-/// checked here. Without these checks, any peer could end the process.
+/// Parses one message. Fails with `ec::malformed` on bytes that no replica sends. The Raft code
+/// asserts what is checked here, so without these checks any peer could end the process.
 [[nodiscard]] expected<message> decode_message(std::string_view bytes);
 
 [[nodiscard]] std::string encode(const beat_bundle& x);
 
-/// Fails with `ec::malformed` if one of the messages is malformed, or is neither a Beat
-/// nor an acknowledgement.
+/// Parses the bundled heartbeats of several shards. Fails with `ec::malformed` if a message is
+/// malformed, or is neither a heartbeat nor an acknowledgement.
 [[nodiscard]] expected<beat_bundle> decode_beat_bundle(std::string_view bytes);
 
 } // namespace troupe::storage

@@ -1,11 +1,11 @@
-/// Stores the replies for which the deduplication table has no room.
+/// Stores large replies to Redis writes as database rows, so that a retried write gets the same
+/// reply even if the in-memory deduplication table had no room for it.
 ///
-/// The reply to a pop is the only copy of its elements, so it must outlast the master. A reply
-/// beyond `dedup_limits::replies` therefore becomes a row of the write's own record, and the table
-/// gets a short mark. Like any row, it needs no memory, and moves with its slot. The master deletes
-/// it when the client has confirmed the reply or has gone. Otherwise it expires.
-///
-/// This file owns `replies` of `mastership`.
+/// The reply to a pop is the only copy of its elements, so it must survive a failover. A reply
+/// beyond `dedup_limits::replies` becomes a row in the write's own log record, and the table gets a
+/// short mark. The row needs no memory, and moves with its hash slot. The master (Raft leader)
+/// deletes the row when the client has confirmed the reply or has gone; otherwise the row expires.
+/// A `turn` has the replica's state and one event's output. Owns `mastership::replies`.
 #pragma once
 
 #include "storage/model/record_view.hpp"
@@ -18,23 +18,23 @@
 
 namespace troupe::storage {
 
-/// Masters of release 0.3 pass the mark on as the reply, so it is an error of the Redis protocol.
+/// Stands in for such a reply. It is a Redis error, because release 0.3 passes it on to the client.
 inline constexpr auto reply_row_mark
   = std::string_view{"-UNKNOWN the write was executed, but its reply is lost\r\n"};
 static_assert(reply_row_mark.size() <= short_reply_bytes);
 
-/// Longer than any port asks for a reply.
+/// A reply row expires after this time, which is longer than any write is retried.
 inline constexpr auto reply_row_lifetime
   = std::chrono::milliseconds{std::chrono::minutes{15}};
 
-/// In `space::app`.
+/// Returns the key of the row with the reply to `of`, in the key space `space::app`.
 [[nodiscard]] std::string reply_row_key(const request_id& of);
 
 /// Returns the limits beyond which replicas drop replies. They leave room for those that cannot
 /// become rows, and for those that arrive with slots.
 [[nodiscard]] reply_limits limits_for_log(const reply_limits& configured);
 
-/// Turns the reply into a row if the table has no room for it.
+/// Moves the reply in `done`, the result of `request`, into a row if the table has no room for it.
 /// @pre `done` becomes the next record, and its reply is not short.
 void place_reply(turn& t, const write_request& request, evaluation& done);
 

@@ -1,10 +1,9 @@
-/// Lets the master of a shard yield its thread (*rest*) after an event whose requests took long.
-///
-/// Its thread also sends the heartbeats, so a batch of slow scripts would end the mastership.
-/// While it rests, requests wait in their order, and the host attends to everything else.
-///
-/// This file owns `rests_until` and `deferred` of `mastership`. The host limits the number of
-/// requests under way, and so the length of `deferred`.
+/// Lets a shard's master (Raft leader) yield its thread (*rest*) after slow client requests. That
+/// thread also sends the heartbeats, so a batch of slow scripts would cost the leadership. During a
+/// rest, requests wait in order, and the replica's actor does its other work.
+/// A `turn` has the replica's state and one event's output. This file owns `rests_until` and
+/// `deferred` of `mastership`, the leader-only state. The actor limits the number of requests under
+/// way, and so the length of `deferred`.
 #pragma once
 
 #include "storage/model/requests.hpp"
@@ -34,7 +33,7 @@ void defer(mastership& m, client_request&& request);
 void put_in_front(
   std::deque<client_request>& queue, std::deque<client_request>& requests);
 
-/// Handles the deferred requests if the rest is over, until the next one begins.
+/// Once the rest is over, handles the deferred requests until the next rest begins.
 /// @pre this replica is the master.
 void end_rest(turn& t);
 

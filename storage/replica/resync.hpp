@@ -1,13 +1,11 @@
-/// How a slave gets a copy of the store, because the log of its master no longer has the
-/// records that it needs.
+/// Raft's InstallSnapshot (Ongaro's thesis, section 5): a slave (follower) gets a *copy* or
+/// *checkpoint* of the database (*store*), because the master's log lacks the records that it
+/// needs.
 ///
-/// The host fetches the copy. Meanwhile the slave changes nothing in its log, so no record
-/// is appended that the copy would have to replace. It still answers Beats, and it still
-/// votes. When the copy is complete, log and store are replaced in one step. This file owns
-/// `copying` of `replica_state`.
-///
-/// Source: Raft's InstallSnapshot (Ongaro's thesis, section 5). A copy has only applied
-/// records, so it never takes back anything that is committed.
+/// The replica's actor fetches the copy. Meanwhile the slave answers heartbeats and votes, but
+/// leaves its log unchanged, so the copy replaces no new record. Then log and store are replaced in
+/// one step. A copy has only applied records, so it never takes back a commit.
+/// A `turn` has the replica's state and one event's output. Owns `replica_state::copying`.
 #pragma once
 
 #include "storage/model/store.hpp"
@@ -15,18 +13,19 @@
 
 namespace troupe::storage {
 
-/// The master no longer has the next records of this slave.
+/// Starts fetching a copy, because the master `from` no longer has this slave's next records.
 void on(turn& t, replica_id from, const needs_checkpoint& m);
 
-/// The copy is complete. It is installed unless this replica has no use for it any more.
+/// Accepts the complete copy for installation, unless this replica no longer needs it.
 void on_checkpoint_arrived(turn& t, const checkpoint_offer& x);
 
+/// Abandons the resync after a failed fetch.
 void on_checkpoint_failed(turn& t);
 
-/// Log and store were replaced.
+/// Continues from the copy's state `x`, after the actor has replaced log and store.
 void on_checkpoint_installed(turn& t, applied_state&& x);
 
-/// Lets the host replace log and store, once the store applies nothing any more.
+/// Asks the actor to install the accepted copy, unless the store is still applying records.
 void install_if_idle(turn& t);
 
 } // namespace troupe::storage

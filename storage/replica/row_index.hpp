@@ -1,5 +1,6 @@
-/// A hash table of row blocks that one thread changes while any thread reads.
-///
+/// The hash table of a shard leader's row cache, in front of its database (the *store*). One
+/// thread, the *owner*, changes it while any thread reads. A `slot_space` is a hash slot and key
+/// space.
 /// The table consists of segments with linear probing. A full segment is split in two, so
 /// growing never moves more than a few hundred rows. A reader on another thread may miss a row
 /// that is being moved. It never finds a block that was replaced before it began to look.
@@ -34,7 +35,7 @@ public:
   };
   using pointer = std::unique_ptr<row_block, deleter>;
 
-  /// The bytes of the row are the `pieces`, one after another; `value.bytes` is ignored.
+  /// Allocates a block whose value is the concatenated `pieces`; `value.bytes` is ignored.
   [[nodiscard]] static pointer make(
     slot_space in, std::string_view key, lsn at, const row_ref& value,
     const std::array<std::string_view, 3>& pieces);
@@ -42,7 +43,7 @@ public:
   [[nodiscard]] static pointer
   make(slot_space in, std::string_view key, lsn at, const std::optional<row_ref>& value);
 
-  /// The record that has written the row, or a later one as of which the store had it.
+  /// Log index of the record that wrote the row, or of a later one as of which the store had it.
   [[nodiscard]] lsn at() const { return at_; }
   [[nodiscard]] slot_space in() const { return in_; }
   [[nodiscard]] std::string_view key() const { return {tail(), key_size_}; }
@@ -96,7 +97,7 @@ public:
   explicit row_index(const sip_key& seed);
   ~row_index();
 
-  // -- for any thread. Others than the owner need a `read_section`.
+  // -- for any thread. All but the owner need a `read_section`, which delays freeing (as in RCU).
 
   [[nodiscard]] std::uint32_t hash_of(slot_space in, std::string_view key) const;
 
@@ -111,7 +112,7 @@ public:
   void prefetch_cell(std::uint32_t hash) const;
   void prefetch_block(std::uint32_t hash) const;
 
-  /// Both stages, for `row_prefetcher`.
+  /// Runs both stages for the keys that consist of `prefix` and one of the `suffixes`.
   void prefetch(
     slot_space in, std::string_view prefix,
     std::span<const std::string_view> suffixes) const;
@@ -131,7 +132,7 @@ public:
   /// Drops all rows of these slots. Reads the whole index, but no other block.
   void drop(const slot_range& slots);
 
-  /// Frees what has left the table, as far as no reader can use it.
+  /// Frees the removed (*retired*) blocks that no reader can still use.
   void collect();
 
   [[nodiscard]] std::size_t size() const { return size_; }

@@ -1,15 +1,13 @@
-/// Lets requests at the master of a shard wait for rows that are only on disk.
-///
+/// Lets requests at a shard's master (Raft leader) wait for rows that are only on disk, in the
+/// database (*store*). A `turn` has the replica's state and one event's output.
 /// The replica's thread must not block. So its actor has the rows loaded, and the request is then
 /// retried. Later requests of the same *lane* (an ordered queue within a hash slot) wait behind it,
 /// so a client's requests keep their order. Other lanes go on, and may write the same rows. So a
 /// loaded row is used only if it was not written since its load began. A command that needs many
 /// rows, or many attempts, goes to a worker instead (`slot_locks.hpp`).
-///
-/// A lane waits in the same way while `precedence` holds its first request back.
-///
-/// This file owns `loads`, `lane_of_load`, `watched` and `held` of `mastership`, and `load_count`
-/// of `replica_state`.
+/// A lane is *held* in the same way while `precedence`, a hook that orders commands, delays its
+/// first request. This file owns `loads`, `lane_of_load`, `watched` and `held` of `mastership` (the
+/// leader-only state), and `load_count` of `replica_state`.
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -23,10 +21,9 @@
 
 namespace troupe::storage {
 
-/// The rows that one request of a client can read without waiting for the disk.
-///
-/// It shows any other row as absent, and notes it. It also does so when the request has read
-/// many rows from the store, because that would delay others even if all are in its cache.
+/// A view of the rows that one request can read without waiting for the disk. Other rows appear
+/// absent and are noted as missing. So do all further rows once the request has read many from the
+/// store, because even cached reads would delay other requests.
 class rows_at_hand final : public row_view, public row_prefetcher {
 public:
   /// Creates a view without a time limit.
@@ -50,12 +47,12 @@ public:
     slot_space in, std::string_view prefix,
     std::span<const std::string_view> suffixes) const override;
 
-  /// May wait for the disk. Only commands of the catalog scan, and their rows are few.
+  /// May wait for the disk. Only commands of the metadata shard scan, and their rows are few.
   void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override;
 
-  /// The newest record among those that the store lacks and whose changes were read. A
-  /// scan counts as reading all of them.
+  /// Returns the log index of the newest unapplied record whose changes were read. A scan counts as
+  /// reading all unapplied records.
   [[nodiscard]] lsn newest() const { return newest_; }
 
   /// Whether the request has run out of time, or lacks too many rows for a load.
@@ -81,18 +78,18 @@ void prefetch_rows(const turn& t, std::span<const client_request> requests);
 
 [[nodiscard]] lane_id lane_of(const replica_state& s, const client_request& request);
 
-/// Whether `request` must wait behind others.
+/// Whether the lane of `request` already waits, so that `request` must queue behind it.
 [[nodiscard]] bool is_loading(const replica_state& s, const client_request& request);
 
-/// Lets `request` wait until the rows are loaded that its attempt has lacked, or gives it to a
-/// worker.
-/// @pre its lane is not loading.
+/// Queues `request` until the rows that `lacking` has missed are loaded, or gives the request to a
+/// worker thread. @pre its lane is not loading.
 void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking);
 
 /// Lets `request` wait behind others.
 /// @pre its lane is loading.
 void wait_for_load(turn& t, client_request&& request);
 
+/// Takes the loaded rows, and retries the requests that have waited for them.
 void on_rows_loaded(turn& t, const finished_load& x);
 
 /// A hold may end without an event of the replica, so the master asks again after this time.

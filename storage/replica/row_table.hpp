@@ -1,5 +1,5 @@
 /// The row cache of a shard's master (Raft's leader), in front of its database (the *store*). A
-/// *block* is one immutable version of a row.
+/// *block* is one immutable version of a row, and a `slot_space` a hash slot with a key space.
 ///
 /// The changes of a record are here from its append until the store has them. So the master
 /// can read what the store does not have yet, and the store can get many records at once.
@@ -54,20 +54,19 @@ public:
 
     record_ptr of;
     write_view write;
-    effect_views::iterator next;
-    bool has_members = false;
+    effect_views::iterator next; ///< The first change that is not added yet.
+    bool has_members = false; ///< An added change was to a dependent row (a hash field).
   };
 
   /// Adds `count` changes at most. Returns whether they were the last.
   /// @pre the record has no patches, and no later record changes its slot meanwhile.
   [[nodiscard]] bool add_part(partial_record& x, std::size_t count);
 
-  /// The store has the changes of the records up to `last`. Touches no row.
+  /// Reports that the store has applied the log up to index `last`. Touches no row.
   void stored(lsn last);
   void stored(const record& x) { stored(x.at.seq); }
 
-  /// The store has deleted all rows of these slots.
-  /// @pre it has all their changes.
+  /// Drops the rows of hash slots that the store has deleted. @pre the store has all their changes.
   void forget(const slot_range& slots);
 
   /// Drops the rows for which there is no room, and frees blocks.
@@ -79,14 +78,13 @@ public:
 
   // -- single rows
 
-  /// Returns null if the row is not here.
+  /// Returns the cached block of a row, or null.
   [[nodiscard]] const row_block* find(slot_space in, std::string_view key) const;
 
-  /// Adds the row if the store has it in memory. Returns null if not.
-  /// @pre the row is not here.
+  /// Caches and returns a row if the store has it in memory; else null. @pre it is not cached.
   [[nodiscard]] const row_block* fetch(slot_space in, std::string_view key);
 
-  /// Adds a row as the store has it.
+  /// Caches a row that was read from the store; an empty `value` caches its absence.
   /// @pre the row is not here, and has not changed since it was read.
   const row_block&
   keep(slot_space in, std::string_view key, const std::optional<row>& value);
@@ -99,7 +97,7 @@ public:
   /// Returns the newest record that changes the row and that the store lacks; 0 if there is none.
   [[nodiscard]] lsn pending(slot_space in, std::string_view key) const;
 
-  /// Returns a record behind which the store lacks no change of the slot.
+  /// Returns a log index after which the store lacks no change of the slot.
   [[nodiscard]] lsn newest_unstored(slot in) const;
 
   // -- scans. They do not notice that a family (such as the fields of a hash) was deleted.
@@ -112,7 +110,7 @@ public:
   [[nodiscard]] std::vector<const row_block*>
   unstored(slot_space in, std::string_view prefix, std::string_view from) const;
 
-  /// As `row_view::scan`. May wait for the disk.
+  /// Visits the rows of cache and store in key order, starting at `from`. May wait for the disk.
   void scan(slot_space in, std::string_view from, const row_visitor& visit) const;
 
   [[nodiscard]] const std::shared_ptr<row_index>& index() const { return index_; }

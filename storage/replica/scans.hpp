@@ -1,11 +1,10 @@
-/// Range scans over the rows of a shard, at its master (`storage/model/row_scan.hpp`).
+/// Paged range scans over a shard's rows, at its Raft leader (`storage/model/row_scan.hpp`).
 ///
-/// The thread of the replica must not wait for the disk, so it only copies the changes that the
-/// store lacks and that the page may show. The host merges them with a snapshot of the store
-/// on another thread. Meanwhile the scan waits like any other read for the proof of the
-/// mastership, and until the changes are committed. Writes do not wait for scans.
-///
-/// This file owns `scan_count` of `replica_state`.
+/// The replica's thread must not block, so it only copies the page's changes that the database
+/// (*store*) lacks. The replica's actor merges them with a snapshot of the store on another thread.
+/// Meanwhile the scan waits, like any read, until the leadership is confirmed and the changes are
+/// committed. Writes do not wait for scans.
+/// A `turn` has the replica's state and one event's output. Owns `replica_state::scan_count`.
 #pragma once
 
 #include "storage/replica/state.hpp"
@@ -19,12 +18,12 @@ inline constexpr auto scans_at_once_max = std::size_t{32};
 /// them would delay other requests. Only a store that is far behind lacks so many.
 inline constexpr auto scanned_changes_max = std::size_t{65'536};
 
-/// Asks the host for the page. Returns the newest record that the store lacks and that the
-/// page depends on, or 0. Returns none if the request was answered instead.
-/// @pre the master owns the slot of `request`, whose command is a scan.
+/// Asks the actor to read the page. Returns the log index of the newest unapplied record that the
+/// page depends on, or 0. Returns none if the request was rejected instead.
+/// @pre this replica leads and owns the hash slot of `request`, whose command is a scan.
 [[nodiscard]] std::optional<lsn> begin_scan(turn& t, const read_request& request);
 
-/// The host has read the page.
+/// Takes the page that the actor has read, as the reply of the waiting scan.
 void on_page_read(turn& t, answer page);
 
 } // namespace troupe::storage

@@ -1,6 +1,5 @@
-/// Converts replication messages with log records to bytes and back. Their form is flat: a header,
-/// and then the records as they are in the logs. docs/internals/formats/shard.md describes it.
-///
+/// Serializes *shipments*: `ship` messages, Raft's AppendEntries. The format is a header and then
+/// the records as they are in the logs (docs/internals/formats/shard.md).
 /// Cost: encoding and decoding each copy the bytes of the records once.
 #pragma once
 
@@ -16,11 +15,11 @@ namespace troupe::storage {
 /// @pre the body is a `ship`.
 [[nodiscard]] std::string encode_shipment(const message& x);
 
-/// Fails with `ec::malformed` on bytes that no replica sends. The core asserts what is
-/// checked here, for example that records follow each other.
+/// Parses a shipment. Fails with `ec::malformed` on bytes that no replica sends. The Raft code
+/// asserts what is checked here, for example that records are consecutive.
 [[nodiscard]] expected<message> decode_shipment(std::string_view bytes);
 
-/// The messages of a `ship_bundle` or an `ack_bundle`.
+/// Serializes messages of several shards that travel together to one node.
 /// @pre each is a `ship` or a `ship_ack`.
 [[nodiscard]] std::string encode_bundle(std::span<const message> messages);
 

@@ -1,14 +1,14 @@
-/// Raft's log replication at the leader: how a master sends its log to the slaves.
-///
-/// This file owns `stream` and `match` of each peer. New records and old ones take the
-/// same path: batches are sent as long as the slave gives credit. They come from memory,
-/// or from disk for a slave that is far behind.
+/// Raft's log replication: the master (leader) sends records to each slave (follower) in Ship
+/// (AppendEntries) messages, as far as the slave's *credit* (flow-control window) allows. Records
+/// come from memory, or from disk for a slave that is far behind.
+/// A `turn` has the replica's state and one event's output. Owns each peer's `stream` and `match`.
 #pragma once
 
 #include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 
+/// Handle a slave's request for a stream of records, and its acknowledgement of records.
 void on(turn& t, replica_id from, const subscribe& m);
 void on(turn& t, replica_id from, const ship_ack& m);
 
@@ -16,18 +16,16 @@ void on(turn& t, replica_id from, const ship_ack& m);
 /// @pre this replica is the master.
 void ship_all(turn& t);
 
-/// Sends again what a slave has not acknowledged for 3 beats although it answers Beats:
-/// the records or the acknowledgement were lost. A slave that has stopped its stream gets
-/// an empty Ship instead. Its answer has the current credit. A learner without a stream
-/// also gets an empty Ship, which makes it subscribe.
-/// @pre this replica is the master.
+/// Resends what a slave has not acknowledged for 3 heartbeats although it answers them: records or
+/// acknowledgement were lost. A slave that has stopped its stream gets an empty Ship instead, and
+/// answers with its credit. A learner without a stream also gets an empty Ship, which makes it
+/// subscribe. @pre this replica is the master.
 void resend_if_stuck(turn& t, replica_id to);
 
-/// The log on disk now begins behind `base`. Slaves that need earlier records get a copy of
-/// the store instead.
+/// Reports that the log up to `base` was deleted. Slaves that need those records get a snapshot.
 void on_released(turn& t, lsn base);
 
-/// The host has read records from disk for a stream.
+/// Ships the records that were read from disk for a slave's stream.
 void on_log_was_read(
   turn& t, const log_read& asked, const std::vector<record_ptr>& records);
 

@@ -1,15 +1,13 @@
-/// Reads that slaves may answer, because the client accepts rows that are not the newest.
+/// Follower reads: a shard's slave (Raft follower) answers clients that accept stale rows.
 ///
-/// A slave answers with the rows of its store, which has committed records only. First the
-/// store must show what the client has seen before: a position that names the newest such
-/// record. For that, the slave waits for a moment, and applies at once what it has. If it is
-/// too far behind, it says so, and the client's node asks another replica.
+/// The slave reads its database (*store*), which has committed records only and does not change
+/// during the read. The store must first reach the newest log position that the client has seen.
+/// For that, the slave waits briefly, and applies its records at once. If the slave is too far
+/// behind, it refuses, and the client's node asks another replica.
+/// A `turn` has the replica's state and one event's output. Owns `age` and `late` of the state.
 ///
-/// A slave reads only while its store does not change, so all rows are of the same moment.
-/// This file owns `age` and `late` of `replica_state`.
-///
-/// Source: Terry and others, "Session guarantees for weakly consistent replicated data"
-/// (1994), for reading one's own writes and never going back.
+/// Source: Terry and others, "Session guarantees for weakly consistent replicated data" (1994), for
+/// read-your-writes and monotonic reads.
 #pragma once
 
 #include "storage/model/requests.hpp"
@@ -20,12 +18,12 @@
 
 namespace troupe::storage {
 
-/// Returns `ok` if a master may answer a read with these terms.
-/// @pre this replica is the master, and the first record of its epoch is applied.
+/// Returns why the master (leader) cannot meet a read's consistency requirements `terms`, or `ok`.
+/// @pre this replica is the master, and the first record of its epoch (Raft term) is applied.
 [[nodiscard]] answer_status
 refusal_by_master(const replica_state& s, const read_terms& terms);
 
-/// Handles a read for slaves.
+/// Answers, queues or refuses a read.
 /// @pre this replica is not the master.
 void take_slave_read(turn& t, read_request&& request);
 
@@ -36,15 +34,14 @@ void late_reads_may_go(turn& t);
 /// Returns how old the rows of a slave may be. None if it does not know, or is the master.
 [[nodiscard]] std::optional<duration> age_of_rows(const replica_state& s, time_point now);
 
-/// Answers a read at once, if this replica is a slave. `now` was read after the request had
-/// come. Returns none if this is not possible, or not certain to be right: the caller then
-/// makes a request.
+/// Fast path: answers a read of the hash slot `in` at once, if this replica is a slave. Returns
+/// none if that is impossible or unsafe; the caller then sends an ordinary request. `now` must be
+/// taken after the read arrived.
 [[nodiscard]] std::optional<direct_reply> read_here(
   const replica_state& s, slot in, const read_terms& terms, const row_query& query,
   time_point now);
 
-/// Answers a cold read from `rows`, a snapshot that shows everything up to `x.at`. May be
-/// called on any thread.
+/// Answers a read that needs the disk from `rows`, a snapshot with all up to `x.at`. Thread-safe.
 [[nodiscard]] answer
 read_as_of(const cold_read& x, const evaluator* commands, const row_view& rows);
 

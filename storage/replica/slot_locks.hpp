@@ -1,18 +1,17 @@
-/// Locks a hash slot while a worker thread runs a command too slow for the replica's thread.
+/// Locks a hash slot at a shard's master (Raft leader) while a worker thread runs a command too
+/// slow for the replica's thread. A `turn` has the replica's state and one event's output.
+/// Such a command goes through three stages:
 ///
-/// Such a command locks its slot, and goes through three stages:
-///
-/// 1. It waits until the store has all changes of the slot.
+/// 1. It waits until the database (*store*) has all changes of the slot.
 /// 2. A worker evaluates it on a snapshot of the store (`long_job.hpp`).
-/// 3. Its record is appended, and enters the row table a part at a time. It is not committed
+/// 3. Its record is appended, and enters the row cache a part at a time. It is not committed
 ///    before that ends, so no direct read sees half of it.
 ///
-/// Meanwhile none of the slot's rows expires, direct reads see the former rows, and other requests
-/// for the slot wait in their order. Only the host limits their number, because a refused one would
-/// be overtaken. A repeated write then finds the record of the first. The end of the mastership, a
-/// move of the slot and the deadline of the request end the first two stages without a result.
-///
-/// This file owns `locks` of `mastership`.
+/// Meanwhile none of the slot's rows expires, *direct* reads (of the cache, by other threads) see
+/// the former rows, and other requests for the slot wait in order. Only the replica's actor limits
+/// their number, because a refused one would be overtaken. A repeated write then finds the record
+/// of the first. Loss of leadership, a move of the slot and the request's deadline abort the first
+/// two stages. This file owns `locks` of `mastership`, the leader-only state.
 #pragma once
 
 #include "storage/replica/long_job.hpp"
@@ -43,7 +42,7 @@ void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result
 /// @pre this replica is the master.
 time_point advance_locks(turn& t);
 
-/// The last record that may be committed.
+/// Returns the last log index that may be committed: the one before any record in stage 3.
 [[nodiscard]] lsn last_whole_record(const replica_state& s);
 
 /// Drops the locks of `slots`. Their requests start over when the slots are served again.

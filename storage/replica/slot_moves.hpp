@@ -1,11 +1,9 @@
-/// The part of a master in moving slots: it exports their data, and logs the steps.
-///
-/// A shard stops serving slots when `freeze` is appended, and begins when `own` or `thaw` is
-/// applied. In between, their requests wait at the master. So they keep their order, which
-/// they would not if each were refused and repeated by itself.
-///
-/// This file owns `moving` and `exporting` of `mastership`. Source:
-/// docs/internals/decisions/0017.
+/// What a shard's master (Raft leader) does to migrate hash slots to or from another shard: it
+/// exports their data, and logs the steps. Source: docs/internals/decisions/0017.
+/// A shard stops serving slots when the step `freeze` is appended, and begins when `own` (commit)
+/// or `thaw` (abort) is applied. In between, their requests wait at the master, because retries
+/// would reorder them. A `turn` has the replica's state and one event's output. This file owns
+/// `moving` and `exporting` of `mastership`, the leader-only state.
 #pragma once
 
 #include "storage/model/requests.hpp"
@@ -13,6 +11,7 @@
 
 namespace troupe::storage {
 
+/// Handles a request of the move's coordinator: to prepare, to export a page, or to log a step.
 void on_move_request(turn& t, move_request&& request);
 
 /// Whether requests for the slot must wait for the decision about a move.
@@ -21,7 +20,7 @@ void on_move_request(turn& t, move_request&& request);
 /// Whether the shard serves the slot.
 [[nodiscard]] bool owns(const replica_state& s, slot x);
 
-/// Answers the step that was waited for, if it is applied now.
+/// Answers the coordinator if the step that it waits for is applied now.
 /// @pre this replica is the master.
 void step_may_end(turn& t);
 
@@ -29,7 +28,7 @@ void step_may_end(turn& t);
 /// within the limits of `replica_config`.
 void evict_records(turn& t);
 
-/// Answers an export that reads the store. `rows` is a snapshot with at least the records up to `at`.
+/// Returns a page of exported rows. `rows` is a database snapshot with at least the log up to `at`.
 [[nodiscard]] answer
 export_rows(const move_request& request, const position& at, const row_view& rows);
 

@@ -1,12 +1,12 @@
-/// Lets the slaves that a commit does not need get their records in larger batches.
+/// Saves syncs and messages in replication: slaves (Raft followers) that a commit does not need get
+/// their records in larger batches. A `turn` has the replica's state and one event's output. This
+/// file owns `sparing` of `mastership` (the leader-only state), and `is_spare` of each peer.
 ///
-/// This file owns `sparing` of `mastership`, and `is_spare` of each peer.
-///
-/// Now and then a master *shares*: it ships all released records to all slaves. The voters that
-/// acknowledge them first complete its majority, and the others are *spare* until it shares
-/// again. It does so after `replica_config::spare_delay_max`, or when a commit has taken
-/// `group_delay_max`. So a slave that stalls delays the writes once, by that time, and a slower
-/// slave is replaced by a faster one. A write after a pause goes to all at once.
+/// Now and then the master *shares*: it sends all slaves all records that group commit has
+/// *released*. The voters that acknowledge first complete the majority; the others are *spare*
+/// until the next sharing, after `replica_config::spare_delay_max` or when a commit has taken
+/// `group_delay_max`. So a stalled slave delays writes once, by that time, and a faster slave
+/// replaces a slower one. A write after a pause goes to all at once.
 /// Source: the "thrifty" operation of Paxos (Moraru, Andersen, Kaminsky 2013).
 #pragma once
 
@@ -14,7 +14,7 @@
 
 namespace troupe::storage {
 
-/// Chooses the spare slaves, or shares. Called at the end of each event, before records are shipped.
+/// Chooses the spare slaves, or shares. Call it at the end of each event, before records are sent.
 /// @pre this replica is the master.
 void spare_slaves(turn& t);
 

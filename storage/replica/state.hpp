@@ -25,7 +25,7 @@
 
 namespace troupe::storage {
 
-/// A slave that asks the others whether they would vote for it.
+/// Raft's pre-vote: a slave asks the others whether they would vote for it in the epoch `next`.
 struct campaign {
   epoch next;
   std::set<replica_id> in_favour;
@@ -41,7 +41,7 @@ struct incoming_stream {
   std::uint64_t id = 0;
   bool open = false;        ///< Subscribed, and no answer came yet.
   bool established = false; ///< The master has answered, in this epoch.
-  bool stopped = false;     ///< The last credit given was 0.
+  bool stopped = false;     ///< The last flow-control window granted was 0.
   time_point opened_at;
   bool lacks_room = false; ///< The disk is too full for the next record.
 };
@@ -54,7 +54,7 @@ struct checkpoint_offer {
 
 /// How far this slave is in replacing its log and store by a copy.
 struct copying_state {
-  lsn common;                             ///< Records behind it may be only here.
+  lsn common;                             ///< Later records may be only here.
   std::optional<checkpoint_offer> next{}; ///< The complete copy, to be installed.
   bool installing = false;                ///< The host was told to install it.
 };
@@ -71,16 +71,16 @@ struct late_reads {
 struct replica_state {
   replica_config self;
   random_source random{0};
-  const row_view* stored = nullptr;
-  const evaluator* commands = nullptr;
-  const precedence* order = nullptr; ///< `commands`, if that implements it.
-  stopwatch time_since;              ///< May be empty.
+  const row_view* stored = nullptr;    ///< Reads the store.
+  const evaluator* commands = nullptr; ///< Executes the clients' commands.
+  const precedence* order = nullptr;   ///< `commands`, if that implements it.
+  stopwatch time_since;                ///< May be empty.
 
   // What is on disk, or is being written.
-  epoch at;
+  epoch at; ///< The current epoch.
   std::optional<replica_id> voted_for;
   log_tail log;
-  std::uint64_t cut = 0;
+  std::uint64_t cut = 0; ///< Counts the truncations of the log.
   lsn durable;
 
   // The applied state.
@@ -90,11 +90,11 @@ struct replica_state {
   time_point apply_at = time_point::max(); ///< When committed records have waited enough.
   std::uint32_t apply_intervals = 0;       ///< Batching intervals passed at `apply_at`.
   std::optional<lsn> apply_until;          ///< No later record goes to the store.
-  slot_ownership slots;
-  dedup_table dedup;
+  slot_ownership slots;                    ///< The hash slots that the shard serves.
+  dedup_table dedup;                       ///< Replies to writes that clients may repeat.
 
   // The state of the protocol. At most one of `candidate` and `master` is set.
-  bool quarantined = false;
+  bool quarantined = false; ///< Out of service; see `quarantine`.
   lsn commit;
   lsn verified; ///< The log equals that of this epoch's master up to here.
   std::optional<replica_id> known_master;
@@ -104,12 +104,12 @@ struct replica_state {
 
   time_point sticky_until; ///< No vote is given before this time.
   time_point election_at;
-  int stand_please_count = 0; ///< Since a master was last heard.
+  int stand_please_count = 0; ///< Times it asked a peer to stand since hearing a master.
   bool reluctant = false;     ///< Avoids becoming master (`replica::set_reluctant`).
   bool has_yielded = false;   ///< Has skipped an election timeout out of reluctance.
   std::uint64_t reluctance_changes = 0; ///< How often a `peer::reluctant` has changed.
 
-  disk_level disk = disk_level::ample; ///< The level of this node.
+  disk_level disk = disk_level::ample; ///< How full this node's disk is.
   /// Bytes of records that `makes_room_for` may still accept on an exhausted disk.
   std::size_t grace_bytes = 0;
 
@@ -117,16 +117,16 @@ struct replica_state {
   freshness age; ///< Age of a slave's rows.
   late_reads late;
   std::optional<copying_state> copying;
-  std::optional<wanted_members> wanted;
-  lsn keep_from; ///< From the master: all replicas have the log up to here.
-  lsn released;
-  lsn released_if_full;
-  lsn last_acked;                 ///< The largest acknowledgement sent in this epoch.
+  std::optional<wanted_members> wanted; ///< The members that the shard should have.
+  lsn keep_from;        ///< From the master: all replicas have the log up to here.
+  lsn released;         ///< The host may delete the log up to here.
+  lsn released_if_full; ///< The same, but only if the log is too large.
+  lsn last_acked;       ///< The largest acknowledgement sent in this epoch.
   std::uint64_t own_requests = 0; ///< Number of the last write that no client asked for.
   std::uint64_t load_count = 0;   ///< Loads of rows that were asked for.
-  std::vector<std::string> dropped_notes; ///< See `replica::take_dropped_notes`.
-  std::size_t scan_count = 0;             ///< Pages that the host is reading.
-  std::map<replica_id, incarnation> incarnations;
+  std::vector<std::string> dropped_notes;         ///< See `replica::take_dropped_notes`.
+  std::size_t scan_count = 0;                     ///< Pages that the host is reading.
+  std::map<replica_id, incarnation> incarnations; ///< Each peer's last known start count.
 
   [[nodiscard]] replica_id id() const { return self.who.replica; }
   [[nodiscard]] const shard_config& config() const { return log.config(); }
@@ -137,8 +137,7 @@ struct replica_state {
   }
   /// An evaluation that takes longer goes to a worker (`slot_locks.hpp`).
   [[nodiscard]] duration evaluation_budget() const { return turn_budget() / 2; }
-  /// Does not depend on the own CONFIG, which may be old: a candidate asks only those who
-  /// are voters in its CONFIG.
+  /// Ignores the own membership record, which may be stale: a candidate asks only its voters.
   [[nodiscard]] bool may_vote() const { return !quarantined; }
   [[nodiscard]] bool may_stand() const {
     return !quarantined && config().is_voter(id()) && !(copying && copying->next);

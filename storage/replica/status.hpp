@@ -22,9 +22,9 @@ struct peer_status {
   node_id node;
   replica_role role = replica_role::slave;
   bool voter = false;
-  lsn durable;
+  lsn durable; ///< Index of the last record on its disk.
   lsn applied;
-  bool heard = false; ///< In this epoch.
+  bool heard = false; ///< Has answered the master in this epoch.
 };
 
 /// The master of an epoch. A replica knows it from the first Beat, before the master has committed
@@ -32,7 +32,7 @@ struct peer_status {
 struct shard_master {
   epoch at;
   node_id node;
-  troupe::incarnation incarnation;
+  troupe::incarnation incarnation; ///< Counts the starts of that node.
 
   friend bool operator==(const shard_master&, const shard_master&) = default;
 };
@@ -43,20 +43,20 @@ struct replica_status {
   replica_id replica;
   epoch at;
   replica_role role = replica_role::slave;
-  bool announced = false; ///< Master, and the first record of its epoch is committed.
-  bool quarantined = false;
+  bool announced = false;   ///< Master, and the first record of its epoch is committed.
+  bool quarantined = false; ///< Out of service; see `damage`.
   std::optional<replica_id> master;    ///< As far as the replica knows.
   std::optional<shard_master> follows; ///< The master's node, maybe the own one.
-  lsn end;
-  epoch end_epoch{}; ///< Epoch of the record `end`.
+  lsn end;                             ///< Index of the log's last record.
+  epoch end_epoch{};                   ///< Epoch of the record `end`.
   lsn durable;
   lsn commit;
   lsn applied;
-  std::vector<slot_range> slots;
-  std::uint32_t format = 0;    ///< The format level of the shard.
+  std::vector<slot_range> slots; ///< The hash slots that the shard owns.
+  std::uint32_t format = 0;      ///< The version of the shard's log format.
   std::vector<member> members; ///< Members of the last committed CONFIG, as of `commit`.
   bool joining = false;        ///< Has no CONFIG yet, or is a learner in it.
-  bool copying = false;        ///< Gets a copy of the store.
+  bool copying = false;        ///< Is receiving a snapshot of the database.
   bool waits = false;          ///< An operator must let it rejoin.
   std::string damage{};        ///< Why it is quarantined.
   bool outdated = false;       ///< Quarantined because a later version wrote its log.

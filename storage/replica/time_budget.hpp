@@ -13,10 +13,10 @@ using stopwatch = std::function<duration(time_point)>;
 /// Counts from the first call of `allows` on, so that a short evaluation reads no clock.
 class time_budget {
 public:
-  /// With a null or empty `watch`, no time passes. It must outlive the budget.
+  /// `watch` must outlive the budget. If `watch` is null or empty, no time passes.
   explicit time_budget(const stopwatch* watch) : watch_{watch} {}
 
-  /// Whether a step that takes `ahead` ends within `limit`. After one false, all are false.
+  /// Whether the time used so far plus `ahead` fits `limit`. Once false, the result stays false.
   [[nodiscard]] bool allows(duration ahead, duration limit) {
     const auto now = watch_ != nullptr && *watch_ ? (*watch_)(time_point{}) : duration{};
     if (began_ == duration::min())

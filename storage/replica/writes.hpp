@@ -1,10 +1,8 @@
 /// Handles client writes at a shard's master (Raft's leader), and all else that a master appends. A
 /// `turn` holds the replica's state, the output and the time of one event.
-///
-/// This file owns `rows`, `waiters`, `early` and `deadline` of `mastership`.
-///
-/// Every write that was evaluated is appended, even if it changes nothing. Its reply must
-/// be known when the client repeats the write.
+/// An *epoch* is a Raft term, a *slot* a hash slot, and a `ticket` identifies a waiting client.
+/// Every evaluated write is appended, even if it changes nothing, so that a retry finds its reply.
+/// This file owns `rows`, `waiters`, `early` and `deadline` of `mastership`, the leader-only state.
 #pragma once
 
 #include "storage/model/requests.hpp"
@@ -23,8 +21,8 @@ void on_request(turn& t, client_request&& request);
 [[nodiscard]] bool
 attempt(turn& t, const client_request& request, const rows_at_hand& rows);
 
-/// Appends what a worker has evaluated, or answers why not and returns null. The caller must add
-/// the record to the row table.
+/// Appends the result of a slow command that a worker thread has run, or rejects the request and
+/// returns null. The caller must add the record to the row cache.
 [[nodiscard]] record_ptr
 append_result(turn& t, const client_request& request, job_result&& result);
 
@@ -54,10 +52,10 @@ void early_requests_may_go(turn& t);
 /// @pre this replica is the master, and the first record of its epoch is applied.
 void delete_expired(turn& t, const read_request& read, const row_view& rows);
 
-/// Deletes rows that the store has found to be expired. Only a master does something about it.
+/// Deletes the expired rows that a search of the database has found. Only a master acts.
 void delete_expired(turn& t, const expired_rows& found);
 
-/// Deletes the rows of replies that their clients no longer need.
+/// Deletes the large replies, stored as rows for retries, that their clients no longer need.
 /// @pre this replica is the master.
 void delete_reply_rows(turn& t);
 

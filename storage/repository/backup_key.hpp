@@ -10,7 +10,7 @@
 namespace troupe::storage {
 
 struct backup_key {
-  secret bytes; ///< 32 of them.
+  secret bytes; ///< 32 bytes of key material.
 
   /// Returns 8 hex digits that tell keys apart, and reveal nothing.
   [[nodiscard]] std::string id() const;
@@ -18,11 +18,11 @@ struct backup_key {
 
 [[nodiscard]] backup_key new_backup_key();
 
-/// The text of a key's file.
+/// Convert a key to and from the one line of a key file.
 [[nodiscard]] std::string file_text_of(const backup_key& x);
 [[nodiscard]] expected<backup_key> parse_backup_key(std::string_view text);
 
-/// Refuses a file that all users may read.
+/// Loads a key file. Refuses a file that all users may read.
 [[nodiscard]] expected<backup_key> read_backup_key(const std::string& path);
 
 /// Writes a new file with the mode 0600, durably. Never replaces one.

@@ -1,5 +1,5 @@
-/// The manifest (*list*) of an incremental backup, and the index of each shard's objects.
-/// docs/internals/formats/repository.md describes them.
+/// The manifest (*list*) of an incremental backup in an object store, and the index of each shard's
+/// objects, with their JSON forms. docs/internals/formats/repository.md describes them.
 #pragma once
 
 #include "storage/model/record.hpp"
@@ -11,18 +11,18 @@
 
 namespace troupe::storage {
 
-/// A backup that has begun. All who upload for it need these three texts.
+/// Identifies a backup in progress. Each process that uploads for the backup needs this.
 struct backup_run {
   std::string cluster_id{};
   std::string name{};   ///< "000007-20270131T060000Z-5f3a9c1e"
   std::string parent{}; ///< The backup whose objects it uses. Empty: none.
 };
 
-/// A shard whose rows are in the repository.
+/// The manifest's entry for one uploaded shard.
 struct stored_shard {
   shard_id shard{};
-  position at{};
-  std::vector<slot_range> slots{}; ///< Those that it owns.
+  position at{};                   ///< The log position of its snapshot.
+  std::vector<slot_range> slots{}; ///< The hash slots that it owns.
   std::uint64_t row_count = 0;
   std::string rows_sha256{};
   std::string index_sha256{}; ///< Checksum of the object that lists its other objects.
@@ -38,8 +38,8 @@ struct backup_list {
   std::string cluster_name{};
   std::uint64_t time_ms = 0; ///< Time of the snapshot, since 1970.
   std::string version{};     ///< Version of the program that has written it.
-  bool one_cut = true;
-  bool partial = false; ///< It may lack the catalog, and slots.
+  bool one_cut = true;       ///< All shards form one consistent snapshot.
+  bool partial = false;      ///< May lack the metadata shard, and hash slots.
   std::vector<stored_shard> shards{};
   std::string cluster_key{}; ///< The id of the cluster key. Empty: none or unknown.
 
@@ -65,7 +65,7 @@ struct stored_piece {
   std::uint64_t bytes = 0; ///< Size of its object.
 };
 
-/// The rows that differ from the layers below, and the deletions.
+/// One increment: the rows that differ from the older layers, and the deletions.
 struct row_layer {
   std::string backup{};          ///< The backup that uploaded the layer.
   std::uint64_t plain_bytes = 0; ///< Size of the content of `rows`.

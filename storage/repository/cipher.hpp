@@ -16,15 +16,15 @@ inline constexpr auto gcm_tag_bytes = std::size_t{16};
 
 [[nodiscard]] std::string unpredictable_bytes(std::size_t count);
 
-/// Returns the HMAC-SHA-256 of `purpose`, a zero and `text`. Each use of the key has its own purpose.
+/// Returns the HMAC-SHA-256 of `purpose`, a zero and `text`. Each use of a key has its own purpose.
 [[nodiscard]] std::string
 keyed_hash(const backup_key& key, std::string_view purpose, std::string_view text = {});
 
-/// AES-256-GCM. Returns a random nonce, the encrypted text and the tag, which also covers `context`.
+/// AES-256-GCM. Returns a random nonce, the ciphertext and the tag, which also covers `context`.
 [[nodiscard]] std::string
 encrypt_text(const backup_key& key, std::string_view context, std::string_view text);
 
-/// Returns nothing if key or context differ, or if a byte has changed.
+/// Reverses `encrypt_text`. Returns none if key or context differ, or if a byte has changed.
 [[nodiscard]] std::optional<std::string>
 decrypt_text(const backup_key& key, std::string_view context, std::string_view encrypted);
 

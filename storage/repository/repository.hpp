@@ -61,6 +61,7 @@ struct repository {
 [[nodiscard]] expected<stored_shard> upload_copy(
   const repository& to, const backup_run& run, shard_id shard, const std::string& path);
 
+/// The result of `verify_series`. A *series* is the backups of one cluster with one key.
 struct series_damage {
   /// The listed backups that are damaged, the oldest first.
   std::vector<std::string> backups{};
@@ -74,8 +75,8 @@ struct series_damage {
 [[nodiscard]] expected<series_damage> verify_series(
   const repository& in, const backup_run& run, const std::vector<stored_shard>& shards);
 
-/// Checks that `list` has the catalog and all slots, and that the store has all objects. Then
-/// writes the list, which makes the backup exist. It may be repeated.
+/// Checks that `list` has the metadata shard and all hash slots, and that the store has all
+/// objects. Then writes the list, which makes the backup exist. The call may be repeated.
 [[nodiscard]] error
 commit_backup(const repository& in, const backup_run& run, backup_list list);
 

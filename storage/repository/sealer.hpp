@@ -1,4 +1,4 @@
-/// Encrypts the secrets that the catalog stores, such as the private keys of certificates.
+/// Encrypts (*seals*) the secrets in the catalog (the metadata shard), such as TLS private keys.
 #pragma once
 
 #include "actors/base/secret.hpp"
@@ -18,7 +18,7 @@ struct sealed_text {
   friend bool operator==(const sealed_text&, const sealed_text&) = default;
 };
 
-/// Its key follows from `key_ring::authority()`, which survives the rotation of the cluster key.
+/// Derives its key from `key_ring::authority()`, a secret that survives cluster key rotation.
 class sealer {
 public:
   /// For a cluster without a key. Everybody can open what it seals.
@@ -28,7 +28,7 @@ public:
   /// sealed. Returns whether the key is new.
   bool use(const secret& authority);
 
-  /// @param place The key of the entry in the catalog. The text opens only there.
+  /// Encrypt and decrypt. `place` is the catalog entry's key; elsewhere `open` returns none.
   [[nodiscard]] sealed_text seal(std::string_view place, const secret& x) const;
   [[nodiscard]] std::optional<secret>
   open(std::string_view place, const sealed_text& x) const;

@@ -49,7 +49,7 @@ struct series_lists {
   }
 };
 
-/// Sizes by name.
+/// Sizes in bytes, by object name.
 using object_sizes = std::map<std::string, std::uint64_t>;
 
 class series {
@@ -69,6 +69,7 @@ public:
   [[nodiscard]] std::string running_mark_of(const std::string& backup) const;
   [[nodiscard]] std::string abandoned_mark_of(const std::string& backup) const;
   [[nodiscard]] std::string damaged_mark_of(const std::string& backup) const;
+  /// Names the object that records the progress of a shard's upload, so that a retry can resume.
   [[nodiscard]] std::string
   checkpoint_of(const std::string& backup, shard_id shard) const;
   [[nodiscard]] std::string pieces_folder() const { return folder_ + "/objects"; }
@@ -78,7 +79,7 @@ public:
   [[nodiscard]] std::string
   piece_of(const std::string& backup, shard_id shard, const std::string& sha256) const;
 
-  /// The pieces of all layers.
+  /// Returns the names and sizes of all pieces that the index `x` refers to.
   [[nodiscard]] object_sizes pieces_of(const shard_index& x, shard_id shard) const;
 
   // -- Objects --

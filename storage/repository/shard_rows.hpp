@@ -1,7 +1,6 @@
-/// Stores the rows of a shard as a layer of changes on top of the layers of the parent backup.
-///
-/// An upload reads all rows of the shard, and compares them with the digests of the parent. Both
-/// are in the order of keys, so the memory does not depend on the number of rows.
+/// Uploads and downloads one shard of an incremental backup. Each backup adds a *layer* of changed
+/// rows to the layers of the previous (*parent*) backup. An upload compares all rows with the
+/// parent's row hashes. Both are in key order, so memory does not depend on the number of rows.
 #pragma once
 
 #include "storage/repository/backup_list.hpp"
@@ -25,8 +24,7 @@ inline constexpr auto row_layers_max = std::size_t{16};
 /// Returns how many layers of `parent` the next backup keeps. Its own layer replaces the others.
 [[nodiscard]] std::size_t layers_to_keep(const shard_index& parent);
 
-/// Uploads the rows that differ from the parent backup. Leaves `at` and `slots` of the result
-/// unset.
+/// Uploads the rows that differ from the parent. The caller sets `at` and `slots` of the result.
 [[nodiscard]] expected<stored_shard> upload_rows(
   const repository& to, const backup_run& run, shard_id shard,
   const raw_row_source& rows);

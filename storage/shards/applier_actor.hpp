@@ -1,10 +1,9 @@
 /// Two actors: the applier applies committed Raft records to the stores (databases) of a node's
 /// replicas and searches them for expired rows; the flusher makes the stores durable.
 ///
-/// Both actors block on the disk, so production spawns them detached. Flushing has an
-/// actor of its own, because records must be applied while a store is flushed. An error
-/// of a store ends the actor that meets it, and with it the node. Damage of a store only
-/// ends its replica, with ec::corrupt.
+/// Both block on the disk, so each has its own thread in production. They are separate because
+/// records must be applied during a flush. A store's error ends the actor that meets it, and the
+/// node. Corruption of a store ends only its replica, with ec::corrupt.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -52,8 +51,7 @@ using flusher_actor = caf::typed_actor<
   // Makes the applied records of a store durable. Answers with `flush_done`.
   caf::reacts_to<flush_store>>;
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Spawn function of the flusher. @pre `context` outlives the actor.
 flusher_actor::behavior_type
 make_flusher(flusher_actor::pointer self, const actors::actor_context* context);
 
@@ -123,8 +121,8 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function. The actor ends with the error of the first batch that cannot be applied.
-/// @pre `context` outlives the actor.
+/// Spawn function of the applier, which ends with the error of the first batch that cannot be
+/// applied. @pre `context` outlives the actor.
 applier_actor::behavior_type make_applier(
   applier_actor::stateful_pointer<applier_state> self,
   const actors::actor_context* context, flusher_actor flusher,

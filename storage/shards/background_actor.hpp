@@ -1,5 +1,4 @@
-/// Lowers the thread priority of actors whose bursts of work would delay the event loops and the
-/// log.
+/// Lowers the thread priority of actors whose bursts would delay event loops and log writes.
 #pragma once
 
 #include "actors/base/posix_thread.hpp"
@@ -8,7 +7,7 @@
 
 namespace troupe::storage {
 
-/// Call it in a spawn function. Has no effect unless the actor has a thread of its own.
+/// Call it when the actor `self` starts. Has no effect unless the actor has a thread of its own.
 inline void run_in_background(const caf::abstract_actor& self) {
   if (self.getf(caf::abstract_actor::is_detached_flag))
     troupe::run_in_background();

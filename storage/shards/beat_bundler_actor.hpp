@@ -1,9 +1,7 @@
-/// Sends the heartbeats (*Beats*) and records of a node's replicas, and their acknowledgements, in
-/// bundles. Passes the messages of received bundles to the replicas.
-///
-/// Beats that are sent within 2 ms share a bundle. Beats that a read waits for are sent
-/// directly and do not come here. Records and their acknowledgements wait only for the end of
-/// the loop's turn.
+/// Saves network messages: bundles the Raft heartbeats (*Beats*), log records and acknowledgements
+/// of all replicas of a node by destination, and distributes received bundles to the replicas.
+/// Beats within 2 ms share a bundle; those that a read waits for bypass this actor. Records and
+/// their acknowledgements (*streams*) wait only for the end of the event loop's iteration.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -19,7 +17,6 @@
 
 namespace troupe::storage {
 
-/// Sends the Beats of a node's replicas in bundles.
 using beat_bundler_actor = caf::typed_actor<
   // From this node's replicas.
   caf::reacts_to<node_beat>,
@@ -27,14 +24,14 @@ using beat_bundler_actor = caf::typed_actor<
   caf::reacts_to<cluster::peer_identity, beat_bundle>,
   caf::reacts_to<cluster::peer_identity, ship_bundle>,
   caf::reacts_to<cluster::peer_identity, ack_bundle>,
-  // From the links.
+  // A connection (*link*) to another node has changed its state.
   caf::reacts_to<cluster::link_news>,
   // From this node's shards actor.
   caf::reacts_to<replica_opened>, caf::reacts_to<forget_replica>,
   // Private: sends the Beats that were collected, and the messages of streams.
   caf::reacts_to<caf::flush_atom>, caf::reacts_to<atom::round>>;
 
-/// Name of the bundler in each node's directory.
+/// The name under which other nodes address the bundler.
 inline constexpr auto beat_bundler_name = "shards/beats";
 
 /// Addresses a message that travels by itself to its replica on the node `to`.
@@ -54,7 +51,7 @@ public:
   void on(const cluster::link_news& x);
   void on(const replica_opened& x);
   void on(const forget_replica& x) { replicas_.erase(x.shard); }
-  void flush();
+  void flush(); ///< Sends the collected Beats.
   void take_streams(const cluster::peer_identity& from, std::vector<message>& messages);
   void flush_streams();
 
@@ -72,9 +69,8 @@ private:
   std::map<shard_id, replica_actor> replicas_;
 };
 
-/// Spawn function. The caller must subscribe the actor to the link news and tell it of
-/// each replica with `replica_opened`.
-/// @pre `context` outlives the actor.
+/// Spawn function. `links` sends to other nodes. The caller must subscribe the actor to `link_news`
+/// and announce each replica with `replica_opened`. @pre `context` outlives the actor.
 beat_bundler_actor::behavior_type make_beat_bundler(
   beat_bundler_actor::stateful_pointer<beat_bundler_state> self,
   const actors::actor_context* context, note_sender links);

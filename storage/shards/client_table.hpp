@@ -18,9 +18,9 @@
 namespace troupe::storage {
 
 struct waiting_client {
-  std::shared_ptr<answer_sink> to;
-  std::uint64_t id = 0; ///< The caller's number for the request.
-  time_point since;
+  std::shared_ptr<answer_sink> to; ///< Receives the answer.
+  std::uint64_t id = 0;            ///< The caller's number for the request.
+  time_point since;                ///< When the request arrived.
   bool is_read = false;
 };
 
@@ -55,12 +55,12 @@ private:
   std::size_t expected_count_ = 0;
 };
 
-/// Clients that wait until enough slaves have a record (the command WAIT).
+/// Clients that wait until enough slaves (Raft followers) have a log record: Redis's WAIT.
 class replication_waits {
 public:
   struct wait {
     position at; ///< The awaited record. {0, 0} counts as present on all slaves.
-    std::uint32_t replica_count = 0;
+    std::uint32_t replica_count = 0; ///< Slaves that must have the record.
     time_point deadline;
   };
   struct ended {

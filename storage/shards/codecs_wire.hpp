@@ -1,4 +1,4 @@
-/// Registers the messages of storage that travel between nodes.
+/// Registers the serializers (*codecs*) of the storage messages that travel between nodes.
 ///
 /// Each codec is registered in the file that converts the message. A new message between
 /// nodes needs an entry in a `.proto`, a struct in `messages.hpp`, its conversion and
@@ -11,7 +11,7 @@
 
 namespace troupe::storage {
 
-/// Registers the codecs of this folder.
+/// Registers the codecs for Raft messages, client requests and snapshot transfers.
 inline void register_codecs(actors::message_codecs& codecs) {
   register_replica_codecs(codecs);
   register_data_codecs(codecs);

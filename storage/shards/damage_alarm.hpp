@@ -1,6 +1,6 @@
-/// Raises and ends the alerts `replica_damaged` and `records_lost` of a node.
-///
-/// Thread-safe.
+/// Raises and clears two operator alerts of a node: `replica_damaged` (a shard's replica has
+/// corrupt files) and `records_lost` (log records were discarded, as after a failover, and saved in
+/// the folder `lost+found`). Thread-safe.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -18,14 +18,14 @@ namespace troupe::storage {
 
 class damage_alarm {
 public:
-  /// @pre `files` outlives the alarm.
+  /// `to` receives the alerts, and `node` is the node's name. @pre `files` outlives the alarm.
   damage_alarm(
     std::shared_ptr<parts::alerts> to, std::string node, disk& files,
     std::string shards_folder)
       : alerts_{std::move(to)}, node_{std::move(node)}, files_{&files},
         shards_folder_{std::move(shards_folder)} {}
 
-  /// Reports why the node's replica of a shard is quarantined; none if the replica is healthy.
+  /// Updates `replica_damaged`. `damage` says why the replica is out of service; none: healthy.
   void replica_is(shard_id shard, const std::optional<std::string>& damage);
 
   /// Raises `records_lost` if `lost+found` has records that nobody has dismissed, or else clears

@@ -1,5 +1,5 @@
-/// Converts clients' requests and answers to Protobuf and back.
-/// docs/internals/formats/shard.md describes the format.
+/// Converts the client requests that a node forwards to a shard on another node, and their answers,
+/// to Protobuf and back. docs/internals/formats/shard.md describes the format.
 #pragma once
 
 #include "storage/model/data.hpp"

@@ -1,7 +1,6 @@
 /// Writes and syncs the node's write-ahead log asynchronously, so that the event loop continues.
-///
-/// A write goes through io_uring if that is possible, and otherwise to a thread. Runs on the loop
-/// that has made it.
+/// Uses io_uring if possible, or else a thread. Use the object on the loop that has created it.
+/// Call `on_this_loop`, optionally `open_ring`, `start` for each write, `leave_loop`, then `close`.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -23,7 +22,7 @@ public:
   /// Is called on the loop, with the result of each write.
   using handler = std::function<void(error)>;
 
-  /// Returns null if the caller does not run on a loop, as in simulations.
+  /// Creates a writer for the caller's event loop. Returns null without a loop, as in simulations.
   [[nodiscard]] static expected<std::shared_ptr<log_io>> on_this_loop(handler done);
 
   ~log_io();

@@ -28,15 +28,15 @@ struct log_install {
 /// are performed in the order in which they were sent.
 struct log_job {
   shard_id shard;
-  std::optional<hard_state> save; ///< Answered with `log_saved`.
-  std::uint64_t cut = 0;
+  std::optional<hard_state> save; ///< Term and vote. Answered with `log_saved`.
+  std::uint64_t cut = 0;          ///< Truncations so far; `log_synced` returns it.
   std::optional<lsn> truncate_after;
   std::vector<record_ptr> append;     ///< Answered with `log_synced`.
   std::optional<log_install> install; ///< Answered with `log_installed`.
   std::vector<log_read> reads;        ///< Each is answered with `log_was_read`.
-  std::optional<lsn> release; ///< `log_released` follows when records were deleted.
-  std::optional<lsn> release_if_full;
-  std::optional<lsn> show_behind; ///< Copy the records behind it to `lost+found`.
+  std::optional<lsn> release; ///< May delete up to here. `log_released` follows if so.
+  std::optional<lsn> release_if_full; ///< The same, but only if the log is too large.
+  std::optional<lsn> show_behind;     ///< Copy all later records to `lost+found`.
 };
 
 /// Registers a replica with the log writer, which from now on is the only user of `files`.
@@ -54,11 +54,11 @@ struct replica_created {
   error why;             ///< Why there is no replica; none if there is one.
 };
 
-/// Create a replica on this node.
+/// Asks the log writer to create a replica on this node, and to answer to `to`.
 struct create_here {
   node_id node;
   identity who;
-  std::optional<founding> with; ///< None: it joins a shard that exists.
+  std::optional<founding> with; ///< A new shard's first state. None: the shard exists.
   caf::typed_actor<caf::reacts_to<replica_created>> to;
 };
 
@@ -83,7 +83,7 @@ struct scrub_replica {
   replica_actor replica;
 };
 
-/// Where the durable records of a replica are.
+/// Answers `list_records`: where in the log's files the durable records of a replica are.
 struct records_listed {
   log_key of;
   std::vector<stretch> records;
@@ -110,14 +110,14 @@ struct segments_done {
 
 using segment_listener = caf::typed_actor<caf::reacts_to<segments_done>>;
 
-/// Make or remove files of the log in `directory`.
+/// Asks to create or remove log files (*segments*) in `directory`. Answered with `segments_done`.
 struct do_segments {
   disk* files = nullptr;
   std::string directory;
   segment_job what;
   std::uint64_t segment_bytes = 0;
   segment_listener to;
-  disk_room* room = nullptr; ///< May be null.
+  disk_room* room = nullptr; ///< Tracks free disk space. May be null.
 };
 
 // -- work that blocks

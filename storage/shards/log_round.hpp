@@ -12,20 +12,21 @@
 
 namespace troupe::storage {
 
-/// A replica whose log the log writer serves.
+/// A replica that is registered with the log writer.
 struct served_log {
   std::shared_ptr<replica_files> files;
   replica_actor owner;
 
   // Used by the thread that performs the round:
-  std::uint64_t cut = 0;
-  bool changed = false; ///< In this round.
+  std::uint64_t cut = 0; ///< The truncation count of its latest job.
+  bool changed = false;  ///< This round has appended or truncated.
 
   // Used only by the event loop:
-  bool is_forgotten = false;
+  bool is_forgotten = false;       ///< The replica has ended.
   std::uint64_t removal_count = 0; ///< How often the log may have lost records.
 };
 
+/// One replica's job in a round, with its results.
 struct log_task {
   std::shared_ptr<served_log> log;
   log_job job;
@@ -37,7 +38,7 @@ struct log_task {
 struct log_round {
   std::vector<log_task> tasks;
 
-  /// Whether a job may give up records, which are then saved in `lost+found`.
+  /// Whether a job may discard records, which are then saved in the folder `lost+found`.
   [[nodiscard]] bool may_lose_records() const;
 
   /// Whether `change` waits for no disk, and is short enough for a loop.

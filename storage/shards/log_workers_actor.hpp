@@ -1,4 +1,5 @@
-/// The actors that wait for the disk on behalf of the log writer. Production spawns them detached.
+/// Two actors that do the blocking disk I/O of the node's write-ahead log, so that the log writer's
+/// event loop never waits. Each has its own thread in production.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -9,7 +10,7 @@
 namespace troupe::storage {
 
 using segment_maker_actor = caf::typed_actor<
-  // Performs a job. Answers with `segments_done`.
+  // Creates or removes log files (*segments*). Answers with `segments_done`.
   caf::reacts_to<do_segments>>;
 
 /// Spawn function. The actor ends with the error of the first job that fails.
@@ -18,11 +19,11 @@ segment_maker_actor::behavior_type make_segment_maker(
   segment_maker_actor::pointer self, const actors::actor_context* context);
 
 using log_worker_actor = caf::typed_actor<
-  // Performs work, in the order of its arrival.
+  // Runs the function in each message, in the order of arrival.
   caf::reacts_to<log_work>>;
 
-/// Spawn function. The actor reports its waits to `room`, which may be null, as `who`.
-/// @pre `context` and `room` outlive the actor.
+/// Spawn function. The actor tells the disk monitor `room` (may be null) since when it is blocked,
+/// under the name `who`. @pre `context` and `room` outlive the actor.
 log_worker_actor::behavior_type make_log_worker(
   log_worker_actor::pointer self, const actors::actor_context* context, disk_room* room,
   log_waiter who);

@@ -4,10 +4,10 @@
 /// at once, and makes them durable with one sync. Jobs that arrive meanwhile wait for the next
 /// round. So the slower the disk is, the more records share a sync (docs/internals/decisions/0002).
 ///
-/// The log writer lives on a loop and never blocks. It performs a usual round in memory, and
-/// `log_io` makes the write. For all that needs the disk otherwise, it lends the log to its
-/// worker, and does not touch the log until the worker has answered. Old records are read by
-/// a second worker and new files are made by a third actor, so that no round waits for them.
+/// The log writer runs on an event loop and never blocks. It prepares a usual round in memory, and
+/// `log_io` writes it asynchronously. For other disk work it lends the log to a worker, and leaves
+/// the log alone until the worker answers. A second worker reads old records, and the *segment
+/// maker* creates files, so that no round waits for either.
 ///
 /// A disk error ends the actor, and with it the node (`actors/base/disk.hpp`). Damage of old
 /// records ends only the replica to which they belong, with ec::corrupt.
@@ -53,7 +53,7 @@ using log_writer_actor = caf::typed_actor<
   caf::reacts_to<forget_replica>,
   // Removes a replica. Answers with `replica_removed`.
   caf::reacts_to<remove_here>,
-  // From the scrubber. Answered with `records_listed` if the replica is known.
+  // From the scrubber, which verifies checksums. Answers `records_listed` if the replica is known.
   caf::reacts_to<list_records>,
   // From the scrubber. If the record is damaged, its replica ends with ec::corrupt.
   caf::reacts_to<check_record>,
@@ -66,16 +66,16 @@ using log_writer_actor = caf::typed_actor<
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom>>;
 
-/// What the actor works with. What is pointed to must outlive it.
+/// The actor's dependencies. The targets of the pointers must outlive the actor.
 struct log_writer_environment {
   const actors::actor_context* context = nullptr;
   disk* files = nullptr;
   std::string shards_directory;
   node_log_ptr log; ///< From now on, only this actor uses it.
   segment_maker_actor maker;
-  std::shared_ptr<damage_alarm> alarm{}; ///< May be null.
-  disk_room* room = nullptr;             ///< May be null.
-  bool threads = false;                  ///< Whether to spawn the workers as detached.
+  std::shared_ptr<damage_alarm> alarm{}; ///< Alerts operators. May be null.
+  disk_room* room = nullptr;             ///< Tracks free space. May be null.
+  bool threads = false;                  ///< Whether the workers get their own threads.
 };
 
 struct log_writer_metrics {
@@ -96,7 +96,7 @@ struct log_writer_metrics {
 
 class log_rounds;
 
-/// The members are in the source, because many files include this header.
+/// The actor's state. Its members are in the .cpp file, because many files include this header.
 struct log_writer_state : noncopyable {
   static inline constexpr const char* name = "log-writer";
 

@@ -1,4 +1,4 @@
-/// Repairs the files of replicas at the start of a node, before they are opened.
+/// Repairs the logs and databases (*stores*) of a node's Raft replicas, before the node opens them.
 ///
 /// All functions block on the disk, and must be repeated after a crash. They fail only if the
 /// operating system refuses: what they cannot repair stays damaged. docs/operate/damage.md
@@ -27,18 +27,18 @@ struct node_files {
 /// What was done, one sentence for each repair.
 using repairs = std::vector<std::string>;
 
-/// Repairs the damage that has lost nothing: a missing CURRENT_DB, and damaged records that the
-/// store has.
+/// Repairs damage that has lost no data: a missing file CURRENT_DB (which names the store), and
+/// corrupt log records that the store has already applied.
 [[nodiscard]] expected<repairs> mend_replica(const node_files& in, const identity& who);
 
 struct remnants {
-  std::size_t replica_count = 0;
-  /// Neither database nor log has their first record, which names the members of the shard. So
-  /// they cannot elect a master, also after `accept_loss`.
+  std::size_t replica_count = 0; ///< Replicas that still have files.
+  /// Shards whose first record, which names the members, is in neither store nor log. These shards
+  /// cannot elect a leader, even after `accept_loss`.
   std::vector<shard_id> empty;
 };
 
-/// Finds out what `accept_loss` could keep. Changes no log and no mark.
+/// Finds out what `accept_loss` could keep. Changes no log and no damage marker.
 [[nodiscard]] expected<remnants>
 find_remnants(const node_files& in, const cluster_id& cluster);
 

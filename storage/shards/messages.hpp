@@ -24,7 +24,7 @@ CAF_ADD_ATOM(storage, troupe::storage::atom, sweep, "sweep")
 
 namespace troupe::storage {
 
-/// In the node's data directory.
+/// Paths relative to the node's data directory.
 inline constexpr auto shards_directory = "shards";
 inline constexpr auto log_directory = "shards/log";
 
@@ -33,16 +33,16 @@ struct node_replicas {
   std::vector<replica_status> replicas;
 };
 
-/// Private: the registry did not accept an entry of this shard, so tell it again.
+/// Private: retries publishing this shard's entry, which the registry has not accepted.
 struct tell_again {
   shard_id shard;
 };
 
 using shards_actor = caf::typed_actor<
-  // From the registry: placements, and what masters say of their shards. Answered with the
-  // number of the push.
+  // From the registry: *placements* (which nodes should hold a shard), and what masters announce.
+  // Answered with the number of the push.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // From links and membership.
+  // Changes of the connections to other nodes, and of the cluster's membership.
   caf::reacts_to<cluster::link_news>, caf::reacts_to<cluster::member_news>,
   // From the replicas.
   caf::reacts_to<replica_news>,
@@ -52,8 +52,8 @@ using shards_actor = caf::typed_actor<
   caf::reacts_to<subscribe_shards>,
   // Subscribes to the outboxes (stored, unsent messages) of the shards that this node leads.
   caf::reacts_to<subscribe_outbox>,
-  // Hands over all masterships because the node is about to leave. Answers when this node
-  // is master of nothing. Fails with ec::unreachable when a shard finds no other master.
+  // Transfers all leaderships within the given time, because the node is about to leave. Answers
+  // when the node leads no shard. Fails with ec::unreachable when a shard finds no other master.
   caf::replies_to<atom::hand_over, duration>::with<caf::ok_atom>,
   // The replicas of this node.
   caf::replies_to<atom::list_shards>::with<node_replicas>,

@@ -12,21 +12,21 @@
 namespace troupe::storage {
 
 struct opened_replica {
-  recovered found;
-  std::shared_ptr<replica_files> files; ///< Null if they are damaged.
-  std::shared_ptr<store> rows;          ///< Empty if anything is damaged.
+  recovered found;                      ///< The Raft state that was read from disk.
+  std::shared_ptr<replica_files> files; ///< The log. Null if it is damaged.
+  std::shared_ptr<store> rows;          ///< The store. Has no rows after any damage.
 };
 
-/// Reads everything that a replica needs to start, including the records that must be
-/// applied again. Blocks. Damage is not an error: `found.damage` describes it, and the
-/// replica starts in quarantine. Fails with `ec::not_found` if the replica was never
-/// created here, and with `ec::system` if the operating system refuses.
+/// Reads everything that a replica needs to start, including the records to apply again. Blocks.
+/// Damage is not an error: `found.damage` describes it, and the replica starts out of service.
+/// Fails with `ec::not_found` if the replica was never created here, or `ec::system` on OS errors.
 [[nodiscard]] expected<opened_replica> open_replica(
   disk& files, const node_log_ptr& log, const std::string& shards_directory,
   const identity& who, const store_opener& open_store);
 
 /// Creates a replica and opens it like `open_replica`, but without its store. Call `add_rows` next,
-/// which is separate because it takes longer and does not need the log.
+/// which is separate because it takes longer and does not need the log. `with` is the initial state
+/// of a new shard; none if the replica joins an existing one.
 [[nodiscard]] expected<opened_replica> create_without_rows(
   disk& files, const node_log_ptr& log, const std::string& shards_directory,
   const node_id& node, const identity& who, const std::optional<founding>& with);

@@ -5,9 +5,8 @@
 /// `read_outbox` it pages through older ones, and those it could not buffer. A page reflects all
 /// commits that were reported to the listener before the page.
 ///
-/// Reading blocks on the disk, so production spawns the actor detached. If a row cannot be
-/// read, the actor ends with the error, and with it the node. Only damage of a store is
-/// ignored here, because that ends its replica.
+/// Reading blocks, so the actor has its own thread in production. A read error ends the actor and
+/// the node. Only corruption of a shard's database (*store*) is ignored: that ends its replica.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -36,9 +35,9 @@ inline constexpr auto kept_rows_mark = 'r';
 /// time. A page has only the first one of each slot.
 inline constexpr auto timed_rows_mark = 't';
 
-/// A row of the space `space::outbox`.
+/// One stored message: a row of the key space `space::outbox`.
 struct outbox_row {
-  slot in;
+  slot in; ///< The row's hash slot.
   std::string key;
   std::string bytes;
   std::uint64_t version = 0;
@@ -66,7 +65,7 @@ struct outbox_committed {
   lsn applied; ///< The store has the records up to here.
 };
 
-/// Rows that were committed, or whose slots have arrived.
+/// To the listener: rows that were committed, or whose slots have moved to this shard.
 struct outbox_grew {
   shard_id shard;
   std::vector<outbox_row> added;
@@ -84,8 +83,8 @@ struct read_outbox {
   outbox_place from;
   std::size_t count_max = 0;
   std::size_t bytes_max = 0; ///< The last row may exceed it.
-  slot last{slot_count - 1};
-  bool kept_rows = false; ///< Reads only rows with `kept_rows_mark`; false skips them.
+  slot last{slot_count - 1}; ///< The last slot to read.
+  bool kept_rows = false;    ///< Reads only rows with `kept_rows_mark`; false skips them.
 };
 
 struct outbox_page {
@@ -97,7 +96,7 @@ struct outbox_page {
 
 using outbox_reader = caf::typed_actor<caf::replies_to<read_outbox>::with<outbox_page>>;
 
-/// This node has become the master of a shard, or is no longer the master, or slots have moved.
+/// To the listener: this node has gained or lost (`owned`) a shard's leadership, or slots moved.
 struct outbox_owned {
   shard_id shard;
   bool owned = false;
@@ -128,8 +127,7 @@ struct outbox_state {
   outbox_listener listener;
 };
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Spawn function of the outbox reader. @pre `context` outlives the actor.
 outbox_actor::behavior_type make_outbox(
   outbox_actor::stateful_pointer<outbox_state> self,
   const actors::actor_context* context);

@@ -1,9 +1,6 @@
-/// Reads the outbox of a shard, the stored messages that entities have yet to send, as of the
-/// shard's last commit.
-///
-/// The store gets committed records in batches, up to half a second later. So the records
-/// that it may lack are kept here, and laid over its rows.
-///
+/// Reads pages of a shard's outbox as of the last commit. The *outbox* holds the messages that
+/// entities (persistent actors) have yet to send. The shard's database (*store*) applies committed
+/// log records up to half a second late, so this class keeps them and overlays them on its rows.
 /// Not thread-safe. Cost: a page O(its slots + its rows + records that the store may lack).
 #pragma once
 
@@ -15,7 +12,7 @@
 
 namespace troupe::storage {
 
-/// Whether the record is of interest to `outbox_pages`.
+/// Whether the record changes outbox rows or drops hash slots, so that `add` must get it.
 [[nodiscard]] bool concerns_outbox(const record& x);
 
 class outbox_pages {

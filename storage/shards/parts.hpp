@@ -17,22 +17,22 @@ namespace troupe::storage {
 
 /// What the process provides for shards.
 struct shards_tools {
-  store_opener open_store{};
-  copy_checker check_copy{};
+  store_opener open_store{};            ///< Opens a replica's database.
+  copy_checker check_copy{};            ///< Verifies a snapshot of a database.
   replica_observer* observer = nullptr; ///< Sees all replicas; may be null.
-  memory_plan memory{};
-  double long_ratio = 0; ///< See `replica_config`.
+  memory_plan memory{};                 ///< The sizes of caches and buffers.
+  double long_ratio = 0; ///< Simulations: share of short commands run on workers.
 };
 
-/// The node's replicas of shards. Needs `shards_tools` and `cluster::charter` in the locator;
-/// publishes `shards_actor`.
+/// Runs the node's replicas of shards. Needs `shards_tools` and `cluster::charter` (the founding
+/// settings) in the locator; publishes `shards_actor`.
 [[nodiscard]] parts::part shards_part();
 
 /// Decides where the replicas are. Needs the shards; publishes `placer_actor`.
 [[nodiscard]] parts::part placement_part();
 
 /// Watches the disk, and frees space when it is short. Publishes `disk_room*`. Refills the
-/// `ballast*` in the locator, if there is one.
+/// `ballast*` (a file that reserves disk space) in the locator, if there is one.
 [[nodiscard]] parts::part space_part();
 
 /// A subcommand of the shell command `shard`, such as `shard transfer`.
@@ -47,7 +47,7 @@ struct shard_action {
 [[nodiscard]] std::vector<shard_action> maintenance_actions();
 [[nodiscard]] std::vector<parts::rpc> maintenance_rpcs();
 
-/// Returns the number of a shard that somebody has typed.
+/// Parses a shard number from a command's argument.
 [[nodiscard]] expected<std::uint32_t> shard_number(const std::string& text);
 
 /// Compares the nodes' wall clocks. Needs the shared `guarded_clock*` in the locator. Must start

@@ -16,6 +16,7 @@ namespace troupe::storage {
 
 class reluctance {
 public:
+  /// Adds `reason` if `stands` is true, or else removes it.
   void set(const std::string& reason, bool stands) {
     const auto guard = std::lock_guard{mutex_};
     if (stands)

@@ -3,17 +3,16 @@
 /// The *hard state* is Raft's term and vote, CONFIG the membership record, a *copy* a snapshot of a
 /// replica's database (*store*), and a *cut* a consistent snapshot of all shards for a backup.
 ///
-/// The actor lives on a data loop. RESP connections read its rows directly (`reader.hpp`).
-/// The actor must not be started twice in one incarnation of its node, because the other
-/// replicas could not tell the two apart. So a replica whose actor ends by a bug is
-/// quarantined until the node starts again (docs/internals/decisions/0008).
+/// The actor runs on an event loop. Redis connections read its rows directly (`reader.hpp`). It
+/// must not start twice in one run of its node, because peers could not tell the two apart. So a
+/// replica whose actor ends by a bug is *quarantined* (out of service) until the node restarts
+/// (docs/internals/decisions/0008).
 ///
 /// Everything that the actor holds is bounded:
-///
 /// - waiting clients by `clients_max`,
 /// - requests that wait for a cut by the same number,
 /// - answers to other nodes by `waiting_answers_config`,
-/// - records by the limits in `replica_config` and by the credit that slaves give,
+/// - records by the limits in `replica_config` and by the followers' flow control,
 /// - outputs that wait for a hard state by `held_max`. Beyond it, messages of other
 ///   replicas are dropped, and clients are answered with Busy.
 #pragma once
@@ -58,28 +57,28 @@ namespace troupe::storage {
 /// The stores that a replica has used. Each stays alive while it has readers.
 using used_stores = std::vector<std::weak_ptr<const store>>;
 
-/// What the actor works with. `context` and `commands` must outlive it.
+/// The actor's dependencies. `context` and `commands` must outlive the actor.
 struct replica_environment {
   const actors::actor_context* context = nullptr;
-  const evaluator* commands = nullptr;
-  note_sender links;
-  beat_bundler_actor beats; ///< If null, nothing is bundled.
+  const evaluator* commands = nullptr; ///< Executes the clients' commands.
+  note_sender links;                   ///< Sends messages to other nodes.
+  beat_bundler_actor beats;            ///< Bundles heartbeats and records. May be null.
   log_writer_actor log_writer;
   applier_actor applier;
   row_loader_actor loader;
   load_taker loads;                ///< If null, `loader` gets the loads as well.
-  scrubber_actor scrubber;         ///< May be null.
-  copy_source_actor copies;        ///< May be null.
+  scrubber_actor scrubber;         ///< Verifies checksums. May be null.
+  copy_source_actor copies;        ///< Serves copies to peers. May be null.
   copy_fetcher_actor fetcher;      ///< If null, no copy of another replica ever arrives.
   std::string directory;           ///< The directory of the replica.
-  replica_listener listener;       ///< May be null.
-  outbox_actor outbox;             ///< May be null.
+  replica_listener listener;       ///< Receives status changes. May be null.
+  outbox_actor outbox;             ///< Reads stored, unsent messages. May be null.
   apply_listener feed;             ///< Receives the records of this shard; may be null.
-  const disk_room* room = nullptr; ///< May be null. Must outlive the actor.
+  const disk_room* room = nullptr; ///< Free space; may be null. Must outlive the actor.
   replica_observer* observer = nullptr;   ///< May be null. Must outlive the actor.
-  std::shared_ptr<replica_reader> reader; ///< May be null.
+  std::shared_ptr<replica_reader> reader; ///< For direct reads. May be null.
   std::shared_ptr<used_stores> stores;    ///< May be null. Only the actor changes it.
-  std::shared_ptr<const reluctance> reluctant; ///< May be null.
+  std::shared_ptr<const reluctance> reluctant; ///< Reasons not to lead. May be null.
 };
 
 struct replica_limits {
@@ -99,6 +98,7 @@ struct replica_limits {
   bool rejoin_by_hand = false;
 };
 
+/// The actor's state and message handlers, around the core.
 class replica_shell : public noncopyable {
 public:
   static inline constexpr const char* name = "replica";
@@ -116,20 +116,20 @@ public:
   void on(remote_requests& x);
   void on(const node_suspected& x);
   caf::result<caf::ok_atom> on(const transfer_mastership& x);
-  caf::result<caf::ok_atom> rejoin();
+  caf::result<caf::ok_atom> rejoin(); ///< Permits discarding diverged records.
   void on(log_saved);
   void on(const log_released& x);
   void on(log_installed);
   void on(copy_arrived& x);
   void on(copy_failed);
   void on(const copy_progress& x) { resync_ = x; }
-  held_rows hold();
+  held_rows hold(); ///< Pauses applying, so that replicas can compare digests.
   caf::result<rows_digest> on(const digest_rows& x);
-  void go_on(std::uint64_t hold);
+  void go_on(std::uint64_t hold); ///< Ends the pause with this number.
   caf::result<cut_reply> on(const cut_request& x);
   void on(const expired_rows& x);
   void on(read_answered& x);
-  void on(actors::room_came);
+  void on(actors::room_came); ///< A full connection to a node accepts answers again.
   void tick(std::uint64_t number);
   [[nodiscard]] replica_status status() const;
 

@@ -1,5 +1,5 @@
-/// Sends a replica's answers to callers on other nodes, at the speed at which the links
-/// take them. So no answer is dropped because a link is full.
+/// Sends a shard replica's answers to callers (*askers*) on other nodes, with back-pressure: while
+/// the connection (*link*) to a node is full, answers are queued instead of dropped.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -21,7 +21,7 @@ class remote_sink;
 
 class remote_askers {
 public:
-  /// @pre everything that is pointed to outlives this object.
+  /// `given_up` counts answers lost to the limits in `config`. @pre all pointees outlive this.
   remote_askers(
     replica_actor::pointer self, const actors::node_clock* clock,
     const waiting_answers_config& config, counter* given_up);
@@ -30,7 +30,7 @@ public:
   /// @pre this object outlives the sink.
   [[nodiscard]] std::shared_ptr<answer_sink> sink_of(const caf::strong_actor_ptr& asker);
 
-  /// A link that was full has room again.
+  /// Sends queued answers. Call it when a full link has room again.
   void room_came();
 
   /// Drops answers that have waited too long, and tries to send the others.

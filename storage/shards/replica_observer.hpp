@@ -1,5 +1,5 @@
-/// An observer of all events of a shard's replica. A simulation checks its promises with it; a
-/// node in production records its masterships (apps/node/masterships.hpp).
+/// Callbacks for all events of a shard's replica, whose Raft state machine is `core`. Simulations
+/// check invariants with them; production records when a node leads (apps/node/masterships.hpp).
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -23,8 +23,7 @@ public:
   /// The replica sends a message to another one.
   virtual void sending(const replica& core, const message& x) = 0;
 
-  /// Log and store were replaced by a copy of another replica. `core` still has the old
-  /// state.
+  /// A peer's snapshot, `rows`, has replaced log and database. `core` still has the old state.
   virtual void store_replaced(const replica& core, const store& rows) = 0;
 
   /// The replica ends. `core` is destroyed afterwards.

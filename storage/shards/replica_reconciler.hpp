@@ -1,8 +1,7 @@
 /// Decides which replicas a node must create or remove.
 ///
-/// It compares what the catalog assigns to the node with what the node has, and returns the
-/// next step. So it does not matter in which order news arrives, or where a crash has
-/// interrupted an earlier step.
+/// It compares what the catalog (the cluster's metadata shard) assigns to the node with what the
+/// node has, and returns the next step. So neither the order of reports nor a crash matters.
 ///
 /// - A node has at most one replica of a shard.
 /// - The node creates each replica that is assigned to it, once. What it has removed, it
@@ -29,8 +28,8 @@ namespace troupe::storage {
 class replica_reconciler {
 public:
   struct creation {
-    log_key which;
-    std::optional<founding> with; ///< None: it joins a shard that exists.
+    log_key which;                ///< The ids of shard and replica.
+    std::optional<founding> with; ///< A new shard's first state. None: the shard exists.
 
     friend bool operator==(const creation&, const creation&) = default;
   };
@@ -41,16 +40,16 @@ public:
   };
   using step = std::variant<creation, removal>;
 
-  /// `known` is the content of the node's file REPLICAS.
+  /// `known` lists the replicas that the node has created or removed, from its file REPLICAS.
   replica_reconciler(const node_id& self, const std::vector<replica_entry>& known);
 
-  /// Reports the catalog's placement of a shard. Earlier versions are ignored.
+  /// Reports on which nodes the catalog wants a shard's replicas. Earlier versions are ignored.
   void placed(placement x, std::uint64_t version);
 
   /// Reports what a shard's master (Raft's leader) has announced, such as the current members.
   void heard(const shard_role_entry& x);
 
-  /// Reports that the node has this replica. `damaged`: the replica is quarantined.
+  /// Reports that the node has this replica. `damaged`: the replica is out of service.
   void opened(const log_key& which, bool damaged);
 
   /// Reports the end of the replica's log. Until the first call, the log counts as empty.

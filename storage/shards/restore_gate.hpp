@@ -1,8 +1,8 @@
-/// Keeps clients, jobs and the outbox away from a shard while a backup is restored to it.
+/// Blocks clients, scheduled jobs and message delivery at a shard while a backup is restored to it.
 ///
-/// A restore closes each shard by writing a *mark*: one row in the shard's first slot. It opens
-/// the shard by deleting the row. Both are ordinary records, so a restart or a new master finds
-/// the shard as it was. A closed shard begins no move of slots, so its first slot stays the same.
+/// A restore closes each shard by writing a *mark*: one row in the shard's first hash slot. It
+/// opens the shard by deleting the row. Both are ordinary Raft log records, so they survive
+/// restarts and failovers. A closed shard begins no move of slots, so its first slot is fixed.
 ///
 /// Restores are numbered. A shard accepts only the writes of the restore that has closed it
 /// last, so a late write of an earlier one changes nothing.
@@ -23,7 +23,8 @@ namespace troupe::storage {
 /// The key of the mark, in `space::app`. Its bytes are the number of the restore, in decimal.
 inline constexpr auto restore_mark_key = std::string_view{"restore"};
 
-/// Return the writes of the restore `number`. The first two go to the shard's first slot.
+/// Build the writes with which the restore `number` closes a shard, opens it, and stores the row
+/// changes `effects`. Send the first two to the shard's first slot.
 [[nodiscard]] conditional_write closing_write(std::uint64_t number);
 [[nodiscard]] conditional_write opening_write(std::uint64_t number);
 [[nodiscard]] conditional_write
@@ -37,18 +38,18 @@ class restore_gate {
 public:
   /// What `admit` must know of the replica.
   struct replica_info {
-    lsn applied;
+    lsn applied; ///< The last log index that the database (*store*) has applied.
     const slot_ownership* slots = nullptr; ///< As of `applied`.
     bool slots_are_current = false; ///< No record behind `applied` can change them.
   };
 
-  /// Begins anew with a store, in which `restore_in` has found `closed_by`.
+  /// Starts over with a new store. `closed_by` is the result of `restore_in` for that store.
   void reset(std::optional<std::uint64_t> closed_by);
 
-  /// The log has got a record.
+  /// Call it for each record that is appended to the log.
   void appended(const record& x, lsn applied);
 
-  /// The log has lost its records behind `last`.
+  /// Call it when the log's records after `last` are removed.
   void truncated(lsn last);
 
   /// A shard is closed as soon as its log has the mark, and open again only when its store has

@@ -1,8 +1,8 @@
 /// Decides whether the next group commit (*round*) of the write-ahead log waits for more records.
 ///
-/// Clients that wait for each answer form groups that take turns at the disk, and each group costs
-/// a sync and wakes each data loop. So a small round waits for the clients of the previous one.
-/// The log writer ends that wait as soon as the data loops are idle, so an idle node never waits.
+/// Synchronous clients form groups that alternate at the disk, and each group costs a sync and
+/// wakes each event loop. So a small round waits for the clients of the previous round. The log
+/// writer ends that wait once the replicas' event loops are idle, so an idle node never waits.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -15,7 +15,7 @@ class round_pacer {
 public:
   explicit round_pacer(duration wait_max) : wait_max_{wait_max} {}
 
-  /// A job for the next round has arrived. One without records, such as a vote, does not wait.
+  /// Reports a replica's job for the next round. One without records (a vote) ends the wait.
   void arrived(std::size_t record_count);
 
   void round_began(time_point now);

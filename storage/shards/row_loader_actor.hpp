@@ -1,8 +1,8 @@
 /// Reads rows from disk for replicas, whose own thread must not wait for the disk.
 ///
-/// The actor blocks, so production spawns it detached. A node has several, because disks read
-/// faster when they have more to do. If a row cannot be read because its store is damaged, only the
-/// replica ends, with ec::corrupt. Any other error ends the actor, and with it the node.
+/// The actor blocks, so it has its own thread in production. A node has several, because parallel
+/// reads are faster. If a replica's database is corrupt, only that replica ends, with ec::corrupt.
+/// Any other error ends the actor, and with it the node.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -31,11 +31,10 @@ struct load_bundle {
 using row_loader_actor = caf::typed_actor<
   // Read rows. Answer with `rows_found`.
   caf::reacts_to<load_job>, caf::reacts_to<load_bundle>,
-  // Executes a `cold_read`. Answers with `read_answered`.
+  // Executes a follower read or a scan on a snapshot. Answers with `read_answered`.
   caf::reacts_to<read_job>>;
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Spawn function of a row loader. @pre `context` outlives the actor.
 row_loader_actor::behavior_type
 make_row_loader(row_loader_actor::pointer self, const actors::actor_context* context);
 
@@ -53,8 +52,7 @@ struct load_bundler_state {
   std::size_t bundle_count = 0;
 };
 
-/// Spawn function.
-/// @pre `context` outlives the actor, and there is a loader.
+/// Spawn function of a bundler. @pre `context` outlives the actor, and there is a loader.
 load_bundler_actor::behavior_type make_load_bundler(
   load_bundler_actor::stateful_pointer<load_bundler_state> self,
   const actors::actor_context* context, const std::vector<row_loader_actor>& loaders);

@@ -3,10 +3,8 @@
 /// This finds a damaged disk while other replicas still have the data. Each replica is checked once
 /// per interval, one after the other, with a limited rate. A damaged replica ends with ec::corrupt,
 /// and is replaced.
-///
-/// In the log, it checks the records that are not deleted yet.
-///
-/// The actor blocks on the disk, so production spawns it detached.
+/// Of the write-ahead log, only the records that are not deleted yet are checked.
+/// The actor blocks on the disk, so it has its own thread in production.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -27,7 +25,7 @@
 
 namespace troupe::storage {
 
-/// Name of the actor in each node's directory.
+/// The name under which the actor is registered on each node.
 inline constexpr auto scrubber_name = "shards/scrubber";
 
 /// Asks to check this replica next, because a backup has found damage in its files.
@@ -52,7 +50,7 @@ using scrubber_actor = caf::typed_actor<
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
-/// What the actor works with. What is pointed to must outlive it.
+/// The actor's dependencies. The targets of the pointers must outlive the actor.
 struct scrubber_environment {
   const actors::actor_context* context = nullptr;
   disk* files = nullptr;
@@ -63,8 +61,8 @@ struct scrubber_environment {
 struct scrubber_metrics {
   explicit scrubber_metrics(metrics_registry& registry);
 
-  counter& bytes;
-  counter& damages;
+  counter& bytes;   ///< Bytes checked.
+  counter& damages; ///< Damaged files found.
 };
 
 class scrubber_state {
@@ -107,7 +105,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
+/// Returns the scrubber's behavior; pass this function to `spawn`.
 scrubber_actor::behavior_type make_scrubber(
   scrubber_actor::stateful_pointer<scrubber_state> self, scrubber_environment environment,
   const scrubber_config& config);

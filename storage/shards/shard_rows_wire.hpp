@@ -1,8 +1,7 @@
-/// The shards of a cluster as people see them, assembled from what its nodes report.
-///
-/// Epoch and master come from one replica, and so do the positions of its slaves; what the
-/// slaves report themselves completes them. A shard without a master lists the replicas
-/// that are placed, with what each of them reports.
+/// Builds the operator's status table of shards (Protobuf rows) from the reports of all nodes.
+/// A shard's master (Raft leader) supplies the term and its followers' log positions; the
+/// followers' own reports complete them. A shard without a master lists its assigned replicas with
+/// their reports.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -25,13 +24,13 @@ struct node_shards {
 /// All that is known about the shards.
 struct shards_info {
   std::vector<node_shards> reported;
-  std::vector<placement> placed; ///< Each shard once.
-  slot_map slots;
+  std::vector<placement> placed; ///< The assigned replicas, one entry per shard.
+  slot_map slots;                ///< Which shard owns which hash slots.
   std::vector<cluster::member> members;
-  node_names names{}; ///< Nodes that are in neither list are shown by their id.
+  node_names names{}; ///< Nodes neither here nor in `members` are shown by their id.
 };
 
-/// Ascending by shard, and by replica.
+/// Returns one row per shard, sorted by shard and within it by replica.
 [[nodiscard]] std::vector<v1::ShardRow> compose_shards(const shards_info& x);
 
 /// Whether the node of this replica is gone, and another one has its name.

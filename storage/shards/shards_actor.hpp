@@ -5,14 +5,13 @@
 ///
 /// A damaged replica is started in quarantine: it takes part in nothing, and its status says why.
 /// The same happens when a replica's actor ends by a bug, because it must not be started again in
-/// the same incarnation (docs/internals/decisions/0008). The registry tells the master of the
+/// the same process (docs/internals/decisions/0008). The registry tells the master of the
 /// catalog, which replaces the replica by one with another id. The node's other replicas continue.
 ///
 /// This actor ends, and with it the node, when replicas fail too often, or when an actor that all
 /// replicas share fails, for example after a disk error.
 ///
-/// Opening a replica blocks on the disk, so production spawns this actor detached. The
-/// actors that it has started end with it.
+/// Opening a replica blocks, so in production this actor has a thread. Its children end with it.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -57,25 +56,25 @@ namespace troupe::storage {
 /// What the actor needs from its node. Everything that is pointed to must outlive it.
 struct shards_environment {
   const actors::actor_context* context = nullptr;
-  actors::directory* directory = nullptr;
-  cluster::links_actor links;
+  actors::directory* directory = nullptr; ///< Registers actors by name.
+  cluster::links_actor links;             ///< The connections to other nodes.
   cluster::membership_actor membership;
   registry::registry_actor registry;
   disk* files = nullptr;
-  disk_room* room = nullptr; ///< May be null.
-  store_opener open_store;
-  copy_checker check_copy;
-  const evaluator* commands = nullptr; ///< For the shards with slots.
+  disk_room* room = nullptr;           ///< Tracks free disk space. May be null.
+  store_opener open_store;             ///< Opens a replica's database.
+  copy_checker check_copy;             ///< Verifies a snapshot of a database.
+  const evaluator* commands = nullptr; ///< Executes commands, except in the catalog.
   node_id self;
-  troupe::incarnation incarnation;
-  cluster::charter charter;
+  troupe::incarnation incarnation;            ///< Counts the starts of the node.
+  cluster::charter charter;                   ///< The cluster's founding settings.
   const actors::event_loops* loops = nullptr; ///< For the replicas; may be null.
-  bool threads = true; ///< Whether to spawn actors that block as detached.
-  replica_observer* observer = nullptr; ///< Sees all replicas; may be null.
+  bool threads = true;                        ///< Whether blocking actors get threads.
+  replica_observer* observer = nullptr;       ///< Sees all replicas; may be null.
   /// For simulations: the share of short commands that go to a worker thread.
   double long_ratio = 0;
-  std::shared_ptr<damage_alarm> alarm;           ///< May be null.
-  std::shared_ptr<const reluctance> reluctant{}; ///< May be null.
+  std::shared_ptr<damage_alarm> alarm;           ///< Alerts operators. May be null.
+  std::shared_ptr<const reluctance> reluctant{}; ///< Reasons not to lead. May be null.
 };
 
 class shards_state : public noncopyable {
@@ -101,10 +100,10 @@ public:
   void on(const subscribe_shards& x);
   void on(const subscribe_outbox& x) { self_->send(outbox_, x); }
   void on(const storage::tell_again& x) { announce(x.shard); }
-  void take_next_step();
-  void sweep();
+  void take_next_step(); ///< Creates or removes the next replica.
+  void sweep();          ///< Deletes the files of removed replicas.
   void on(const caf::down_msg& x);
-  caf::result<caf::ok_atom> hand_over(duration deadline);
+  caf::result<caf::ok_atom> hand_over(duration deadline); ///< Gives up all leaderships.
   caf::result<node_replicas> list();
 
 private:

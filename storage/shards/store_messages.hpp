@@ -1,4 +1,4 @@
-/// Messages to the actors that write, read and flush the stores of a node.
+/// Messages to the actors that write, read and flush *stores*, the databases of a node's replicas.
 #pragma once
 
 #include "storage/replica/messages.hpp"
@@ -10,38 +10,39 @@
 
 namespace troupe::storage {
 
-/// From now on only the applier changes the store. Others may read it.
+/// Registers a store with the actor that applies log records, from now on its only writer.
 struct serve_store {
   shard_id shard;
   std::shared_ptr<store> what;
   replica_actor owner;
-  apply_listener feed; ///< May be null.
-  position at{};       ///< What the store has applied.
+  apply_listener feed; ///< Also receives each applied batch. May be null.
+  position at{};       ///< The log position that the store has applied.
 };
 
-/// Rows to be read from disk for a replica: all loads of one event.
+/// Asks a row loader to read the rows `asked` from disk, and to send them to the replica `to`.
 struct load_job {
   std::shared_ptr<const store> from;
   std::vector<row_load> asked;
   replica_actor to;
 };
 
-/// A read at a slave that needs rows from disk.
+/// Asks a row loader to execute a follower read or a scan that needs the disk.
 struct read_job {
   std::shared_ptr<const store> from;
-  std::shared_ptr<const row_view> rows; ///< A snapshot of it.
+  std::shared_ptr<const row_view> rows; ///< A snapshot of `from`.
   cold_read asked;
-  const evaluator* commands = nullptr;
+  const evaluator* commands = nullptr; ///< Executes the read's command.
   replica_actor to;
 };
 
 struct flush_done {
   shard_id shard;
   std::shared_ptr<const store> what;
-  lsn seq;
+  lsn seq;   ///< The store is durable up to this log index.
   error why; ///< Why it was not flushed; none if it was.
 };
 
+/// Asks to make the store `what` durable, and to send `flush_done` to `to`.
 struct flush_store {
   shard_id shard;
   std::shared_ptr<store> what;

@@ -1,4 +1,4 @@
-/// Queues a replica's answers to one client on another node until the link has room.
+/// Queues a replica's answers to one client on another node until the connection (*link*) has room.
 ///
 /// Small answers share a message, and a large answer has its own. The two kinds take
 /// turns, so that the answer to a write does not wait behind many large values.
@@ -31,9 +31,8 @@ struct waiting_answers_config {
   /// same time, and costs memory if the caller's node is slow.
   std::size_t bytes_max = 32U << 20;
 
-  /// How long an answer waits: as long as ports wait. If it were as short as the time
-  /// after which a caller repeats a request, the last of many answers would be dropped
-  /// each time.
+  /// How long an answer waits: as long as the client-facing servers do. With the shorter retry
+  /// interval of a caller, the last of many answers would be dropped each time.
   duration timeout = std::chrono::seconds{5};
 };
 
@@ -51,7 +50,7 @@ public:
   /// Returns when to call `tick`.
   [[nodiscard]] time_point wake_at() const;
 
-  /// Returns the least size of the next message.
+  /// Returns a lower bound of the next message's size.
   /// @pre not empty.
   [[nodiscard]] std::size_t next_bytes() const;
 

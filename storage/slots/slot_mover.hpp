@@ -34,14 +34,13 @@
 
 namespace troupe::storage {
 
-/// The settings for moving slots. `keys()` describes them. The cluster uses the values of
-/// the node that hosts the catalog's master.
+/// The settings for moving slots. The cluster uses those of the node that leads the catalog.
 struct mover_config {
-  std::uint32_t slots_at_once = 128;
-  byte_size page_bytes = kib(256);
-  byte_size rate = mib(32); ///< Per second.
-  std::chrono::milliseconds step_max{3'000};
-  std::chrono::milliseconds retry_after{500};
+  std::uint32_t slots_at_once = 128;          ///< Slots in one move.
+  byte_size page_bytes = kib(256);            ///< Rows copied with one request.
+  byte_size rate = mib(32);                   ///< Most bytes copied per second.
+  std::chrono::milliseconds step_max{3'000};  ///< A longer silence aborts the move.
+  std::chrono::milliseconds retry_after{500}; ///< Pause after a failed move.
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();
@@ -49,9 +48,9 @@ struct mover_config {
 
 /// What the catalog says about slots.
 struct slot_entries {
-  slot_plan plan;
-  std::uint64_t version = 0; ///< Version of the plan.
-  std::optional<slot_map> wanted{};
+  slot_plan plan;                   ///< The current slot map, and the move in progress.
+  std::uint64_t version = 0;        ///< Version of the plan.
+  std::optional<slot_map> wanted{}; ///< The slot map to reach.
   std::uint64_t wanted_version = 0;
 };
 
@@ -72,7 +71,7 @@ public:
   struct output {
     bool read = false;                 ///< Read the catalog. Report with `entries_read`.
     std::optional<plan_write> write{}; ///< Report with `written`.
-    std::optional<question> ask{};     ///< Ask the master. Report with `answered`.
+    std::optional<question> ask{};     ///< Send to a shard's leader; then `answered`.
     std::string done{};                ///< A message, once all wanted slots have moved.
     time_point wake_at = time_point::max(); ///< Call `tick` then.
   };

@@ -22,14 +22,14 @@
 namespace troupe::storage {
 
 enum class write_purpose : std::uint8_t {
-  usual,
+  usual,    ///< Any other write.
   merge,    ///< Never waits, because it holds space that others may need.
   manifest, ///< The few bytes that end a merge. May use the reserve for a restart.
 };
 
 class ballast {
 public:
-  /// `on_wait` is called for the first write that has to wait, and again after `refill`.
+  /// `plan` sets the size. The first write that waits calls `on_wait`, also after each `refill`.
   ballast(
     const std::string& directory, const disk_plan& plan, std::function<void()> on_wait);
 

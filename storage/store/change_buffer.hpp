@@ -1,4 +1,4 @@
-/// The memory table of a store: the changes that its RocksDB files do not have yet.
+/// The memtable of a replica's database: the changes that its RocksDB files do not have yet.
 ///
 /// Keys and values have the form of `storage/model/store_rows.hpp`. A change costs a lookup in a
 /// hash table and a copy of its value. Keys are sorted only when somebody needs their order, and
@@ -69,7 +69,7 @@ public:
   };
 
   struct sorted_entry {
-    std::uint32_t prefix = 0; ///< The first bytes of the key, which mostly decide.
+    std::uint32_t prefix = 0; ///< The key's first bytes, for fast comparisons.
     const entry* what = nullptr;
   };
   using sorted_entries = std::vector<sorted_entry>;
@@ -95,7 +95,7 @@ public:
     const hashed_key& key, std::string_view header, std::string_view bytes,
     std::uint64_t expire_at_ms = 0);
   void remove(const hashed_key& key);
-  void drop(const slot_range& slots);
+  void drop(const slot_range& slots); ///< Deletes all rows of these hash slots.
 
   /// Shows all changes to readers at once.
   void publish();
@@ -103,10 +103,10 @@ public:
   /// Removes and returns the entry with the earliest expiry time, unless that time is after
   /// `until_ms`. The key may have another value by now.
   [[nodiscard]] std::optional<expiring_entry> take_expiry(std::uint64_t until_ms);
-  void add_expiry(const expiring_entry& x);
+  void add_expiry(const expiring_entry& x); ///< Puts a taken entry back.
   [[nodiscard]] std::optional<std::uint64_t> next_expiry_ms() const;
 
-  /// Returns its memory, including that for sorting. 0 if it has no changes.
+  /// Returns the buffer's memory use, including that for sorting. 0 if it has no changes.
   [[nodiscard]] std::size_t bytes() const;
 
   // -- for any thread

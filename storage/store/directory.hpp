@@ -22,11 +22,11 @@ namespace troupe::storage {
 /// Returns the directory of a store within that of its replica.
 [[nodiscard]] std::string store_path(const std::string& directory, store_number number);
 
-/// Opens a store, or creates it durably if `is_new`.
+/// A callback that opens the store in the folder `name`, or creates it durably if `is_new`.
 using named_store_opener = std::function<error(const std::string& name, bool is_new)>;
 
-/// Opens the store `number`. If that is 0, creates it if it never existed. Fails as
-/// `current_store` and `open` do.
+/// Opens the store `number`. 0 stands for the first store, `db-1`, which is created if it never
+/// existed. Fails as `current_store` and `open` do.
 [[nodiscard]] error open_current_store(
   disk& files, const std::string& directory, store_number number,
   const named_store_opener& open);
@@ -49,7 +49,7 @@ make_first_store(disk& files, const std::string& directory);
 /// Renames each store that has files to `aside-db-<number>`, because it may be the only copy.
 [[nodiscard]] error set_stores_aside(disk& files, const std::string& directory);
 
-/// Returns the number that a log would have for the newest store; none if there is no store.
+/// Returns the number of the newest store (0 for the first one); none if there is no store.
 [[nodiscard]] expected<std::optional<store_number>>
 newest_store(disk& files, const std::string& directory);
 
@@ -73,7 +73,7 @@ switch_store(disk& files, const std::string& directory, const std::string& name)
 [[nodiscard]] error
 mark_damaged(disk& files, const std::string& directory, const std::string& why);
 
-/// Removes that mark, durably.
+/// Removes the file DAMAGED, durably.
 [[nodiscard]] error remove_mark(disk& files, const std::string& directory);
 
 } // namespace troupe::storage

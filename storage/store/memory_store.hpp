@@ -1,5 +1,4 @@
-/// An in-memory store (a replica's database) and its snapshots, for tests and simulations. Not
-/// thread-safe.
+/// An in-memory store (a replica's database) for tests and simulations. Not thread-safe.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -38,12 +37,12 @@ public:
     return [result = digest()] { return result; };
   }
 
-  /// Says how `copy_to` works, because the store has no files. Without it, `copy_to` fails.
+  /// Implements `copy_to`, as the store has no files. Copying fails until `copy_with` is called.
   using copier
     = std::function<expected<store_copy>(const memory_store&, const std::string& name)>;
   void copy_with(copier x) { copier_ = std::move(x); }
 
-  /// Returns a store with the same content, which is durable.
+  /// Returns a store with the same content, all of which counts as flushed.
   [[nodiscard]] std::shared_ptr<memory_store> clone() const;
 
   /// Returns a store with what a crash would leave of this one.
@@ -97,7 +96,7 @@ private:
 // stay here, under that number. So the files can be sent like those of a real store, and any
 // wrong byte is noticed. Not thread-safe.
 
-/// Shared by all nodes of a cluster.
+/// Holds the contents of all such copies (snapshots). The nodes of a simulated cluster share one.
 class memory_copies {
 public:
   /// Writes a copy of `from` into the new directory `path`.

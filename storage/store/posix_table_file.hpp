@@ -1,7 +1,5 @@
-/// An immutable RocksDB table file that can be read from the page cache without blocking on the
-/// disk.
-///
-/// Thread-safe.
+/// An immutable RocksDB table (SST) file that an event loop can read from the page cache without
+/// blocking on the disk. Thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -22,8 +20,8 @@ public:
 
   ~posix_table_file();
 
-  /// Returns the number of bytes read. It is less than asked for at the end of the file, or if
-  /// `failure` is set.
+  /// Reads into `out`, and may block. Returns the number of bytes read, which is less than asked
+  /// for at the end of the file, or if `failure` is set.
   [[nodiscard]] std::size_t
   read(std::uint64_t offset, std::span<char> out, std::error_code& failure) const;
 

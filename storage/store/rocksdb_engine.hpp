@@ -1,5 +1,5 @@
-/// Opens the stores of a node, and holds what they share: a block cache, a limit on
-/// memory for rows that are not in files yet, and background threads.
+/// Opens a node's *stores* (the RocksDB databases of its replicas), and holds what they share: a
+/// block cache, a limit on memory for rows that are not in files yet, and background threads.
 ///
 /// A store costs about 100 KiB by itself, so each replica has its own, in a directory
 /// that can be copied as a whole.
@@ -42,10 +42,10 @@ public:
   [[nodiscard]] expected<std::shared_ptr<store>>
   open_store(const std::string& directory, store_number number = {}) const;
 
-  /// The options of every store, for code that fills one without records.
+  /// Returns the options of every store, for code that fills a database directly, without the log.
   [[nodiscard]] const rocksdb::Options& options() const { return *options_; }
 
-  /// Returns the memory of the changes that the files of all stores lack.
+  /// Returns the memory that the unflushed changes of all stores take.
   [[nodiscard]] std::size_t buffered_bytes() const;
 
 private:

@@ -1,8 +1,6 @@
-/// Finds the rows of a store that have expired.
-///
-/// Rows in files have an entry in the index of expiry times (`own_row::expiry`), and each buffer
-/// has the times of its own rows. Both only say where to look: the row decides.
-///
+/// Finds the rows whose TTL has passed in a replica's database, so that they can be deleted.
+/// Rows in RocksDB files have an entry in an index of expiry times (`own_row::expiry`), and each
+/// in-memory write buffer has the times of its own rows. Both are hints; the row's own time counts.
 /// Not thread-safe. All functions may throw `unreadable_row`.
 #pragma once
 
@@ -20,31 +18,32 @@
 
 namespace troupe::storage {
 
-using space_set = std::bitset<256>;
+using space_set = std::bitset<256>; ///< A set of key spaces, by `index_of`.
 
 [[nodiscard]] inline std::size_t index_of(space x) { return static_cast<std::size_t>(x); }
 
-/// Returns the key of the entry for the row with the key `of_row`.
+/// Returns the key of the index entry for the row `of_row`, which expires at `at_ms`.
 [[nodiscard]] std::string expiry_key(std::uint64_t at_ms, std::string_view of_row);
 
 [[nodiscard]] bool is_expiry_key(std::string_view key);
 
 class expiry_search {
 public:
-  /// Finds the beginning of the index. Returns the spaces that it may have entries for.
+  /// Call it first. Finds the index's beginning, and returns the key spaces that it may cover.
   [[nodiscard]] space_set start(const rocksdb_rows& rows);
 
   /// No row expires before this time.
   [[nodiscard]] std::uint64_t next_ms() const { return next_ms_; }
 
-  /// A buffer has got a row that expires.
+  /// Reports that a row which expires at `at_ms` was written to a buffer.
   void buffered(std::uint64_t at_ms) { next_ms_ = std::min(next_ms_, at_ms); }
 
-  /// The index has got entries, from this one on.
+  /// Reports that a flush has added index entries, of which `first_key` is the smallest.
   void stored(const std::string& first_key);
 
-  /// As `store::find_expired`. `open` and `flushing` are the buffers of `rows`; the latter may be
-  /// null. Removes outdated entries of the index by changes in `open`, and does not publish them.
+  /// Returns up to `count_max` rows that have expired by `wall_ms`. `open` and `flushing` (may be
+  /// null) are the buffers of `rows`. Deletes stale index entries by writing to `open`, and does
+  /// not publish these changes.
   [[nodiscard]] expired_rows find(
     const rocksdb_rows& rows, change_buffer& open, change_buffer* flushing,
     std::uint64_t wall_ms, std::size_t count_max);

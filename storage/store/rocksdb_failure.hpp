@@ -1,5 +1,5 @@
-/// Remembers the first failure of a store. After it, every operation fails with the same
-/// error.
+/// Remembers the first failure of a *store*, the RocksDB database of a replica. After that failure,
+/// every operation fails with the same error.
 ///
 /// RocksDB repeats some failed writes and continues if they succeed. After a failed sync
 /// that is wrong, because the kernel may have dropped the data. So nothing is repeated
@@ -27,11 +27,10 @@ public:
   /// `directory` is that of the replica. Damage is noted there.
   explicit rocksdb_failure(std::string directory) : directory_{std::move(directory)} {}
 
-  /// Takes the result of an operation. Returns the first failure so far. The message
-  /// begins with `doing`.
+  /// Records the result of the operation that `doing` describes. Returns the first failure so far.
   error note(const rocksdb::Status& status, const std::string& doing);
 
-  /// Takes an error that was found here, such as a row in a wrong format.
+  /// Likewise records an error that troupe has found itself, such as a malformed row.
   error note(error failure);
 
   [[nodiscard]] error first() const;

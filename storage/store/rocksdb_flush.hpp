@@ -1,7 +1,7 @@
-/// Writes a store's buffered changes as one sorted file, which RocksDB then takes over as a whole.
+/// Flushes the in-memory changes of a replica's database: one SST file for RocksDB to ingest.
 ///
-/// The file has the last change of each row, the applied position, and the changes of the index
-/// of expiry times. So after a crash, the database has all of it or nothing.
+/// The file has the last change of each row, the applied Raft log position, and the changes of the
+/// index of expiry times. So after a crash, the database has all of the file or nothing.
 #pragma once
 
 #include "storage/store/change_buffer.hpp"
@@ -21,7 +21,7 @@ namespace troupe::storage {
 struct flushed_buffer {
   /// The smallest key that was added to the expiry index.
   std::optional<std::string> first_expiry_key{};
-  std::uint64_t deleted_bytes = 0; ///< An estimate, without compression.
+  std::uint64_t deleted_bytes = 0; ///< Estimated uncompressed size of the deleted rows.
 };
 
 /// Writes `changes` to the database of `to`. Blocks, also while RocksDB has too many files to

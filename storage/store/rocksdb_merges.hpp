@@ -1,8 +1,8 @@
 /// Compacts (*merges*) a RocksDB database into its last level, in pieces that fit the free space.
 ///
 /// A merge frees its inputs only at its end. RocksDB's `CompactRange` may take the whole database
-/// as the input of one merge, because each flushed file reaches from its first row to the store's
-/// own rows. So such files are first cut at the ends of the pieces.
+/// as one input, because each flushed file spans from its first row to the metadata rows at the end
+/// of the key range. So such files are first split (*cut*) at the boundaries of the pieces.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace troupe::storage {
 
-/// With this error a file system ends a merge for which it has no room. The store goes on.
+/// Returns the non-fatal status with which a file system aborts a merge for lack of space.
 [[nodiscard]] rocksdb::IOStatus merge_given_up();
 [[nodiscard]] bool is_merge_given_up(const rocksdb::Status& x);
 

@@ -13,7 +13,7 @@ namespace troupe::storage {
 /// Returns an environment that obeys `page_cache_only`, and is like `base` otherwise.
 [[nodiscard]] std::shared_ptr<rocksdb::Env> make_page_cache_env(rocksdb::Env& base);
 
-/// While it exists, RocksDB fails on this thread wherever it would need the disk for a table file.
+/// A scope guard: RocksDB reads on this thread fail where they need the disk for a table file.
 ///
 /// RocksDB also makes a reader wait while another thread opens the file. So use it only on a
 /// database whose files are all open.

@@ -1,4 +1,4 @@
-/// Reads the rows of a store: its in-memory write buffers, laid over its RocksDB files.
+/// Reads the rows of a *store* (a replica's database): its write buffers, over its RocksDB files.
 ///
 /// Keys and values have the form of `storage/model/store_rows.hpp`. A read that fails notes the
 /// error as the store's failure, and throws `unreadable_row`.
@@ -33,10 +33,10 @@ struct buffer_view {
 /// The open buffer, and the one that is being flushed. The files may already have the latter.
 using buffer_views = std::array<buffer_view, 2>;
 
-/// How far a read of files may go.
+/// The slowest tier that a read of files may use.
 enum class read_reach : std::uint8_t { block_cache, page_cache, disk };
 
-/// Cheap to copy. Without a snapshot, it reads the files as they are at each call.
+/// A view of buffers and files. Cheap to copy. Without a snapshot, each call sees the latest files.
 struct rocksdb_rows {
   rocksdb::DB* files = nullptr;
   rocksdb_failure* failure = nullptr;
@@ -58,8 +58,10 @@ struct rocksdb_rows {
   /// Visits the values in the order of `keys`.
   void get_many(std::span<const std::string_view> keys, const value_visitor& visit) const;
 
+  /// Decodes a stored value; only its header unless `with_bytes`.
   [[nodiscard]] row row_of(std::string_view value, bool with_bytes = true) const;
 
+  /// Record the store's failure, and throw `unreadable_row`.
   [[noreturn]] void give_up(const rocksdb::Status& status, const char* doing) const;
   [[noreturn]] void give_up(error why) const;
 };
@@ -71,7 +73,7 @@ public:
   explicit merged_iterator(const rocksdb_rows& rows, rocksdb::ReadOptions how = {});
   ~merged_iterator() = default;
 
-  /// Return false if there is no further key before `end`.
+  /// Move to the first key from `from` on, or to the next key. False: none is left before `end`.
   [[nodiscard]] bool seek(std::string_view from, std::string end);
   [[nodiscard]] bool next();
 

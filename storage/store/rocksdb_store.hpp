@@ -4,7 +4,7 @@
 /// Applied batches go into a buffer in memory. A flush begins a new buffer, and adds the old one
 /// to the database as one file, which also has the position of its last record. RocksDB's own log
 /// and memory tables are not used. After a crash the store has the state of some flush, and the
-/// shard's log has the records behind it (docs/internals/formats/store.md,
+/// shard's log has the later records (docs/internals/formats/store.md,
 /// docs/internals/decisions/0002-log-as-durability.md).
 ///
 /// After the first failed change, all later changes and flushes fail with the same error.
@@ -45,7 +45,7 @@ public:
 
   [[nodiscard]] std::size_t used_bytes() const { return used_bytes_; }
 
-  /// The part of one store.
+  /// One store's use of the budget, which the store reports with `set`.
   class share : public noncopyable {
   public:
     explicit share(std::shared_ptr<buffer_budget> of) : of_{std::move(of)} {
@@ -87,6 +87,7 @@ public:
            || skipped_.fetch_add(1, std::memory_order_relaxed) % sample_interval == 0;
   }
 
+  /// Reports whether a cache-only lookup has missed.
   void looked(bool has_failed) {
     const auto next
       = doubt_.load(std::memory_order_relaxed) + (has_failed ? 1 : -weight_of_success);
@@ -130,7 +131,8 @@ public:
   [[nodiscard]] expected<position> flush() override;
   [[nodiscard]] std::size_t buffered_bytes() const override { return open_bytes_; }
   [[nodiscard]] bool has_much_garbage() const override;
-  /// Compacts one key range. The last call fails with `ec::busy` if a full disk made it skip some.
+  /// Compacts one key range, and returns the next `from`; empty at the end. The last call fails
+  /// with `ec::busy` if a full disk made it skip ranges.
   [[nodiscard]] expected<std::string> compact(const std::string& from) override;
   [[nodiscard]] expected<store_copy> copy_to(const std::string& name) override;
   [[nodiscard]] std::function<std::uint64_t()> digest_of_now() const override;

@@ -1,4 +1,4 @@
-/// Memory and background threads that all stores of a node share. `keys()` describes the settings.
+/// Settings for the memory and threads that all *stores* (RocksDB databases) of a node share.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -17,14 +17,14 @@ namespace troupe::storage {
 /// The sizes of the caches and buffers of storage, as they follow from the memory of a node.
 /// The defaults are for programs that have no budget, such as the simulator.
 struct memory_plan {
-  std::size_t row_table_bytes = std::size_t{256} << 20;
+  std::size_t row_table_bytes = std::size_t{256} << 20; ///< Row caches of shard leaders.
   std::size_t block_cache_bytes = std::size_t{64} << 20;
   std::size_t write_buffer_bytes = std::size_t{32} << 20;
   /// Committed records of all shards that their stores have not applied yet.
   std::size_t backlog_bytes = std::numeric_limits<std::size_t>::max();
 };
 
-/// What a node needs beside its clients, caches and records.
+/// The memory that a node needs besides its clients, caches and log records.
 inline constexpr auto program_bytes = std::uint64_t{128} << 20;
 
 /// Divides a node's memory budget, of which clients may take `client_bytes`.
@@ -62,13 +62,13 @@ or_automatic(std::size_t Config::*member, const config_key& sized) {
 }
 
 struct store_config {
-  std::size_t block_cache_bytes = automatic_bytes;
-  std::size_t write_buffer_bytes = automatic_bytes;
-  std::uint32_t background_thread_count = 2;
+  std::size_t block_cache_bytes = automatic_bytes;  ///< RocksDB's cache of read rows.
+  std::size_t write_buffer_bytes = automatic_bytes; ///< For rows not yet in files.
+  std::uint32_t background_thread_count = 2; ///< Threads that write and compact files.
 
   // Not configurable: these follow from the budgets of the node.
   std::size_t open_files_max = 256;               ///< Applies to each store.
-  std::optional<std::uint64_t> merge_bytes_max{}; ///< None: RocksDB's own sizes.
+  std::optional<std::uint64_t> merge_bytes_max{}; ///< Compaction size. None: the default.
 
   /// Returns a copy of the settings in which the sizes of `plan` replace the automatic ones.
   [[nodiscard]] store_config following(const memory_plan& plan) const;

@@ -1,6 +1,6 @@
-/// Converts the values of a store's own rows to Protobuf and back.
-/// docs/internals/formats/store.md describes them. Decoding fails with `ec::corrupt`,
-/// because the store was valid when it was written.
+/// Converts the metadata rows of a *store* (a replica's database) to Protobuf and back: the applied
+/// log position, the start of each Raft term (*epoch*), the membership and the owned hash slots
+/// (docs/internals/formats/store.md). Decoding fails with `ec::corrupt`: the rows were once valid.
 #pragma once
 
 #include "storage/model/dedup.hpp"
@@ -15,10 +15,10 @@
 
 namespace troupe::storage {
 
-/// What a store notes with each batch. The row also has the version of the format.
+/// How far a store has applied the log; written with each batch, together with the format version.
 struct applied_row {
   position at;
-  std::size_t epoch_count = 0; ///< So many epochs are in their own row.
+  std::size_t epoch_count = 0; ///< The number of entries in the row of epochs.
 
   friend bool operator==(const applied_row&, const applied_row&) = default;
 };
@@ -37,6 +37,8 @@ struct applied_row {
 [[nodiscard]] std::string encode_slots(const slot_ownership& x);
 [[nodiscard]] expected<slot_ownership> decode_slots(std::string_view bytes);
 
+/// The rest stores the table that detects retried writes: each client's kept replies, their size
+/// limits, and each node's open connections.
 [[nodiscard]] std::string encode_client(const client_row& x);
 [[nodiscard]] expected<client_row> decode_client(std::string_view bytes);
 
