@@ -25,12 +25,12 @@ struct failed_attempt {
 };
 
 enum class next_step : std::uint8_t {
-  fail,  ///< Fail with the error of this attempt.
-  retry, ///< Try another provider, unless the call could then be executed twice.
-  reply_empty,
+  fail,        ///< Fail with the error of this attempt.
+  retry,       ///< Try another provider, unless the call could then be executed twice.
+  reply_empty, ///< Hide the failure, and return an empty reply.
 };
 
-/// A cluster mode decides what to do when an attempt has failed. The setting `cluster` names it.
+/// A cluster mode is a retry policy for failed attempts. The call setting `cluster` selects one.
 /// Called from several threads at once, and perhaps twice for the same attempt. Must not block.
 using app_mode = std::function<next_step(const failed_attempt&)>;
 
@@ -41,7 +41,7 @@ inline constexpr auto app_attempts_max = std::uint32_t{100};
 /// @pre troupe has no mode with this name.
 void add_cluster_mode(const std::string& name, app_mode decide);
 
-/// Null if there is none.
+/// Returns the cluster mode registered as `name`, or null.
 [[nodiscard]] std::shared_ptr<const app_mode> find_app_mode(std::string_view name);
 
 /// The input of an app's routing rule, which decides about one provider.
@@ -79,7 +79,7 @@ using call_filter = std::function<error(const filtered_call&)>;
 /// Lets settings use `check` by this name. Replaces a filter with the same name. Thread-safe.
 void add_filter(const std::string& name, call_filter check);
 
-/// Null if there is none.
+/// Returns the filter registered as `name`, or null.
 [[nodiscard]] std::shared_ptr<const call_filter> find_filter(std::string_view name);
 
 } // namespace troupe::router

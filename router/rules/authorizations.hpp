@@ -1,8 +1,6 @@
-/// Caches the verdicts of authorizers, the services that decide who may call a provider.
-///
-/// Answers are kept for a short time, and calls wait while an authorizer is asked. There is one
-/// query at a time about the same caller and method, however many calls wait for it.
-///
+/// Caches the verdicts of *authorizers*, the services that decide who may call another service. The
+/// serving node keeps answers for a short time, and calls wait while an authorizer is asked. There
+/// is one query at a time about the same caller and method, however many calls wait for it.
 /// Does no I/O. Not thread-safe.
 #pragma once
 
@@ -23,14 +21,14 @@
 namespace troupe::router {
 
 struct authorizer_config {
-  std::chrono::milliseconds deadline{1'000};
+  std::chrono::milliseconds deadline{1'000}; ///< How long to wait for an authorizer.
 
-  /// Larger asks less often, smaller notices sooner what an authorizer has changed.
+  /// How long a verdict is cached. Larger asks less often, smaller notices changes sooner.
   std::chrono::milliseconds answer_life{10'000};
 
-  std::size_t answers_max = 10'000;
-  byte_size held_bytes_max = mib(16);
-  bool admit_when_silent = false;
+  std::size_t answers_max = 10'000;   ///< The capacity of the cache.
+  byte_size held_bytes_max = mib(16); ///< The total size of the waiting calls.
+  bool admit_when_silent = false; ///< Execute a call if the authorizer does not answer.
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
@@ -51,7 +49,7 @@ public:
     bool was_silent = false; ///< The authorizer has not answered.
   };
 
-  using continuation = std::function<void()>;
+  using continuation = std::function<void()>; ///< Resumes a waiting call.
 
   explicit authorizations(const authorizer_config& config) : config_{config} {}
 
@@ -59,13 +57,12 @@ public:
   [[nodiscard]] std::optional<verdict> find(const query& x, time_point now) const;
 
   enum class step {
-    ask,    ///< Ask the authorizer now, and report its answer.
+    ask,    ///< Ask the authorizer now, and then call `answered`.
     wait,   ///< It was asked already.
     refuse, ///< Too many calls wait. `then` is not kept.
   };
 
-  /// Keeps `then` until there is an answer.
-  /// @param bytes The size of the call.
+  /// Queues `then` until there is an answer. `bytes` is the size of the waiting call.
   /// @pre `find` returns none.
   [[nodiscard]] step hold(const query& x, std::size_t bytes, continuation then);
 

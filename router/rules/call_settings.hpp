@@ -1,6 +1,5 @@
-/// How the calls of a method are made, and how people change this while the cluster runs.
-///
-/// All nodes apply the changes. A catalog entry stores them as one line for each service or method:
+/// The deadline, retries, balancer and limits of service calls, and operators' runtime overrides.
+/// The catalog (the cluster's metadata store) has one line of overrides for each service or method:
 ///
 ///     hello.Greeter balancer=p2c deadline=300ms
 ///     hello.Greeter.Greet retries=0
@@ -24,8 +23,7 @@ namespace troupe::router {
 
 /// What a call does when an attempt fails, and whether it goes to several providers.
 enum class cluster_mode : std::uint8_t {
-  /// Try other providers, up to `retry_count` times.
-  failover,
+  failover, ///< Try other providers, up to `retry_count` times.
   failfast, ///< Fail at once.
   failsafe, ///< Answer with an empty reply. The log says what went wrong.
   /// Store the call, answer with an empty reply, and repeat the call until it succeeds.
@@ -36,7 +34,7 @@ enum class cluster_mode : std::uint8_t {
   broadcast,
   /// Broadcast, and merge the replies: lists are joined; for other fields, the last set value wins.
   mergeable,
-  of_app, ///< A function decides; see `app_functions.hpp`.
+  of_app, ///< The application's function `call_settings::app_mode` decides.
 };
 
 [[nodiscard]] std::string_view to_string(cluster_mode x);
@@ -44,21 +42,20 @@ enum class cluster_mode : std::uint8_t {
 /// Returns the built-in modes, in the order in which messages list them.
 [[nodiscard]] const std::vector<cluster_mode>& cluster_modes();
 
-/// Fails with ec::invalid_argument.
+/// Parses the name of a mode into `result`. Fails with ec::invalid_argument.
 [[nodiscard]] error read_cluster_mode(std::string_view text, cluster_mode& result);
 
 /// Whether one call goes to several providers.
 [[nodiscard]] bool asks_several(cluster_mode x);
 
 struct call_settings {
-  /// Time from the call to its answer or failure.
-  std::chrono::milliseconds deadline{1'000};
+  std::chrono::milliseconds deadline{1'000}; ///< Time from call to answer or failure.
   cluster_mode mode = cluster_mode::failover;
   std::string app_mode{};          ///< The name of a mode of the app.
   std::uint32_t retry_count = 2;   ///< Attempts after the first.
   std::uint32_t fork_count = 2;    ///< Providers that a call with `forking` asks.
   std::string balancer = "random"; ///< A name that `find_balancer` knows.
-  /// The field of the request that `consistent_hash` keeps together; empty: all that are routable.
+  /// The request field that the balancer `consistent_hash` hashes; empty: all routable fields.
   std::string hash_field{};
   /// Providers apply the filters in this order, and refuse calls with an unknown filter.
   std::vector<std::string> filters{};
@@ -76,7 +73,7 @@ struct call_settings {
 
 /// The settings of one service.
 struct service_settings {
-  call_settings all{};
+  call_settings all{}; ///< Applies to each method that is not in `methods`.
   std::map<std::string, call_settings, std::less<>> methods{}; ///< Exceptions.
 
   [[nodiscard]] const call_settings& of(std::string_view method) const {
@@ -87,7 +84,7 @@ struct service_settings {
   }
 };
 
-/// The overrides that operators have set.
+/// The overrides that operators have set. All nodes apply them.
 class settings_changes {
 public:
   /// The name of the entry in the catalog.
@@ -97,12 +94,10 @@ public:
   /// program does not know, because nodes with another program may. `of` ignores them.
   [[nodiscard]] static expected<settings_changes> parse(std::string_view text);
 
-  [[nodiscard]] std::string text() const;
+  [[nodiscard]] std::string text() const; ///< Returns the form that `parse` reads.
 
-  /// Changes a setting.
+  /// Applies `assignment`, which is `name=value`. Fails with ec::invalid_argument.
   /// @param target A service, written `group/interface:version`, or service.method.
-  /// @param assignment `name=value`
-  /// Fails with ec::invalid_argument.
   [[nodiscard]] error set(const std::string& target, std::string_view assignment);
 
   /// Removes a setting, or all of `target` if `name` is empty. Fails with ec::not_found.

@@ -1,8 +1,6 @@
-/// Counts the calls of one method: those that the callers on this node make, or those that a
-/// provider executes. Limits how many of them are in progress.
-///
-/// Thread-safe. The numbers are metrics of the node: `troupe_router_caller_...` and
-/// `troupe_router_provider_...`.
+/// Metrics and concurrency limit for one method of a service, at the calling node (caller) or at
+/// the serving node (provider). Wrap each call in a `counted_call`. Thread-safe.
+/// The metrics are named `troupe_router_caller_...` and `troupe_router_provider_...`.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -52,8 +50,8 @@ class counted_call {
 public:
   counted_call() = default;
 
-  /// Begins a call, unless `max` are in progress; then the result is false. 0: there is no limit,
-  /// and the call does not count for those that have one.
+  /// Begins a call. The result converts to false if `max` calls are in progress already. With `max`
+  /// 0 there is no limit, and the call does not count towards the limit of other calls.
   [[nodiscard]] static counted_call
   begin(const std::shared_ptr<call_statistics>& by, std::uint32_t max);
 
@@ -68,8 +66,8 @@ public:
 
   explicit operator bool() const { return by_ != nullptr; }
 
-  /// Records the call's outcome and duration. Only the first report counts.
-  /// @param why None: it has succeeded.
+  /// Records the duration and the outcome (`why` is empty on success). Only the first report
+  /// counts.
   void end(const error& why, duration took);
 
 private:

@@ -1,9 +1,9 @@
 /// Evaluates the routing rules of one service for one caller, and caches the results.
 ///
-/// Most of a rule depends only on the caller and the method. That part is applied once for each
-/// method. What is left for each call are conditions on fields and attachments, and *shares*
-/// (percentages of the calls). For each combination of their results there is a *lane*, a prepared
-/// list of providers (serving nodes).
+/// Most of a rule depends only on the caller and the method, and is applied once for each method.
+/// Each call evaluates only conditions on request fields and attachments (call metadata), and
+/// *shares* (percentages of the calls). For each combination of their results there is a *lane*, a
+/// prepared list of providers (serving nodes).
 ///
 /// Each caller owns one. Not thread-safe.
 /// Cost: independent of the number of providers. Rules on fields are found by how their values
@@ -32,10 +32,10 @@
 
 namespace troupe::router {
 
-/// The steps of a decision, as text for people.
+/// The steps of a routing decision, as text for operators.
 class explanation {
 public:
-  /// @param subject What the step is about: "providers", "health".
+  /// Appends a step. `subject` says what the step is about: "providers", "health".
   void add(std::string subject, std::string text) {
     steps_.push_back({std::move(subject), std::move(text)});
   }
@@ -54,10 +54,10 @@ private:
 struct lane {
   /// The providers that all rules keep; null if a rule blocks the calls.
   std::shared_ptr<const target_list> preferred;
-  /// The providers that the rules with `force` keep: used when the preferred ones fail.
+  /// The fallback if the preferred providers fail: those that the mandatory (`force`) rules keep.
   std::shared_ptr<const target_list> allowed;
   const routing_rule* blocked_by = nullptr;
-  balance_memory memory{};
+  balance_memory memory{}; ///< The balancer's state, such as a round-robin position.
 };
 
 class caller_routes {

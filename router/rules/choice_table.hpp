@@ -1,7 +1,6 @@
 /// The routing table of one service: its providers (serving nodes), rules and call settings.
-///
-/// Immutable: whoever watches the providers and rules publishes a new table for each change.
-/// Thread-safe.
+/// Callers choose a provider from this snapshot. Immutable and thread-safe: whoever watches the
+/// providers and rules publishes a new table for each change.
 #pragma once
 
 #include "actors/base/containers.hpp"
@@ -24,13 +23,13 @@
 namespace troupe::router {
 
 struct route_provider {
-  std::string name; ///< Unique, and the same after a restart: "n1".
-  call_side who;
-  std::uint32_t weight = 100; ///< 0: no calls.
-  std::string_view state{};   ///< Why it gets no calls, for people: "drain".
-  bool last_resort = false;   ///< Used only when no other provider can be.
-  std::shared_ptr<target_load> load{};
-  bool trims_replies = false;  ///< See `provider_entry`.
+  std::string name;                    ///< Unique, and the same after a restart: "n1".
+  call_side who;                       ///< The node, host and tags that rules match.
+  std::uint32_t weight = 100;          ///< 0: no calls.
+  std::string_view state{};            ///< Why it gets no calls, for people: "drain".
+  bool last_resort = false;            ///< Used only when no other provider can be.
+  std::shared_ptr<target_load> load{}; ///< Live load and health, for balancers.
+  bool trims_replies = false;  ///< It drops stored replies once callers confirm them.
   bool takes_metadata = false; ///< It passes gRPC metadata on to a server.
 };
 
@@ -49,11 +48,11 @@ using statistics_by_method
 
 struct method_traits {
   bool idempotent = false; ///< At all providers that have the method.
-  bool streams = false;
-  bool uploads = false; ///< It takes a stream of requests.
+  bool streams = false;    ///< It returns a stream of replies.
+  bool uploads = false;    ///< It takes a stream of requests.
 };
 
-/// What the entries of the providers say about a service.
+/// What the providers have published about a service in the service registry.
 struct service_traits {
   /// A hash of all descriptions. 0: there is no provider, or one does not tell its traits.
   std::uint64_t description_hash = 0;
@@ -66,7 +65,8 @@ struct route_info {
   std::string service; ///< group/interface:version
   std::vector<route_provider> providers{};
   std::vector<routing_rule> rules{}; ///< Rules for other services are left out.
-  std::uint32_t entity_field = 0;    ///< See `provider_entry`.
+  /// The number of the request field with the key of an entity (virtual actor). 0: no entities.
+  std::uint32_t entity_field = 0;
   balance_config balancing{};
   script_limits scripts{};
 
@@ -75,7 +75,7 @@ struct route_info {
   std::vector<registry::routable_field> routable{};
   statistics_by_method statistics{};       ///< Counts the calls that this node makes.
   std::shared_ptr<retry_budget> retries{}; ///< Shared by all tables of this service.
-  bool lacks_rules = false;                ///< See `choice_table::lacks_rules`.
+  bool lacks_rules = false;                ///< The node has never read the rules.
   service_traits traits{};
 };
 
@@ -89,7 +89,7 @@ public:
     return info_.providers;
   }
   [[nodiscard]] std::uint32_t entity_field() const { return info_.entity_field; }
-  /// Whether all providers have `provider_entry::trims_replies`.
+  /// Whether all providers have `route_provider::trims_replies`.
   [[nodiscard]] bool trims_replies() const { return trims_replies_; }
 
   [[nodiscard]] const std::vector<registry::routable_field>& routable() const {
@@ -98,7 +98,7 @@ public:
 
   [[nodiscard]] const service_traits& traits() const { return info_.traits; }
 
-  /// Null for an unknown method.
+  /// Returns the call counters of a method; null for an unknown method.
   [[nodiscard]] const std::shared_ptr<call_statistics>&
   statistics_of(std::string_view method) const {
     static const auto none = std::shared_ptr<call_statistics>{};
@@ -120,7 +120,7 @@ public:
     return info_.settings.of(method);
   }
 
-  /// The providers for which `kept` is true, ready for balancers. Callers share the lists.
+  /// Returns the balancers' list of each provider i for which `kept[i]` is true. Callers share it.
   [[nodiscard]] std::shared_ptr<const target_list>
   targets(const std::vector<bool>& kept) const;
 

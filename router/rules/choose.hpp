@@ -1,7 +1,6 @@
-/// Chooses the provider (serving node) for a call, by retry budget, rules, health, balancer.
-///
-/// Everything happens in the caller's actor. The table is immutable; loads and budget are
-/// shared by the callers of a node. `explain` runs the same function and lists its steps.
+/// Chooses the provider (serving node) for a service call: applies the retry budget, the routing
+/// rules, the providers' health and the load balancer. Runs in the caller's actor. The table is
+/// immutable; the callers of a node share loads and budget.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -22,7 +21,7 @@ enum class choice_result : std::uint8_t {
   chosen,
   no_provider, ///< None is known. One may appear.
   blocked,     ///< By a rule.
-  no_retry,    ///< Too many calls are repeated already.
+  no_retry,    ///< The retry budget is used up.
 };
 
 struct choice {
@@ -32,6 +31,7 @@ struct choice {
   const routing_rule* blocked_by = nullptr; ///< Valid as long as the table.
 };
 
+/// Picks one provider from the service's routing table. `caller` caches the results of rules.
 /// Cost: independent of the number of providers, except for the first call after a change.
 /// @param steps Receives what is done and why; may be null.
 [[nodiscard]] choice choose(
@@ -39,22 +39,21 @@ struct choice {
   caller_routes& caller, time_point now, random_source& random,
   explanation* steps = nullptr);
 
-/// Chooses each provider that the rules prefer, also those that are ejected as unhealthy. Those on
-/// leaving or doubtful nodes are left out, unless there are no others. If the rules prefer none
+/// For broadcasts: chooses each provider that the rules prefer, even if ejected as unhealthy. Those
+/// on leaving or suspect nodes are left out, unless there are no others. If the rules prefer none
 /// that takes calls, it chooses those that they allow. Empty only if `choose` finds none, either.
-/// Rules with a share do not apply.
+/// Rules for a percentage of the calls do not apply.
 [[nodiscard]] std::vector<choice> choose_all(
   const std::shared_ptr<const choice_table>& from, const call_info& call,
   caller_routes& caller, time_point now);
 
-/// Why there is no provider, for the caller.
-/// @pre The result of `x` is not `chosen`.
+/// Returns the caller's error for a failed choice. @pre `x.result` is not `chosen`.
 [[nodiscard]] error why_not(const choice& x, const std::string& service);
 
-/// Why a node that has never read the rules makes and executes no calls.
+/// Returns the error text of a node that refuses calls because it has never read the rules.
 [[nodiscard]] std::string without_rules(std::string_view node);
 
-/// The steps of a choice for a call that is not sent.
+/// Does a dry run of `choose`, and returns its steps as text for operators.
 [[nodiscard]] std::string explain(
   const std::shared_ptr<const choice_table>& from, const call_info& call,
   const call_side& caller, time_point now, random_source& random);

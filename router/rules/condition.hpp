@@ -1,9 +1,9 @@
-/// Conditions of routing rules, in the form of Dubbo: `when => then`.
+/// Parses and evaluates the conditions of routing rules for service calls, in Dubbo's form:
 ///
 ///     method=Get*,List* & tag.zone!=west => tag.role=replica & host!=10.1.*
 ///
-/// The left side says which calls a rule applies to; empty: to all. The right side says which
-/// providers these calls may use; empty: none. All terms of a side must hold:
+/// The left side (`when`) says which calls a rule applies to; empty: to all. The right (`then`)
+/// says which providers (serving nodes) they may use; empty: none. All terms of a side must hold:
 ///
 ///     side  = [ term { "&" term } ]
 ///     term  = key ( "=" | "!=" ) value { "," value }
@@ -43,25 +43,25 @@ class network_set;
 /// Reads `10.0.0.0/8`, `fd00::/8` or a single address. Returns null for anything else.
 [[nodiscard]] std::shared_ptr<const network_set> read_network(std::string_view text);
 
-/// False for what is no IP address.
+/// Whether `text` is an IP address within `network`.
 [[nodiscard]] bool is_in_network(const network_set& network, std::string_view text);
 
-/// Whole numbers, with both ends.
+/// An inclusive range of integers.
 struct number_range {
   std::int64_t low = std::numeric_limits<std::int64_t>::min();
   std::int64_t high = std::numeric_limits<std::int64_t>::max();
 
-  /// False for what is no whole number.
+  /// Whether `text` is an integer within the range.
   [[nodiscard]] bool contains(std::string_view text) const;
 };
 
 /// Reads `1~100`, `100~` or `~100`. Returns nothing for anything else, and for `100~1`.
 [[nodiscard]] std::optional<number_range> read_range(std::string_view text);
 
-/// The attachments of a call, by name.
+/// The attachments of a call, by name: values that travel with it, like gRPC metadata.
 using attached_texts = std::map<std::string, std::string, std::less<>>;
 
-/// One side of a call. Empty texts are absent.
+/// The caller or a provider, as conditions see it. An empty string counts as absent.
 struct call_side {
   std::string node;
   std::string host;
@@ -111,7 +111,7 @@ struct condition_value {
   std::shared_ptr<const network_set> addresses{}; ///< Set for a network.
   number_range numbers{};                         ///< Set for a range.
 
-  /// @pre It is no reference.
+  /// Whether `actual` matches this value. @pre `what` is not `reference`.
   [[nodiscard]] bool matches(std::string_view actual) const;
 
   /// The other members follow from these two.
@@ -125,8 +125,8 @@ struct condition_term {
   bool negated = false; ///< `!=`
   std::vector<condition_value> values;
 
-  /// @param actual Empty: absent.
-  /// @param caller Resolves references, together with `attached`.
+  /// Whether the term is true if its key has the value `actual` (empty: absent). `caller` and
+  /// `attached` resolve `$key` references.
   [[nodiscard]] bool holds(
     std::string_view actual, const call_side& caller,
     const attached_texts* attached = nullptr) const;
@@ -153,7 +153,7 @@ struct text_place {
   friend auto operator<=>(const text_place&, const text_place&) = default;
 };
 
-/// How a text of rules is read.
+/// The version of the rule grammar.
 enum class rule_syntax : std::uint8_t {
   first,  ///< Of earlier releases: `10.0.0.0/8` and `1~100` are plain text.
   second, ///< Adds networks and ranges.

@@ -1,6 +1,5 @@
-/// Runs the scripts of routing rules, in Lua 5.4.
-///
-/// A script decides about one provider: it returns true to keep it.
+/// Runs the Lua 5.4 scripts of routing rules in a sandbox. A script returns true if a service call
+/// may use the given provider (serving node):
 ///
 ///     return provider.tag.version == "2" and hash(call.request.user) % 100 < 5
 ///
@@ -31,10 +30,10 @@ struct request_field {
   std::string_view value;
 };
 
-/// Not thread-safe.
+/// One compiled script with its own Lua state. Not thread-safe.
 class lua_script : public noncopyable {
 public:
-  /// Fails with ec::invalid_argument if `what` is not Lua. The text begins with the line.
+  /// Compiles `what`. Fails with ec::invalid_argument, whose message begins with the line number.
   [[nodiscard]] static expected<std::unique_ptr<lua_script>>
   load(const script_rule& what, script_limits limits);
 

@@ -1,6 +1,5 @@
 /// Finds which of many prefixes a text begins with, to look up routing rules by a request's field.
-///
-/// Cost: a binary search, whatever the number of texts.
+/// Immutable once built. A lookup costs one binary search.
 #pragma once
 
 #include <cstddef>

@@ -25,7 +25,7 @@ namespace troupe::router {
 /// rules of Dubbo. A call then never uses a provider of another lane, not even as a last resort.
 struct tag_rule {
   std::string tag;
-  std::string attached{}; ///< The attachment that has the value; empty: the caller's tag.
+  std::string attached{}; ///< The call metadata with the value; empty: the caller's tag.
 };
 
 /// Decides by a script in Lua; `lua_script.hpp` says what it can do.
@@ -36,15 +36,15 @@ struct script_rule {
 
 /// Decides by a function of the app; see `app_functions.hpp`.
 struct app_rule {
-  std::string type;
+  std::string type;       ///< The name under which the function is registered.
   std::string argument{}; ///< Passed to the function.
 };
 
 /// Says who may call methods. It does not choose providers; they apply it themselves. A
 /// method to which no such rule applies can be called by all.
 struct access_rule {
-  /// Services, names in keys and tokens, and `anonymous`, which is everybody else. `*` stands for
-  /// any text. See `authorizer_mark` for elements like `ask:iam.Access`.
+  /// The admitted callers: services, names in login keys and tokens, and `anonymous` for everybody
+  /// else. `*` stands for any text. See `authorizer_mark` for elements like `ask:iam.Access`.
   std::vector<std::string> callers{};
   std::vector<std::string> methods{}; ///< Empty: all.
 };
@@ -54,11 +54,11 @@ inline constexpr auto anonymous_caller = std::string_view{"anonymous"};
 struct routing_rule {
   std::string name;
   std::string service = "*"; ///< To which it applies; `*` stands for any text.
-  /// The node of the only provider about which it decides; empty: all providers.
+  /// Restricts the rule to the provider on this node; empty: all providers.
   std::string instance{};
   std::int32_t priority = 0;
   bool enabled = true;
-  bool force = false;
+  bool force = false; ///< Fail the calls rather than use providers that the rule removes.
   std::variant<condition, tag_rule, script_rule, app_rule, access_rule> what{};
   text_place at{}; ///< The position of the rule in its file.
 
@@ -81,7 +81,7 @@ rules_for(const std::string& service, std::vector<routing_rule> all);
   const std::vector<routing_rule>& rules, std::string_view method,
   std::string_view caller);
 
-/// Whether nodes that know only `rule_syntax::first` would refuse `x`, or misread it.
+/// Whether an older release, without networks, ranges and attachments, would refuse or misread `x`.
 [[nodiscard]] bool needs_second_syntax(const routing_rule& x);
 
 /// Whether calls to which `x` applies always fail, or those of its share.
@@ -93,10 +93,8 @@ rules_for(const std::string& service, std::vector<routing_rule> all);
   const routing_rule& x, const call_side& provider, const call_side& caller,
   const attached_texts* attached = nullptr);
 
-/// The prefix that names an *authorizer*: a service that decides who may call others.
-///
-/// The list `callers` of an access rule can have elements like `ask:iam.Access`. They stand for
-/// all whom the service `iam.Access` admits.
+/// The prefix that names an *authorizer*: a service that decides who may call others. In
+/// `access_rule::callers`, `ask:iam.Access` stands for all whom the service `iam.Access` admits.
 inline constexpr auto authorizer_mark = std::string_view{"ask:"};
 
 /// The method that a provider calls on an authorizer.

@@ -1,4 +1,4 @@
-/// Lints routing rules: finds those that are unreachable, shadowed or contradictory.
+/// Lints the routing rules that narrow down which providers (serving nodes) a service call may use.
 #pragma once
 
 #include "router/rules/rule.hpp"
@@ -12,18 +12,18 @@ namespace troupe::router {
 
 enum class rule_fault : std::uint8_t {
   unreachable,   ///< It applies to no call, or a rule before it blocks all of its calls.
-  shadowed,      ///< A rule before it has removed all that it would remove.
+  shadowed,      ///< An earlier rule has removed all providers that it would remove.
   contradictory, ///< Another rule demands other providers for all of its calls.
-  always_empty,  ///< No provider can be as it demands.
+  always_empty,  ///< No provider can ever satisfy the rule.
 };
 
 [[nodiscard]] std::string_view to_string(rule_fault x);
 
 struct rule_finding {
   rule_fault fault{};
-  std::string rule;
-  text_place at;
-  std::string why; ///< Includes the remedy.
+  std::string rule; ///< The name of the faulty rule.
+  text_place at;    ///< Its line and column in the rule file.
+  std::string why;  ///< Includes the remedy.
 };
 
 /// Returns at most one finding for each enabled rule, in the order of their places. Combinations

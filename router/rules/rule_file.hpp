@@ -1,4 +1,4 @@
-/// Reads files with routing rules. Each rule is a table:
+/// Parses the TOML files of rules that say which providers (serving nodes) a service call may use:
 ///
 ///     [[rule]]
 ///     name = "reads"
@@ -25,17 +25,16 @@
 
 namespace troupe::router {
 
-/// @param path The name of the file, for messages.
-/// Fails with ec::invalid_argument. The text names file, line and column of the first
-/// mistake: "gray.toml:4:14: ...".
+/// Parses `text`, the contents of the file `path`. Fails with ec::invalid_argument, whose message
+/// names file, line and column of the first mistake: "gray.toml:4:14: ...".
 [[nodiscard]] expected<std::vector<routing_rule>> parse_rule_file(
   std::string_view text, const std::string& path,
   rule_syntax syntax = rule_syntax::checked);
 
-/// Whether the text is `rule = []`. Unlike an empty file, that is no accident.
+/// Whether the text is `rule = []`, which asks for no rules. An empty file may be an accident.
 [[nodiscard]] bool says_no_rules(std::string_view text);
 
-/// One line for each finding of `router::check_rules`, with its place; empty if all is well.
+/// Lints `rules`. Returns a line for each finding, with its file position; empty if all is well.
 [[nodiscard]] std::string
 rule_findings(const std::vector<routing_rule>& rules, const std::string& path);
 

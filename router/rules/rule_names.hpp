@@ -1,7 +1,6 @@
-/// Validates the names in routing rules and call settings. A rule with a malformed name would never
-/// apply, and so a rule with `callers` would let everybody call.
-///
-/// Each function returns a sentence with the cause and the remedy, or nothing.
+/// Validates the names in the routing rules and settings of service calls. A rule with a malformed
+/// name would never apply, and so an access rule would let everybody call.
+/// Each `..._mistake` returns a sentence with the cause and the remedy; none if the name is valid.
 #pragma once
 
 #include "router/rules/rule.hpp"
@@ -33,11 +32,12 @@ using name_mistake = std::optional<std::string>;
 /// @param what the kind of name, for the message: "a node"
 [[nodiscard]] name_mistake word_mistake(std::string_view text, std::string_view what);
 
+/// The names by which rules can refer to one running provider (a node that offers a service).
 struct known_provider_names {
   std::string service; ///< group/interface:version
   std::string node;
   std::vector<std::string> methods;
-  std::vector<std::string> fields; ///< The routable ones.
+  std::vector<std::string> fields; ///< The request fields that rules may use.
   std::vector<std::string> tags{}; ///< NAME=VALUE
   /// Names of a server, and of further nodes that use it.
   std::vector<std::string> other_names{};

@@ -1,9 +1,9 @@
-/// The stored form of the routing rules, which keeps their meaning between versions of troupe.
+/// Stores the routing rules of service calls in a form that keeps their meaning across releases.
 ///
-/// The second syntax adds networks, ranges and attachments to the first. A text that means the same
-/// in both is stored as it is. A stored text without a mark is read in the first syntax, so an
-/// older release's `host=10.0.0.0/8` stays plain text. Any other text gets a mark, and the rules
-/// that need the second syntax become comments:
+/// The second rule syntax adds networks, ranges and attachments (call metadata) to the first. A
+/// text that means the same in both is stored as it is. Without the line `#troupe-rules 2`, a text
+/// is read in the first syntax, so an older release's `host=10.0.0.0/8` stays plain text. Any other
+/// text gets that line, and the rules that need the second syntax become comments:
 ///
 ///     #troupe-rules 2
 ///     [[rule]]
@@ -23,7 +23,7 @@
 
 namespace troupe::router {
 
-/// Converts a rule file to the stored form. Fails as `parse_rule_file` does with the path "line".
+/// Converts a rule file to the stored form. Fails with ec::invalid_argument: "line:4:14: ...".
 [[nodiscard]] expected<std::string> rules_to_store(const std::string& text);
 
 /// Returns the text that was given to `rules_to_store`.
@@ -31,11 +31,11 @@ namespace troupe::router {
 
 struct loaded_rules {
   std::vector<routing_rule> rules;
-  /// Why `rules set` would refuse the text, or give it another meaning. Empty: it would not.
+  /// Why the shell command `rules set` would now refuse or reinterpret the text. Empty: neither.
   std::string outdated;
 };
 
-/// Parses stored rules, but not as `rule_syntax::checked`. Fails with ec::invalid_argument.
+/// Parses stored rules, and tolerates values that can never match. Fails with ec::invalid_argument.
 [[nodiscard]] expected<loaded_rules> load_rules(const std::string& stored);
 
 } // namespace troupe::router

@@ -1,6 +1,6 @@
-/// Decides whether the conditions of routing rules imply or exclude each other.
-///
-/// All answers are safe: `true` is certain, `false` may mean that it is not known.
+/// Decides whether the conditions of routing rules imply or exclude each other, for the rule
+/// linter. A *term* is one comparison, such as `method=Get*`; in a glob, `*` stands for any text.
+/// Answers are conservative: `true` is certain, and `false` may mean unknown.
 #pragma once
 
 #include "actors/base/glob.hpp"
@@ -13,14 +13,13 @@
 
 namespace troupe::router {
 
-/// Whether some text matches both patterns.
-/// Cost: O(a.size() * b.size()).
+/// Whether some text matches both globs. Cost: O(a.size() * b.size()).
 [[nodiscard]] bool globs_overlap(std::string_view a, std::string_view b);
 
 /// Whether `a` matches each text that `b` matches.
 [[nodiscard]] bool glob_covers(std::string_view a, std::string_view b);
 
-/// Whether all terms of `b` hold only when all terms of `a` do.
+/// Whether `b` implies `a`: whenever all terms of `b` hold, so do all terms of `a`.
 [[nodiscard]] bool
 implies(const std::vector<condition_term>& b, const std::vector<condition_term>& a);
 

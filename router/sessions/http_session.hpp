@@ -48,11 +48,11 @@ struct session_response {
   std::string etag{};  ///< The ETag header, if not empty.
   std::string allow{}; ///< The methods for the Allow header.
 
-  // What `body` says, for services of this node.
+  // The contents of `body` as values, for callers within this process.
   std::string why{};                           ///< The reason of a refusal.
   std::vector<session_attribute> attributes{}; ///< Set for a whole session.
-  std::int64_t idle_s = 0;
-  std::optional<std::uint64_t> left_ms{}; ///< None: it never expires.
+  std::int64_t idle_s = 0;                     ///< The session's idle timeout.
+  std::optional<std::uint64_t> left_ms{};      ///< Time until expiry. None: never.
 };
 
 enum class session_action : std::uint8_t { read, change, remove };
@@ -60,14 +60,14 @@ enum class session_action : std::uint8_t { read, change, remove };
 /// What a client wants to do with a session, or with one of its attributes.
 struct session_operation {
   session_action action{};
-  std::string key;         ///< The key of the session, in the shards.
+  std::string key;         ///< The storage key of the session.
   std::string attribute{}; ///< Empty: the whole session.
   std::string value{};     ///< The new value of the attribute.
   std::int64_t idle_s = 0; ///< The idle timeout of the session.
 
   std::optional<std::uint64_t> version{}; ///< The version that the attribute must have.
   bool must_exist = false;                ///< The attribute, or without one the session.
-  bool must_be_new = false;
+  bool must_be_new = false;               ///< From `If-None-Match: *`.
 };
 
 /// Parses a request. Returns the error response if it is invalid.
@@ -87,7 +87,7 @@ operation_of(const session_request& x);
 /// Returns an error response. `why` is a sentence for the client.
 [[nodiscard]] session_response refused(unsigned status, std::string_view why);
 
-/// Returns the response for a failure of the shard.
+/// Returns the error response for a failed read or write of the store.
 [[nodiscard]] session_response response_for(const error& why);
 
 } // namespace troupe::router

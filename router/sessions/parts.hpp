@@ -1,12 +1,12 @@
-/// The part of a node that serves the sessions of web applications.
+/// Plugs web sessions (what web servers remember of a user between requests) into a node.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::router {
 
-/// Lists and ends the sessions of web servers. Publishes `web_session_actor`, which answers
-/// requests of HTTP clients about them.
+/// Returns the *part* (node component) with the shell commands that list and end sessions. The part
+/// also offers `web_session_actor`, which serves the sessions' REST interface, to other parts.
 [[nodiscard]] parts::part web_sessions_part();
 
 } // namespace troupe::router

@@ -1,6 +1,6 @@
-/// Executes one HTTP operation on a web session, as a sequence of reads and writes of its rows.
-///
-/// No change can revive an ended session. A change with a condition is one conditional write.
+/// Executes one REST operation on a stored web session, as asynchronous reads and writes of the
+/// sharded store. No change can revive an ended session. A change with a precondition (If-Match) is
+/// one conditional write.
 #pragma once
 
 #include "router/data/messages.hpp"
@@ -22,7 +22,7 @@ struct session_exchange_environment {
 
   std::function<void(data_read_request, answered)> read;
   std::function<void(data_write_request, answered)> write;
-  std::function<std::uint64_t()> wall_ms;
+  std::function<std::uint64_t()> wall_ms;        ///< Returns the Unix time.
   std::function<void(session_response)> respond; ///< Called once.
 };
 
@@ -31,7 +31,7 @@ public:
   session_exchange(session_operation operation, session_exchange_environment in)
       : operation_{std::move(operation)}, in_{std::move(in)} {}
 
-  /// Starts the operation. The object keeps itself alive until it has responded.
+  /// Starts the operation. A `shared_ptr` must own the object, which lives until it has responded.
   void begin();
 
 private:

@@ -1,5 +1,4 @@
-/// Reads single values out of sessions that libraries of other languages have stored.
-///
+/// Extracts a value, such as the user's name, from a web session stored by Java, PHP or Node.js.
 /// All functions accept any bytes. They return none unless the value exists as a text or number.
 #pragma once
 

@@ -1,5 +1,5 @@
-/// The sessions that troupe itself defines: hashes, written by its session manager for Tomcat
-/// and by its HTTP port. docs/redis/sessions.md has the fields.
+/// troupe's own format of web sessions: a Redis hash with a field for each attribute, and metadata
+/// fields. Its Tomcat session manager and its HTTP port write them. See docs/redis/sessions.md.
 #pragma once
 
 #include <cstdint>
@@ -9,21 +9,21 @@
 
 namespace troupe::router::troupe_session {
 
-/// Exists as long as the session does.
+/// The field with the session's `times`. It exists as long as the session does.
 inline constexpr auto times_field = std::string_view{":times"};
 
 /// The user whom Tomcat itself has logged in.
 inline constexpr auto user_field = std::string_view{":user"};
 
-/// Differs after each write.
+/// The field that changes with each write, so that web servers can validate cached copies.
 inline constexpr auto version_field = std::string_view{":version"};
 
-/// The field of an attribute. Other fields begin with one colon.
+/// Returns an attribute's field name. Doubles a leading colon, because one colon marks metadata.
 [[nodiscard]] inline std::string field_of(std::string_view attribute) {
   return (attribute.starts_with(':') ? ":" : "") + std::string{attribute};
 }
 
-/// The name of the attribute in a field; none if the field has no attribute.
+/// The inverse of `field_of`. Returns none for a metadata field.
 [[nodiscard]] inline std::optional<std::string_view>
 attribute_in(std::string_view field) {
   if (!field.starts_with(':'))

@@ -1,5 +1,5 @@
-/// The sessions of web servers: what they remember of a user between requests. Several
-/// libraries store them through the RESP port, each in its own form.
+/// Finds and decodes the user sessions that web servers have stored through the Redis port, for the
+/// shell commands `sessions` and `end-sessions`. Each client library has its own format.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -17,9 +17,11 @@
 namespace troupe::router {
 
 struct web_sessions_config {
+  /// Which keys are sessions, as "FORM=KEY PREFIX". FORM is a `session_form`.
   std::vector<std::string> keys_of{
     "tomcat=session:", "spring=spring:session:sessions:", "php=PHPREDIS_SESSION:",
     "php=PHPREDIS_CLUSTER_SESSION:", "node=sess:"};
+  /// The first of these attributes that exists has the user's name. A dot enters a JSON object.
   std::vector<std::string> user_attributes{"user", "username", "passport.user"};
 
   /// Describes each setting, with its range.
@@ -65,20 +67,18 @@ struct web_session {
 struct session_filter {
   std::string user{}; ///< Empty: any, and also sessions without one.
   std::optional<std::uint64_t> before_ms{}; ///< Created before this time, since 1970.
-  std::string key{};                        ///< How the key begins. Empty: in any way.
+  std::string key{};                        ///< A key prefix. Empty: any key.
   std::size_t kept_max = SIZE_MAX;          ///< Further matches are only counted.
 };
 
-/// Finds the sessions of web servers in the rows of a shard, whichever library has stored them.
-///
-/// There is no index: the search reads all keys that begin like a session. So sessions cost
-/// nothing extra when they are written.
+/// Finds the sessions in the rows of a shard, whichever library has stored them. There is no index,
+/// so writes cost nothing extra: the search reads all keys that have a session's prefix.
 class session_search {
 public:
   /// @pre `config.validate()` is none.
   session_search(const web_sessions_config& config, session_filter wanted);
 
-  /// Appends the wanted sessions in a slot to `out`. Returns how many keys it has read.
+  /// Appends the wanted sessions in hash slot `in` to `out`. Returns how many keys it has read.
   std::size_t visit(
     const storage::row_view& rows, slot in, std::uint64_t wall_ms,
     std::vector<web_session>& out) const;

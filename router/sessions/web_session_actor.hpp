@@ -14,7 +14,7 @@
 namespace troupe::router {
 
 struct web_session_call {
-  session_operation what;
+  session_operation what;                     ///< The read, change or removal to execute.
   std::function<void(session_response)> done; ///< Called once, in the actor.
 };
 
@@ -26,8 +26,8 @@ struct web_session_state {
   static inline constexpr const char* name = "web-sessions";
 };
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Returns the actor's behavior; pass this function to `spawn`. The actor reaches the sharded store
+/// through `data`. @pre `context` outlives the actor.
 web_session_actor::behavior_type make_web_sessions(
   web_session_actor::stateful_pointer<web_session_state> self,
   const actors::actor_context* context, const data_client_actor& data);

@@ -1,4 +1,4 @@
-/// Answers requests about sessions at an HTTP port (router/sessions/http_session.hpp).
+/// Connects the node's HTTP server to the REST interface of stored web sessions, `/sessions/...`.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -7,8 +7,8 @@
 
 namespace troupe::router {
 
-/// @param sessions null: the node is not ready
-/// @param rights the client's; they must allow the access to the session's key
+/// Parses `x`, lets the actor `sessions` execute it, and passes the response to `respond`. Answers
+/// 503 if `sessions` is null (node not ready), and 403 if the client's `rights` exclude the key.
 /// @pre the path of `x` begins with `sessions_path`.
 void answer_session(
   const web_session_actor& sessions, http_request x, const actors::rights_ptr& rights,

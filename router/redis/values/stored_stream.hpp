@@ -1,12 +1,11 @@
-/// Reads and changes a stored Redis stream during one command.
+/// Reads and changes a stored Redis stream during one command of the Redis port.
 ///
-/// Its entries are a `counted_tree` whose keys are their ids. The tree's header says what happens
-/// if rows are only on disk. docs/internals/formats/sorted-sets-and-streams.md has the rows.
+/// The entries are in a `counted_tree`, a B+ tree of storage rows, under their ids. The tree's
+/// header says what happens if rows are only on disk. Indexes start from 0, at the oldest entry.
+/// docs/internals/formats/sorted-sets-and-streams.md has the rows.
 ///
-/// Redis keeps entries in nodes of up to 100, and trims only whole nodes if `~` allows it. So each
-/// entry has the number of a node here. Nodes have nothing to do with the pages of the tree.
-///
-/// Indexes start from 0, at the oldest entry.
+/// Redis keeps entries in *nodes* of up to 100, and trims only whole nodes if XTRIM has `~`. So
+/// each entry has the number of a node here. Nodes are unrelated to the pages of the tree.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -25,21 +24,21 @@ namespace troupe::router::redis {
 
 struct stream_group {
   std::string name;
-  stream_id last_id{};
+  stream_id last_id{};            ///< The last entry delivered to the group.
   std::int64_t entries_read = -1; ///< -1: not known.
   std::uint64_t number = 0;       ///< Given by `stream_groups::add`.
 };
 
 struct stream_consumer {
   std::string name;
-  std::uint64_t seen_ms = 0;
-  std::uint64_t number = 0; ///< Given by `add_consumer`.
+  std::uint64_t seen_ms = 0; ///< When the consumer was last active.
+  std::uint64_t number = 0;  ///< Given by `add_consumer`.
 };
 
 /// An entry that was delivered and not acknowledged.
 struct pending_entry {
   stream_id id{};
-  std::uint64_t consumer = 0; ///< Its number.
+  std::uint64_t consumer = 0; ///< The owner's `stream_consumer::number`.
   std::uint64_t delivered_ms = 0;
   std::uint64_t delivery_count = 0;
 
@@ -48,11 +47,9 @@ struct pending_entry {
 
 using pending_visitor = std::function<bool(const pending_entry&)>;
 
-/// The consumer groups of a stream, with their consumers and pending entries.
-///
-/// All are in one `counted_tree`, whose header says what happens if rows are only on disk. Keys
-/// begin with the number of their group, so each list is a range, and its size a difference of
-/// ranks. docs/internals/formats/sorted-sets-and-streams.md has the keys.
+/// The consumer groups of a stream, with their consumers and pending entries. All are in one
+/// `counted_tree`. Keys begin with the number of their group, so each list is a range, and its size
+/// a difference of ranks.
 ///
 /// Visitors return whether to continue. They may read the stream, but must not change it.
 class stream_groups {
@@ -63,7 +60,7 @@ public:
   void visit(const std::function<bool(const stream_group&)>& each) const;
   /// @pre there is no group of that name.
   stream_group add(std::string_view name, stream_id last_id, std::int64_t entries_read);
-  void put(const stream_group& x);
+  void put(const stream_group& x); ///< Stores a changed group.
   /// Removes the group with its consumers and pending entries.
   void remove(const stream_group& x);
 
@@ -89,7 +86,7 @@ public:
   pending_count(const stream_group& of, const stream_consumer& owner) const;
   [[nodiscard]] std::optional<pending_entry>
   find_pending(const stream_group& of, stream_id id) const;
-  /// Returns 0-0 if the group has no pending entry.
+  /// Returns the group's highest pending id; 0-0 if there is none.
   [[nodiscard]] stream_id last_pending(const stream_group& of) const;
   /// Visits the pending entries in the order of their ids, from `first` on.
   void visit_pending(
@@ -119,7 +116,7 @@ private:
   std::uint64_t last_number_; // Numbers both groups and consumers.
 };
 
-/// Names and values in turn.
+/// An entry's fields: name, value, name, value, ...
 using stream_fields = std::span<const std::string_view>;
 
 /// What a stream remembers of entries that it may no longer have.
@@ -137,7 +134,7 @@ public:
   /// Looks the key up. `rows` and `key` must outlive this object.
   stored_stream(live_rows& rows, std::string_view key);
 
-  /// Whether the key holds something else. Then no other function may be called.
+  /// Whether the key has another Redis type. Then no other function may be called.
   [[nodiscard]] bool is_other() const { return is_other_; }
   /// A stream without entries can exist.
   [[nodiscard]] bool exists() const { return exists_; }

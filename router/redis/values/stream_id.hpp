@@ -1,4 +1,4 @@
-/// The id of an entry of a Redis stream: milliseconds and a sequence number.
+/// The id of a Redis stream entry, "ms-sequence", and its encoding as a storage key.
 #pragma once
 
 #include "router/redis/values/packed_bytes.hpp"
@@ -23,7 +23,7 @@ struct stream_id {
 inline constexpr auto stream_id_max = stream_id{
   std::numeric_limits<std::uint64_t>::max(), std::numeric_limits<std::uint64_t>::max()};
 
-/// Returns none for `stream_id_max`.
+/// Returns the next higher id; none for `stream_id_max`.
 [[nodiscard]] constexpr std::optional<stream_id> id_after(stream_id x) {
   if (x == stream_id_max)
     return std::nullopt;
@@ -31,7 +31,7 @@ inline constexpr auto stream_id_max = stream_id{
                                               : stream_id{x.ms, x.sequence + 1};
 }
 
-/// Returns none for 0-0.
+/// Returns the next lower id; none for 0-0.
 [[nodiscard]] constexpr std::optional<stream_id> id_before(stream_id x) {
   if (x == stream_id{})
     return std::nullopt;
@@ -45,7 +45,7 @@ inline constexpr auto stream_id_max = stream_id{
 
 inline constexpr auto stream_id_bytes = std::size_t{16};
 
-/// Returns bytes that have the order of the ids.
+/// Encodes an id as `stream_id_bytes` bytes that sort in the order of the ids.
 [[nodiscard]] inline std::string key_of_id(stream_id x) {
   auto result = std::string{};
   put_ordered(result, x.ms);
@@ -53,7 +53,7 @@ inline constexpr auto stream_id_bytes = std::size_t{16};
   return result;
 }
 
-/// Reads the start of `key`.
+/// Decodes the id that `key_of_id` wrote at the start of `key`.
 [[nodiscard]] inline stream_id id_from_key(std::string_view key) {
   auto in = packed_reader{key};
   const auto ms = in.ordered();

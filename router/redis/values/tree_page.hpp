@@ -1,8 +1,8 @@
-/// The bytes of a page in the B+ tree of a Redis collection: entries, each a key and a value.
-///
-/// There is no header, not even a count. So a change of one entry changes one stretch of the
-/// bytes, which is what a patch logs. No function reads outside of the page, whatever its bytes
-/// are. docs/internals/formats/collections.md has the grammar.
+/// Encodes and decodes the pages of the B+ tree that stores a Redis collection. A leaf is a series
+/// of keys and values; an inner page is a series of children. A *row* is a storage record.
+/// A page has no header, not even a count. So a change of one entry changes one stretch of bytes,
+/// which the replication log records as a delta. No function reads outside of the page, whatever
+/// its bytes are. docs/internals/formats/collections.md has the grammar.
 #pragma once
 
 #include "router/redis/values/packed_bytes.hpp"
@@ -17,7 +17,7 @@ namespace troupe::router::redis {
 
 inline constexpr std::size_t tree_page_bytes_max = 1024;
 
-/// A longer key has a row of its own. Its page keeps so many bytes, for comparisons.
+/// A longer key overflows to a row of its own. Its page keeps this many bytes, for comparisons.
 inline constexpr std::size_t tree_key_bytes_in_page = 128;
 
 /// A longer value has a row of its own. Its page keeps none of its bytes.
@@ -25,9 +25,9 @@ inline constexpr std::size_t tree_value_bytes_in_page = 400;
 
 /// A key or a value.
 struct tree_text {
-  std::string_view start{}; ///< All its bytes, unless it has a row.
-  std::uint64_t size = 0;
-  std::uint64_t row = 0; ///< 0: none.
+  std::string_view start{}; ///< The bytes in the page: all, unless `row` is set.
+  std::uint64_t size = 0;   ///< The full length.
+  std::uint64_t row = 0;    ///< The number of the overflow row. 0: none.
 };
 
 inline void put_tree_text(std::string& out, const tree_text& x) {
@@ -41,9 +41,9 @@ inline void put_tree_text(std::string& out, const tree_text& x) {
 
 /// An entry of an inner page.
 struct tree_child {
-  /// No key below the child is less, and all keys before it are. Empty in the first entry.
+  /// Separator: the child's keys are >= this key, and earlier keys are less. Empty in entry 0.
   tree_text bound{};
-  std::uint64_t row = 0;
+  std::uint64_t row = 0;   ///< The number of the row with the child page.
   std::uint64_t count = 0; ///< The number of the entries in the leaves below.
 };
 
@@ -53,6 +53,7 @@ inline void put_tree_child(std::string& out, const tree_child& x) {
   put_packed(out, x.count);
 }
 
+/// A cursor at byte offset `at`. `number` (a varint), `text` and `child` each read and advance.
 class tree_page_reader {
 public:
   explicit tree_page_reader(std::string_view page, std::size_t at = 0)

@@ -1,5 +1,5 @@
-/// Builds and reads the input of `sql explain` and `sql check FILE`: the sharding map as it would
-/// be if further tables were sharded.
+/// Builds and reads the input of the what-if commands `sql explain` and `sql check FILE`: the
+/// sharding map (which servers have which tables) as it would be if further tables were sharded.
 #pragma once
 
 #include "router/sql/advice/advice.pb.h"
@@ -11,12 +11,12 @@
 
 namespace troupe::sql {
 
-/// Fails with ec::malformed.
+/// Decodes a node's reply into the map and settings for the planner. Fails with ec::malformed.
 [[nodiscard]] expected<advice_basis>
 read_basis(const v1::SqlBasisQuery::Reply& x, std::string database);
 
-/// Adds the tables of `x`, which nobody has split yet, to `map`. Returns sentences on what it had
-/// to assume, and on definitions that would be refused. Fails if a key is no column.
+/// Adds the tables of `x` to `map` as if they were sharded. Returns notes on what it had to assume,
+/// and on definitions that would be refused. Fails if a table lacks its shard key column.
 /// @param found the definitions of those tables that a server has.
 [[nodiscard]] expected<std::vector<std::string>> overlay_tables(
   sharding_map& map, const v1::SqlOverlayQuery& x, const definition_map& found);

@@ -1,5 +1,5 @@
-/// The shell's actions `sql explain` and `sql check FILE DATABASE`.
-///
+/// The shell subcommands (*actions*) that predict how the SQL proxy would route statements after
+/// sharding: `sql explain` for given statements, and `sql check FILE DATABASE` for a query log.
 /// A log may be large, so the shell checks it locally, and asks the node only for the sharding map.
 #pragma once
 
@@ -16,7 +16,7 @@ namespace troupe::sql {
 
 [[nodiscard]] std::vector<action> advice_actions();
 
-/// Explains each statement of `text`, as one client executes them.
+/// Explains the statements of `text` as one session, under the map in `basis`. Appends `notes`.
 [[nodiscard]] parts::shown explain_sql(
   std::string_view text, const advice_basis& basis,
   const std::vector<std::string>& notes);

@@ -1,6 +1,5 @@
-/// Reads the statements of a MySQL general log, slow log or script, from chunks of any size.
-///
-/// It keeps one statement and one line at most, each cut at `logged_bytes_max`.
+/// Reads the statements of a MySQL general log, slow log or script for `sql check FILE`, from
+/// chunks of any size. Buffers one statement and one line at most, each cut at `logged_bytes_max`.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -31,7 +30,7 @@ struct log_entry {
   std::uint64_t connection = 0;
   std::uint64_t line = 0; ///< The line in which the entry begins.
   std::string text{};
-  bool is_whole = true;
+  bool is_whole = true; ///< False: `text` was truncated.
 
   /// Appends to `text` as much as its limit allows.
   void append(std::string_view bytes);
@@ -40,7 +39,7 @@ struct log_entry {
 
 using log_receiver = std::function<void(const log_entry&)>;
 
-/// Reads one format.
+/// The interface of the parser for one format. `log_reader` chooses and feeds the parser.
 class query_log_format : public noncopyable {
 public:
   virtual ~query_log_format() = default;
@@ -52,7 +51,7 @@ public:
 /// Detects the format from the file's start. Call `read` for each chunk, and then `finish`.
 class log_reader {
 public:
-  explicit log_reader(log_receiver to);
+  explicit log_reader(log_receiver to); ///< `to` gets each parsed entry.
 
   /// Both fail with ec::invalid_argument if the file has none of the formats.
   [[nodiscard]] error read(std::string_view bytes);

@@ -1,5 +1,5 @@
-/// Summarises a query log for `sql check FILE`: counts how its statements would be routed after
-/// sharding, by their normalised texts (*forms*). Its memory is bounded.
+/// Summarises a query log for `sql check FILE`, in bounded memory. Counts statements by *verdict*
+/// (how the SQL proxy would route them after sharding) and by *form* (normalised text).
 #pragma once
 
 #include "router/sql/advice/query_log.hpp"
@@ -23,19 +23,19 @@ struct form_count {
   std::string form{};
   std::uint64_t count = 0;
   std::uint64_t line = 0; ///< This and the next two are from the first example.
-  std::string reason{};
-  std::string remedy{};
+  std::string reason{};   ///< Why the statement would be refused.
+  std::string remedy{};   ///< What the user can do about that.
 };
 
 class tally {
 public:
-  static constexpr std::size_t forms_max = 10'000; ///< The limit for each verdict.
-  static constexpr std::size_t clients_max = 100'000;
+  static constexpr std::size_t forms_max = 10'000;    ///< The limit for each verdict.
+  static constexpr std::size_t clients_max = 100'000; ///< Tracked connections.
 
-  /// @pre `basis` outlives it.
+  /// @param basis the sharding map and settings to judge by; must outlive this object.
   explicit tally(const advice_basis& basis) : basis_{&basis} {}
 
-  void take(const log_entry& x);
+  void take(const log_entry& x); ///< Judges and counts the next entry of the log.
 
   [[nodiscard]] std::uint64_t count(verdict_kind x) const;
 

@@ -1,4 +1,4 @@
-/// Predicts how a SQL port would route the statements of one client to the shards (slots), for
+/// Predicts how the SQL proxy would route the statements of one client to the *slots* (shards), for
 /// `sql explain` and `sql check FILE`. It asks no server.
 #pragma once
 
@@ -17,12 +17,12 @@ namespace troupe::sql {
 
 /// How a statement would be routed, from the best to the worst.
 enum class verdict_kind : std::uint8_t {
-  unchanged, ///< It uses no table of the map.
+  unchanged, ///< It uses no sharded table.
   one_slot,
   all_slots, ///< Or several.
-  merged,
-  job,
-  several, ///< It is refused unless `sql.transactions` is "several".
+  merged,    ///< A server must sort or aggregate the rows of the slots.
+  job,       ///< DDL that a background job applies to each slot.
+  several,   ///< Writes across slots: refused unless `sql.transactions` is "several".
   refused,
 };
 
@@ -33,13 +33,13 @@ inline constexpr auto verdict_names = std::to_array<std::string_view>(
   return verdict_names.at(static_cast<std::size_t>(x));
 }
 
-/// What plans depend on, besides the client.
+/// The sharding map and the settings under which statements are judged.
 struct advice_basis {
   sharding_map map{};
   std::string database{}; ///< The database under examination.
   sql::syntax syntax{};
-  std::size_t merge_bytes_max = std::size_t{8} << 20;
-  bool allows_several = false;
+  std::size_t merge_bytes_max = std::size_t{8} << 20; ///< Limits a merge's input.
+  bool allows_several = false; ///< `sql.transactions` is "several".
 
   /// Returns the server group of a schema; that of `database` if the map lacks the schema.
   [[nodiscard]] std::string_view group_of(std::string_view schema) const;
@@ -53,13 +53,14 @@ struct judgement {
   bool fills_ids = false; ///< troupe generates ids; the plan has example values.
 };
 
+/// Simulates one client's session: its current database, autocommit and transaction.
 class client_model {
 public:
   explicit client_model(std::string database) : database_{std::move(database)} {}
 
   void use(std::string database) { database_ = std::move(database); }
 
-  /// Judges the first statement of `text`, and follows its effect on the session.
+  /// Judges the first statement of `text` (truncated unless `is_whole`), and updates the session.
   [[nodiscard]] judgement
   execute(std::string_view text, bool is_whole, const advice_basis& basis);
 

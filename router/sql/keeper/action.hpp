@@ -18,14 +18,14 @@ struct action {
   parts::command_run run;     ///< Its first argument is `name`.
   std::vector<parts::flag> flags{}; ///< Several actions may have the same flag.
 
-  /// Decides between actions of one name. Null: this action is the fallback.
+  /// Whether this action handles the invocation, if several have one name. Null: the fallback.
   bool (*takes)(const parts::invocation&) = nullptr;
 };
 
 /// The result of an action that only has a sentence: `{"text": ...}`.
 [[nodiscard]] parts::shown shown_text(const std::string& text);
 
-/// The names in "g1,g2".
+/// Splits a comma-separated list, such as "g1,g2".
 [[nodiscard]] std::vector<std::string> names_in(std::string_view list);
 
 [[nodiscard]] error no_such_group(const std::string& group);
@@ -44,9 +44,10 @@ showing_text(expected<Query> (*ask)(const parts::invocation&)) {
 [[nodiscard]] std::string
 shown_line(std::string_view text, std::size_t characters_max = std::string_view::npos);
 
-/// The actions of router/sql/moves.
+/// Returns the actions that move schemas between groups (a master server with its slaves).
 [[nodiscard]] std::vector<action> move_actions();
 
+/// Returns the actions that list, place and shard databases.
 [[nodiscard]] std::vector<action> keeper_actions();
 
 /// Calls `done` with a sentence for each job that has stopped. The list is empty if the keeper, the

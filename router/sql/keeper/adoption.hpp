@@ -1,9 +1,8 @@
-/// Rebuilds the SQL sharding map and the counters of ids from the *marks*: the copies of the map
-/// that the database servers store.
-///
-/// A database whose marks are newer than the map leaves the map. So no port, job or move uses it
-/// until it is *adopted*: after a restore by the keeper (the coordinating node), otherwise by
-/// `sql adopt`, because another cluster may use the servers.
+/// Disaster recovery for sharded SQL: rebuilds the sharding map and the AUTO_INCREMENT counters
+/// from the *marks*, the copies of the map that each group (master and slaves) of servers stores.
+/// A database whose marks are newer than the map is removed from the map, so that nothing uses it
+/// until it is *adopted* (rebuilt). After a restore, the keeper (the coordinating node) adopts it.
+/// Otherwise an operator must run `sql adopt`, because another cluster may use the servers.
 #pragma once
 
 #include "router/sql/keeper/marks.hpp"
@@ -19,9 +18,9 @@ namespace troupe::sql {
 
 /// What the operator must supply where the marks are incomplete.
 struct adoption_hints {
-  /// The group of a schema, or for "database.table" its key, or `*` if it is global.
+  /// Maps a schema to its group, and "database.table" to its shard key, or `*` if it is replicated.
   std::map<std::string, std::string> values{};
-  std::uint32_t slots = 0;
+  std::uint32_t slots = 0; ///< The number of shards. 0: not given.
 };
 
 /// Adopts all databases that it can. Returns a summary, or throws why some cannot be adopted.
@@ -34,7 +33,7 @@ void require_adopted(
 /// Keeps the marks up to date, and notices those that are newer than the map.
 class mark_watch {
 public:
-  /// Call it about once a second.
+  /// Checks and writes the marks if that is due. Call it about once a second.
   void tick(sql::world& world);
 
 private:

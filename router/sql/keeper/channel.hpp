@@ -1,6 +1,6 @@
-/// A streaming connection to a SQL server, for moves of schemas between groups. Beyond a
-/// `server_link`, it can read an answer of any size packet by packet, can let several servers work
-/// at once, and can connect to a slave.
+/// A streaming connection to a SQL server, for moving schemas between groups (a master with its
+/// slaves). Waits suspend the calling fiber. Unlike a plain `server_link`, it can read an answer of
+/// any size packet by packet, can let several servers work at once, and can connect to a slave.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -29,7 +29,7 @@ public:
   virtual void send(std::string_view payload, answer_kind kind) = 0;
   void send_query(std::string_view statement);
 
-  /// Returns whether the answer is complete, after `timeout` at the latest.
+  /// Waits up to `timeout`, and returns whether the answer is complete. `receive` returns it.
   [[nodiscard]] virtual bool has_answered(duration timeout) = 0;
   [[nodiscard]] virtual query_result receive(duration deadline) = 0;
 
@@ -45,7 +45,7 @@ public:
   /// them, foreign keys are ignored, and a wait for a lock lasts a second.
   void reset_settings();
 
-  /// Takes a named server lock like `take_over`, but without first waiting for its holder.
+  /// Takes a named server lock (GET_LOCK), and first kills the connection that holds it.
   void seize(std::string_view lock);
 };
 
@@ -55,7 +55,7 @@ using channel_opener = std::function<std::unique_ptr<channel>(
   sql::world& world, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in)>;
 
-/// A condition for `information_schema`, some of whose columns ignore letter case.
+/// Returns a case-sensitive `column = name`; some columns of `information_schema` ignore case.
 [[nodiscard]] std::string name_equals(std::string_view column, std::string_view name);
 
 } // namespace troupe::sql

@@ -15,11 +15,11 @@ struct check_finding {
   std::string kind;
   std::string schema;
   std::string table;
-  std::string text;
+  std::string text; ///< Describes the inconsistency for the operator.
 };
 
 /// Scans all split (sharded) and global (replicated) tables, and returns the inconsistencies.
-/// Raises a counter of ids that is too low.
+/// Raises an AUTO_INCREMENT counter that is too low. `world` gives access to the servers.
 [[nodiscard]] std::vector<check_finding>
 check_database(sql::world& world, const std::string& database);
 

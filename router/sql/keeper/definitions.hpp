@@ -1,5 +1,5 @@
-/// Reads the definitions of tables from a SQL server, and checks whether DDL keeps a sharded table
-/// valid: its shard key, unique indexes and foreign keys.
+/// Reads table definitions from a SQL server, and checks that DDL keeps a sharded table valid: its
+/// shard key, unique indexes and foreign keys. A *group* is a master server with its slaves.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -15,28 +15,28 @@
 namespace troupe::sql {
 
 struct defined_column {
-  table_column routed{};
+  table_column routed{}; ///< The name, type and flags that routing needs.
   std::string charset{};
   bool is_generated = false;
 };
 
 struct foreign_key {
-  std::string parent{}; ///< With its schema and a dot, if that is another one.
+  std::string parent{}; ///< The referenced table; "schema.table" if in another schema.
   std::vector<std::pair<std::string, std::string>> columns{}; ///< Own, and the parent's.
   std::string on_update{};
   std::string on_delete{};
 };
 
 struct definition {
-  bool has_transactions = true;
-  bool is_plain = true; ///< No view, sequence or table with system versioning.
+  bool has_transactions = true; ///< The table's storage engine is transactional.
+  bool is_plain = true;         ///< No view, sequence or table with system versioning.
   std::vector<defined_column> columns{};
 
   /// The columns of each index, by index name. A prefix or an expression is an empty name.
   std::map<std::string, std::vector<std::string>> unique_indexes{};
   std::map<std::string, foreign_key> foreign_keys{};
 
-  /// Null if there is none.
+  /// Finds a column by name. Null if there is none.
   [[nodiscard]] const defined_column* column(std::string_view name) const;
   [[nodiscard]] std::vector<table_column> routed_columns() const;
 };
@@ -56,16 +56,16 @@ rows_about_table(server_link& link, const std::string& query);
 [[nodiscard]] std::vector<std::string>
 show_tables(server_link& link, const std::string& schema);
 
-/// "`schema`.`table`".
+/// Returns the quoted name "`schema`.`table`".
 [[nodiscard]] std::string qualified(std::string_view schema, std::string_view table);
 
-/// "'a', 'b'".
+/// Returns a list of SQL literals: "'a', 'b'".
 [[nodiscard]] std::string quoted_texts(const std::vector<std::string>& texts);
 
 /// What SHOW CREATE TABLE says.
 struct creation {
-  std::string statement{};   ///< Without the next id. Empty: there is no such table.
-  std::uint64_t next_id = 0; ///< 0: it names none.
+  std::string statement{};   ///< Without `next_id`. Empty: there is no such table.
+  std::uint64_t next_id = 0; ///< The option AUTO_INCREMENT=n. 0: absent.
 
   /// A normalised text, equal for a table and for the one that `statement` creates.
   [[nodiscard]] std::string form() const;
@@ -74,7 +74,7 @@ struct creation {
 [[nodiscard]] creation
 show_create(server_link& link, const std::string& schema, const std::string& table);
 
-/// A checksum of the forms of these tables. 0 if none of them exists.
+/// Returns a checksum of each table's `creation::form`. 0 if none of the tables exists.
 [[nodiscard]] std::uint32_t fingerprint_of(
   server_link& link, const std::string& schema, const std::vector<std::string>& tables);
 
@@ -90,16 +90,15 @@ struct database_description {
   sharding_map map{}; ///< It also has the group of each ordinary database.
   definition_map tables{};
   bool is_mysql = false;
-  std::uint32_t server_version = 0; ///< 0: unknown.
-  std::map<std::string, error> silent_groups{};
+  std::uint32_t server_version = 0;             ///< 0: unknown.
+  std::map<std::string, error> silent_groups{}; ///< The groups that failed to answer.
 };
 
 /// Asks all groups for their databases, and the group of `database` for `tables`.
 [[nodiscard]] database_description describe_database(
   sql::world& world, const std::string& database, const std::vector<std::string>& tables);
 
-// -- rules
-
+/// A DDL statement, with the definitions of the tables before and after it.
 struct change_of_tables {
   const sharded_database& database;
   const std::vector<std::string>& tables; ///< Those that `statement` changes.

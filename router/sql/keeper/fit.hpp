@@ -1,5 +1,5 @@
-/// Provisions a group of SQL servers for the schemas of a database: creates them, and copies
-/// accounts and grants from the database's *home*, the group that has its original schema.
+/// Provisions a group (a SQL master with its slaves) for the schemas of a database: creates them,
+/// and copies accounts and grants from the database's *home*, the group with its original schema.
 #pragma once
 
 #include "router/sql/keeper/grants.hpp"
@@ -12,7 +12,7 @@
 
 namespace troupe::sql {
 
-/// Afterwards, in the group of `target`:
+/// Copies schemas (without tables), accounts and grants. Afterwards, in the group of `target`:
 ///
 /// - `schemas` and `database` exist. New ones have the character set of `database` at `home`.
 /// - The accounts and roles exist that have rights on `database` at `home`, or global rights.
@@ -41,7 +41,7 @@ inline constexpr auto rights_refused = std::string_view{"rights cannot be copied
 struct rights_copy {
   server_link& home;
   server_link& target;
-  /// Empty: all accounts, with their rights on databases as they are.
+  /// The database whose grants `schemas` get. Empty: copy all accounts, with their database rights.
   std::string database;
   std::vector<std::string> schemas;
   const grants& present; ///< The current grants at `home`.
@@ -67,8 +67,8 @@ struct rights_copy {
   void check();
 };
 
-/// Gives each group without databases the accounts of the others, if a port serves all groups: such
-/// a port may create a database there. It only adds, so the next node may repeat it.
+/// Copies the other groups' accounts to each group without databases, if a SQL proxy serves all
+/// groups and so may create a database there. It only adds, so another node may repeat the work.
 class account_seeder {
 public:
   /// Seeds the groups that need it. Call it often; it sends nothing once all groups are done.

@@ -1,5 +1,5 @@
-/// The accounts of a SQL server and their rights, and the statements that copy them to another.
-/// `home` has the grants of the source server, and `target` those of the destination.
+/// Reads a SQL server's accounts and rights, and builds the statements that copy them to the
+/// servers of other shards. `home` has the source's grants, and `target` the destination's.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -30,29 +30,31 @@ struct grant_target {
 /// "SELECT" or "GRANT OPTION", and its column if it has one. A role has "USE", and perhaps "ADMIN".
 using privilege_set = std::set<std::pair<std::string, std::string>>;
 
+/// An account or a role, with its credentials and rights.
 struct principal {
   std::string method{}; ///< The authentication plugin.
-  std::string hash{};
+  std::string hash{};   ///< The password hash.
   bool is_role = false;
   bool is_restricted = false; ///< It has a partial revoke of MySQL.
   std::string default_role{}; ///< Only MariaDB reports it.
   std::map<grant_target, privilege_set> rights{};
-  bool is_namesake = false; ///< See `mark_namesakes`.
+  bool is_namesake = false; ///< An unrelated role at `home` has the same name.
   bool operator==(const principal&) const = default;
 };
 
 struct grants {
-  bool has_patterns = true;               ///< False with MySQL's `partial_revokes`.
+  /// Whether schema names in grants may have wildcards. False with MySQL's `partial_revokes`.
+  bool has_patterns = true;
   std::map<grantee, principal> holders{}; ///< Without troupe's and the system's.
   bool operator==(const grants&) const = default;
 };
 
 [[nodiscard]] grants read_grants(server_link& link);
 
-/// Schema, kind, name and column of all that exists. The column is empty for the thing itself.
+/// The existing objects of grants, each with a column name, or with "" for the whole object.
 using object_set = std::set<std::pair<grant_target, std::string>>;
 
-/// The pattern that matches only this name.
+/// Escapes wildcards: returns the GRANT pattern that matches only this name.
 [[nodiscard]] std::string exact_pattern(std::string_view name);
 
 /// Returns the grantees with rights on `database` or, with `with_global`, global rights; those who

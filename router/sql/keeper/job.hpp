@@ -1,7 +1,7 @@
 /// The persistent state of a *job*: a change, such as DDL, that must reach all schemas of a sharded
-/// SQL database. The catalog has it under `sql-job/<database>`, so that another node can resume it.
-/// The *keeper* is the node that runs jobs. DDL is first tried on empty tables in a *trial schema*,
-/// and the result is checked against the *rules* for sharded tables.
+/// SQL database. The catalog (the cluster's metadata store) has it under `sql-job/<database>`, so
+/// that the next *keeper* (the node that runs jobs) can resume it. DDL is first tried on empty
+/// tables in a *trial schema*, and the result is checked against the *rules* for sharded tables.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -18,26 +18,26 @@ namespace troupe::sql {
 
 inline constexpr auto job_prefix = std::string_view{"sql-job/"};
 
-inline constexpr auto entry_bytes_max = std::size_t{48} << 10;
+inline constexpr auto entry_bytes_max = std::size_t{48} << 10; ///< Per catalog entry.
 
 struct job_outcome {
   std::uint64_t job = 0;
   std::optional<sql_error> failure{};
-  std::uint64_t map_version = 0;
-  std::uint64_t affected = 0;
+  std::uint64_t map_version = 0; ///< The first sharding map with the job's changes.
+  std::uint64_t affected = 0;    ///< Affected rows, summed over the shards.
 };
 
-/// The numbers of both enums are stored.
+/// A database's current or last job. The numbers of both enums are stored, so keep their order.
 struct table_job {
   /// The first four are those of `OpenSqlJob`.
   enum class kind : std::uint8_t {
-    define,
-    rights,
-    copies,
-    drop,
-    shard,
-    declare,
-    unshard
+    define,  ///< Runs DDL in each schema.
+    rights,  ///< Copies the grants of the original (home) schema to all schemas.
+    copies,  ///< Repairs the copies of global (replicated) tables.
+    drop,    ///< Empties the other schemas after DROP DATABASE.
+    shard,   ///< Creates the schemas of the shards.
+    declare, ///< Sets how a table is distributed (`sql table`).
+    unshard  ///< Drops the schemas of the shards.
   };
 
   enum class state : std::uint8_t {
@@ -51,15 +51,15 @@ struct table_job {
   std::uint64_t number = 0;
   kind what = kind::define;
   state phase = state::ended;
-  std::uint64_t ticket = 0;
+  std::uint64_t ticket = 0;    ///< Random request id, the same in each retry.
   std::string keeper{};        ///< The only keeper that may continue the job.
   std::uint64_t time_us = 0;   ///< NOW() of its statement, in each schema.
-  std::uint64_t opened_us = 0; ///< When its reservation has begun.
+  std::uint64_t opened_us = 0; ///< When the job reserved the database.
   std::vector<std::string> tables{};
   std::string statement{};
-  std::string settings{};
+  std::string settings{}; ///< The client's session variables, as arguments of SET.
 
-  /// Fingerprints of `tables` in the trial schema, before and after the statement.
+  /// Fingerprints (definition checksums) of `tables` in the trial schema, before and after the DDL.
   std::uint32_t model = 0;
   std::uint32_t after = 0;
 
@@ -100,7 +100,7 @@ struct table_job {
 [[nodiscard]] std::string_view to_string(table_job::kind x);
 [[nodiscard]] std::string_view to_string(table_job::state x);
 
-/// Throws ec::malformed.
+/// These decode and encode the catalog entry. `read_job` throws ec::malformed.
 [[nodiscard]] table_job read_job(std::string_view value);
 [[nodiscard]] std::string print_job(const table_job& x);
 

@@ -1,8 +1,8 @@
 /// Schedules the jobs of sharded SQL databases, such as DDL on all shards: one at a time for each
-/// database. Its functions run in fibers, and all state that matters is in the catalog.
-///
-/// A job is written to its catalog entry first, and then named in the sharding map, which excludes
-/// moves. At its end, too, the entry changes first. The *keeper* is the node that runs this class.
+/// database. Runs in fibers on the *keeper*, the coordinating node. All state that matters is in
+/// the catalog, the cluster's metadata store. A *stopped* job has failed halfway.
+/// A job is written to its catalog entry first, and then named in the sharding map, which keeps
+/// schemas from moving to other servers. At the job's end, too, the entry changes first.
 #pragma once
 
 #include "router/sql/keeper/work.hpp"
@@ -19,7 +19,7 @@
 namespace troupe::sql {
 
 struct opened_job {
-  std::uint64_t job = 0; ///< 0: ask again.
+  std::uint64_t job = 0; ///< The job's number. 0 without `failure`: busy, ask again.
   std::optional<sql_error> failure{};
 };
 
@@ -48,20 +48,20 @@ public:
   /// Goes on with a stopped job, or ends it as it is if `abandons`. Throws its failure.
   void resume(sql::world& world, const std::string& database, bool abandons);
 
-  /// The jobs that have stopped, as this keeper has seen them last.
+  /// Returns the stopped jobs by database, as this keeper has seen them last.
   [[nodiscard]] const std::map<std::string, table_job>& stopped() const {
     return stopped_;
   }
 
   // -- in the background
 
-  /// Goes on with the jobs that nobody works on. Call it about once a second.
+  /// Resumes orphaned jobs, as after a failover. Call it about once a second.
   void look_after(sql::world& world);
 
   /// Copies the grants while a DDL job runs, which may take hours. Returns whether it did.
   bool copy_rights_beside(sql::world& world, const std::string& database);
 
-  /// What `sync_rights` has copied last.
+  /// Returns the cached grants that were last copied to the shards of database `x`.
   [[nodiscard]] grants& copied_rights(sql::world& world, const spread& x);
 
   /// Drops the cached state, which another keeper may have outdated.

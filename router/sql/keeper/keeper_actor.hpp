@@ -1,6 +1,6 @@
-/// The actor of the *keeper*, which coordinates sharded SQL databases. It runs *tasks*, which are
-/// fibers. Each node has this actor, but only that of the catalog's master runs tasks.
-///
+/// The actor of the *keeper*, which coordinates sharded SQL databases. It runs *tasks*: fibers that
+/// reach servers and metadata through a `world`. Each node has this actor, but tasks run only on
+/// the master (leader) of the catalog, the cluster's metadata shard.
 /// A component with work of its own needs no actor. It adds a *duty*, a permanent task, in
 /// `part::prepare`, and answers its rpcs with `task_rpc`.
 #pragma once
@@ -33,7 +33,7 @@ struct run_task {
   task_body body;
 };
 
-/// Private: runs in the actor.
+/// An internal message that makes the actor call `what`.
 struct keeper_call {
   std::function<void()> what;
 };
@@ -44,10 +44,10 @@ using keeper_actor = caf::typed_actor<
   caf::reacts_to<router::data_changed>,
   caf::replies_to<registry::push>::with<std::uint64_t>, caf::reacts_to<keeper_call>>;
 
-/// Spawns the actor, and publishes it.
+/// Spawns the actor, and publishes its handle to the node's other components.
 [[nodiscard]] expected<actors::child_handle> start_keeper(parts::environment& in);
 
-/// The `channel_opener` for the `world` of this actor's tasks.
+/// Opens a streaming connection to a server group's master, or to `slave`, for this actor's tasks.
 [[nodiscard]] std::unique_ptr<channel> open_channel(
   sql::world& world, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in);
@@ -56,7 +56,7 @@ using keeper_actor = caf::typed_actor<
 /// If it ends or fails, it starts again a second later. Call this in `part::prepare`.
 void add_duty(parts::locator& locator, task_body duty);
 
-/// The catalog's master, or none if it is this node.
+/// Returns the node that runs the tasks now; none if that is this node.
 [[nodiscard]] expected<std::optional<node_id>> find_keeper(const parts::rpc_context& in);
 
 /// Runs `body` at the keeper of this node. `done` runs in the admin actor, shortly before the
@@ -65,7 +65,7 @@ void ask_sql_keeper(
   const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done);
 
-/// Runs `describe_database` through `ask_sql_keeper`, for callers outside a task.
+/// Fetches the sharding map and the definitions of `tables`, for callers outside a task.
 void ask_description(
   const parts::rpc_context& in, const std::string& database,
   const std::vector<std::string>& tables,
@@ -99,6 +99,7 @@ void answer_in_task(
     });
 }
 
+/// Makes an admin rpc that `answer_in_task` answers with `handler`.
 template <class Query>
 [[nodiscard]] parts::rpc
 task_rpc(typename Query::Reply (*handler)(sql::world&, const Query&)) {

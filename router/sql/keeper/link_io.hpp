@@ -1,5 +1,5 @@
 /// The MySQL connections on which the keeper, the coordinator of sharded databases, runs
-/// statements. They suspend the calling fiber, and their sockets run on the loop of the node.
+/// statements. They suspend the calling *task* (fiber); their sockets run on the node's event loop.
 #pragma once
 
 #include "actors/net/socket_poller_io.hpp"
@@ -22,7 +22,7 @@ struct link_environment {
   std::string password;
   std::shared_ptr<const server_tls> tls; ///< Null: none.
   const sql::world* world = nullptr;
-  const all_roles* roles = nullptr;
+  const all_roles* roles = nullptr; ///< The current master and slaves of each group.
 
   /// Returns a function that makes the calling task test its condition again.
   std::function<std::function<void()>()> waker;

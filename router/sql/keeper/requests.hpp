@@ -16,6 +16,7 @@ inline constexpr auto default_slots = std::uint32_t{32};
 /// Returns the one server group that has this unsharded database. Empty if no group has it.
 [[nodiscard]] std::string owning_group(sql::world& world, const std::string& database);
 
+/// Chooses the group (a master with its slaves) in which a database will be created.
 std::string
 place_database(sql::world& world, const std::string& database, const std::string& group);
 
@@ -24,6 +25,7 @@ std::string shard_database(
   sql::world& world, job_scheduler& jobs, const std::string& database,
   std::uint32_t slots, std::vector<std::string> groups);
 
+/// Drops the shards' schemas, which must have no tables, and makes the database an ordinary one.
 std::string
 unshard_database(sql::world& world, job_scheduler& jobs, const std::string& database);
 
@@ -32,8 +34,8 @@ struct declaration {
   std::string database;
   std::string table;
   std::optional<table_layout::kind> what{}; ///< None: an ordinary table.
-  std::string key{};
-  std::string group{};
+  std::string key{};                        ///< The shard key column, for `split`.
+  std::string group{}; ///< The server group that gets the whole table, for `apart`.
 };
 
 std::string

@@ -21,7 +21,7 @@ public:
   /// @pre `body` throws nothing.
   void add(std::function<void()> body);
 
-  /// Runs tasks until all wait. Returns the latest time for the next call.
+  /// Runs tasks until all wait. Returns their earliest deadline; call `run` again by then.
   /// @pre it is not called by a task.
   time_point run(time_point now);
 
@@ -31,7 +31,7 @@ public:
   /// The number of the calling task.
   [[nodiscard]] std::uint64_t current() const { return current_; }
 
-  /// Ends the `wait` of a task, which resumes in `run`. Has no effect if it has ended.
+  /// Ends the `wait` of a task, which resumes in `run`. Has no effect if the task has ended.
   void wake(std::uint64_t number);
   void wake_all();
 

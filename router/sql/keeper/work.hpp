@@ -1,8 +1,8 @@
 /// The steps of jobs, such as DDL, at the servers of a sharded SQL database. Each step can be
 /// repeated after any failure, also by the next keeper (the coordinating node).
-///
-/// A *slot* is a schema with one shard of the rows. The *home schema* has an empty *model* of each
-/// sharded table, and DDL is first tried on copies of the models in the *trial schema*.
+/// A *slot* is a schema with one shard of the rows. The *home schema* has the database's own name,
+/// and an empty *model* of each sharded table. DDL is first tried on copies of the models in the
+/// *trial schema*. A *group* is a master with its slaves. A *global* table is copied to each slot.
 #pragma once
 
 #include "router/sql/keeper/grants.hpp"
@@ -19,9 +19,9 @@
 
 namespace troupe::sql {
 
-/// A sharded database, as a version of the map has it.
+/// Where the schemas of one sharded database are, according to a snapshot of the sharding map.
 struct spread {
-  /// Throws ec::not_found if it is not sharded.
+  /// Throws ec::not_found if `database` is not sharded.
   spread(sharding_map all, std::string database);
 
   sharding_map map;
@@ -30,7 +30,7 @@ struct spread {
 
   [[nodiscard]] const sharded_database& sharded() const { return *map.find(name); }
   [[nodiscard]] std::string group_of(const std::string& schema) const;
-  [[nodiscard]] std::vector<std::string> slots() const;
+  [[nodiscard]] std::vector<std::string> slots() const; ///< Returns the schema names.
 
   /// The schemas with rows of a table, without the home schema.
   [[nodiscard]] std::vector<std::string> schemas_of(const table_layout& x) const;
@@ -64,7 +64,7 @@ public:
   /// Changes the map, if it still names this job.
   void change_map(const std::function<void(sharding_map&, sharded_database&)>& change);
 
-  /// A connection on which the statements of former keepers have ended.
+  /// Connects to the group's master, once the statements of former keepers there have ended.
   [[nodiscard]] std::unique_ptr<server_link> control(const std::string& group);
 
   /// Calls `each` with the groups of `schemas` concurrently, and throws the first failure.
@@ -87,6 +87,7 @@ private:
 /// Makes the trial schema a copy of the models, and sets `job.model`.
 void prepare_trial(job_work& x);
 
+/// Returns the error for a request that is blocked by a job that has failed halfway.
 [[nodiscard]] sql_error refusal_for_stopped(const job_work& x);
 
 /// Checks the result of the DDL in the trial schema. Returns a refusal, or fills `job.before`.
@@ -104,6 +105,7 @@ void prepare_trial(job_work& x);
 
 /// Creates the database's schemas, with accounts and rights, in their server groups.
 void spread_database(job_work& x);
+/// Gives the job's table its new layout (`sql table`), at the servers and in the map.
 [[nodiscard]] std::optional<sql_error> declare_table(job_work& x);
 /// Drops the tables of all its other schemas, after DROP DATABASE in the home schema.
 [[nodiscard]] std::optional<sql_error> empty_slots(job_work& x);
@@ -115,7 +117,7 @@ void gather_database(job_work& x);
 [[nodiscard]] std::string text_for_hidden_rows(const spread& x, const std::string& table);
 
 /// Gives all schemas the rights of the home schema. Returns the conflicts of accounts.
-/// @param former see `rights_copy`. Afterwards it is what was copied.
+/// @param former the grants that were copied last time; updated to those copied now.
 /// @param is_beside another task runs the job, and must keep its connections.
 std::vector<std::string> sync_rights(job_work& x, grants& former, bool is_beside = false);
 
@@ -128,8 +130,8 @@ compare_copies(sql::world& world, const spread& x, const std::string& table, boo
 
 // -- ids.cpp
 
-/// Raises the counter to `above`, reserves `count` ids, and returns the first.
-/// @param former gets the counter as it was before.
+/// Raises the table's AUTO_INCREMENT counter to `above`, reserves `count` ids, and returns the
+/// first. `former` receives the counter's old value.
 std::uint64_t reserve_ids(
   sql::world& world, const std::string& database, const std::string& table,
   std::uint64_t count, std::uint64_t above, std::uint64_t* former = nullptr);
@@ -138,7 +140,7 @@ std::uint64_t reserve_ids(
 [[nodiscard]] std::string
 index_across_slots(sql::links& links, const spread& x, const std::string& table);
 
-/// Gives ports their blocks of ids, and admits the ids that programs give themselves.
+/// Gives ports (SQL proxies) blocks of AUTO_INCREMENT ids, and checks the ids that clients supply.
 ///
 /// A server sees duplicates only within one slot. So a given id needs each port's promise that it
 /// will not write the id elsewhere, and is then looked up in the other slots. An id above the

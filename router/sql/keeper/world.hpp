@@ -1,5 +1,5 @@
-/// The *keeper* coordinates sharded SQL databases. This is the interface of its *tasks* to the
-/// catalog, the masters of the replication groups, and the other nodes.
+/// The *keeper* coordinates sharded SQL databases. `world` connects its *tasks* to the *catalog*
+/// (the cluster's metadata shard), the *groups* (each a SQL master with slaves), and other nodes.
 ///
 /// A task is a plain function that runs at the catalog's master, in a fiber of its own. A call of
 /// `world` or `server_link` returns when its result is there. Other tasks run meanwhile, and only
@@ -83,23 +83,23 @@ struct stored_value {
   std::uint64_t version = 0; ///< 0: there is none.
 };
 
-/// The answer of a node to `SqlUsersQuery`.
+/// The state of one node's port (SQL proxy), as `world::ask_nodes` reports it.
 struct node_state {
   std::string name{};
   std::string failure{}; ///< Not empty: it has not answered.
   bool is_old = false;   ///< Its release does not know the map. It has a `failure` too.
   bool has_port = false;
-  std::uint64_t map_version = 0;
+  std::uint64_t map_version = 0; ///< The version of the sharding map that it follows.
   /// Statements and transactions in progress on *held* schemas, which a move has paused.
   std::uint32_t users = 0;
-  bool serves_all = false;
+  bool serves_all = false; ///< The port serves all groups: `sql.group` is "*".
   /// A statement may be about to write one of the queried ids to another shard.
   bool contests_ids = false;
 };
 
 struct alert_kind {
-  const char* condition = "";
-  bool is_critical = false; ///< Otherwise a warning.
+  const char* condition = ""; ///< The alert's name: "sql_job_stopped".
+  bool is_critical = false;   ///< Otherwise a warning.
 };
 
 using all_roles = std::map<std::string, published_roles, std::less<>>;
@@ -124,7 +124,7 @@ public:
 
   // -- servers
 
-  /// The present roles of all groups.
+  /// Returns the current master and slaves of each group, by group name.
   [[nodiscard]] virtual all_roles groups() const = 0;
 
   /// Connects to the group's master, and waits some seconds for one. Throws ec::not_found if there
@@ -153,7 +153,7 @@ public:
   // -- nodes and people
 
   /// Asks each node that is alive or suspect once, for at most `deadline`.
-  /// @param ids as in `SqlUsersQuery`. May be empty.
+  /// @param ids the AUTO_INCREMENT ids to which `node_state::contests_ids` refers. May be empty.
   [[nodiscard]] virtual std::vector<node_state>
   ask_nodes(duration deadline, const id_request& ids) = 0;
 
@@ -165,7 +165,7 @@ public:
   alert(const alert_kind& kind, const std::string& subject, const std::string& text)
     = 0;
 
-  /// Writes to the log and the journal.
+  /// Writes to the log and to the journal, the cluster's event history.
   virtual void tell(const std::string& subject, const std::string& text) = 0;
 };
 

@@ -1,5 +1,6 @@
-/// The sharding map of SQL, which the catalog stores: which server group has which schema. A
-/// sharded database has a *home* schema of its own name, and one schema for each *slot* (shard).
+/// The sharding map, by which the SQL proxy routes: which *group* (a master with its slaves) has
+/// which schema. The catalog, the cluster's metadata store, keeps the map. A sharded database has a
+/// *home* schema of its own name, and one schema for each *slot* (shard).
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
@@ -17,7 +18,7 @@ namespace troupe::sql {
 
 inline constexpr std::uint32_t slots_max = 256;
 
-/// The ids that a program has given to new rows, and their slots: `slots_max` if unknown.
+/// Maps the AUTO_INCREMENT ids that a client has supplied to their slots: `slots_max` if unknown.
 /// A negative id is in two's complement.
 using slots_by_id = std::map<std::uint64_t, std::uint32_t>;
 
@@ -42,7 +43,7 @@ struct table_column {
   bool operator==(const table_column&) const = default;
 };
 
-/// A table that `sql table` has named. All others are ordinary tables of the home schema.
+/// How a table is distributed (`sql table`). Others are ordinary tables of the home schema.
 struct table_layout {
   enum class kind : std::uint8_t {
     split,  ///< Each slot has the rows of its keys.
@@ -51,7 +52,7 @@ struct table_layout {
   };
 
   kind what = kind::split;
-  std::string key{};    ///< The name of a column, which the table may lack so far.
+  std::string key{};    ///< The shard key column, which the table may lack so far.
   std::string schema{}; ///< Only `apart` uses it.
   std::vector<table_column> columns{}; ///< Empty: the table does not exist.
 
@@ -83,7 +84,7 @@ struct sharding_map {
   /// The names of sharded databases, and of their tables and keys, are ASCII.
   std::map<std::string, sharded_database, std::less<>> sharded{};
 
-  /// Schemas whose move is about to be decided. New statements for them wait.
+  /// Schemas in the cutover of a move to another group. New statements for them wait.
   std::set<std::string, std::less<>> held{};
 
   /// Returns null if the database is not sharded.
@@ -93,10 +94,10 @@ struct sharding_map {
   [[nodiscard]] const table_layout*
   find(std::string_view database, std::string_view table) const;
 
-  /// Empty if the map does not say.
+  /// Returns the group that has `schema`; empty if the map does not say.
   [[nodiscard]] std::string_view group_of(std::string_view schema) const;
 
-  /// The sharded database whose name and `__` a schema's name begins with. Otherwise empty.
+  /// Returns "shop" for "shop__07" if "shop" is a sharded database. Otherwise empty.
   [[nodiscard]] std::string_view database_of(std::string_view schema) const;
 
   /// The slots of a sharded database in their order, and then the schemas of tables apart.
@@ -133,13 +134,13 @@ is_named_as_sql_slot(std::string_view schema, std::string_view database);
 /// `CRC32(key) % slots`, as a server computes it. An integer is in its plain decimal form.
 [[nodiscard]] std::uint32_t slot_of_key(std::string_view key, std::uint32_t slots);
 
-/// Why a database for which the map `lags` is not used.
+/// Returns the error text for a database that is unusable because the map `lags`.
 [[nodiscard]] std::string text_for_outdated(std::string_view database);
 
 /// A name in backticks.
 [[nodiscard]] std::string quoted_name(std::string_view name);
 
-/// A statement that is the same in each slot, but for the name of the schema.
+/// A statement template: `in` returns the statement with another slot's schema name filled in.
 class slot_text {
 public:
   slot_text() = default;

@@ -1,4 +1,5 @@
-/// Reads and writes the catalog entry with the sharding map of SQL.
+/// Serializes the SQL sharding map (which servers have which schema) for the cluster's metadata
+/// store, the catalog, which keeps it under `map_key`.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -11,10 +12,10 @@ namespace troupe::sql {
 
 inline constexpr auto map_key = std::string_view{"sql-map"};
 
-/// Fails with ec::malformed.
+/// Decodes the result of `print_sql_map`. Fails with ec::malformed.
 [[nodiscard]] expected<sharding_map> read_sql_map(std::string_view value);
 
-/// Equal maps give equal bytes.
+/// Encodes the map. Equal maps give equal bytes.
 [[nodiscard]] std::string print_sql_map(const sharding_map& x);
 
 } // namespace troupe::sql

@@ -1,4 +1,4 @@
-/// The tokens and clauses of a SELECT whose rows are merged from several slots (shards).
+/// Parses a SELECT into tokens and clauses, so that the SQL proxy can merge several shards' rows.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -72,7 +72,7 @@ inline constexpr auto all_rows = std::numeric_limits<std::uint64_t>::max();
 /// A table in FROM.
 struct source {
   std::string alias{};                ///< All three members are in lower case.
-  std::string key{};                  ///< Empty if the table is not split.
+  std::string key{};                  ///< The shard key column. Empty: not sharded.
   std::vector<std::string> columns{}; ///< Empty if they are unknown.
 };
 
@@ -89,15 +89,15 @@ struct sort_term {
 };
 
 struct row_limit {
-  bool is_written = false;
-  bool has_ties = false;
+  bool is_written = false; ///< The statement has a LIMIT or FETCH clause.
+  bool has_ties = false;   ///< WITH TIES
 
   /// It has a parameter, or syntax that the server lacks. The server's error is the answer.
   bool is_faulty = false;
   std::uint64_t offset = 0;
   std::uint64_t count = all_rows;
 
-  /// The rows up to the last one that is sent.
+  /// Returns `offset + count`, at most `all_rows`.
   [[nodiscard]] std::uint64_t end() const {
     return count > all_rows - offset ? all_rows : offset + count;
   }
@@ -112,20 +112,20 @@ struct clauses : noncopyable {
   [[nodiscard]] std::string with_limit(std::uint64_t count) const;
 
   std::string text;
-  planning::token_list words;
-  std::vector<token> all;
+  planning::token_list words; ///< The lexer's output for `text`.
+  std::vector<token> all;     ///< `words` with their roles. The spans below point here.
 
   std::string options; ///< Optimizer hints and STRAIGHT_JOIN, with a final blank.
   bool is_distinct = false;
   bool counts_all = false; ///< SQL_CALC_FOUND_ROWS
   std::vector<select_item> items;
   std::vector<source> sources;
-  tokens from; ///< This clause and the next five are as in `planning::block`.
+  tokens from;
   tokens where;
-  tokens grouping;
+  tokens grouping; ///< GROUP BY; parsed in `groups`.
   tokens having;
-  tokens paging;
-  tokens locking;
+  tokens paging;  ///< LIMIT; parsed in `limit`.
+  tokens locking; ///< FOR UPDATE and the like.
   std::vector<sort_term> groups;
   std::vector<sort_term> order;
   row_limit limit;
@@ -135,7 +135,7 @@ struct clauses : noncopyable {
 [[nodiscard]] std::variant<sql_error, std::unique_ptr<clauses>>
 read_clauses(const merge_query& x);
 
-/// The refusal of `what`, which a statement may have if it goes to one slot.
+/// Returns the error for a construct `what` that works only in a statement on a single shard.
 [[nodiscard]] sql_error cannot_merge(std::string_view what, std::string_view remedy = {});
 
 } // namespace troupe::sql::merging

@@ -15,7 +15,7 @@ namespace troupe::sql::merging {
 
 inline constexpr std::size_t decimal_digits_max = 65;
 
-/// The type of an operand.
+/// The SQL type of an expression that the shards compute.
 struct value_type {
   enum class kind : std::uint8_t {
     integer,
@@ -59,32 +59,32 @@ struct field {
   enum class form : std::uint8_t {
     number, ///< Exact. A date or a time becomes a number with the same order.
     real,
-    hex,
+    hex,    ///< A string, as the hex digits of its bytes.
     moment, ///< A date or a time, as it is.
     address,
   };
 
-  std::size_t column = 0; ///< The index in the rows from the shards.
-  form how = form::number;
+  std::size_t column = 0;  ///< The index in the rows from the shards.
+  form how = form::number; ///< How the values are written in JSON.
   std::string type{};      ///< Empty: the smallest SQL type that fits the values.
   std::string collation{}; ///< Only `hex` uses it.
   /// The minimum scale of a DECIMAL. None: integers will do.
   std::optional<std::size_t> scale{};
 
   // What `write_rows` has seen.
-  std::size_t length = 0; ///< The most digits before the point, or the most characters.
-  std::size_t fraction = 0;
-  std::string example{}; ///< One of the values, if they are addresses.
+  std::size_t length = 0;   ///< The most digits before the point, or the most characters.
+  std::size_t fraction = 0; ///< The most digits after the point.
+  std::string example{};    ///< One of the values, if they are addresses.
 
-  /// The expression for its value, if it is the field with this index.
+  /// Returns the SQL that decodes this field, given its `index` in the JSON_TABLE.
   [[nodiscard]] std::string expression(std::size_t index) const;
 };
 
 /// Returns a value as JSON, in one canonical spelling. None if it does not have the form `how`.
 [[nodiscard]] std::optional<std::string> encode(field::form how, std::string_view value);
 
-/// The JSON array of the rows. It has no single quote and no backslash. None if a value does
-/// not have the form of its field.
+/// Returns the rows as a JSON array without single quotes or backslashes, and measures the values
+/// in `fields`. Call it before `json_table`. None if a value does not have the form of its field.
 [[nodiscard]] std::optional<std::string>
 write_rows(std::vector<field>& fields, const std::vector<sql_values>& rows);
 

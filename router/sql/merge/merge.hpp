@@ -26,14 +26,14 @@ namespace troupe::sql {
 /// A query around the merged one that depends only on the number of its rows.
 struct outer_query {
   std::string before{}; ///< The text up to the opening bracket.
-  std::string behind{};
-  bool counts = false; ///< It selects COUNT(*) from the rows. Otherwise it has EXISTS.
+  std::string behind{}; ///< The text after the merged query.
+  bool counts = false;  ///< It selects COUNT(*) from the rows. Otherwise it has EXISTS.
 };
 
 /// One SELECT, without UNION or WITH. Its subqueries and joins stay within a slot. The planner
 /// has refused windows, variables and whatever else depends on the rows of other slots.
 struct merge_query {
-  std::string_view text;   ///< Names its tables in `schema`, as for `slot_text`.
+  std::string_view text;   ///< Qualifies its tables with `schema`, in backticks.
   std::string_view schema; ///< One of the slots.
   const sharded_database& database;
   sql::syntax syntax{};
@@ -49,9 +49,8 @@ struct merge_round {
     one_slot, ///< Any of them.
   };
   where at = where::slots;
-  slot_text text;
-  /// Limits the answers together. Beyond it: `merge_too_large`.
-  std::size_t bytes_max = 0;
+  slot_text text;            ///< The query. `text.in(schema)` gives the SQL for one slot.
+  std::size_t bytes_max = 0; ///< Limits all answers; beyond it, use `merge_too_large`.
 };
 
 class merge : public noncopyable {
@@ -72,7 +71,7 @@ public:
   /// What FOUND_ROWS() gives afterwards.
   [[nodiscard]] virtual std::uint64_t found_rows() const = 0;
 
-  /// The partial and the final query in outline, for people. It needs no round.
+  /// Describes the partial and the final query for people. May be called before `next`.
   [[nodiscard]] virtual std::vector<std::string> outline() const = 0;
 };
 

@@ -20,7 +20,7 @@ namespace troupe::sql::merging {
 /// The columns of the tables in FROM, in lower case.
 struct known_columns {
   std::set<std::string> names{};
-  bool is_complete = true;
+  bool is_complete = true; ///< False: the columns of some table are unknown.
 };
 
 /// Replaces the aliases and positions in GROUP BY, HAVING and ORDER BY by what they stand for.
@@ -38,7 +38,7 @@ public:
   name_resolver(
     const std::vector<select_item>& items, tokens from, const known_columns& columns);
 
-  /// @pre all terms of GROUP BY come before HAVING.
+  /// These resolve a term of GROUP BY, one of ORDER BY, and HAVING. Resolve GROUP BY before HAVING.
   [[nodiscard]] tokens group_term(tokens xs);
   [[nodiscard]] tokens order_term(tokens xs);
   [[nodiscard]] tokens condition(tokens xs);
@@ -76,13 +76,13 @@ inline constexpr auto wide_zero = std::string_view{"0.00000000000000000000000000
 
 /// An expression that the slots compute for each of their rows or groups.
 struct operand {
+  /// The aggregate function, if any. `extreme`: MIN or MAX. `bits`: BIT_AND, BIT_OR or BIT_XOR.
   enum class kind : std::uint8_t { plain, count, sum, extreme, bits };
 
   std::string text{};
   kind what = kind::plain;
-  /// The column of the answer that has this expression.
-  std::optional<std::size_t> item{};
-  bool is_column = false; ///< It is a column, or MIN or MAX of one.
+  std::optional<std::size_t> item{}; ///< The index of the item with this expression.
+  bool is_column = false;            ///< It is a column, or MIN or MAX of one.
   bool has_aggregate = false;
   bool is_grouped = false; ///< The slots group by it.
 
@@ -97,7 +97,7 @@ struct operand {
 /// A part of a formula.
 struct piece {
   enum class kind : std::uint8_t {
-    text,
+    text,    ///< Literal SQL.
     any,     ///< The operand in some row of the group.
     extreme, ///< `text` is MIN or MAX.
     bits,    ///< `text` is the function.
@@ -110,16 +110,16 @@ struct piece {
 
   kind what = kind::text;
   std::string text{};
-  std::vector<std::size_t> operands{};
-  bool is_rounded = false; ///< It is the first argument of ROUND(x, n).
+  std::vector<std::size_t> operands{}; ///< Indexes in `shape::operands`.
+  bool is_rounded = false;             ///< It is the first argument of ROUND(x, n).
 };
 
 struct formula {
   std::vector<piece> pieces{};
-  bool has_calls = false;
-  bool makes_json = false;
+  bool has_calls = false;  ///< It calls a function on an aggregate.
+  bool makes_json = false; ///< One of those calls is of a JSON_ function.
 
-  /// Its value is that of an operand in one of the rows, so a key can stand for it.
+  /// The value is that of an operand in one of the rows, so a sort key can stand for it.
   bool is_choice = false;
 };
 
@@ -140,14 +140,14 @@ struct shape {
   bool has_groups = false; ///< It has GROUP BY or aggregates.
 
   std::vector<operand> operands{};
-  /// One for each item. None: as in its slot.
+  /// The formula of each item. None: the client gets the value that a slot has sent.
   std::vector<std::optional<formula>> outputs{};
   std::vector<std::size_t> groups{}; ///< Operands, if it regroups.
   std::optional<formula> having{};
   std::vector<formula> distinct{};
   std::vector<sort_formula> order{};
 
-  /// The row of an empty slot would lend its NULL to a column beside the aggregates.
+  /// Empty slots must send no row: its NULL could end up in a column beside the aggregates.
   bool skips_empty_slots = false;
   bool has_guessed = false; ///< See `name_resolver::has_guessed`.
 
@@ -165,7 +165,7 @@ struct shape {
   }
 };
 
-/// @param items those of `select`, in which columns may have replaced the stars.
+/// Divides `select`, or refuses it. `items` is its select list, perhaps with `*` expanded.
 [[nodiscard]] std::variant<sql_error, shape> make_shape(
   const clauses& select, const std::vector<select_item>& items,
   const known_columns& columns);

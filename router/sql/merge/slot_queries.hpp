@@ -35,15 +35,15 @@ struct merge_task {
   const std::vector<select_item>* items = nullptr;
   dialect session{};
   row_limit limit{};
-  shape form{};
-  std::vector<value_type> types{};          ///< The type of each operand.
-  std::vector<std::size_t> rounded_items{}; ///< See `find_rounded_items`.
+  shape form{};                    ///< The operands, and how the merge combines them.
+  std::vector<value_type> types{}; ///< The type of each operand.
+  std::vector<std::size_t> rounded_items{}; ///< Floats that the text format rounds.
 };
 
-/// The columns in which the slots send an operand.
+/// The indexes of the columns in which the slots send an operand.
 struct operand_columns {
-  std::size_t key = 0;
-  std::size_t value = 0;
+  std::size_t key = 0;   ///< The form for sorting and grouping.
+  std::size_t value = 0; ///< The form for computing.
 
   /// This column is 1 if the local time of a TIMESTAMP also stands for another time.
   std::optional<std::size_t> is_ambiguous{};
@@ -53,8 +53,8 @@ struct partial_query {
   std::string text{};
   std::size_t width = 0;        ///< The number of columns. The items come first.
   std::vector<bool> has_item{}; ///< False: the slots send NULL for this item.
-  std::vector<operand_columns> columns{};
-  std::map<std::size_t, std::size_t> exact_items{}; ///< The column of each rounded item.
+  std::vector<operand_columns> columns{};           ///< One for each operand.
+  std::map<std::size_t, std::size_t> exact_items{}; ///< Rounded item to exact column.
   bool is_limited = false; ///< A slot may have more rows than it sends.
 };
 

@@ -16,15 +16,16 @@ namespace troupe::sql::merging {
 [[nodiscard]] std::optional<sql_error>
 check_types(const merge_task& task, const std::vector<column_definition>& columns);
 
-/// A prepared statement gets all bits of a FLOAT or a DOUBLE(M, D), but the texts of the slots
-/// are rounded. Returns the items that they must send again, as a DOUBLE. Refuses one whose bits
-/// depend on whether a server uses a temporary table, which rounds.
+/// A prepared statement gets all bits of a FLOAT or a DOUBLE(M, D), but the shards send rounded
+/// texts. Returns the indexes of the select-list entries that the shards must also send as DOUBLE.
+/// Refuses an entry whose bits depend on whether a server uses a temporary table, which rounds.
 [[nodiscard]] std::variant<sql_error, std::vector<std::size_t>>
 find_rounded_items(const merge_task& task, const std::vector<column_definition>& columns);
 
 /// Whether the values of a DOUBLE of fixed scale are rounded to that scale.
 [[nodiscard]] bool keeps_scale(const operand& x);
 
+/// Returns the error that refuses "an expression of aggregates with `what`" across shards.
 [[nodiscard]] sql_error cannot_compute(std::string_view what);
 
 } // namespace troupe::sql::merging

@@ -1,8 +1,6 @@
 /// Turns the binlog of one server into statements that make the same changes to one schema at
-/// another server. It parses no rows: their events pass on in `BINLOG` statements.
-///
-/// The statements keep the order of the changes, but not the bounds of transactions.
-///
+/// another server, for online moves (`sql move`). It parses no rows: their events pass on in
+/// `BINLOG` statements. The statements keep the order of changes, but not transaction boundaries.
 /// Sources of the format: sql/log_event.h of MariaDB 10.11, and libbinlogevents of MySQL 8.0.
 #pragma once
 
@@ -24,7 +22,7 @@ struct log_place {
   auto operator<=>(const log_place&) const = default; // NOLINT(modernize-use-nullptr)
 };
 
-/// 7 for "binlog.000007".
+/// Returns the number of a binlog file: 7 for "binlog.000007".
 [[nodiscard]] std::uint64_t log_number(std::string_view file);
 
 struct log_statement {
@@ -34,6 +32,7 @@ struct log_statement {
   bool is_format = false;
 };
 
+/// Pass each event to `take`, and execute the results of `take_statements` at the target.
 class binlog_replayer {
 public:
   /// @param from where the events begin, between two transactions.
@@ -44,7 +43,7 @@ public:
   /// @param seconds the Unix time to stamp on it; the source's would look like lag at the target.
   [[nodiscard]] error take(std::string_view event, std::uint32_t seconds);
 
-  /// The end of the last event.
+  /// Returns the binlog position after the last event taken.
   [[nodiscard]] const log_place& place() const { return place_; }
 
   /// The size of what `take_statements` would return, roughly.

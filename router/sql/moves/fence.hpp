@@ -1,7 +1,7 @@
-/// Fences the source of a moving SQL schema, by one `RENAME TABLE` of all its tables.
-///
-/// That statement waits for open transactions, stops administrators too, is atomic, and is
-/// replicated. The table `mysql.troupe_fences` has the real names meanwhile.
+/// Fences (makes unusable) the old copy of a SQL schema that moves to other servers, by one
+/// `RENAME TABLE` of all its tables. That statement waits for open transactions, stops
+/// administrators too, is atomic, and is replicated. The table `mysql.troupe_fences` has the real
+/// names meanwhile.
 #pragma once
 
 #include "router/sql/keeper/marks.hpp"
@@ -27,8 +27,8 @@ void prepare_fences(server_link& link);
 void store_names(
   server_link& link, const std::string& schema, const std::vector<moved_table>& tables);
 
-/// Commits a write. Afterwards every later master has all that this one has logged, also a
-/// statement that was killed while it waited for a slave.
+/// A replication barrier: commits a write. Afterwards every later master has all that this one has
+/// logged, also a statement that was killed while it waited for a slave.
 void await_slave(server_link& link);
 
 /// Gives fenced tables their names back, if there are any. Returns the full names of the

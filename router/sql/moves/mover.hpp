@@ -1,5 +1,5 @@
-/// Executes the queued moves of SQL schemas between groups, one at a time, and retries those that
-/// fail. It runs in a fiber at the catalog's master.
+/// Executes the queued moves of SQL schemas between replication groups, one at a time, and retries
+/// those that fail. Runs in a fiber on the master of the catalog, the metadata shard.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -42,8 +42,8 @@ private:
   std::map<std::uint64_t, retry> retries_; // By the ids of the moves that have failed.
 };
 
-/// A permanent task that raises an alert for old tables whose move the catalog has forgotten, as
-/// after a restore. It does not drop them, because nothing proves that their move has succeeded.
+/// Runs forever, and alerts on tables left by a move that the catalog has forgotten, as after a
+/// restore. It does not drop them, because nothing proves that their move has succeeded.
 [[noreturn]] void watch_archives(sql::world& world);
 
 } // namespace troupe::sql

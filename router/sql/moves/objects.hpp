@@ -39,7 +39,7 @@ void enable_events(
 
 void drop_events(server_link& link, const std::string& schema);
 
-/// Drops all but the tables.
+/// Drops the schema's routines, views, triggers and events.
 void drop_programs(server_link& link, const std::string& schema);
 
 void drop_tables(server_link& link, const std::string& schema);

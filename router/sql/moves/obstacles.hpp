@@ -1,4 +1,4 @@
-/// The preflight check of `sql move`: finds what keeps a schema from moving to another group.
+/// The preflight check of `sql move`: finds what keeps a schema from moving to other SQL servers.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -11,12 +11,12 @@
 
 namespace troupe::sql {
 
-/// Throws ec::invalid_argument with the names of what is in the way.
+/// Checks both servers and the schema of `x`. Throws ec::invalid_argument, listing the obstacles.
 void check_move(
   server_link& source, server_link& target, const sharding_map& map,
   const schema_move& x);
 
-/// The first two parts of each name with dots in a statement, outside its literals.
+/// Returns (a, b) for each name `a.b` or `a.b.c` in a statement, outside its literals.
 [[nodiscard]] std::set<std::pair<std::string, std::string>>
 dotted_names(std::string_view text);
 

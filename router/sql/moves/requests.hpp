@@ -1,5 +1,5 @@
-/// Executes `sql move`, `sql rebalance` and `sql cancel`, which queue or cancel moves of schemas in
-/// the catalog. Each returns a sentence for the operator, or throws `known_failure`.
+/// Executes `sql move`, `sql rebalance` and `sql cancel`, which queue or cancel moves of schemas
+/// between replication groups. Each returns a sentence for the operator, or throws `known_failure`.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -13,9 +13,9 @@
 namespace troupe::sql {
 
 struct move_requests {
-  sql::world& world;
-  move_servers_maker make;
-  std::vector<std::string> dead_nodes{};
+  sql::world& world;       ///< Access to the servers and the cluster's metadata.
+  move_servers_maker make; ///< Creates the object that runs a move's preflight check.
+  std::vector<std::string> dead_nodes{}; ///< They block a move back to a former group.
 
   [[nodiscard]] std::string
   move(const std::string& schema, const std::string& group) const;

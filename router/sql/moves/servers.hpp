@@ -1,5 +1,5 @@
-/// The steps that move a SQL schema from the servers of a source group to those of a target group.
-/// `transfers` implements them in SQL, and tests have a fake.
+/// The steps by which a *mover* (the coordinating task) migrates a SQL schema from a source group
+/// (master and slaves) to a target group. `transfers` implements them in SQL; tests have a fake.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -23,7 +23,7 @@ public:
   /// Throws ec::invalid_argument if the schema cannot move. Changes nothing.
   virtual void check(const sharding_map& map) = 0;
 
-  /// End the connections of other movers, and wait until their statements have ended.
+  /// These lock out other movers: they end those connections, and wait for their statements to end.
   virtual void take_source() = 0;
   virtual void take_target() = 0;
 
@@ -69,7 +69,7 @@ public:
   /// Removes the events from the source, and then enables them at the target.
   virtual void pass_events() = 0;
 
-  /// Puts the old tables into the archive, and drops the rest of the schema at the source.
+  /// Moves the source's tables into the *archive*, a backup database, and drops the schema's rest.
   virtual void retire(const sharding_map& map) = 0;
 
   virtual void drop_archive() = 0;

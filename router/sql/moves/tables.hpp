@@ -1,4 +1,4 @@
-/// The tables of a SQL schema that moves, and the statements that copy and checksum their rows.
+/// Builds the statements that copy and checksum the rows of a schema that moves to other servers.
 #pragma once
 
 #include "router/sql/keeper/world.hpp"
@@ -14,7 +14,7 @@ struct moved_column {
   std::string type{};      ///< Without sizes: "varchar".
   std::string collation{}; ///< Empty unless it is a text.
   bool is_generated = false;
-  bool is_virtual = false;
+  bool is_virtual = false; ///< Generated, and not stored.
   bool operator==(const moved_column&) const = default;
 };
 
@@ -29,11 +29,10 @@ struct moved_table {
 [[nodiscard]] std::vector<moved_table>
 read_moved_tables(server_link& link, const std::string& schema);
 
-/// Selects the rows in a form that loses nothing.
-/// @param from the table's present name, quoted.
+/// Returns a SELECT that reads the rows losslessly. `from` is the table's present name, quoted.
 [[nodiscard]] std::string copy_query(const moved_table& x, std::string_view from);
 
-/// Counts the rows and adds up their hashes, so their order does not matter.
+/// Returns a query that counts the rows and adds up their hashes, so their order does not matter.
 [[nodiscard]] std::string checksum_query(const moved_table& x, std::string_view from);
 
 /// Makes INSERT statements of the rows of `copy_query`.

@@ -31,8 +31,8 @@ struct column_use {
   bool is_nullable = false; ///< For a key, true only after an outer join or an aggregate.
 };
 
-/// Finds the column of a table of the map that a name in a query means.
-/// Where it is in doubt, or has worked for too long, it finds nothing.
+/// Resolves a name in a query to a column of a table in the sharding map. `find` returns none if
+/// the name is ambiguous, or if the work budget is used up.
 class columns {
 public:
   columns(const plan_input& in, const planning::query& query);
@@ -50,7 +50,7 @@ public:
   /// Whether each row of the block comes only from rows of this source that share one key.
   [[nodiscard]] bool keeps_keys_apart(std::size_t block, std::size_t source);
 
-  /// Counts work. False if there has been too much of it.
+  /// Charges `steps` to the work budget. Returns false if the budget is used up.
   bool spend(std::size_t steps);
 
 private:
@@ -98,7 +98,7 @@ public:
   /// Returns the slots of all split tables.
   [[nodiscard]] slot_set all_slots() const;
 
-  /// The key that `key = literal` gives to all rows of this table that count.
+  /// Returns the key value to which `key = literal` restricts this table, if there is one.
   [[nodiscard]] const std::optional<std::string>& key_of(std::size_t source) const {
     return tables_[source].key;
   }

@@ -1,4 +1,5 @@
-/// Rewrites a SQL statement for a slot (shard): replaces tokens, and qualifies tables by a schema.
+/// Rewrites a SQL statement for one shard: replaces tokens (*words*), and puts the shard's schema
+/// before table names. Record the edits first, and then call `text` for each schema.
 #pragma once
 
 #include "router/sql/plan/input.hpp"
@@ -16,9 +17,9 @@ public:
   explicit edits(const token_list& words) : words_{words} {}
 
   void replace(range words, std::string text);
-  void append(std::size_t word, std::string text);
+  void append(std::size_t word, std::string text); ///< Inserts `text` after that token.
 
-  /// Replaces a table's name by that in the schema.
+  /// Replaces the tokens by `schema`.`table`, with the schema that `text` or `write` gets later.
   void qualify(range words, std::string_view table);
 
   /// Qualifies tables and columns, and replaces LAST_INSERT_ID(). Result columns keep their names.

@@ -12,12 +12,12 @@
 namespace troupe::sql::planning {
 
 struct plan_input {
-  const token_list& words;
+  const token_list& words; ///< The statement's tokens. Each `i` below indexes them.
   const plan_context& context;
   const sharding_map& map;
-  std::string_view mode{}; ///< `sql_mode`
-  std::size_t first = 0;   ///< The word behind EXPLAIN or SET STATEMENT ... FOR.
-  bool is_explained = false;
+  std::string_view mode{};   ///< `sql_mode`
+  std::size_t first = 0;     ///< The word behind EXPLAIN or SET STATEMENT ... FOR.
+  bool is_explained = false; ///< The statement is wrapped in EXPLAIN or the like.
 
   [[nodiscard]] bool has_mode(std::string_view x) const {
     return mode.find(x) != mode.npos;
@@ -35,13 +35,13 @@ struct plan_input {
   /// Whether the word stands for a sharded database, and is no column of that name.
   [[nodiscard]] bool names_sharded(std::size_t i) const;
 
-  /// A table of the map that one of these words may name. It prefers one that is not global.
+  /// Returns a table of the map that a word in `x` may name. Prefers one that is not replicated.
   [[nodiscard]] std::optional<named_table> suspect(range x) const;
 };
 
 [[nodiscard]] plan refused_plan(std::string_view reason, std::string_view remedy);
 
-/// "The split table `orders`", for the beginning of a sentence.
+/// Names a table at the start of an error message: "The split table `orders`".
 [[nodiscard]] std::string described(const named_table& x);
 
 /// Adds to `plan::databases`, unless it is empty, there already, or a system database.

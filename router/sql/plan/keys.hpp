@@ -1,4 +1,4 @@
-/// Converts a SQL literal to a sharding key, exactly as a server compares or stores it.
+/// Converts a SQL literal to a shard key, exactly as a server compares or stores it, for routing.
 #pragma once
 
 #include "router/sql/plan/input.hpp"
@@ -12,16 +12,16 @@ struct key {
   enum class kind : std::uint8_t {
     unclear, ///< No literal, or one that several keys may be equal to.
     null,
-    parameter,
-    value,
-    unfit, ///< To be stored, but out of the column's range, or too long.
+    parameter, ///< The placeholder `?`.
+    value,     ///< The key is known; see the member `value`.
+    unfit,     ///< To be stored, but out of the column's range, or too long.
   };
 
   kind what = kind::unclear;
-  std::string value{}; ///< The argument for `slot_of_key`.
+  std::string value{}; ///< The bytes that are hashed to choose the shard.
 };
 
-/// The only value of the column that is equal to these words.
+/// Returns the only key for which `column = words` holds. `words` is a range of tokens.
 [[nodiscard]] key
 compared_key(const plan_input& in, range words, const table_column& column);
 

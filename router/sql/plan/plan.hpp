@@ -1,9 +1,8 @@
-/// The planner for sharded SQL: decides from a statement and the map which schemas execute what.
-///
+/// The SQL proxy's planner: decides from a statement and the sharding map which schemas run what.
 /// A statement that is not understood is refused if it may name a table of the map, and passed on
-/// otherwise. Plans name schemas; the SQL port looks up their server groups. A *slot* is a schema
-/// with one shard of the rows. A *global* table has a copy in each slot and in the *home* schema,
-/// which has the database's own name.
+/// otherwise. Plans name schemas; the proxy looks up their *groups* (master and slaves). A *slot*
+/// is a schema with one shard of the rows. A *global* table has a copy in each slot and in the
+/// *home* schema, which has the database's own name. An *id* is an AUTO_INCREMENT value.
 #pragma once
 
 #include "router/sql/map/map.hpp"
@@ -28,7 +27,7 @@ struct plan_context {
   std::string_view database{}; ///< The current one. May be empty.
   sql::syntax syntax{};
   sql::settings settings{}; ///< The session's variables. May be empty.
-  std::size_t merge_bytes_max = std::size_t{8} << 20;
+  std::size_t merge_bytes_max = std::size_t{8} << 20; ///< Limits a merge's input.
 
   /// The client gets binary rows, with columns that a text would round.
   bool needs_all_bits = false;
@@ -80,7 +79,7 @@ struct plan {
     copies, ///< A `write` to a global table. The first piece, at home, gives the answer.
     each, ///< ANALYZE TABLE or the like. Executed without a transaction; answered as `append`.
     lock_tables, ///< Each text is a part of the list behind LOCK TABLES.
-    define, ///< A job changes `tables`. The text of the only piece names no database.
+    define, ///< DDL on `tables`, run as a job. The only piece's text names no database.
 
     needs_ids, ///< Plan again, with `id_count` ids of `tables[0]` from `first_id` on.
     needs_insert_id, ///< Plan again, with the value of LAST_INSERT_ID() as `insert_id`.
@@ -92,8 +91,8 @@ struct plan {
   /// comments follow, or it is a compound statement, this is all of the text.
   std::size_t length = 0;
 
-  sql_error why{};
-  std::string name{};
+  sql_error why{};    ///< The error for `refused`.
+  std::string name{}; ///< Depends on `what`; see `kind`.
 
   /// The databases whose tables or routines a plain statement uses, each once. A name without a
   /// database, and DATABASE(), count for the current one. Those of the server, such as `mysql`
@@ -121,16 +120,16 @@ struct plan {
   std::uint64_t id_count = 0; ///< Counts the ids that troupe generates.
   /// The highest id that the client has given to a row of `tables[0]`.
   std::uint64_t highest_id = 0;
-  slots_by_id given_ids{};
+  slots_by_id given_ids{}; ///< The ids that the client has supplied, with their slots.
 
   bool writes = false;         ///< It may change rows.
   bool commits = false;        ///< A server commits the transaction before it.
   bool uses_variables = false; ///< It names a user variable, other than those of troupe.
   bool asks_last = false;      ///< FOUND_ROWS(), ROW_COUNT(), or warnings.
   bool asks_insert_id = false; ///< A plain statement has LAST_INSERT_ID() or the like.
-  bool takes_snapshot = false;
+  bool takes_snapshot = false; ///< WITH CONSISTENT SNAPSHOT
   bool is_read_only = false;
-  bool chains = false;
+  bool chains = false; ///< AND CHAIN
 
   bool locks = false;   ///< FOR UPDATE and the like.
   bool may_end = false; ///< Its text does not show whether it commits or rolls back.

@@ -11,18 +11,19 @@
 
 namespace troupe::sql::planning {
 
+/// The entry point: decides which schemas execute the parsed `query`, or refuses it.
 [[nodiscard]] plan plan_rows(const plan_input& in, const planning::query& query);
 
-/// A statement on tables of the map, which all are in one database.
+/// The planning state of a statement whose tables are all in the sharding map, in one database.
 struct routing {
   const plan_input& in;
   const planning::query& query;
   std::string_view database;
-  std::uint32_t slots = 0;
-  planning::binding& binding;
-  planning::edits& edits;
+  std::uint32_t slots = 0;    ///< The database's number of slots.
+  planning::binding& binding; ///< The slots to which the conditions restrict each table.
+  planning::edits& edits;     ///< Rewrites the statement for a slot.
 
-  /// Returns a plan with `name`, `tables` and `writes`, but without pieces.
+  /// Returns a plan with `name`, `tables` and `writes`, but without the statements for the slots.
   [[nodiscard]] sql::plan plan(sql::plan::kind what) const;
 
   /// Plans the whole statement for each slot in `which`; for the first slot if `which` is empty.
@@ -39,7 +40,7 @@ struct routing {
   [[nodiscard]] range value_of(range assignment) const;
 };
 
-/// @pre the table is split or global.
+/// Plans an INSERT or REPLACE. @pre the table is split or global.
 [[nodiscard]] plan plan_insert(const routing& x);
 
 /// Whether further rows in its tables can only make a write change further rows.
@@ -51,6 +52,7 @@ struct routing {
 /// Plans a statement whose split tables are not bound to one slot.
 [[nodiscard]] plan plan_spread(const routing& x);
 
+/// Refuses a write that changes `column`, which is the shard key or the AUTO_INCREMENT column.
 [[nodiscard]] plan refused_change(const named_table& table, std::string_view column);
 /// Refuses a write because `what` could make the copies of a global table differ.
 [[nodiscard]] plan refused_variation(std::string_view what);

@@ -1,4 +1,5 @@
-/// The planner for sharded SQL by kind of statement. Each function begins at `plan_input::first`.
+/// The SQL proxy's planners, one for each kind of statement. Each reads the tokens from
+/// `plan_input::first` on, and returns a `plan`: which shards execute what, or a refusal.
 #pragma once
 
 #include "router/sql/plan/input.hpp"
@@ -10,18 +11,19 @@ namespace troupe::sql::planning {
 
 // plan.cpp
 
+/// The entry point: chooses the planner by the statement's first keyword.
 [[nodiscard]] plan plan_statement(const plan_input& in);
 
 // others.cpp
 
-/// Plans a statement that is not understood.
+/// Plans an unparsed statement: refuses it if it may name a sharded table, or else passes it on.
 [[nodiscard]] plan plan_unread(const plan_input& in);
 
 /// Plans a statement that uses tables only in the subqueries from `first` on.
 [[nodiscard]] plan plan_expressions(const plan_input& in, std::size_t first);
 
-/// Checks stored or compound code, which can only run in the home schema.
-/// @param body the word from which on it may write.
+/// Checks stored or compound code, which can run only in the database's original schema, not in its
+/// shards. Returns a refusal, or none. The code may write from token `body` on.
 [[nodiscard]] std::optional<plan> check_program(const plan_input& in, std::size_t body);
 
 [[nodiscard]] plan plan_compound(const plan_input& in);

@@ -1,5 +1,5 @@
-/// A client's session in one group of servers. It collects answers, or passes them to the
-/// `dispatcher`, which routes the client's statements. Runs on the loop of the SQL port.
+/// A *branch* is the session of a SQL proxy client in one group (master and slaves). It collects
+/// answers, or passes them to the `dispatcher`, which routes statements. Runs on the proxy's loop.
 #pragma once
 
 #include "router/sql/port/executor_io.hpp"
@@ -20,17 +20,17 @@ class dispatcher;
 /// What a client's session in any group begins with.
 struct login_info {
   sql::credentials credentials;
-  std::string host; ///< The client's IP address.
-  bool uses_slaves = false;
-  session_start start;
+  std::string host;         ///< The client's IP address.
+  bool uses_slaves = false; ///< Reads may go to slaves.
+  session_start start;      ///< The connection id, initial database and options.
 };
 
 class branch final : public executor_owner {
 public:
-  /// None: the answer was longer than its limit.
+  /// Receives the raw answer; none if the answer exceeded `bytes_max`.
   using answer_callback = std::function<void(std::optional<std::string>)>;
 
-  /// @pre `dispatcher` and `servers` outlive it, and `client` does until `leave`.
+  /// @pre `dispatcher` and `servers` outlive the branch; `client` lives until `executor().leave()`.
   branch(
     sql::dispatcher& dispatcher, executor_owner& client, sql::servers& servers,
     std::string group, const login_info& login);
@@ -48,7 +48,7 @@ public:
     std::string_view payload, std::size_t bytes_max, answer_callback done,
     bool is_of_client = false);
 
-  /// Serves KILL: ends the client's current statement with an error.
+  /// Serves KILL QUERY, or KILL CONNECTION: ends the client's current statement with an error.
   void interrupt(bool with_connection);
 
   /// The session's number of its transaction. 0: it has none.
@@ -61,7 +61,7 @@ public:
   [[nodiscard]] sql::executor& executor() const { return *executor_; }
   [[nodiscard]] client_session& session() const { return executor_->session(); }
 
-  id_history ids;
+  id_history ids;   ///< The insert ids in this group's answers, for LAST_INSERT_ID().
   std::string role; ///< The last SET ROLE that it has executed.
 
 private:
