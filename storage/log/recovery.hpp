@@ -5,13 +5,11 @@
 /// synced when it was written. If a missing frame is known to have been synced, the disk is
 /// damaged. Otherwise that frame and all later ones were never synced, and are dropped.
 ///
-/// A missing frame damages only the replicas that it may have belonged to. A later frame
-/// of a replica shows that none of its frames is missing, because it names the checksum
-/// of the previous one. A later state replaces all earlier ones. So what counts in the end
-/// is whether each record from base to end is there.
-///
-/// docs/internals/formats/node-log.md describes the rules. Memory: the index of the log,
-/// and the headers of one round.
+/// A missing frame damages only the replicas that it may have belonged to. A later frame of a
+/// replica shows that none of its frames is missing, because it names the checksum of the previous
+/// one. A *state* frame (a replica's term, vote and log bounds) replaces all earlier ones, so only
+/// the records within its bounds must exist. docs/internals/formats/node-log.md has the rules.
+/// Memory: the index of the log, and the headers of the frames that one sync covers.
 #pragma once
 
 #include "storage/log/index.hpp"
@@ -26,9 +24,9 @@ namespace troupe::storage {
 
 /// What the log has of one replica.
 struct found_log {
-  hard_state hard;
-  log_index records;
-  store_number store;
+  hard_state hard;       ///< Raft's term and vote.
+  log_index records;     ///< Where its Raft records are in the segments.
+  store_number store;    ///< Which of the replica's databases belongs to this log.
   std::uint32_t crc = 0; ///< Checksum of its last frame.
 
   enum class condition : std::uint8_t {
@@ -43,6 +41,7 @@ struct found_log {
   }
 };
 
+/// Call `begin` for each segment, `take` for each of its frames, and `finish` at the end.
 class log_recovery {
 public:
   /// Begins a segment. Call it in ascending order.
@@ -55,7 +54,7 @@ public:
   /// the frames to have been on disk. Returns true if the log ends earlier, and so has lost data.
   [[nodiscard]] bool finish(std::uint64_t synced);
 
-  // The results, after the last segment.
+  // The results, after `finish`. A `log_key` is a shard and a replica.
 
   [[nodiscard]] const std::map<log_key, found_log>& logs() const { return logs_; }
 

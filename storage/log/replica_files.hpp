@@ -7,8 +7,9 @@
 /// the list as `removed`, because a late message may still name it as a member. REPLICAS is beside
 /// the directory of the shards, so that it remains when somebody deletes that directory.
 ///
-/// The records, the epoch and the vote are in the node's log. The directory
-/// `shard-<shard>-<replica>/` contains `IDENT`, `lost+found/` and the database.
+/// The Raft records, the epoch (term) and the vote are in the write-ahead log that a node's
+/// replicas share. The directory `shard-<shard>-<replica>/` contains `IDENT` (the replica's ids),
+/// `lost+found/` (truncated records) and the *store* (the database of applied records).
 /// docs/internals/formats/node-log.md describes the files.
 #pragma once
 
@@ -24,10 +25,10 @@
 
 namespace troupe::storage {
 
-/// What the first members of a shard begin with; the same bytes on each of them.
+/// The initial log of a new shard; the same bytes on each of its first replicas.
 struct founding {
   shard_config config;           ///< Record 1 of epoch 1.
-  std::vector<slot_range> slots; ///< Record 2, where there are any.
+  std::vector<slot_range> slots; ///< Record 2: the shard's hash slots, if any.
 
   friend bool operator==(const founding&, const founding&) = default;
 };
@@ -93,6 +94,8 @@ public:
   [[nodiscard]] lsn durable() const { return own().durable; }
   [[nodiscard]] const hard_state& durable_hard() const { return own().durable_hard; }
 
+  /// These forward to the node's log. `save` stores epoch and vote. `release` allows deleting the
+  /// records up to `last`; `release_if_full` allows that only if the log is too large.
   void save(const hard_state& state) { log_->save(key_, state); }
   void append(std::span<const record_ptr> records) { log_->append(key_, records); }
   void release(lsn last) { log_->release(key_, last); }
@@ -113,8 +116,7 @@ public:
   /// `remove_directory` will keep the store.
   [[nodiscard]] error save_diverged(lsn common, wall_point now);
 
-  /// Removes the records behind `last` from the log. They are saved in `lost+found` first.
-  /// `now` is noted with them.
+  /// Saves the records after `last` in `lost+found` with the time `now`, then truncates the log.
   [[nodiscard]] error truncate_after(lsn last, wall_point now = {});
 
   /// Reads records from `first` on, up to about `bytes_max` bytes. See `node_log::read`.

@@ -1,6 +1,5 @@
 /// A *segment* is one file of the node's write-ahead log: a header, checksummed entries (*frames*),
 /// then zeros or remains of an earlier use.
-///
 /// Segments are made before they are needed and have their full length from the
 /// beginning, so that syncing an append does not change the length of the file. Old ones
 /// are reused under a new number.
@@ -38,8 +37,8 @@ list_segments(disk& files, const std::string& directory);
 /// A damaged header is no error, because frames have checksums of their own.
 [[nodiscard]] error check_segment_header(byte_view bytes, const std::string& path);
 
-/// Returns the length with which the segment was made. A file never becomes shorter than that,
-/// unless it is damaged. 0 if the header is damaged or does not state it.
+/// Returns the file length from the header in `bytes`; a shorter file is damaged. Returns 0 if the
+/// header is damaged or states no length.
 [[nodiscard]] std::uint64_t stated_length(byte_view bytes);
 
 /// A frame at `offset` of a segment.
@@ -59,11 +58,11 @@ void scan_frames(
 
 /// Work on the files of a log that takes too long for the thread that writes the log.
 struct segment_job {
-  std::optional<segment_number> make;
+  std::optional<segment_number> make; ///< The segment to create, if any.
   std::vector<segment_number> remove; ///< Ascending. They contain nothing any more.
   /// Segments that leave the log but hold records of a damaged replica. They are only renamed.
   std::vector<segment_number> keep{};
-  bool bypasses_cache = false; ///< See `disk_file::bypass_cache`.
+  bool bypasses_cache = false; ///< Writes the new segment with direct I/O.
 };
 
 /// Performs `job`, durably. The new segment has `bytes` bytes. Does not use the log, so it
@@ -85,7 +84,7 @@ public:
   [[nodiscard]] segment_number number() const { return number_; }
   [[nodiscard]] disk_file& file() const { return *file_; }
 
-  /// Frames are appended to this. It begins at the offset `buffer_begin()`.
+  /// The caller appends frames to this buffer, which begins at the file offset `buffer_begin()`.
   [[nodiscard]] byte_buffer& buffer() { return buffer_; }
   [[nodiscard]] std::uint64_t buffer_begin() const { return begin_; }
 

@@ -1,7 +1,7 @@
-/// Reads and checks records in *stretches*, ranges of some 64 KiB in the files of the write-ahead
-/// log. The functions do not use the log itself, so they may run in any thread. They fail with
-/// `ec::corrupt` if a record is not where it should be, which also happens if the log has given up
-/// its segment meanwhile.
+/// Reads and checks the Raft records of one replica (`of`) in *stretches*: ranges of some 64 KiB in
+/// the files (*segments*) of the node's write-ahead log. The functions open the files themselves,
+/// so they may run in any thread. They fail with `ec::corrupt` if a record is not where it should
+/// be, which also happens if the log has deleted or reused the segment meanwhile.
 #pragma once
 
 #include "actors/base/disk.hpp"

@@ -1,10 +1,8 @@
-/// The file SYNCED beside the segments of the write-ahead log: the number of a frame that was on
-/// disk.
-///
-/// The segments alone cannot show that their last frames were replaced by zeros, because that
-/// is also what a crash leaves. The mark is written after the sync of its frame, so every value
-/// that a start finds is true, and the mark needs no sync of its own. An old or missing mark
-/// only detects less.
+/// The file SYNCED, by which crash recovery detects that the write-ahead log has lost synced data.
+/// It holds the number of a log entry (*frame*) that was on disk. The log's files alone cannot show
+/// that their last frames were replaced by zeros, because a crash leaves zeros too. The mark is
+/// written after the sync of its frame, so any value found at startup is true, and the mark needs
+/// no sync of its own. An old or missing mark only detects fewer losses.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -21,7 +19,7 @@ public:
   synced_mark(disk& files, const std::string& directory)
       : files_{&files}, path_{directory + "/SYNCED"} {}
 
-  /// Reads the file. If it is missing or damaged, the number is 0.
+  /// Reads the file; call this first. If the file is missing or damaged, the number is 0.
   [[nodiscard]] error load();
 
   [[nodiscard]] std::uint64_t number() const { return number_; }

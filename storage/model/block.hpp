@@ -1,6 +1,6 @@
-/// Small checked blocks: `[u32 length LE][u32 crc32c][bytes]`, the crc over length and
-/// bytes. HARD, IDENT, REPLICAS and lost+found are made of them
-/// (docs/internals/formats/node-log.md).
+/// Checksummed blocks for a replica's small files, such as IDENT, REPLICAS and those in lost+found
+/// (docs/internals/formats/node-log.md). A block is `[u32 length LE][u32 crc32c][bytes]`. The
+/// checksum covers length and bytes.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -13,11 +13,11 @@ namespace troupe::storage {
 
 inline constexpr std::size_t block_header_bytes = 8;
 
-/// `bytes` behind their header.
+/// Returns a block: the header, followed by `bytes`.
 [[nodiscard]] byte_buffer seal(byte_view bytes);
 
-/// The bytes that `seal` was given, from a buffer that may be longer. Fails with
-/// `ec::corrupt` when length or crc are wrong.
+/// Checks a block and returns its payload, ignoring later bytes. Fails with `ec::corrupt` if the
+/// length or the checksum is wrong.
 [[nodiscard]] expected<byte_view> unseal(byte_view block);
 
 /// Returns the bytes in a file of one block. Fails as `read_file` and `unseal` do.

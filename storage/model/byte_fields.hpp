@@ -1,6 +1,6 @@
-/// Writes and reads the fields of flat formats: integers in little-endian order, and bytes
-/// behind their length. A format is described once, as a function template over the two
-/// writers, so that it cannot be measured in one way and written in another.
+/// Binary serialization for log records and shard messages: little-endian integers, 16-byte ids,
+/// and strings with a u32 length prefix. Write each format once, as a function template over `Out`
+/// (`byte_counter` or `byte_writer`), so that its measured and written sizes always agree.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -17,8 +17,7 @@
 
 namespace troupe::storage {
 
-/// Returns `x` in the byte order of the formats, or such an integer in that of this
-/// machine.
+/// Converts between the native byte order and little-endian, in either direction.
 template <std::unsigned_integral T>
 [[nodiscard]] constexpr T little_endian(T x) {
   if constexpr (std::endian::native == std::endian::little) {
@@ -50,7 +49,7 @@ private:
 
 class byte_writer {
 public:
-  /// @pre there is room for everything that is written.
+  /// Writes fields from `to` on, without bounds checks. @pre the buffer is large enough.
   explicit byte_writer(std::byte* to) : to_{to} {}
 
   template <std::unsigned_integral T>
@@ -77,8 +76,7 @@ private:
   std::byte* to_;
 };
 
-/// Reads fields from bytes that may come from anybody. Behind the end of the bytes, every
-/// field is 0 or empty, and `failed` says so.
+/// Reads fields from untrusted bytes. Past the end, fields are 0 or empty, and `failed` is true.
 class byte_reader {
 public:
   explicit byte_reader(byte_view from) : rest_{from} {}
@@ -133,7 +131,7 @@ private:
   bool failed_ = false;
 };
 
-/// Returns the bytes that `put` writes. It is called with both writers.
+/// Calls `put(out)` twice, to measure and then to write, and returns the written bytes.
 template <class Put>
 [[nodiscard]] std::string written_by(const Put& put) {
   auto counter = byte_counter{};
@@ -165,7 +163,7 @@ void put_range(Out& out, const slot_range& x) {
   out.number(x.last.value());
 }
 
-/// Returns false if there are no such slots.
+/// Reads an inclusive range of hash slots. Returns false if it is reversed or out of bounds.
 [[nodiscard]] inline bool get_range(byte_reader& in, slot_range& out) {
   out.first = slot{in.number<std::uint16_t>()};
   out.last = slot{in.number<std::uint16_t>()};

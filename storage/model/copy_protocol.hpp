@@ -1,5 +1,5 @@
-/// The messages by which a replica gets a snapshot (*copy*) of another one's store, like Raft's
-/// InstallSnapshot.
+/// The messages by which a replica downloads a snapshot (*copy*) of the database of another replica
+/// (the *source*), like Raft's InstallSnapshot.
 ///
 /// The receiver asks for one thing at a time, and repeats the request if no answer comes. So
 /// it alone decides how fast the copy is sent, and the source remembers only which copies it
@@ -23,24 +23,25 @@ namespace troupe::storage {
 /// Larger pieces would delay the records that use the same connection.
 inline constexpr std::size_t copy_piece_bytes = std::size_t{256} << 10;
 
-/// Asks for a copy of the present state. If it was made already, only for its files.
+/// Asks the source to make the copy, unless it exists already. Answered with `copy_list`.
 struct copy_wanted {
   friend bool operator==(const copy_wanted&, const copy_wanted&) = default;
 };
 
-/// Asks for a part of a file.
+/// Asks for a chunk of a file. Answered with `copy_piece`.
 struct piece_wanted {
-  std::uint32_t file = 0; ///< Its place in the list.
+  std::uint32_t file = 0; ///< Index in `copy_list::files`.
   std::uint64_t offset = 0;
 
   friend bool operator==(const piece_wanted&, const piece_wanted&) = default;
 };
 
-/// The copy can be removed.
+/// Tells the source that it may delete the copy.
 struct copy_done {
   friend bool operator==(const copy_done&, const copy_done&) = default;
 };
 
+/// A request from the receiver to the source, which replies with a `copy_answer`.
 struct copy_query {
   shard_id shard;
   std::uint64_t copy = 0; ///< Chosen by the receiver; another one for each copy.
@@ -61,16 +62,17 @@ struct copied_file {
   return name.ends_with(".sst");
 }
 
+/// The manifest of a copy.
 struct copy_list {
-  std::string database;
-  position at;     ///< The copy has everything that was applied up to here.
-  epoch of_source; ///< The epoch of the source after it has made the copy.
+  std::string database; ///< Identifies the source's database.
+  position at;          ///< The copy has everything that was applied up to here.
+  epoch of_source;      ///< The source's Raft term after it has made the copy.
   std::vector<copied_file> files;
 
   friend bool operator==(const copy_list&, const copy_list&) = default;
 };
 
-/// Up to `copy_piece_bytes`; fewer only at the end of a file.
+/// A chunk of a file. It has `copy_piece_bytes` bytes; fewer only at the end of the file.
 struct copy_piece {
   std::uint32_t file = 0;
   std::uint64_t offset = 0;

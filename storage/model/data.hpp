@@ -1,9 +1,7 @@
 /// Client requests to a shard, and the answers. *Master* and *slave* mean leader and follower.
-///
-/// Requests come from a port on the same node, or from another node through a remote
-/// reference. They are addressed to a shard's replica. Slaves answer
-/// only reads of some levels (`is_for_slaves`). They refuse all other requests with
-/// `not_master`, and name the master's node if they know it.
+/// A request goes to one replica of the shard, from a protocol server (such as the Redis port) on
+/// the same node, or from another node. Slaves answer only reads with weak consistency
+/// (`is_for_slaves`). They refuse the rest with `not_master`, and name the master's node if known.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -23,13 +21,13 @@ struct data_write {
   request_id request;
   std::uint64_t answered_below = 0; ///< All lower request numbers were answered.
   std::variant<conditional_write, command> what;
-  std::optional<ack_mode> mode; ///< None: the shard's default.
+  std::optional<ack_mode> mode; ///< Required durability. None: the shard's default.
 };
 
 /// Reads rows, all as of the same moment.
 struct data_read {
-  read_level level = read_level::lease;
-  std::vector<std::string> keys; ///< The keys that `what` reads.
+  read_level level = read_level::lease; ///< Required consistency.
+  std::vector<std::string> keys;        ///< The keys that `what` reads.
   std::variant<command, row_fetch> what;
   position seen{};    ///< The newest record that the client has seen.
   duration lag_max{}; ///< The staleness that `read_level::slave` allows.
@@ -44,10 +42,12 @@ struct data_wait {
   duration timeout{};
 };
 
+/// The envelope of any request. A `dedup_trim_record` reports closed client connections, and a
+/// `slot_request` is a step of migrating hash slots between shards.
 struct data_request {
   /// The caller's number for the request, unique among those under way.
   std::uint64_t id = 0;
-  slot in;
+  slot in; ///< The hash slot of the request's keys.
   std::variant<data_write, data_read, data_wait, dedup_trim_record, slot_request> what;
 
   /// How long the caller will wait. A duration, because the clocks of two nodes differ.
@@ -58,11 +58,11 @@ struct data_answer {
   std::uint64_t id = 0;
   answer_status status = answer_status::ok;
   std::string reply;
-  position at; ///< The record of a write, or the newest one that a read may show.
+  position at; ///< Log position of a write, or the newest one that a read may show.
   /// With `not_master`: the master's node, if known.
   std::optional<node_id> master;
   bool of_read = false; ///< Set for reads; not sent. A read may be repeated without harm.
-  position at_most{};   ///< Bounds the position of a repeated write without `at`.
+  position at_most{};   ///< For a retried write without `at`: an upper bound of it.
   std::uint64_t version_base = 0; ///< Written rows have this version plus `at.seq`.
 
   friend bool operator==(const data_answer&, const data_answer&) = default;

@@ -1,10 +1,9 @@
-/// Remembers which requests were executed, and their replies, so that a repeated request
-/// is not executed again.
+/// Deduplicates a shard's writes: remembers executed requests and their replies, for retries.
 ///
-/// The table is part of the applied state. Every replica builds it from the log alone, so all
-/// replicas have equal tables, and a new master knows the replies that the old one gave. A client
-/// is one connection of one incarnation of a node. Its row is removed when the connection is closed
-/// or the node has started again. Later requests of that client are refused and never executed.
+/// Every replica builds the table from the Raft log alone, so all have equal tables, and a new
+/// master (leader) knows the replies that the old one gave. A client is one connection of one
+/// incarnation (process start) of a node. Its row is removed when the connection closes or the node
+/// restarts. Later requests of that client are refused and never executed.
 ///
 /// The bytes of all replies are bounded. A dropped reply leaves its request marked as
 /// executed. Each master writes the limits into the log (`reply_limits`), so all replicas
@@ -53,9 +52,9 @@ inline constexpr std::size_t short_reply_bytes = 64;
 /// The reply to an executed request.
 struct kept_reply {
   std::string bytes;    ///< Empty if dropped.
-  lsn at{};             ///< Its record if the reply counts towards the limits, else 0.
+  lsn at{};             ///< Its log index if the reply counts towards the limits, else 0.
   bool dropped = false; ///< There was no room for the reply.
-  slot in{};            ///< The slot that the request wrote to.
+  slot in{};            ///< The hash slot that the request wrote to.
 
   friend bool operator==(const kept_reply&, const kept_reply&) = default;
 };
@@ -73,14 +72,14 @@ struct client_row {
 /// The closed connections of a node.
 struct node_row {
   troupe::incarnation incarnation; ///< All earlier incarnations have ended.
-  std::uint64_t closed_below = 0;  ///< All below are closed, except those in `open`.
+  std::uint64_t closed_below = 0; ///< Lower connection numbers are closed, unless `open`.
   std::set<std::uint64_t> open;
 
   [[nodiscard]] bool is_closed(const client_id& client) const;
   friend bool operator==(const node_row&, const node_row&) = default;
 };
 
-/// The rows that a batch has changed. The store writes them together with the batch.
+/// The rows that a batch of records has changed. The replica's database writes them with the batch.
 struct dedup_changes {
   std::map<client_id, std::optional<client_row>> clients; ///< None: the row is removed.
   std::map<node_id, node_row> nodes;
@@ -102,6 +101,7 @@ public:
     std::string reply;
   };
 
+  /// Returns whether `request` was executed, or may be now. The master asks before each write.
   [[nodiscard]] answer
   look_up(const request_id& request, const dedup_limits& limits) const;
 
@@ -111,15 +111,15 @@ public:
   /// Receives a client with its replies. Returns whether to continue.
   using client_visitor = std::function<bool(moved_client)>;
 
-  /// Visits all clients from `first` on, with their replies to writes to `slots`. Clients
-  /// without such replies matter too: a late copy of an answered write must not be executed.
+  /// For a slot migration: visits the clients from `first` on, with their replies to writes to
+  /// `slots`. Clients without any matter too: a late copy of an answered write must not run.
   void export_clients(
     const slot_range& slots, const client_id& first, const client_visitor& visit) const;
 
   /// Returns which connections are closed.
   [[nodiscard]] std::vector<dedup_trim_record> export_closed() const;
 
-  /// Restore rows from the store.
+  /// These refill the table from the replica's database when that is opened.
   void restore(const client_id& client, client_row row);
   void restore(const node_id& node, node_row row) { nodes_[node] = std::move(row); }
   void restore(const reply_limits& limits) { limits_ = limits; }

@@ -1,8 +1,7 @@
-/// The free space (*room*) of a node's disk, as state shared by the actors that use the disk. Also
-/// tracks which stores need a compaction, and how long the log has been waiting for I/O.
-///
-/// `storage/space` measures the disk and frees space. Replicas, the log and the applier look
-/// here when they have work anyway, so they need no messages. Thread-safe.
+/// The free space (*room*) of a node's disk, shared by the actors that use the disk. Also tracks
+/// which stores (the replicas' databases) need a compaction, and how long the write-ahead log has
+/// waited for I/O. `storage/space` measures the disk and frees space. The other actors poll this
+/// state when they have work anyway, so they need no messages. Thread-safe.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -21,15 +20,14 @@
 
 namespace troupe::storage {
 
-/// How full the disk of a node is, as far as its replicas have to know.
-/// The numbers are in messages.
+/// How full a node's disk is, relative to `disk_plan`. The numbers are sent in messages.
 enum class disk_level : std::uint8_t {
   ample = 0,
   low = 1, ///< Below the reserve: the replica does not count for writes that add data.
   exhausted = 2, ///< The reserve is nearly used up: it stores only records that delete.
 };
 
-/// How a node uses a disk of a given size.
+/// The free-space thresholds of a disk.
 struct disk_plan {
   /// With this reserve or a larger one, log and stores have their usual sizes.
   static constexpr std::uint64_t usual_reserve_bytes = std::uint64_t{1} << 30U;
@@ -47,11 +45,11 @@ struct disk_plan {
   }
 };
 
-/// `wanted_reserve_bytes` is the setting; 0 lets the size of the disk decide.
+/// Chooses the reserve: `wanted_reserve_bytes`, or if that is 0, a quarter of the disk up to 1 GiB.
 [[nodiscard]] disk_plan
 plan_disk(std::uint64_t disk_bytes, std::uint64_t wanted_reserve_bytes);
 
-/// The users of the log's files, which wait independently of each other.
+/// Who waits for log I/O: the writer's sync (`round`), its file worker, or its reader.
 enum class log_waiter : std::uint8_t { round, worker, reader };
 
 class disk_room {
@@ -63,7 +61,7 @@ public:
     return level_.load(std::memory_order_relaxed);
   }
 
-  /// Whether space should be freed soon: the level is not ample, or was not minutes ago.
+  /// Whether space should be freed soon: the level was low or worse within the last 10 minutes.
   [[nodiscard]] bool is_tight() const {
     return is_tight_.load(std::memory_order_relaxed);
   }
@@ -71,8 +69,8 @@ public:
   /// Updates the level, with hysteresis: it improves only well above its threshold.
   void measured(std::uint64_t free_bytes, time_point now);
 
-  /// Measures the disk, and returns whether new files of `bytes` would leave half of the
-  /// floor. Blocks. If the disk cannot be measured, the write has to find out.
+  /// Measures the disk, and returns whether new files of `bytes` would leave half of `floor_bytes`
+  /// free. Blocks. Returns true if the disk cannot be measured.
   [[nodiscard]] bool has_room_for(disk& files, std::uint64_t bytes, time_point now);
 
   // -- garbage in stores

@@ -1,5 +1,5 @@
-/// Records which epoch (Raft's term) wrote which range of a log. There is one entry per epoch, also
-/// for epochs whose records the log has deleted.
+/// Records which epoch (Raft's term) wrote which range of a shard's log, with one entry per epoch,
+/// also for deleted records. *Master*, *slave* and `lsn` are leader, follower and log index.
 ///
 /// It answers three questions without reading the log: the epoch of a record, whether two logs have
 /// the same record, and where two logs begin to differ. An epoch has one master, and a master only
@@ -28,7 +28,7 @@ struct epoch_start {
 
 class epoch_history {
 public:
-  /// Creates the history of a log that begins behind `base`.
+  /// Creates the history of an empty log that begins after `base`.
   explicit epoch_history(position base) : base_{base}, end_{base} {}
 
   /// Creates the history of an empty log that begins with record 1.
@@ -40,15 +40,15 @@ public:
   /// The last record.
   [[nodiscard]] position end() const { return end_; }
 
-  /// Adds the records behind the end, up to `last`. All have its epoch.
-  /// @pre there is at least one, and its epoch is not below that of the end.
+  /// Extends the log up to `last`. All new records have the epoch of `last`.
+  /// @pre `last` is after `end()`, and not of an earlier epoch.
   void append(position last);
 
-  /// Removes all records behind `last`.
+  /// Removes all records after `last`.
   /// @pre base().seq <= last <= end().seq.
   void truncate_after(lsn last);
 
-  /// The log has deleted the records up to `new_base`.
+  /// Notes that the log has deleted its records up to `new_base`.
   /// @pre base().seq <= new_base <= end().seq.
   void release_to(lsn new_base);
 
@@ -56,10 +56,10 @@ public:
   /// and may overlap with the log.
   void add_earlier(std::span<const epoch_start> earlier);
 
-  /// Returns the epoch of a record; none before `base` or behind `end`.
+  /// Returns the epoch of a record; none before `base` or after `end`.
   [[nodiscard]] std::optional<epoch> epoch_at(lsn seq) const;
 
-  /// Whether the log has this record, or begins right behind it.
+  /// Whether the log has this record, or begins right after it.
   [[nodiscard]] bool has(position record) const {
     return epoch_at(record.seq) == record.at;
   }

@@ -1,5 +1,7 @@
 /// Interfaces that turn a client's write into changes of rows: `evaluator` executes commands on a
-/// `row_view`. Optional extensions prefetch rows, reorder commands and recognize removals.
+/// `row_view`. Optional extensions prefetch rows, reorder commands and recognize removals. A *row*
+/// is a stored value, an *effect* puts or deletes one, and a *slot* is a Redis Cluster hash slot. A
+/// `slot_space` is one key namespace of a slot; `space::keys` holds the keys of Redis clients.
 ///
 /// The shard's master (Raft's leader) evaluates a write when it appends it to the log, on the
 /// stored rows plus all pending changes. The log has only the result, so no other replica evaluates
@@ -101,11 +103,11 @@ public:
   virtual void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const = 0;
 
-  /// The view must outlive the iterator, and must not change meanwhile.
+  /// Returns an iterator over the rows. The view must outlive it, and must not change meanwhile.
   [[nodiscard]] virtual std::unique_ptr<row_iterator> iterate() const;
 };
 
-/// The changes of a write, and the reply to its client. The core sets `row::version`.
+/// The changes of a write, and the reply to its client. The replica sets `row::version` later.
 struct evaluation {
   std::vector<effect> effects; ///< At most one for each row.
   std::string reply;
@@ -125,13 +127,13 @@ struct command {
   friend bool operator==(const command&, const command&) = default;
 };
 
-/// Executes commands. The folder with the ports implements it.
+/// Executes commands. The protocol servers implement this interface.
 class evaluator : public noncopyable {
 public:
   virtual ~evaluator() = default;
 
-  /// Evaluates a command. A wrong command changes nothing and has an error as its reply.
-  /// A row whose `expire_at_ms` is not after `wall_ms` counts as absent, and is deleted.
+  /// Evaluates a command; an invalid one changes nothing and gets an error reply. `wall_ms` is Unix
+  /// time. A row whose `expire_at_ms` is not after `wall_ms` counts as absent, and is deleted.
   [[nodiscard]] virtual evaluation evaluate(
     const command& what, slot in, const row_view& rows, std::uint64_t wall_ms) const = 0;
 
@@ -212,6 +214,7 @@ struct conditional_write {
   friend bool operator==(const conditional_write&, const conditional_write&) = default;
 };
 
+/// Returns the effects and reply of `what` if its preconditions hold in `rows`, else its refusal.
 [[nodiscard]] evaluation
 evaluate(const conditional_write& what, slot in, const row_view& rows);
 
@@ -254,9 +257,9 @@ public:
 
 // Removals: writes that take data away, and so go on when disks are full.
 //
-// Many of them also write rows, such as the pages of a list, so a slave cannot recognize them by
-// their changes. While a disk is short, the master therefore adds a mark as the last change. It
-// deletes a row that never exists, so it needs no format level.
+// Many removals also write rows, such as the pages of a list, so a follower cannot recognize them
+// by their changes. While a disk is nearly full, the master therefore adds a mark as the last
+// change. The mark deletes a row that never exists, so it needs no new log format.
 
 /// Returns that mark. Its key is shorter than the id of a family, so no row has it.
 [[nodiscard]] inline effect removal_mark() {

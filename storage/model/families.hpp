@@ -1,12 +1,12 @@
-/// Families: rows that belong to another row, such as the fields of a hash.
+/// Stores a collection, such as a Redis hash, as a *family* of rows (key-value pairs) in a shard.
 ///
-/// The owner is a row of `space::keys`. Its type says that it is one, and its bytes begin
-/// with the id of the family. The other rows are in `space::fields` of the same slot. Their keys begin
-/// with that id, and are longer.
+/// The *owner* is the row under the user's key, in the namespace `space::keys`. Its type marks it
+/// as an owner, and its bytes begin with the family's id. The other rows are in `space::fields` of
+/// the same hash slot. Their keys begin with that id, and are longer.
 ///
-/// No id is used twice in a slot. So a family of any size ends with one change: whoever
-/// deletes or replaces the owner also adds `end_of_family`, and a store then deletes all its
-/// rows. Until it has done so, nobody finds them, because nobody knows the id.
+/// No id is used twice in a slot. So one change deletes a family of any size: a write that deletes
+/// or replaces the owner also adds `end_of_family`, and the database then deletes the other rows.
+/// Until then these are unreachable, because no owner has their id.
 #pragma once
 
 #include "storage/model/record_view.hpp"
@@ -19,7 +19,7 @@
 
 namespace troupe::storage {
 
-/// `row::type` of the owners that every format level has: hashes.
+/// `row::type` of the owner of a hash. Every version of the data format supports it.
 inline constexpr std::uint8_t owner_row = 2;
 
 /// Whether rows of this type own a family. The range is for further kinds of values, so that

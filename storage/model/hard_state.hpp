@@ -8,16 +8,16 @@
 
 namespace troupe::storage {
 
-/// Must be durable before the replica sends another message.
+/// Raft's persistent state. Must be durable before the replica sends another message.
 struct hard_state {
-  epoch at;
+  epoch at; ///< The current epoch.
   std::optional<replica_id> voted_for;
 
   friend bool operator==(const hard_state&, const hard_state&) = default;
 };
 
-/// Names the store of a replica among those that it has had: `db-<number>` in its directory.
-/// 0 is the store that was created with the replica (directory.hpp).
+/// Numbers a replica's databases (`db-<number>` in its directory; see directory.hpp). 0 was created
+/// with the replica. A snapshot that replaces the database gets another number.
 using store_number = strong<struct store_number_tag, std::uint64_t>;
 
 /// The replica that a directory belongs to. Written once.

@@ -1,5 +1,4 @@
-/// Computes the slot of a key, as clients of Redis Cluster do.
-///
+/// Maps a key to one of 16,384 hash slots, as Redis Cluster does. The slot decides the shard.
 /// Source: Redis Cluster specification, "Key distribution model" and "Hash tags".
 #pragma once
 

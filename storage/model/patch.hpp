@@ -1,11 +1,9 @@
-/// Patches: effects that say how a row differs from the one before.
-///
-/// Evaluations return whole rows. The master turns some of them into patches before it
-/// appends the record. So a renewal logs no value, and a small change of a large row logs
-/// about that change. Whoever applies a patch needs the row as the record before left it,
-/// and must apply it exactly once.
-///
-/// Only the records of writes have patches, and none in `space::outbox`.
+/// Delta encoding for a shard's Raft log. An *effect* is the change of one stored row. A *patch* is
+/// an effect that keeps a prefix and a suffix of the old value, and holds only the bytes between.
+/// Evaluating a command yields whole rows, and the leader turns some into patches before it logs
+/// them. So a new expiry time logs no value, and a small change of a large row logs few bytes.
+/// Apply a patch exactly once, to the row as the previous record left it. Only write records have
+/// patches, and none in `space::outbox` (queued outgoing messages).
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -21,9 +19,9 @@ namespace troupe::storage {
 /// A patch keeps at least so many bytes. Below that it would save nothing worth a read.
 inline constexpr std::size_t patch_keeps_min = 32;
 
-/// Turns the effects in `done.revised` into patches where that is clearly shorter. Reads
-/// only rows that the evaluation has read.
-/// @pre `rows` are unchanged since the evaluation, and the shard has `patches_format`.
+/// Turns the effects in `done.revised` (those on rows that the command has read) into patches where
+/// that is clearly shorter. Reads no other rows. `in` is their hash slot.
+/// @pre `rows` are unchanged since the evaluation, and the shard's format allows patches.
 void make_patches(evaluation& done, slot in, const row_view& rows);
 
 /// Whether the patch was made for the row with this version and these bytes.
@@ -33,7 +31,7 @@ patch_fits(const effect_view& x, std::uint64_t old_version, std::string_view old
   return x.patch->base_version == old_version && x.patch->kept() <= old_bytes.size();
 }
 
-/// Returns the pieces of the row's new bytes, in order. The rest of the row is in `x`.
+/// Returns the new value as kept prefix, new bytes and kept suffix. The row's metadata is in `x`.
 /// @pre `patch_fits`
 [[nodiscard]] inline std::array<std::string_view, 3>
 patched_pieces(const effect_view& x, std::string_view old_bytes) {

@@ -9,8 +9,8 @@
 
 namespace troupe::storage {
 
-/// Names one record for good. Positions are compared by epoch first. A log that ends in a
-/// later epoch is fresher, even if it is shorter.
+/// Identifies one record uniquely. Positions are compared by epoch first: a log that ends in a
+/// later epoch is more up to date, even if it is shorter.
 struct position {
   epoch at;
   lsn seq;

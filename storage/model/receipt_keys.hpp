@@ -1,8 +1,8 @@
-/// The keys of *receipts*: stored replies by which an entity recognises a repeated message
-/// (router/entities/receipts.hpp). They are in the space `space::app`.
-///
-/// Shards know them, because releases up to 0.3 gave receipts a time of day at which they expire.
-/// A master does not delete such a row, and adds it to the lists instead.
+/// The database keys of *receipts*: stored replies by which an entity (a persistent actor) detects
+/// a retried call (router/entities/receipts.hpp). *Receipt lists* are rows that name receipts for a
+/// later clean-up. Both are in the key namespace `space::app`.
+/// Storage must know these keys because releases up to 0.3 gave receipts an expiry time. A shard's
+/// leader does not delete such a row when it expires, but adds it to a list.
 #pragma once
 
 #include "storage/model/record.hpp"
@@ -16,13 +16,13 @@ namespace troupe::storage {
 
 inline constexpr auto receipt_list_prefix = std::string_view{"ack/"};
 
-/// The end of the key of a reply: the caller and the number of its call.
+/// The length of the id that ends a stored reply's key: the caller and the number of its call.
 inline constexpr auto reply_id_bytes = std::size_t{24};
 
-/// The type of a reply that is no receipt, and expires by the time of day.
+/// `row::type` of a stored reply that is not a receipt, and expires normally.
 inline constexpr auto expiring_reply_type = std::uint8_t{1};
 
-/// The lists of a slot sort by `due_ms`. `first` is the key of the list's first receipt.
+/// Returns a list's key, which sorts by its due time. `first` is the key of its first receipt.
 [[nodiscard]] std::string receipt_list_key(std::uint64_t due_ms, std::string_view first);
 
 /// Whether a row that expires may be a receipt of an earlier release.

@@ -1,5 +1,5 @@
 /// The records of a shard's Raft log, and the values in them: rows, hash slots and request ids.
-///
+/// *Master*, *epoch* and *LSN* are Raft's leader, term and log index.
 /// A write is logged as the changes that it makes and the reply to its client, never as a
 /// command. So applying a record needs no clock and no random numbers.
 /// A record never changes once it exists. It is encoded when it is made, and the
@@ -53,7 +53,7 @@ struct request_id {
 
 /// A stored value.
 struct row {
-  std::uint8_t type = 0;          ///< The kind of value, for the evaluator.
+  std::uint8_t type = 0;          ///< The kind of value, such as a string or a hash.
   std::uint64_t version = 0;      ///< Grows with every change (`owned_range`).
   std::uint64_t expire_at_ms = 0; ///< Milliseconds since 1970; 0 is never.
   std::string bytes;
@@ -68,11 +68,11 @@ struct row {
   return static_cast<std::uint64_t>(result.count());
 }
 
-/// Separates rows. Rows of different spaces are different rows, even if their keys are
-/// equal. The numbers are on disk and in messages.
+/// A key namespace: equal keys in different spaces name different rows. The numbers are on disk and
+/// in messages.
 enum class space : std::uint8_t {
-  keys = 1, ///< What commands read and write: the keys of Redis clients, and the catalog.
-  app = 2,  ///< Tables and entities of services.
+  keys = 1,   ///< The keys of Redis clients, and the catalog (cluster metadata).
+  app = 2,    ///< Tables and entities (persistent actors) of services.
   outbox = 3, ///< Messages that services have yet to send.
   fields = 4, ///< Rows that belong to others, such as the fields of hashes.
 };
@@ -179,7 +179,7 @@ struct slot_own_record {
   friend bool operator==(const slot_own_record&, const slot_own_record&) = default;
 };
 
-/// States which connections of a node are closed: in `incarnation` those below
+/// Frees the deduplication state of a node's closed connections: in `incarnation` those below
 /// `closed_below` that are not in `open`, and all of earlier incarnations.
 struct dedup_trim_record {
   node_id node;
@@ -207,7 +207,7 @@ struct moved_reply {
   friend bool operator==(const moved_reply&, const moved_reply&) = default;
 };
 
-/// What another shard knows of a client.
+/// A client's deduplication state, as it migrates from another shard.
 struct moved_client {
   client_id id;
   std::uint64_t answered_below = 0;
@@ -235,7 +235,7 @@ enum class move_step : std::uint8_t {
   drop = 5,    ///< The shard that does not get them deletes their rows.
 };
 
-/// One step of moving slots from one shard to another. Needs format level 2.
+/// One step of moving slots from a source shard to a target. Needs `shard_config::format` >= 2.
 struct slot_move_record {
   std::uint64_t move = 0; ///< The catalog numbers the moves, from 1.
   move_step step = move_step::receive;
@@ -262,7 +262,7 @@ struct record {
   /// @pre `encoded` is the encoding of `where` and `what`.
   record(position where, record_payload what, byte_buffer encoded);
 
-  /// For `record_buffer`. @pre `encoded` is a valid write, and outlives the record.
+  /// Selects the non-owning constructor. @pre `encoded` is a valid write, and outlives the record.
   struct borrowed {};
   record(borrowed, position where, byte_view encoded) : at{where}, bytes{encoded} {}
 
@@ -281,7 +281,7 @@ struct record {
   }
   [[nodiscard]] bool is_write() const { return kind() == 0; }
 
-  /// Returns null, and decodes nothing, if the record is of another kind.
+  /// Returns the payload if it is a `Payload`. Otherwise returns null, and decodes nothing.
   template <class Payload>
   [[nodiscard]] const Payload* get_if() const {
     if (is_write() != std::is_same_v<Payload, write_record>)

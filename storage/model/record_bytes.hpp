@@ -1,6 +1,5 @@
-/// The flat form of records: what the logs and the messages between replicas contain.
-/// docs/internals/formats/record.md describes it.
-///
+/// Encodes and decodes the records of a shard's Raft log, in the binary form that both the disk and
+/// the messages between replicas use. docs/internals/formats/record.md describes it.
 /// A record is encoded once, when it is made, and keeps its bytes. A replica that receives it
 /// checks them, and writes the same bytes to its log.
 #pragma once
@@ -39,8 +38,8 @@ void encode_into(std::span<std::byte> out, const position& at, const write_recor
 /// program has written it.
 [[nodiscard]] expected<record_ptr> decode_record(byte_view bytes);
 
-/// A step of a move is sent to a master as the body of its record. Decoding returns false if
-/// the bytes are malformed.
+/// Convert a step of a hash-slot migration without the record header, for a request to the shard's
+/// leader. Decoding returns false if the bytes are malformed.
 [[nodiscard]] std::string encode_body(const slot_move_record& x);
 [[nodiscard]] bool decode_body(byte_view bytes, slot_move_record& out);
 
@@ -51,15 +50,12 @@ void append_records(byte_buffer& out, std::span<const record_ptr> records);
 /// if `bytes` ends with a part of a record.
 [[nodiscard]] expected<std::vector<record_ptr>> decode_records(byte_view bytes);
 
-/// Makes records of writes that share blocks of memory.
-///
-/// A replica keeps thousands of records until its store has them. Allocating and freeing each
-/// by itself would miss the cache every time. A block is freed with its last record.
-///
-/// Not thread-safe, but any thread may use the records.
+/// An arena that allocates write records in shared blocks. A block is freed with its last record. A
+/// replica keeps thousands of records until they are applied, and allocating and freeing each by
+/// itself would miss the cache every time. Not thread-safe, but any thread may use the records.
 class record_buffer {
 public:
-  /// A record keeps at most so many bytes of others alive.
+  /// The size limit of a shared block, and so of the other memory that one record keeps alive.
   static constexpr std::size_t block_bytes_max = std::size_t{16} << 10;
 
   /// Encodes a write.

@@ -1,6 +1,5 @@
-/// Reads the changes of a record from its bytes, without allocating or copying.
-///
-/// A view is valid as long as its record. `record::payload` returns the same as strings.
+/// Zero-copy views of an encoded Raft log record and its *effects* (puts and deletes of stored
+/// rows). A view is valid as long as its record. `record::payload` returns owning copies instead.
 #pragma once
 
 #include "storage/model/record.hpp"
@@ -21,13 +20,13 @@ struct effect_view {
   effect_view(const effect& x);
 
   std::string_view key;
-  storage::space space = storage::space::keys;
+  storage::space space = storage::space::keys; ///< The key's namespace.
   bool has_value = false; ///< False deletes the row. The fields below are empty then.
-  std::uint8_t type = 0;
+  std::uint8_t type = 0;  ///< The kind of value.
   std::uint64_t version = 0;
-  std::uint64_t expire_at_ms = 0;
+  std::uint64_t expire_at_ms = 0; ///< Unix time; 0 is never.
   std::string_view bytes;
-  std::optional<row_patch> patch;
+  std::optional<row_patch> patch; ///< If set, `bytes` replace only the value's middle.
 
   [[nodiscard]] effect copy() const;
 };
@@ -82,7 +81,7 @@ public:
   [[nodiscard]] std::size_t size() const { return count_; }
   [[nodiscard]] bool empty() const { return count_ == 0; }
 
-  /// Whether the bytes are exactly so many valid effects.
+  /// Whether the bytes are exactly `size()` valid effects.
   [[nodiscard]] bool are_valid() const;
 
 private:
@@ -90,29 +89,28 @@ private:
   std::size_t count_ = 0;
 };
 
-/// A `write_record` in its encoded form.
+/// A view of a `write_record`: the effects of a client's write, and its reply.
 struct write_view {
   request_id request;
-  std::uint64_t answered_below = 0;
-  slot in;
+  std::uint64_t answered_below = 0; ///< The client has the replies to lower numbers.
+  slot in;                          ///< The hash slot of all changed rows.
   std::string_view reply;
   effect_views effects;
 
   [[nodiscard]] write_record copy() const;
 };
 
-/// Reads the body of a write, but does not check its effects. Returns none if it is
-/// malformed.
+/// Parses a write after its record header, without checking the effects. None if it is malformed.
 [[nodiscard]] std::optional<write_view> read_write_body(byte_view body);
 
-/// Returns none if the record is of another kind.
+/// Returns a view of the write in `x`; none if the record is of another kind.
 [[nodiscard]] inline std::optional<write_view> write_in(const record& x) {
   if (!x.is_write())
     return std::nullopt;
   return read_write_body(x.bytes.subspan(record_header_bytes));
 }
 
-/// Calls `visit(slot, effect_view)` for each change of a single row, in their order.
+/// Calls `visit(slot, effect_view)` for each effect of a write or a slot migration, in order.
 template <class Visit>
 void for_each_change(const record& x, const Visit& visit) {
   if (const auto write = write_in(x)) {

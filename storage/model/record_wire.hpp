@@ -1,8 +1,6 @@
-/// Converts values that several messages contain to Protobuf and back.
-///
-/// `get` returns false on values that no `put` produces. It takes large messages by
-/// rvalue and moves keys and values out of them, so that the bytes of a row are copied only
-/// once.
+/// Converts storage types that several messages share to Protobuf (`put`) and back (`get`). `get`
+/// returns false on values that no `put` produces. It takes large messages by rvalue and moves keys
+/// and values out of them, so that stored data is copied only once.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -24,14 +22,16 @@ namespace troupe::storage {
 void put(const client_id& x, v1::ClientId& out);
 [[nodiscard]] bool get(const v1::ClientId& in, client_id& out);
 
-/// Converts a space to its number in messages. There, 0 is `space::keys`, because earlier
-/// versions have no spaces.
+/// Converts a `space` (key namespace) to its number in messages. There, 0 is `space::keys`, because
+/// earlier versions have no spaces.
 [[nodiscard]] std::uint32_t to_number(space x);
 [[nodiscard]] bool get(std::uint32_t in, space& out);
 
+/// An `effect` puts or deletes one key.
 void put(const effect& x, v1::Effect& out);
 [[nodiscard]] bool get(v1::Effect&& in, effect& out);
 
+/// A `dedup_trim_record` says which client connections of a node are closed.
 void put(const dedup_trim_record& x, v1::DedupTrim& out);
 [[nodiscard]] bool get(const v1::DedupTrim& in, dedup_trim_record& out);
 
@@ -44,6 +44,7 @@ void put(const member& x, v1::Member& out);
 void put(const shard_config& x, v1::Config& out);
 [[nodiscard]] bool get(const v1::Config& in, shard_config& out);
 
+/// A new Raft leader's first record (`EpochStart`) limits the replies that are kept for retries.
 void put(const reply_limits& x, v1::EpochStart& out);
 [[nodiscard]] reply_limits get(const v1::EpochStart& in);
 
@@ -53,7 +54,7 @@ void put(const slot_range& x, v1::SlotRange& out);
 void put(const std::vector<owned_range>& x, v1::SlotOwn& out);
 [[nodiscard]] bool get(const v1::SlotOwn& in, std::vector<owned_range>& out);
 
-/// Returns false if `bytes` is not such a message.
+/// Parses `bytes` into `message`. Returns false if they are malformed.
 [[nodiscard]] bool parse(byte_view bytes, google::protobuf::MessageLite& message);
 
 } // namespace troupe::storage

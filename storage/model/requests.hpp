@@ -46,7 +46,7 @@ struct answer {
   ticket to;
   answer_status status = answer_status::ok;
   std::string reply;
-  position at; ///< The record of a write, or the newest one that a read may show.
+  position at; ///< Log position of a write, or the newest one that a read may show.
   std::optional<replica_id> hint; ///< The master, if this replica knows it.
   /// Set instead of `at` for a repeated write: it was executed at or before this position.
   position at_most{};
@@ -56,15 +56,16 @@ struct answer {
 
 struct write_request {
   ticket from;
-  request_id request;
+  request_id request; ///< The same in each retry, so that the write executes once.
   std::uint64_t answered_below = 0; ///< All lower request numbers were answered.
   slot in;
   std::variant<conditional_write, command> what;
   std::uint64_t wall_ms = 0;    ///< Time of day, in milliseconds since 1970.
-  std::optional<ack_mode> mode; ///< None: the shard's default.
+  std::optional<ack_mode> mode; ///< Required durability. None: the shard's default.
   time_point deadline = time_point::max();
 };
 
+/// The consistency of a read, strongest first.
 enum class read_level : std::uint8_t {
   master = 1, ///< Linearizable: a round of heartbeats confirms it.
   lease = 2,  ///< Linearizable if clock rates differ by less than `drift_percent`.
@@ -84,18 +85,18 @@ enum class read_level : std::uint8_t {
 /// Whether slaves may answer reads of this level.
 [[nodiscard]] constexpr bool is_for_slaves(read_level x) { return x > read_level::lease; }
 
-/// What a read must show.
+/// The consistency requirements of a read.
 struct read_terms {
   read_level level = read_level::lease;
   /// The newest record of the shard that the client has seen; {0, 0} if there is none.
   position seen{};
-  duration lag_max{}; ///< Only for `slave`.
+  duration lag_max{}; ///< The allowed staleness; only for `read_level::slave`.
 };
 
 /// Returns the reply to a read, or none if it has found a row that has expired.
 using row_query = std::function<std::optional<std::string>(const row_view& rows)>;
 
-/// A reply, and the newest record that it may show.
+/// The result of a read that needed no message: its reply, and the newest record that it may show.
 struct direct_reply {
   std::string reply;
   position at;
@@ -115,11 +116,11 @@ struct read_request {
   [[nodiscard]] read_terms terms() const { return {level, seen, lag_max}; }
 };
 
-/// The records that change the slots of an export, from its cursor up to `until`.
+/// For a slot migration: the records that changed the slots, from the request's cursor to `until`.
 struct exported_changes {
   std::vector<record_ptr> records;
   lsn until;
-  bool more = false; ///< Later records are applied.
+  bool more = false; ///< More applied records follow `until`.
 };
 
 /// A request of the coordinator that migrates slots between shards.
@@ -142,7 +143,7 @@ using client_request = std::variant<write_request, read_request>;
   return std::visit([](const auto& x) { return x.deadline; }, request);
 }
 
-/// Returns null for a conditional write or a fetch.
+/// Returns the request's command; null for a conditional write or a fetch.
 [[nodiscard]] inline const command* command_of(const client_request& request) {
   return std::visit([](const auto& x) { return std::get_if<command>(&x.what); }, request);
 }

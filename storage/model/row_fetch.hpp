@@ -1,5 +1,5 @@
-/// Reads rows as they are stored, with their versions. A later write can name a version as
-/// its precondition (`has_version`), so that it changes nothing if the row has changed.
+/// A multi-get of a shard's raw rows (stored values) with their versions, for optimistic locking: a
+/// later write can require a version (`has_version`), and then does nothing if the row has changed.
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -11,15 +11,15 @@
 
 namespace troupe::storage {
 
-/// Asks for rows by their keys. Expired rows that are not deleted yet are returned, too.
+/// The options of a fetch; its keys travel separately. Expired but undeleted rows are returned too.
 struct row_fetch {
-  storage::space space = storage::space::app;
-  bool without_bytes = false; ///< Only their versions are wanted.
+  storage::space space = storage::space::app; ///< The key namespace; `app`: services.
+  bool without_bytes = false;                 ///< Only their versions are wanted.
 
   friend bool operator==(const row_fetch&, const row_fetch&) = default;
 };
 
-/// Returns the reply to a fetch, which `decode_rows` reads.
+/// Reads `keys` of the hash slot `in` from `rows`, and returns them encoded for `decode_rows`.
 [[nodiscard]] std::string fetch_rows(
   const row_fetch& what, slot in, const std::vector<std::string>& keys,
   const row_view& rows);

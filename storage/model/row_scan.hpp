@@ -1,7 +1,6 @@
-/// Reads a page of the rows whose keys have a prefix, from a range of slots.
-///
-/// A master remembers nothing about a scan: each request says where to continue, by slot and
-/// key. So it can continue at another master, and at another shard after a move.
+/// Paginated listing of a shard's rows (key-value pairs) by key prefix, over a range of hash slots.
+/// The master (Raft's leader) keeps no state for a scan: each request says where to continue, by
+/// slot and key. So a scan survives a failover, and a migration of slots to another shard.
 ///
 /// A scan travels as the `command` of a read, whose slot is the first one of the range. A
 /// master of a version without scans answers it as an unknown command.
@@ -43,7 +42,7 @@ public:
   [[nodiscard]] virtual row value(bool with_bytes) const = 0;
 };
 
-/// Returns the least key behind all that begin with `prefix`; empty if there is none.
+/// Returns the least key greater than all that begin with `prefix`; empty if there is none.
 [[nodiscard]] std::string key_behind(std::string_view prefix);
 
 /// What one request reads at most, whatever it asks for.
@@ -53,7 +52,7 @@ inline constexpr auto scan_slots_max = std::uint16_t{1'024};
 /// The most rows that one request examines, including those that it does not return.
 inline constexpr auto scan_steps_max = std::size_t{4'096};
 
-/// Ordered by slot, and then by the bytes of the key.
+/// A scan's cursor, or a row's address. Ordered by slot, and then by the bytes of the key.
 struct scan_place {
   slot in;
   std::string key{};
@@ -61,16 +60,17 @@ struct scan_place {
   friend auto operator<=>(const scan_place&, const scan_place&) = default;
 };
 
+/// The request for one page. Send it with `to_command`, and parse the reply with `decode_page`.
 struct row_scan {
-  storage::space space = storage::space::app; ///< Not `space::fields`.
-  slot last{slot_count - 1};
+  storage::space space = storage::space::app; ///< Key namespace; not `fields`.
+  slot last{slot_count - 1};                  ///< The last slot of the range, inclusive.
   std::string prefix{};
   std::string from{}; ///< The least key in the first slot.
 
   /// Returns only *heads*: keys that consist of the prefix, a size (u32, big-endian), and that
   /// many bytes. All longer keys that begin with a head are skipped in one step.
   bool heads_only = false;
-  bool without_bytes = false;
+  bool without_bytes = false; ///< Omits the values.
   bool with_expired = false;
   std::optional<std::uint8_t> type{}; ///< Returns only rows of this type.
 
@@ -88,7 +88,7 @@ struct scanned_row {
   friend bool operator==(const scanned_row&, const scanned_row&) = default;
 };
 
-/// May have fewer rows than were wanted, or none, although more follow.
+/// The result of one request. May have fewer rows than were wanted, or none, although more follow.
 struct row_page {
   std::vector<scanned_row> rows;  ///< Ascending.
   std::optional<scan_place> next; ///< Where to continue. None: the range has ended.
@@ -97,7 +97,7 @@ struct row_page {
   friend bool operator==(const row_page&, const row_page&) = default;
 };
 
-/// A change that the store may lack.
+/// A change in the master's memory that its store (the database on disk) may still lack.
 struct unstored_row {
   scan_place at;
   std::optional<row> value; ///< None: the row is deleted.
@@ -107,7 +107,7 @@ struct unstored_row {
 struct scan_job {
   row_scan what;
   slot first;
-  std::uint64_t wall_ms = 0;
+  std::uint64_t wall_ms = 0;            ///< The Unix time by which expiry is judged.
   scan_place end{};                     ///< The page ends before it, at the latest.
   std::vector<unstored_row> unstored{}; ///< Ascending; all before `end`.
 };

@@ -1,5 +1,5 @@
 /// The CONFIG record: the replicas of a shard (a Raft group), and the settings they must share.
-///
+/// *Master* and *slave* are Raft's leader and follower.
 /// The record is part of the shard's log. So a majority is always counted over the
 /// configured replicas, not over the connected ones. The timings must be shared because a
 /// master relies on the promises of the voters: lease reads would be wrong if a voter
@@ -73,7 +73,7 @@ struct shard_timing {
   /// because the voters' clocks may be faster.
   [[nodiscard]] duration lease_usable() const { return without_drift(lease); }
 
-  /// Returns a time that is not longer than `x` by the clock of another node.
+  /// Shortens `x` by `drift_percent`, so that no other node's clock measures more than `x`.
   [[nodiscard]] duration without_drift(duration x) const {
     return x * (100 - static_cast<duration::rep>(drift_percent)) / 100;
   }
@@ -84,13 +84,13 @@ struct shard_timing {
 /// Returns an error if these settings contradict each other, or none.
 [[nodiscard]] error validate(const shard_timing& x);
 
-/// The latest format level that this program supports.
+/// The latest format level (version of the log format) that this program supports.
 inline constexpr auto newest_format = std::uint32_t{4};
 
-/// The first level that allows records of slot moves.
+/// The first level that allows migrating hash slots between shards.
 inline constexpr auto slot_moves_format = std::uint32_t{2};
 
-/// The first level that allows patches.
+/// The first level that allows patches: changes that are logged as deltas.
 inline constexpr auto patches_format = std::uint32_t{3};
 
 struct shard_config {
@@ -115,7 +115,7 @@ struct shard_config {
 /// Returns an error if the record is invalid, or none.
 [[nodiscard]] error validate(const shard_config& x);
 
-/// The members that a shard should have, as the catalog says.
+/// The members that a shard should have, according to the catalog (the cluster's metadata).
 struct wanted_members {
   std::vector<member> members; ///< Ascending by replica.
   std::uint64_t version = 0;   ///< Version of the catalog's entry.
@@ -125,7 +125,6 @@ struct wanted_members {
   friend bool operator==(const wanted_members&, const wanted_members&) = default;
 };
 
-/// What a replica is in its shard.
 enum class replica_role : std::uint8_t { slave = 1, candidate = 2, master = 3 };
 
 [[nodiscard]] inline const char* to_string(replica_role x) {

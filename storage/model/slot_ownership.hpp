@@ -1,7 +1,6 @@
-/// The slots that a shard owns, and how far its latest move of slots has come.
-///
-/// The ownership is part of the applied state, so a new master continues where the old one has
-/// stopped. A shard takes part in one move at a time, and logs these steps:
+/// The hash slots that a shard owns, and the progress of its latest *move*: a migration of slots
+/// from a source shard to a target shard. Replicas derive both from the Raft log, so a new leader
+/// continues where the old one stopped. A shard takes part in one move at a time, and logs:
 ///
 ///     source   freeze, then drop    or, if the move is aborted:  [freeze,] thaw
 ///     target   receive..., own      or, if the move is aborted:  [receive...,] drop
@@ -22,12 +21,12 @@ namespace troupe::storage {
 
 /// The last step that a shard has logged.
 struct move_mark {
-  std::uint64_t move = 0;
+  std::uint64_t move = 0; ///< The move's number; later moves have higher ones.
   move_step step = move_step::none;
   slot_range slots{};
-  std::uint64_t page = 0;
+  std::uint64_t page = 0; ///< For `receive`: the number of the page of data.
 
-  /// Whether the shard waits for the decision about the move.
+  /// Whether the move is neither completed nor aborted at this shard.
   [[nodiscard]] bool is_open() const {
     return step == move_step::receive || step == move_step::freeze;
   }
@@ -42,7 +41,7 @@ struct slot_ownership {
     refused,  ///< It contradicts the log, usually because it is outdated.
   };
 
-  std::vector<owned_range> owned{}; ///< Ascending, including frozen ones.
+  std::vector<owned_range> owned{}; ///< Ascending; includes frozen (unserved) slots.
   move_mark last{};
 
   /// Returns null if the shard does not own the slot.
@@ -58,18 +57,19 @@ struct slot_ownership {
 
   [[nodiscard]] bool serves(slot x) const { return find(x) != nullptr && !is_moving(x); }
 
-  /// The slots that it owns, with neighbours joined.
+  /// Returns the owned slots, with adjacent ranges merged.
   [[nodiscard]] std::vector<slot_range> ranges() const;
 
-  /// How many of these slots it owns.
+  /// Returns how many slots of `x` the shard owns.
   [[nodiscard]] std::size_t count_of(const slot_range& x) const;
 
-  /// No row of these slots has a higher version while the log ends at `end`.
+  /// Returns an upper bound of the row versions in the slots `x`, if the log ends at `end`.
   [[nodiscard]] std::uint64_t version_max(const slot_range& x, lsn end) const;
 
+  /// Decides whether the step `x` may follow `last`.
   [[nodiscard]] verdict judge(const slot_move_record& x) const;
 
-  /// Returns whether the record was one about slots.
+  /// Applies a log record. Returns false, and changes nothing, if it is not about slots.
   bool apply(const record& x);
 
   friend bool operator==(const slot_ownership&, const slot_ownership&) = default;

@@ -1,9 +1,8 @@
-/// Requests and replies for migrating hash slots from a source shard to a target shard. The mover
-/// sends them to each shard's master (leader). A format *level* is a shard's data format version.
-///
-/// Every request may be repeated, also at another master. A master remembers nothing about an
-/// export: each request says where to continue. docs/internals/formats/shard.md describes
-/// the bytes.
+/// Requests and replies for migrating hash slots from a source shard to a target shard. The
+/// coordinator sends them to each shard's master (leader). A format *level* is a shard's data
+/// format version. An *export* reads the slots' data from the source, page by page.
+/// Every request may be repeated, also at another master: a master keeps no state for an export,
+/// and each request says where to continue. docs/internals/formats/shard.md describes the bytes.
 #pragma once
 
 #include "storage/model/record_view.hpp"
@@ -28,13 +27,13 @@ struct prepare_move {
 
 enum class export_kind : std::uint8_t {
   rows = 1,    ///< The stored rows from `export_cursor::row` on.
-  changes = 2, ///< The effects of the applied records behind `export_cursor::after`.
-  clients = 3, ///< What is known of the clients from `export_cursor::client` on.
+  changes = 2, ///< The row changes of the applied records after `export_cursor::after`.
+  clients = 3, ///< The clients' deduplication state, from `export_cursor::client` on.
 };
 
 /// How far the data of slots has been read.
 struct export_cursor {
-  lsn after{}; ///< No page may be older than this record.
+  lsn after{}; ///< A log index. No page may show an older state.
   row_place row{};
   client_id client{};
 
@@ -55,14 +54,14 @@ struct slot_export {
   friend bool operator==(const slot_export&, const slot_export&) = default;
 };
 
-/// The master logs a `slot_move_record`, and answers once it has applied the record.
+/// A `slot_move_record` is a step of the move, which the master logs, applies and then answers.
 using slot_request = std::variant<prepare_move, slot_export, slot_move_record>;
 
 enum class slot_status : std::uint8_t {
   done = 1,
   refused = 2,    ///< The request contradicts the shard's log.
   old_format = 3, ///< Not all replicas, or not the target, are known to have the level.
-  overtaken = 4,  ///< The master no longer has the changes behind the cursor.
+  overtaken = 4,  ///< The master no longer has the changes after the cursor.
 };
 
 struct slot_reply {

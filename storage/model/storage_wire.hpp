@@ -1,6 +1,6 @@
-/// Converts the small files of replicas to Protobuf and back. Decoding fails with
-/// `ec::malformed` on bytes that are not Protobuf, and on ids of a wrong length.
-/// docs/internals/formats/node-log.md describes the files.
+/// The Protobuf encoding of two metadata files: IDENT, which names the replica that owns a
+/// directory, and REPLICAS, which lists a node's replicas (docs/internals/formats/node-log.md).
+/// Decoding fails with `ec::malformed` on bytes that are not Protobuf, or ids of a wrong length.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -15,8 +15,7 @@ namespace troupe::storage {
 
 [[nodiscard]] byte_buffer encode(const identity& x);
 
-/// Fails with `ec::version_mismatch` if an earlier version has written the replica's files,
-/// which this one cannot read.
+/// Decodes IDENT. Fails with `ec::version_mismatch` if the replica's files have another format.
 [[nodiscard]] expected<identity> decode_identity(byte_view bytes);
 
 enum class replica_stage : std::uint8_t {

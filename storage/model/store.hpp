@@ -1,5 +1,5 @@
-/// The interface of a store: the key-value database to which a replica applies its Raft log.
-///
+/// The interface of a store: the key-value database to which a replica applies its Raft log. A
+/// *row* is a stored value, the *master* is Raft's leader, and an *epoch* is a term.
 /// Only committed records are applied, on the master too, so nothing is ever undone. `apply` need
 /// not be durable, because the shard's log has the records. But after a crash the store must have
 /// the state after some applied batch, with the position of that batch.
@@ -47,10 +47,10 @@ struct apply_batch {
 
 /// What a store knows when it is opened.
 struct applied_state {
-  position at;         ///< {0, 0} if nothing was applied.
-  shard_config config; ///< The last CONFIG up to `at`.
-  slot_ownership slots;
-  dedup_table dedup;
+  position at;          ///< {0, 0} if nothing was applied.
+  shard_config config;  ///< The shard's members and settings as of `at`.
+  slot_ownership slots; ///< The hash slots that the shard owns.
+  dedup_table dedup;    ///< Executed requests and their replies, for retries.
 
   /// The first record of each epoch up to `at`, ascending. The oldest ones may be missing.
   std::vector<epoch_start> epochs{};
@@ -62,18 +62,19 @@ struct applied_state {
 /// files with the same name and size, the files are equal.
 struct store_copy {
   position at;          ///< It has everything that was applied up to here.
-  std::string database; ///< Identifies the database. Another store has another one.
+  std::string database; ///< The unique id of the database that was copied.
   std::string path{}; ///< Its directory, for the operating system. Empty in simulations.
 };
 
-/// Rows that have expired.
+/// Rows that have expired. A *family* is the set of a row's dependent rows, such as hash fields. A
+/// *receipt* is a stored reply that deduplicates calls, and so must outlive its expiry time.
 struct expired_rows {
   lsn as_of; ///< The last record that was applied when they were found.
   std::vector<row_place> rows;
   std::map<row_place, std::string> families{}; ///< Family ids of the rows that own one.
   std::uint64_t wall_ms = 0;                   ///< The time of day of the search.
   bool has_more = false;                       ///< The search has ended at its limit.
-  std::map<row_place, std::string> receipts{}; ///< Stored replies; see receipt_keys.hpp.
+  std::map<row_place, std::string> receipts{}; ///< The values of rows that are receipts.
 
   void add(row_place which, const row& value) {
     if (const auto family = family_of(value); !family.empty())
@@ -117,7 +118,7 @@ public:
   /// the snapshot.
   [[nodiscard]] virtual std::unique_ptr<row_view> snapshot() const = 0;
 
-  /// Returns the state of the applied batches, or of those that a crash has left.
+  /// Reads the metadata as of the last applied batch, or of the last one that survived a crash.
   [[nodiscard]] virtual expected<applied_state> load() = 0;
 
   /// Applies a batch. Readers see all of it or nothing.
@@ -167,7 +168,7 @@ public:
   [[nodiscard]] virtual error check_file(const store_file&) const { return {}; }
 };
 
-/// A view that forwards reads to a replica's current store, which `show` can replace.
+/// Forwards reads to a replica's current store, which `show` replaces. Holds no rows itself.
 class rows_in_memory final : public row_view {
 public:
   /// @pre `from` outlives it.

@@ -1,5 +1,6 @@
-/// The keys and values of a store's rows, as bytes. docs/internals/formats/store.md
-/// describes them.
+/// The byte layout of keys and values in a replica's RocksDB (its *store*). *Data* rows hold user
+/// data, by hash slot and `space` (key namespace). *Own* rows hold the store's metadata.
+/// docs/internals/formats/store.md has the details.
 ///
 ///     data  [u16 slot BE][u8 space][key]            = [u8 type][u64 version LE]
 ///                                                     [u64 expire_at_ms LE][bytes]
@@ -25,20 +26,20 @@ inline constexpr std::size_t row_header_bytes = 17;
 
 /// The kinds of the store's own rows. The numbers are on disk.
 enum class own_row : std::uint8_t {
-  epochs = 0,  ///< The first record of each epoch. Differs between replicas.
-  applied = 1, ///< The position, and the version of the format.
-  config = 2,  ///< The last CONFIG record.
+  epochs = 0,  ///< The first record of each Raft term. Differs between replicas.
+  applied = 1, ///< The last applied log position, and the format version.
+  config = 2,  ///< The shard's members and settings.
   slots = 3,   ///< The slots owned.
-  client = 4,  ///< A client of the deduplication table.
+  client = 4,  ///< A client in the table that deduplicates retried writes.
   node = 5,    ///< A node of the deduplication table.
   replies = 6, ///< The limits of the replies in the deduplication table.
   expiry = 7,  ///< The expiry time of a row; no value.
 };
 
-/// Returns how the keys of all rows of `in` begin, and no others.
+/// Returns the key prefix that exactly the rows of `in` have.
 [[nodiscard]] std::string row_prefix(slot_space in);
 
-/// Returns the smallest key behind all rows of `in`.
+/// Returns the exclusive upper bound of the keys of `in`.
 [[nodiscard]] std::string row_end(slot_space in);
 
 [[nodiscard]] std::string row_key(slot_space in, std::string_view key);
@@ -46,7 +47,7 @@ enum class own_row : std::uint8_t {
 /// Writes the `row_key` into `out`, whose memory it uses again.
 void write_row_key(slot_space in, std::string_view key, std::string& out);
 
-/// Returns the slot and the space of a row; none if the key is not that of one.
+/// Parses slot and space from the RocksDB key `stored`; none if it is not the key of a data row.
 [[nodiscard]] std::optional<slot_space> place_of(std::string_view stored);
 
 /// Returns the key without the prefix.
@@ -60,11 +61,11 @@ void write_row_key(slot_space in, std::string_view key, std::string& out);
 [[nodiscard]] std::array<char, row_header_bytes>
 row_header(std::uint8_t type, std::uint64_t version, std::uint64_t expire_at_ms);
 
-/// Return false if `stored` is too short. The first does not read `row::bytes`.
+/// These parse a RocksDB value, and return false if it is too short. The first skips `row::bytes`.
 [[nodiscard]] bool read_row_header(std::string_view stored, row& out);
 [[nodiscard]] bool read_row(std::string_view stored, row& out);
 
-/// A row of kind `own_row::expiry`.
+/// An entry of the expiry index: the row `of` expires at the Unix time `at_ms`.
 struct expiry_row {
   std::uint64_t at_ms = 0;
   row_place of;
@@ -76,7 +77,7 @@ struct expiry_row {
 [[nodiscard]] std::string own_key(const node_id& node);
 [[nodiscard]] std::string own_key(const expiry_row& x); ///< Ordered by time.
 
-/// Return false if the key is of another kind.
+/// These parse a key that `own_key` has made, and return false if it is of another kind.
 [[nodiscard]] bool read_own_key(std::string_view stored, client_id& out);
 [[nodiscard]] bool read_own_key(std::string_view stored, node_id& out);
 [[nodiscard]] bool read_own_key(std::string_view stored, expiry_row& out);

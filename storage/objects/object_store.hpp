@@ -1,4 +1,4 @@
-/// Named byte strings outside the cluster: in a folder, or in a bucket of S3.
+/// The storage interface for backups: named byte strings (*objects*) in a folder or an S3 bucket.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -37,10 +37,10 @@ public:
   /// Creates or replaces an object, atomically and durably. After an error, it may have done so.
   [[nodiscard]] virtual error put(const std::string& name, std::string_view bytes) = 0;
 
-  /// Fails with ec::not_found only if the store says that it has no such object.
+  /// Reads an object. Fails with ec::not_found only if the store says that there is none.
   [[nodiscard]] virtual expected<std::string> get(const std::string& name) = 0;
 
-  /// Succeeds if there is no such object.
+  /// Deletes an object. Also succeeds if there is none.
   [[nodiscard]] virtual error remove(const std::string& name) = 0;
 
   /// Returns the objects at any depth below `folder` with their whole names, ascending.
@@ -64,8 +64,8 @@ struct object_store_settings {
   /// Where the name of the bucket goes: "path", "host", or "auto", which is "host" only for AWS.
   std::string addressing = "auto";
 
-  /// In the format of AWS. Else AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN,
-  /// or else AWS_SHARED_CREDENTIALS_FILE.
+  /// The path of an AWS credentials file. If empty, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
+  /// AWS_SESSION_TOKEN apply, or else AWS_SHARED_CREDENTIALS_FILE.
   std::string credentials_file{};
 
   std::string ca_file{}; ///< AWS_CA_BUNDLE, or else the authorities of the system.
@@ -76,7 +76,7 @@ struct object_store_settings {
   /// How long a failing request is retried.
   std::chrono::milliseconds retry_for{300'000};
 
-  /// Unless it is 0, it limits the attempts of a request instead of `retry_for`.
+  /// The most attempts of one request. Replaces `retry_for`, unless it is 0.
   int attempts_max = 0;
 
   /// Called with the first failure of a request that will be retried. May be empty.
@@ -89,8 +89,8 @@ struct object_store_settings {
 /// Checks the form of the settings, without files or variables. Fails with ec::invalid_config.
 [[nodiscard]] error check_form(const object_store_settings& x);
 
-/// Reads the variables and the file of credentials, but does not use the store yet. A folder is
-/// created by the first `put`, if the folder above it exists.
+/// Returns the store that `x` describes. Reads the environment and the credentials file, but does
+/// not access the store yet. The first `put` creates a folder, if its parent exists.
 [[nodiscard]] expected<std::unique_ptr<object_store>>
 open_object_store(const object_store_settings& x, actors::cancellation is_cancelled = {});
 

@@ -1,4 +1,4 @@
-/// The access key of S3, from a file or from variables. No server is ever asked for one.
+/// Reads the S3 credentials for backups from a file or the environment, never from a server.
 #pragma once
 
 #include "actors/base/secret.hpp"
@@ -15,11 +15,12 @@ struct s3_credentials {
   secret session_token{}; ///< May be empty.
 };
 
-/// Reads the section `[profile]` of a credentials file of AWS, or lines without a section. These may
-/// be those of a shell: `export AWS_ACCESS_KEY_ID="..."`. No error repeats a line of the file.
+/// Parses `text`, an AWS credentials file: its section `[profile]`, or lines without a section,
+/// also as `export AWS_ACCESS_KEY_ID="..."`. Errors name `path`, but never quote a line.
 [[nodiscard]] expected<s3_credentials> parse_s3_credentials(
   std::string_view text, const std::string& path, const std::string& profile);
 
+/// Reads AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN through `variable`.
 [[nodiscard]] expected<s3_credentials> s3_credentials_of(const variable_reader& variable);
 
 } // namespace troupe::storage

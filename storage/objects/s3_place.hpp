@@ -1,5 +1,4 @@
-/// The URLs of the objects in a bucket.
-///
+/// The address of an S3 bucket for backups (`s3_place`), and the request URLs built from it.
 /// libcurl 7.88 signs path and query as they are written, but S3 signs their canonical form. So
 /// these URLs are canonical: each byte but A-Z a-z 0-9 - . _ ~ is escaped with capital hex digits,
 /// and parameters are sorted and have an equals sign.
@@ -20,9 +19,9 @@ struct s3_place {
   /// "https://host:port", with the bucket if it is part of the host.
   std::string origin{};
   std::string bucket{};
-  std::string prefix{}; ///< Empty, or it ends with '/'.
+  std::string prefix{}; ///< Precedes each object name. Empty, or ends with '/'.
   std::string region{};
-  bool has_bucket_in_path = true;
+  bool has_bucket_in_path = true; ///< Path-style URLs; false: virtual-hosted style.
 
   [[nodiscard]] std::string object_url(const std::string& name) const;
   [[nodiscard]] std::string

@@ -1,4 +1,5 @@
-/// An object store in a bucket of S3. It needs PutObject, GetObject, DeleteObject and ListObjectsV2.
+/// An `object_store` (named byte strings, for backups) in an S3 bucket, with retries. It needs
+/// PutObject, GetObject, DeleteObject and ListObjectsV2.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -14,22 +15,23 @@
 namespace troupe::storage {
 
 struct s3_access {
-  s3_place place{};
+  s3_place place{}; ///< Endpoint, region, bucket and prefix.
 
   /// Is called for each attempt, because temporary credentials are replaced while a backup runs.
   std::function<s3_credentials()> credentials{};
 
-  std::string ca_file{};
-  std::chrono::milliseconds timeout{};
-  std::chrono::milliseconds retry_for{};
-  int attempts_max = 0;
+  std::string ca_file{};                 ///< Trusted CAs; empty: those of the system.
+  std::chrono::milliseconds timeout{};   ///< Longest time without progress in an attempt.
+  std::chrono::milliseconds retry_for{}; ///< How long a failing request is retried.
+  int attempts_max = 0;                  ///< Per request; unless 0, replaces `retry_for`.
+  /// Called with the first failure of a request that will be retried. May be empty.
   std::function<void(const std::string&)> on_retry{};
   actors::cancellation is_cancelled{};
 
   /// Waits between two attempts. It may return early if the store is cancelled.
   std::function<void(std::chrono::milliseconds)> pause{};
   std::function<time_point()> now{};
-  random_source jitter{0};
+  random_source jitter{0}; ///< Randomizes the pauses.
 };
 
 [[nodiscard]] std::unique_ptr<object_store>

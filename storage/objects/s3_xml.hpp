@@ -1,4 +1,4 @@
-/// Reads the XML with which S3 answers.
+/// Parses the XML bodies of S3 responses, for backups: listings and errors.
 #pragma once
 
 #include "storage/objects/object_store.hpp"
@@ -14,10 +14,10 @@ namespace troupe::storage {
 struct s3_page {
   std::vector<listed_object> objects{};
   std::vector<std::string> common_prefixes{};
-  std::string next_token{}; ///< Empty on the last page.
+  std::string next_token{}; ///< The continuation token; empty on the last page.
 };
 
-/// Returns nothing unless `xml` is a whole page. An incomplete listing could hide a backup.
+/// Parses a listing. None unless `xml` is a whole page: an incomplete one could hide a backup.
 [[nodiscard]] std::optional<s3_page> parse_s3_page(std::string_view xml);
 
 struct s3_refusal {

@@ -1,4 +1,4 @@
-/// The checksums of objects. SHA-256 is written in lower-case hex digits.
+/// Checksums for backups and S3 requests. SHA-256 digests are returned as lower-case hex digits.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@ public:
 
   void add(std::string_view bytes);
 
-  /// @pre It is called once.
+  /// Returns the digest of all bytes passed to `add`. Call it only once.
   [[nodiscard]] std::string finish();
 
 private:
@@ -27,7 +27,7 @@ private:
 /// Returns the MD5 in base64, or an empty text if the system forbids MD5.
 [[nodiscard]] std::string content_md5_of(std::string_view bytes);
 
-/// Whether `text` has only lower-case hex digits, and that many.
+/// Whether `text` consists of exactly `count` lower-case hex digits.
 [[nodiscard]] bool is_hex_digits(std::string_view text, std::size_t count);
 
 } // namespace troupe::storage

@@ -1,9 +1,9 @@
 /// Batches the Raft messages from this node's replicas to one other node into *bundles*: heartbeats
 /// (*Beats*), log replication (*streams* of `ship` messages), and the acknowledgements of both.
 ///
-/// Otherwise a node with many shards would send each peer one message per shard and beat.
-/// All masters of a node beat at the same times (`send_beats`), so their Beats and the
-/// answers can be bundled.
+/// Otherwise a node with many shards would send each peer one message per shard and beat. All
+/// leaders on a node beat at the same times (`send_beats`), so Beats and answers can be bundled.
+/// Two nodes have two connections (*lanes*): *bulk* for data, and *control* for urgent messages.
 ///
 /// Nodes of an earlier version do not understand bundles. So a peer gets bundles only
 /// after it has sent one itself. To start this, each node sends its peers an empty
@@ -37,6 +37,7 @@ struct beat_bundle {
 /// Whether `x` may wait to be bundled. A Beat that a read waits for may not.
 [[nodiscard]] bool may_be_bundled(const message& x);
 
+/// Collects outgoing messages by peer: `add` each, then send what `take` returns.
 class beat_bundles {
 public:
   /// How long to wait for a peer's answer to an empty bundle before it is repeated.
@@ -44,17 +45,18 @@ public:
 
   /// What to do with a message.
   struct advice {
-    bool bundled = false; ///< It was taken. Otherwise send it directly.
+    bool bundled = false; ///< The message was queued. Otherwise send it directly.
     bool greets = false;  ///< Send the peer an empty bundle.
   };
 
   /// Queues `x`, and moves from it, if the peer understands bundles.
   [[nodiscard]] advice add(const node_id& to, message& x, time_point now);
 
-  /// A bundle came from this incarnation of the peer. Returns whether to answer with an empty one.
+  /// Notes that a bundle came from `peer`, and returns whether to answer with an empty one.
+  /// `speaking` is the peer's incarnation: the count of its process starts.
   [[nodiscard]] bool heard(const node_id& peer, incarnation speaking);
 
-  /// There is a link to this incarnation of the peer. A new incarnation may run another version.
+  /// Notes a connection to the peer. A new incarnation may run another version, so is probed anew.
   void is_up(const node_id& peer, incarnation speaking);
 
   /// Whether nothing was added since the last `take`.
@@ -74,10 +76,8 @@ private:
   std::map<node_id, beat_bundle> waiting_;
 };
 
-// Records and their acknowledgements from the replicas of one node to those of another.
-//
-// All that a turn of the node's loop has for one node travels in one message. Peers agree on
-// that as they do for Beats.
+// Bundles of log records and their acknowledgements. All that one iteration of the event loop has
+// for a node travels in one message. Peers negotiate that as they do for Beats.
 
 /// Has at least one `ship`, and takes the bulk lane. The messages are in their order.
 struct ship_bundle {

@@ -1,7 +1,7 @@
-/// Raft's commit rule for a shard: commits records, answers their writes, and applies them.
-///
-/// This file owns `commit`, `applying`, `applied`, `apply_at` and `apply_intervals` of
-/// `replica_state`.
+/// Raft's commit rule for a shard: commits records, answers their writes, and applies them to the
+/// *store* (the replica's database). *Master*, *slave*, *epoch* and `lsn` are leader, follower,
+/// term and log index. A `turn` holds the replica's state, output and time for one event. This file
+/// owns `commit`, `applying`, `applied`, `apply_at` and `apply_intervals` of `replica_state`.
 ///
 /// A master commits a record when a majority of the configured voters has it on disk and the record
 /// is of the master's own epoch. A majority is not enough for a record of an older epoch: a
@@ -16,7 +16,7 @@ namespace troupe::storage {
 /// @pre this replica is the master.
 void advance_commit(turn& t);
 
-/// Takes over the master's commit position, as far as the own log is known to equal the master's.
+/// Adopts the master's commit index `theirs`, as far as the local log is known to match its log.
 void learn_commit(turn& t, lsn theirs);
 
 /// Hands committed records to the store, one batch at a time, when there are many or when
@@ -27,16 +27,15 @@ void apply_more(turn& t);
 /// Returns the bytes of the committed records that are not applied yet.
 [[nodiscard]] std::size_t unapplied_bytes(const replica_state& s);
 
-/// The store shows everything up to `seq`.
+/// Handles the store's report that it has applied all records up to `seq`.
 void on_applied(turn& t, lsn seq);
 
-/// The log is on disk up to `seq`. `cut` says how often the log had been truncated when
-/// the sync began; a sync of an older log is ignored.
+/// Handles the report that the log is on disk up to `seq`. `cut` says how often the log had been
+/// truncated when the sync began; a sync from before a truncation is ignored.
 void on_synced(turn& t, std::uint64_t cut, lsn seq);
 
-/// Lets the host delete the part of the log that all replicas have and that the own store
-/// no longer needs after a crash. If the log is too large, the host may delete what only the
-/// store does not need. Slaves that lack it get a copy of the store.
+/// Allows deleting the log prefix that all replicas have and that the local store has flushed. If
+/// the log is too large, all flushed records may go; slaves that lack them then get a snapshot.
 void release_more(turn& t);
 
 } // namespace troupe::storage

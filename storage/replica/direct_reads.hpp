@@ -6,7 +6,7 @@
 ///
 /// - The lease was valid at a time after the read had arrived. So no later master had
 ///   committed anything when it arrived.
-/// - The row table has the newest version of each row that it has at all.
+/// - The master's row cache (*table*) has the newest version of each row that it has at all.
 /// - The read takes the commit position before it looks at rows, and shows no row that is
 ///   newer. So all its rows are those of that position.
 ///
@@ -37,14 +37,14 @@ class row_index;
 /// What other threads know of a master that serves reads. Only the atomics change. For any other
 /// change, the permit is replaced.
 struct read_permit {
-  std::shared_ptr<const row_index> rows{};
-  epoch at{};
+  std::shared_ptr<const row_index> rows{}; ///< The hash index of the table.
+  epoch at{};                              ///< The master's Raft term.
   shard_id shard{};
-  slot_ownership slots{};
-  std::optional<slot_range> moving{}; ///< Slots whose move is logged but not applied.
-  actors::wall_trust trust_min{};
-  counter* reads = nullptr; ///< May be null.
-  duration budget{};        ///< For the reads of a batch.
+  slot_ownership slots{};             ///< The hash slots that the shard owns.
+  std::optional<slot_range> moving{}; ///< Slots whose migration is logged, not applied.
+  actors::wall_trust trust_min{}; ///< How well verified a reader's wall clock must be.
+  counter* reads = nullptr;       ///< The metric that counts reads. May be null.
+  duration budget{};              ///< The time limit for the reads of a batch.
 
   std::atomic<time_point> lease_end{time_point::min()};
   std::atomic<lsn> commit{};
@@ -59,8 +59,8 @@ class row_index;
 
 /// The first row that a command reads.
 struct wanted_row {
-  const replica_reader* from = nullptr; ///< May be null. Must outlive the batch.
-  slot_space in{};
+  const replica_reader* from = nullptr; ///< The replica, or null. Must outlive the batch.
+  slot_space in{};                      ///< Hash slot and key namespace.
   std::string_view key{};
 
   // Set by `read_batch::prefetch`, so that the key is hashed only once.
@@ -72,8 +72,8 @@ struct wanted_row {
 /// must not wait for anything meanwhile.
 class read_batch : public noncopyable {
 public:
-  /// @pre `now` and `trust` were read from the clock after the reads had arrived, and after
-  /// the answers that they have waited for.
+  /// `trust` says how well the node's wall clock is verified; `watch` measures elapsed time.
+  /// @pre `now` and `trust` were read after the reads, and any answers they awaited, had arrived.
   read_batch(time_point now, actors::wall_trust trust, const stopwatch* watch = nullptr)
       : now_{now}, trust_{trust}, budget_{watch} {}
   ~read_batch();
@@ -102,7 +102,7 @@ private:
 /// The rows of one slot, for one command.
 class direct_rows final : public row_view, public row_prefetcher {
 public:
-  /// `batch` and the key of `first` must outlive it.
+  /// `terms` is the required consistency. `batch` and the key of `first` must outlive the view.
   direct_rows(read_batch& batch, const wanted_row& first, const read_terms& terms);
 
   /// Whether the replica is a master that may answer with these terms. If not, nothing else

@@ -1,8 +1,7 @@
-/// Raft's leader election for a shard: pre-vote, vote, handover, and stepping down. An *epoch* is
-/// Raft's term, and the *master* its leader.
-///
-/// This file owns `at`, `voted_for`, `asking`, `candidate`, `sticky_until` and
-/// `election_at` of `replica_state`.
+/// Raft's leader election for a shard: pre-vote, vote, handover, and stepping down. *Master*,
+/// *slave*, *epoch* and `lsn` are leader, follower, term and log index. A `turn` holds the
+/// replica's state, output and time for one event. This file owns `at`, `voted_for`, `asking`,
+/// `candidate`, `sticky_until` and `election_at` of `replica_state`.
 ///
 /// Four rules make elections safe:
 ///
@@ -24,19 +23,20 @@
 
 namespace troupe::storage {
 
-/// Whether a vote given now could break the promise to a master. A slave is sticky for
-/// `shard_timing::stick` after it has heard the master; a master is sticky for as long
-/// after its last round with a majority.
+/// Whether a vote given now could break a master's lease. A slave is sticky for
+/// `shard_timing::stick` after it has heard the master; a master is sticky for as long after the
+/// last heartbeat that a majority has acknowledged.
 [[nodiscard]] bool sticky(const turn& t);
 
-/// The election timer has run out.
+/// Handles the election timer: starts a pre-vote if this replica may, or else sets the timer again.
 /// @pre this replica is not the master.
 void election_timeout(turn& t);
 
-/// The link to the master's node broke, or membership suspects the node. Brings the
-/// election forward.
+/// Brings the election forward, because the master's node is disconnected or suspected to be dead.
 void on_master_suspected(turn& t);
 
+/// Message handlers. `stand_please` asks this replica to start a pre-vote because its log is
+/// fresher than the sender's. `transfer_now` is Raft's TimeoutNow.
 void on(turn& t, replica_id from, const pre_vote& m);
 void on(turn& t, replica_id from, const pre_vote_reply& m);
 void on(turn& t, replica_id from, const vote& m);
@@ -47,8 +47,7 @@ void on(turn& t, replica_id, const transfer_now&);
 /// Ends a candidacy or mastership, and answers all clients that wait.
 void step_down(turn& t);
 
-/// Sets the election timer to a random time between one and two `election_timeout`s from
-/// now.
+/// Sets the election timer to a random time between one and two `election_timeout`s from now.
 void restart_election_timer(turn& t);
 
 } // namespace troupe::storage

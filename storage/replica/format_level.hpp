@@ -1,9 +1,8 @@
-/// When a shard begins to use newer formats.
-///
-/// While a cluster is updated, some of its nodes run an earlier version. So the log contains
-/// only what its format level allows, and the level is part of the CONFIG record. A slave
-/// says in `subscribe` which level its program supports. The master raises the level when it
-/// has heard from all members.
+/// Raises a shard's *format level*, the version of its Raft log format, after a rolling upgrade.
+/// Some nodes may still run an earlier version, so the log contains only what its level allows. The
+/// level is part of CONFIG, Raft's configuration record. Each follower reports the level that it
+/// supports, and the master (leader) raises the level when it has heard from all members. A `turn`
+/// holds the replica's state, output and time for one event.
 #pragma once
 
 #include "storage/replica/state.hpp"
@@ -14,12 +13,12 @@
 
 namespace troupe::storage {
 
-/// Appends a CONFIG with a higher format level if all members have supported it for long
-/// enough. Called with each beat.
+/// Appends a CONFIG with a higher level if all members have supported it for the configured time
+/// `format_after`. Called with each heartbeat.
 /// @pre this replica is the master.
 void raise_format(turn& t);
 
-/// Does that before the first beat if the shard is new, so that its first writes have the level.
+/// Calls `raise_format` early if the shard is new, so that its first writes have the level.
 /// @pre this replica is the master.
 void raise_first_format(turn& t);
 
@@ -37,7 +36,7 @@ unsupported_format(const replica_state& s, const record& x);
 [[nodiscard]] std::optional<std::string>
 unsupported_format(const replica_state& s, const shard_config& x);
 
-/// Whether `why` is one of these reasons. Such a replica is whole, and must not be replaced.
+/// Whether `why` came from `unsupported_format`. The replica is intact, and must not be replaced.
 [[nodiscard]] bool needs_later_version(std::string_view why);
 
 } // namespace troupe::storage

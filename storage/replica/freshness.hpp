@@ -1,5 +1,6 @@
-/// Bounds the staleness of a slave's (Raft follower's) rows from heartbeats (*Beats*), without
-/// synchronised clocks.
+/// Bounds the staleness of a slave's (Raft follower's) data, so that it can serve reads with a
+/// maximum lag. Uses the numbered heartbeats (*Beats*, or *rounds*) of the master (leader), and
+/// needs no synchronised clocks. The *store* is the slave's database.
 ///
 /// A slave notes when it acknowledges each Beat, by its own clock. With a later Beat the
 /// master says which acknowledgement it had before that Beat's round began, and with a still
@@ -26,14 +27,13 @@ namespace troupe::storage {
 
 class freshness {
 public:
-  /// This slave acknowledges `m`, from the master of epoch `at`, now. `beat_interval` is that
-  /// of the shard.
+  /// Notes that this slave acknowledges `m` now. `at` is the master's Raft term.
   void acknowledges(epoch at, const beat& m, time_point now, duration beat_interval);
 
-  /// The store shows everything up to `applied`.
+  /// Notes that the store has applied the log up to `applied`, which may advance `as_of`.
   void applied_to(lsn applied);
 
-  /// The store shows every record that was committed before this time of the own clock.
+  /// Returns a local time such that the store has every record that was committed before it.
   /// Returns `time_point::min()` while nothing is known.
   [[nodiscard]] time_point as_of() const { return as_of_; }
 

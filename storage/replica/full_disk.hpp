@@ -1,11 +1,11 @@
-/// What a replica does when disks are nearly full.
+/// Decides which writes a shard's replica accepts when disks are nearly full. An `effect` puts or
+/// deletes one stored row. A `turn` holds the replica's state, output and time for one event.
 ///
 /// Slaves (Raft followers) report their disk level (ample, low or exhausted) in each heartbeat
 /// reply. The master (leader) takes a write only if a majority has free space for it, so one full
 /// disk stops nothing. A slave with an exhausted disk pauses before the first record that adds
 /// data. A master without space hands over to another replica (`replica::set_reluctant`).
-///
-/// Owns `disk`, `stream.lacks_room` and `peer::disk`.
+/// This file owns the state fields `disk`, `stream.lacks_room` and `peer::disk`.
 #pragma once
 
 #include "storage/replica/state.hpp"
@@ -28,7 +28,7 @@ void mark_if_removal(
 [[nodiscard]] bool
 adds_data(const std::vector<effect>& changes, slot in, const row_view& rows);
 
-/// @pre this replica is the master.
+/// Whether any replica's disk is low or exhausted. @pre this replica is the master.
 [[nodiscard]] bool is_any_disk_short(const turn& t);
 
 /// Returns the level of the fullest disk that the master needs for a majority.
@@ -43,15 +43,16 @@ room_for(const turn& t, const std::vector<effect>& changes, bool adds);
 /// Whether a slave has room for the record.
 [[nodiscard]] bool has_room_for(const replica_state& s, const record& x);
 
-/// Whether a slave takes the record, which is not in its log. Without room, it still takes a few
-/// that are not committed: the master may have appended them before it heard of this disk, and no
-/// delete behind them could commit.
+/// Whether a slave accepts the new record `x`; frees no space. Without room, it spends a small
+/// allowance on uncommitted records: the master may have appended them before it heard of this
+/// disk, and no later delete could commit without them.
 [[nodiscard]] bool makes_room_for(replica_state& s, const record& x, lsn masters_commit);
 
 /// Whether the log stops keeping records for a slave, because the space is needed more. The
 /// slave then gets a copy of the store when it can go on.
 [[nodiscard]] bool gives_up_records_for(const turn& t, const peer& slave);
 
+/// Notes the level of the local disk, and resumes replication if there is space again.
 void on_disk_level(turn& t, disk_level level);
 
 } // namespace troupe::storage

@@ -1,4 +1,4 @@
-/// Frees memory that other threads read without a lock.
+/// Defers freeing memory that other threads read without a lock, such as cached rows, like RCU.
 ///
 /// A reader keeps a `read_section` while it uses pointers to such memory. The owner first makes
 /// the memory unreachable, and then retires it. It is freed after a grace period: when all
@@ -17,7 +17,7 @@
 
 namespace troupe::storage {
 
-/// Must end on the thread that has begun it. Sections may be nested.
+/// A reader's scope guard. Must end on the thread that has begun it. Sections may be nested.
 class read_section : public noncopyable {
 public:
   read_section();
@@ -27,7 +27,7 @@ public:
 /// Memory that waits for a grace period. Not thread-safe. Its destructor frees everything.
 class retired_memory {
 public:
-  /// @pre a section that begins now cannot reach `x`.
+  /// Retires `x`, of size `bytes`, for a later `collect`. @pre no new section can reach `x`.
   template <class T, class Deleter>
   void add(std::unique_ptr<T, Deleter> x, std::size_t bytes) {
     fresh_.emplace_back(x.release(), [](void* p) { Deleter{}(static_cast<T*>(p)); });

@@ -1,6 +1,6 @@
-/// Group commit: lets the writes to a shard share the syncs and messages that commit them.
-///
-/// This file owns `group` and `expected` of `mastership`.
+/// Group commit: lets the writes to a shard share the syncs and messages that commit them. *Master*
+/// and *slave* are Raft's leader and follower. A `turn` holds the replica's state, output and time
+/// for one event. This file owns `group` and `expected` of `mastership`, the master's state.
 ///
 /// A record is *released* when it may go to the disk and to the slaves. While released records
 /// are not committed, a master gathers new ones, and then releases them together. So under
@@ -17,11 +17,11 @@
 
 namespace troupe::storage {
 
-/// The newest record need not wait for a commit, so it is released at the end of the event.
+/// Makes the next `release_group` release all gathered records, without waiting for a commit.
 /// @pre this replica is the master.
 void release_soon(turn& t);
 
-/// Releases the gathered records if it is time, or else lets the host keep them from the disk.
+/// Releases the gathered records if it is time, or else marks their disk write as deferrable.
 /// Called at the end of each event, before records are shipped.
 /// @pre this replica is the master.
 void release_group(turn& t);

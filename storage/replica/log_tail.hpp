@@ -1,8 +1,7 @@
-/// What a replica knows about its Raft log without reading it from disk: which epoch wrote
-/// which part, the current CONFIG, and the newest records.
-///
-/// Records that are not applied yet are always in memory. Applied records stay until the
-/// replica evicts them, so that slaves that lag a little are served from memory.
+/// The in-memory part of a replica's Raft log: which epoch (term) wrote which range, the CONFIG
+/// (membership record), and the newest records. An `lsn` is a log index; `base` is the last deleted
+/// record, and `end` the newest one. Unapplied records are always in memory. Applied ones stay
+/// until `evict`, so that followers that lag a little are served from memory.
 #pragma once
 
 #include "storage/model/epoch_history.hpp"
@@ -51,19 +50,19 @@ public:
   /// Returns the record, or null when it is only on disk.
   [[nodiscard]] const record_ptr* find(lsn seq) const;
 
-  /// Drops the oldest applied records until the rest has at most `bytes_max` bytes, and
-  /// CONFIGs that nobody asks for any more.
+  /// Drops the oldest applied records until the rest has at most `bytes_max` bytes. Also drops the
+  /// CONFIGs that an applied one has replaced.
   void evict(lsn applied, std::size_t bytes_max);
 
-  /// The log on disk now begins behind `last`.
+  /// Notes that the log on disk has deleted the records up to `last`.
   void release_to(lsn last) { history_.release_to(last); }
 
-  /// Returns the bytes of the records behind `after`.
+  /// Returns the total size of the records after `after`.
   /// @pre all of them are in memory.
   [[nodiscard]] std::size_t bytes_after(lsn after) const;
 
-  /// Returns `bytes_after`, plus the bytes that their patches keep. The rows that a record changes
-  /// take about so much memory until the store has them.
+  /// Estimates the memory that the rows changed after `after` take until they are applied:
+  /// `bytes_after`, plus the old bytes that delta-encoded changes keep.
   [[nodiscard]] std::size_t load_after(lsn after) const;
 
 private:

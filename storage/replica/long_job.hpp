@@ -1,5 +1,5 @@
 /// Evaluates a slow command of a client, such as a long script, on a worker thread and a snapshot
-/// of the store, so that the replica's thread keeps sending heartbeats.
+/// of the store (the replica's database), so that the replica's thread keeps sending heartbeats.
 #pragma once
 
 #include "storage/model/requests.hpp"
@@ -15,14 +15,14 @@
 
 namespace troupe::storage {
 
-/// A snapshot of a store, for one evaluation. It reads each row only once.
+/// A caching view of a snapshot, for one evaluation. Its reads may wait for the disk.
 class waiting_rows final : public row_view {
 public:
-  /// An evaluation that has read more is stopped.
+  /// An evaluation that has read more bytes is stopped: `has_time` returns false.
   static constexpr auto bytes_max = std::size_t{320} << 20;
 
-  /// The evaluation is stopped early enough for its answer to arrive before `deadline`.
-  /// @pre `stored` and `watch` outlive it.
+  /// The evaluation is stopped early enough for its answer to arrive before `deadline`, or when
+  /// `is_wanted` returns false. @pre `stored` and `watch` (the clock) outlive the view.
   waiting_rows(
     const row_view& stored, const stopwatch& watch, time_point deadline,
     std::function<bool()> is_wanted = {});
@@ -48,20 +48,20 @@ private:
 };
 
 struct long_job {
-  client_request what; ///< Has a `command`.
-  std::uint32_t format = 0;
+  client_request what;      ///< A read or write that holds a `command`.
+  std::uint32_t format = 0; ///< The shard's data format version.
   time_point deadline;
-  bool is_disk_short = false;
+  bool is_disk_short = false;     ///< Some replica's disk is nearly full.
   std::weak_ptr<const void> lock; ///< Expires when the result is no longer wanted.
 };
 
 struct job_result {
-  evaluation done;
+  evaluation done;       ///< The changes of rows, and the reply.
   bool is_write = true;  ///< Also for a read that has found an expired row.
   bool adds_data = true; ///< May be wrongly true unless `long_job::is_disk_short`.
 };
 
-/// Any thread may call this.
+/// Evaluates the job's command against `stored`, without applying the changes. Thread-safe.
 [[nodiscard]] job_result run_long_job(
   const long_job& x, const evaluator& commands, const row_view& stored,
   const stopwatch& watch);

@@ -11,10 +11,10 @@
 
 namespace troupe::storage {
 
-/// Returns the largest value that a majority of the voters has reached. The value of this
-/// replica is `own`, that of another voter is `of(peer)`. All configured voters count:
-/// one that was never heard has the value of a new `peer`.
-/// @pre this replica is the master.
+/// Returns the largest value that a majority of the voters has reached. This replica's value is
+/// `own`. Another voter's is `of(p)`, where `p` is the `peer` that tracks its progress. All
+/// configured voters count: one that has never answered has a default `peer`.
+/// @pre this replica is the master (Raft's leader).
 template <class Value, class Projection>
 [[nodiscard]] Value majority_value(const replica_state& s, Value own, Projection of) {
   auto values = boost::container::small_vector<Value, 7>{};

@@ -1,6 +1,7 @@
 /// The state that a replica has only while it is the master (Raft's leader) of its shard. *Slave*,
 /// *epoch* and *LSN* are follower, term and log index. A *round* is one numbered heartbeat (*beat*)
-/// to all slaves. The *host* is the actor that does the replica's I/O.
+/// to all slaves. The *host* is the actor that does the replica's I/O. The *store* is the database
+/// of applied records, and a *row* is a value in it. *Spare* slaves are not needed for commits.
 #pragma once
 
 #include "storage/model/disk_room.hpp"
@@ -34,8 +35,8 @@ struct outgoing_stream {
   std::uint64_t id = 0;
   lsn begin; ///< The slave had everything up to here when it subscribed.
   lsn sent;  ///< Everything up to here was sent, or was there already.
-  std::size_t credit_bytes = 0;
-  std::deque<batch> in_flight; ///< Sent and not acknowledged.
+  std::size_t credit_bytes = 0; ///< The slave's flow-control window.
+  std::deque<batch> in_flight;  ///< Sent and not acknowledged.
   std::size_t in_flight_bytes = 0;
   bool reading = false;   ///< The host is reading records from disk.
   time_point progress_at; ///< Last acknowledgement, or first batch after a pause.
@@ -43,14 +44,14 @@ struct outgoing_stream {
 
 /// What a master knows about another replica. It was all heard in the master's own epoch.
 struct peer {
-  bool heard = false;
+  bool heard = false; ///< Has answered this master.
   std::uint64_t acked_round = 0;
   time_point acked_sent_at = time_point::min(); ///< When that round was sent.
   lsn match;                                    ///< Has this log on disk up to here.
   lsn durable;                                  ///< Self-reported; only for display.
   lsn applied;
-  std::uint32_t format_max = 0; ///< The latest format level that it supports; 0: unknown.
-  bool takes_copies = false;    ///< Can replace its store by a copy.
+  std::uint32_t format_max = 0; ///< The newest log format that it supports; 0: unknown.
+  bool takes_copies = false;    ///< Can install a snapshot of a store.
   bool reluctant = false;       ///< Avoids becoming master.
   bool is_spare = false;        ///< Not needed for commits (`spare_slaves.hpp`).
   disk_level disk = disk_level::ample;
@@ -89,7 +90,7 @@ struct asked_row {
   std::optional<row> value{};
 };
 
-/// A lane whose requests wait until rows are loaded from disk, or while it is held.
+/// A lane that waits for rows from disk, or is *held* so that other commands can go first.
 struct waiting_lane {
   std::deque<time_point> arrivals; ///< Times of `requests`, once the lane has been held.
   std::uint64_t load = 0;          ///< The number of the `row_load` under way.
@@ -104,20 +105,21 @@ struct long_job;
 
 /// Locks a slot while a worker thread evaluates a slow command (`slot_locks.hpp`).
 struct slot_lock {
+  /// The job has a weak pointer to `life`, and stops when the lock is gone.
   std::shared_ptr<const void> life = std::make_shared<char>();
   std::shared_ptr<const long_job> job; ///< Null once its record is appended.
   lsn needed;                          ///< The job begins when the store has this record.
   bool has_begun = false;
   /// The earliest start of the job. Postponed if the workers have refused it.
   time_point begins_at = time_point::min();
-  std::optional<row_table::partial_record> adding;
+  std::optional<row_table::partial_record> adding; ///< Its write, cached in parts.
   time_point since;
   time_point due; ///< The deadline of the job, or the time for the next part of `adding`.
   std::deque<client_request> waiting;
   std::map<request_id, std::size_t> indexes; ///< In `waiting`; wrong after an expiry.
 };
 
-/// What `evaluator::committed` gets when the record is committed.
+/// Opaque data of an evaluated command, passed to `evaluator::committed` when record `seq` commits.
 struct pending_notes {
   lsn seq;
   std::string bytes;
@@ -144,7 +146,7 @@ struct transfer {
   std::set<replica_id> failed; ///< Slaves that were too late.
 };
 
-/// A step of a move of slots that is appended, and not applied yet.
+/// A step of a slot migration between shards that is appended, and not applied yet.
 struct pending_step {
   ticket from;
   record_ptr what;
@@ -154,13 +156,13 @@ struct pending_step {
   }
 };
 
-/// The mover of slots will soon ask for the changes behind `after`.
+/// A slot migration is expected to ask for the changes after `after`, before the time `until`.
 struct awaited_export {
   lsn after;
   time_point until = time_point::min();
 };
 
-/// The records behind `released` wait to be committed together (`group_commit.hpp`).
+/// The records after `released` wait to be committed together (`group_commit.hpp`).
 struct commit_group {
   lsn released; ///< The last record that may go to the disk and to the slaves.
   /// The waiting records are released at this time at the latest.
@@ -180,7 +182,7 @@ struct expected_clients {
   std::uint32_t pause_left = 0; ///< Commits left before groups wait again.
 };
 
-/// The records behind `shared` are kept from the spare slaves (`spare_slaves.hpp`).
+/// The records after `shared` are withheld from the spare slaves for a while (`spare_slaves.hpp`).
 struct spared_records {
   lsn shared; ///< The last record that may go to all slaves.
   time_point shared_at = time_point::min(); ///< When `shared` was set.
@@ -205,23 +207,23 @@ struct placed_replies {
   std::size_t unapplied_bytes = 0;
   std::map<request_id, std::size_t> sizes; ///< Sizes of the table's larger replies.
   std::map<request_id, own_row> rows;
-  time_point sweep_at = time_point::min();
+  time_point sweep_at = time_point::min(); ///< When to delete expired `rows` next.
 };
 
 struct mastership {
   mastership(const row_view& store, std::size_t row_bytes_max, std::uint64_t seed)
       : rows{store, row_bytes_max, seed} {}
 
-  time_point since;
-  lsn start;              ///< The EPOCH_START record of this epoch.
+  time_point since;       ///< When this replica was elected.
+  lsn start;              ///< The first record of this epoch.
   bool announced = false; ///< That record is committed, and `became_master` was told.
 
-  time_point beat_at;
+  time_point beat_at; ///< When the next round is due.
   std::uint64_t round = 0;
   std::map<std::uint64_t, time_point> sent_at; ///< When the recent rounds were sent.
   std::uint64_t read_round = 0; ///< The newest round that was sent for a read.
   bool round_wanted = false;    ///< A read waits for the round after that one.
-  bool lease_given_up = false;
+  bool lease_given_up = false;  ///< A handover has ended lease reads for this epoch.
 
   std::map<replica_id, peer> peers;
   std::optional<time_point> newer_format_since; ///< All members support a higher level.
@@ -232,13 +234,13 @@ struct mastership {
   commit_group group;
   expected_clients expected;
   spared_records sparing;
-  record_buffer records;
-  pending_requests requests;
+  record_buffer records;     ///< Allocates new records.
+  pending_requests requests; ///< Writes that are logged but not applied.
   placed_replies replies;
-  row_table rows;
-  /// The newest record that changes the outbox or deletes expired rows. A batch with such a
-  /// record waits for one interval only: the outbox keeps such records in memory until they are
-  /// stored, and the search for expired rows continues after the deletions are stored.
+  row_table rows; ///< Unapplied and recently used rows.
+  /// The newest record that changes the outbox (queued outgoing messages) or deletes expired rows.
+  /// It is applied after one batching interval only: the outbox keeps such records in memory until
+  /// they are stored, and the search for expired rows continues after the deletions are stored.
   lsn last_urgent;
   /// The last deletion of a search that has left expired rows. It is applied without waiting.
   lsn search_waits_for;
@@ -251,7 +253,7 @@ struct mastership {
   std::map<lane_id, waiting_lane> loads;
   std::map<std::uint64_t, lane_id> lane_of_load; ///< By the number of each running load.
   watched_rows watched;
-  /// Lanes in `loads`, by the arrival of their first request.
+  /// The held lanes in `loads`, by the arrival of their first request.
   std::map<slot, std::multimap<time_point, lane_id>> held;
   std::map<slot, slot_lock> locks;
   std::deque<pending_notes> notes; ///< In the order of their records.

@@ -1,9 +1,10 @@
-/// Raft's membership changes: how replicas join and leave a shard, one at a time.
+/// Raft's membership changes: how replicas join and leave a shard, one at a time. A `turn` holds
+/// the replica's state, output and time for one event.
 ///
-/// The catalog says which members a shard should have. Its master approaches that in single
-/// steps, each of which is a CONFIG record: it adds a member as a learner, makes it a voter
-/// when it has caught up, or removes one. The majorities of two successive CONFIGs always
-/// have a voter in common, so there are never two masters in one epoch.
+/// The catalog (cluster metadata) says which members a shard should have. The master (leader) gets
+/// there in single steps, each a CONFIG record in the log: it adds a member as a learner, makes it
+/// a voter when it has caught up, or removes one. The majorities of two successive CONFIGs always
+/// have a voter in common, so there are never two masters in one epoch (term).
 ///
 /// A CONFIG applies as soon as it is appended. If it is cut off, the one before it applies
 /// again. This file owns `wanted` of `replica_state`, and the keys of `mastership::peers`.
@@ -25,10 +26,11 @@ namespace troupe::storage {
   const shard_config& now, const wanted_members& wanted, replica_id self,
   const std::function<bool(replica_id)>& has_caught_up);
 
+/// Stores `x` as the goal of `advance_members`, if its version is newer than the known one.
 void on_members_wanted(turn& t, const wanted_members& x);
 
-/// Takes the next step if the last one is committed. A master that must go hands the
-/// mastership over first. Called with each beat.
+/// Takes the next step if the last one is committed. A master that is no longer wanted as a voter
+/// transfers the leadership first. Called with each heartbeat.
 /// @pre this replica is the master.
 void advance_members(turn& t);
 

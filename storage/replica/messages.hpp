@@ -1,8 +1,7 @@
 /// The messages that the actor of a shard's replica receives, and sends to its listeners. *Master*,
 /// *slave*, *epoch* and *Beat* are Raft's leader, follower, term and heartbeat. The *store* is the
 /// database of applied records, and a *copy* is a snapshot of a store.
-///
-/// Many sources include this header, so it includes nothing of the replica's core.
+/// Many sources include this header, so it includes nothing of the Raft state machine.
 #pragma once
 
 #include "actors/engine/messages.hpp"
@@ -33,8 +32,8 @@ namespace troupe::storage {
 
 // -- between replicas
 
-/// A message with records, which takes the bulk lane. All other messages between replicas
-/// take the control lane, so that no Beat waits behind records.
+/// A Raft message with log records, which takes the bulk connection between two nodes. All others
+/// take the control connection, so that no Beat waits behind records.
 struct shipment {
   message what;
 };
@@ -68,7 +67,7 @@ struct transfer_mastership {
 /// The log has durably switched to a received copy, and continues after the copy's position.
 struct log_installed {};
 
-struct log_saved {};
+struct log_saved {}; ///< Epoch and vote are on disk.
 
 /// The log is on disk up to `seq`. `cut` is the truncation count of the newest synced job.
 struct log_synced {
@@ -82,13 +81,13 @@ struct log_was_read {
 };
 
 struct log_released {
-  lsn base;
+  lsn base; ///< The log has deleted its records up to here.
 };
 
 // -- from the store
 
 struct batch_applied {
-  lsn seq;
+  lsn seq; ///< The store has applied the log up to here.
 };
 
 /// The store would still have everything up to here after a crash.
@@ -97,13 +96,13 @@ struct store_flushed {
 };
 
 struct rows_found {
-  std::vector<finished_load> loads;
+  std::vector<finished_load> loads; ///< Rows that were read from disk for requests.
 };
 
 /// The answer to a read that needed rows from disk (`cold_read`).
 struct read_answered {
   answer what;
-  bool of_scan = false;
+  bool of_scan = false; ///< The read was a scan of a key range.
 };
 
 // -- about copies
@@ -118,8 +117,8 @@ struct copy_arrived {
 
 struct copy_failed {};
 
-/// Lets a replica apply nothing for a moment, so that all replicas of a shard can agree on a
-/// record up to which they apply. They go on after `digest_rows`, or after a while.
+/// Pauses applying, so that all replicas of a shard can be compared at the same record. Applying
+/// resumes after `digest_rows`, or after a timeout.
 struct hold_rows {};
 
 struct held_rows {
@@ -160,11 +159,11 @@ using replica_actor = caf::typed_actor<
   // From the other replicas of the shard.
   caf::reacts_to<cluster::peer_identity, message>,
   caf::reacts_to<cluster::peer_identity, shipment>,
-  // From ports and actors of this node. Answered through the sink.
+  // From protocol servers and actors of this node. Answered through the sink.
   caf::reacts_to<local_requests>,
   // From another node. The sender is answered with `remote_answers`.
   caf::reacts_to<remote_requests>,
-  // From this node's shards actor.
+  // From the shards actor, which manages this node's replicas.
   caf::reacts_to<node_suspected>,
   // From this node's shards actor. Answered when this replica is no longer the master.
   // Fails with `ec::unreachable` when no other replica has taken over.
@@ -201,7 +200,7 @@ using replica_actor = caf::typed_actor<
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
-/// The part of a node's links that sends messages of replicas.
+/// The actor that sends the replicas' messages to other nodes, and keeps those connections open.
 using note_sender
   = caf::typed_actor<caf::reacts_to<cluster::post>, caf::reacts_to<cluster::pin_link>>;
 
@@ -223,7 +222,7 @@ using replica_listener = caf::typed_actor<caf::reacts_to<replica_news>>;
 struct replica_opened {
   shard_id shard;
   replica_actor replica;
-  std::shared_ptr<const replica_reader> reader{}; ///< Null if it only takes messages.
+  std::shared_ptr<const replica_reader> reader{}; ///< For direct reads; may be null.
 };
 
 /// The replica of this shard has ended. Jobs for the shard are ignored until a new replica
@@ -236,17 +235,17 @@ struct forget_replica {
 using shard_listener
   = caf::typed_actor<caf::reacts_to<replica_opened>, caf::reacts_to<replica_news>>;
 
-/// The listener first receives `replica_opened` and the latest `replica_news` of each
-/// existing replica.
+/// Subscribes to the node's replicas. The listener first receives `replica_opened` and the latest
+/// `replica_news` of each existing replica.
 struct subscribe_shards {
   shard_listener listener;
 };
 
-/// The rows of a store at one position. The records that the listener gets next follow it.
+/// An `apply_listener`'s initial snapshot: the rows at `at`. Later records come as `apply_job`s.
 struct apply_start {
   shard_id shard;
   position at;
-  std::shared_ptr<const store> owner; ///< Keeps the rows.
+  std::shared_ptr<const store> owner; ///< Keeps `rows` valid.
   std::shared_ptr<const row_view> rows;
 };
 

@@ -1,5 +1,8 @@
 /// The I/O that the Raft state machine of a replica asks of its *host*, the actor or simulator that
-/// runs it: log writes, messages, loads of rows, and answers to clients.
+/// runs it: log writes, messages, loads of rows, and answers to clients. The host *reports* results
+/// by calling methods of `replica`. *Master*, *slave*, *epoch* and `lsn` are leader, follower, term
+/// and log index. The *store* is the database of applied rows. The folder lost+found keeps
+/// truncated records.
 #pragma once
 
 #include "storage/model/hard_state.hpp"
@@ -16,7 +19,7 @@
 
 namespace troupe::storage {
 
-/// Records that a stream needs and that are only on disk.
+/// Asks to read records from the log on disk, for the replication stream to the slave `to`.
 struct log_read {
   replica_id to;
   std::uint64_t stream = 0;
@@ -26,8 +29,8 @@ struct log_read {
 
 /// Rows that a request needs and that are only on disk. Each is listed once.
 struct row_load {
-  std::uint64_t number = 0;
-  slot in;
+  std::uint64_t number = 0; ///< Identifies the load.
+  slot in;                  ///< The hash slot of the rows.
   std::vector<row_place> rows;
 };
 
@@ -43,19 +46,19 @@ struct move_request;
 struct scan_job;
 struct long_job;
 
-/// A read that needs rows which are only on disk: that of a client at a slave, an export of
-/// rows, or a scan. `read_as_of` answers it.
+/// A read that needs rows which are only on disk: that of a client at a slave, an export for a slot
+/// migration, or a scan. The host answers it with `read_as_of`.
 struct cold_read {
   std::shared_ptr<const read_request> what; ///< Null for an export or a scan.
   position at;                              ///< What the store shows now.
   std::optional<replica_id> master; ///< To be asked if a row has expired; none: nobody.
   std::shared_ptr<const move_request> exported{};
   std::shared_ptr<const scan_job> scan{}; ///< Report its answer with `page_read`.
-  ticket scan_of{};
+  ticket scan_of{};                       ///< Identifies the request of `scan`.
 };
 
-/// A copy of the store of another replica, for a slave that needs records which the log of
-/// its master no longer has.
+/// Asks to download a snapshot (*copy*) of another replica's store, because the master's log no
+/// longer has the records that this slave needs.
 struct checkpoint_fetch {
   replica_id from;
 };
@@ -63,24 +66,24 @@ struct checkpoint_fetch {
 /// Replaces the log and the store of this replica by the copy, which is the state at `at`.
 struct checkpoint_install {
   position at;
-  lsn common; ///< Records behind it may be only here: save them in lost+found first.
+  lsn common; ///< Later records may exist only here: save them in lost+found first.
 
   friend bool operator==(const checkpoint_install&, const checkpoint_install&) = default;
 };
 
 struct became_slave {};
-/// Told when the first record of the epoch is committed. Before that, the master cannot
-/// serve anybody.
+/// The first record of the epoch is committed. Before that, the master cannot serve clients.
 struct became_master {
   epoch at;
 };
+/// The replica has taken itself out of service.
 struct was_quarantined {
   std::string why;
   bool rolled_back = false; ///< The disk lacks what the replica has acknowledged.
-  /// The master lacks the committed records behind this one. Save them in lost+found.
+  /// The master lacks the committed records after this one. Save them in lost+found.
   std::optional<lsn> diverged_behind{};
 };
-/// The records behind `last` were cut off and saved in lost+found.
+/// The records after `last` were truncated and saved in lost+found.
 struct lost_records {
   lsn last;
 };
@@ -123,7 +126,7 @@ struct replica_output {
   bool reads_taken = false;         ///< Read the clock again and call `confirm_reads`.
   std::vector<std::string> notes;   ///< Pass each to `evaluator::committed`.
   std::vector<answer> answers;
-  std::vector<news> told;
+  std::vector<news> told;     ///< Notifications for the host.
   std::optional<lsn> release; ///< The log up to here may be deleted: all members have it.
   /// The store of this replica does not need the log up to here. Other members may still
   /// need it, so it is deleted only if the log is too large.

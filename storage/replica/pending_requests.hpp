@@ -1,6 +1,5 @@
-/// The requests whose records a master has appended, and that its store lacks. The
-/// deduplication table learns of a request only when the store gets its record.
-///
+/// The client writes that a shard's Raft leader has logged but not applied yet. The leader detects
+/// retries of them here, because its deduplication table learns only of applied requests.
 /// Cost: O(1) for a request with a higher number than all earlier ones of its client, which is
 /// the usual case; else O(requests of the client). `stored` is O(requests).
 #pragma once
@@ -17,13 +16,13 @@ namespace troupe::storage {
 
 class pending_requests {
 public:
-  /// @pre the request is not pending.
+  /// Notes that `request` was logged at the index `seq`. @pre the request is not pending.
   void add(const request_id& request, lsn seq);
 
-  /// Returns the record of the request; 0 if it is not pending.
+  /// Returns the log index of the request; 0 if it is not pending.
   [[nodiscard]] lsn find(const request_id& request) const;
 
-  /// The store has all records up to `last`.
+  /// Forgets the requests up to the log index `last`, which are now applied.
   void stored(lsn last);
 
   [[nodiscard]] std::size_t client_count() const { return clients_.size(); }

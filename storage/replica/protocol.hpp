@@ -1,9 +1,9 @@
-/// The Raft messages between the replicas of a shard. An *epoch* is a term, and `ship` and `beat`
-/// together do the work of AppendEntries.
-///
-/// A message may be lost, late, duplicated, or overtaken by another. Each message has its
-/// sender's epoch. `replica/inbox.hpp` decides what happens when the epochs of sender and
-/// receiver differ.
+/// The Raft messages between the replicas of a shard. *Master*, *slave*, *epoch* and `lsn` are
+/// leader, follower, term and log index. `ship` and `beat` together do the work of AppendEntries: a
+/// slave sends `subscribe`, and then gets a *stream* of `ship`s. An *incarnation* counts the starts
+/// of a node.
+/// A message may be lost, late, duplicated, or overtaken by another. Each message has its sender's
+/// epoch. `replica/inbox.hpp` decides what happens when the epochs of sender and receiver differ.
 #pragma once
 
 #include "storage/model/disk_room.hpp"
@@ -28,7 +28,7 @@ struct pre_vote {
 };
 
 enum class vote_refusal : std::uint8_t {
-  none = 1,
+  none = 1,   ///< The pre-vote is granted.
   stale = 2,  ///< `next` is not above the receiver's epoch.
   sticky = 3, ///< The receiver has or is a live master. Ask again after `sticky_for`.
   behind = 4, ///< The sender's log is behind the receiver's.
@@ -48,7 +48,7 @@ struct pre_vote_reply {
 struct vote {
   static constexpr auto name = "vote";
 
-  position end;
+  position end; ///< End of the sender's log.
 
   /// The master has started this election itself (`transfer_now`), so receivers may vote
   /// although they have heard the master recently.
@@ -65,8 +65,7 @@ struct vote_reply {
   friend bool operator==(const vote_reply&, const vote_reply&) = default;
 };
 
-/// The sign of life of a master. Rounds are numbered, so that an acknowledgement tells
-/// the master when the beat was sent.
+/// A master's heartbeat. From `round` in an acknowledgement, the master knows when it was sent.
 struct beat {
   static constexpr auto name = "beat";
 
@@ -93,13 +92,12 @@ struct beat_ack {
   static constexpr auto name = "beat_ack";
 
   std::uint64_t round = 0;
-  /// Only shown in the status, never used for decisions: it may include records that the
-  /// master does not have.
+  /// How far the sender's log is synced. Only for display: the master may lack these records.
   lsn durable;
   lsn applied;
-  bool for_read = false;  ///< As in the beat.
-  bool reluctant = false; ///< See `replica::set_reluctant`.
-  disk_level disk = disk_level::ample;
+  bool for_read = false;               ///< As in the beat.
+  bool reluctant = false;              ///< The sender avoids becoming master.
+  disk_level disk = disk_level::ample; ///< How full the sender's disk is.
 
   friend bool operator==(const beat_ack&, const beat_ack&) = default;
 };
@@ -111,9 +109,9 @@ struct subscribe {
   std::uint64_t stream = 0; ///< Random; names the stream.
   position end;
   std::vector<epoch_start> history; ///< From the last known commit on.
-  std::uint64_t credit_bytes = 0;
-  std::uint32_t format_max = 1; ///< The latest format level that the sender supports.
-  bool takes_copies = false;    ///< Earlier versions do not know `needs_checkpoint`.
+  std::uint64_t credit_bytes = 0;   ///< The flow-control window, as in `ship_ack`.
+  std::uint32_t format_max = 1;     ///< The newest log format that the sender supports.
+  bool takes_copies = false; ///< Knows `needs_checkpoint`, unlike earlier versions.
 
   friend bool operator==(const subscribe&, const subscribe&) = default;
 };
@@ -158,7 +156,7 @@ struct diverged {
 };
 
 /// Tells a slave that the master's log no longer has the next records of the stream, so the
-/// slave needs a copy of the store.
+/// slave needs a snapshot of the database.
 struct needs_checkpoint {
   static constexpr auto name = "needs_checkpoint";
 
@@ -176,7 +174,7 @@ struct stand_please {
   friend bool operator==(const stand_please&, const stand_please&) = default;
 };
 
-/// Asks the receiver to take the mastership over.
+/// Hands the leadership over: the receiver starts an election at once (Raft's TimeoutNow).
 struct transfer_now {
   static constexpr auto name = "transfer_now";
 
@@ -202,7 +200,7 @@ struct message {
   incarnation from_incarnation;
   replica_id to;
   incarnation to_incarnation; ///< 0 when the sender has not heard from the receiver yet.
-  lsn config;                 ///< Position of the sender's CONFIG record.
+  lsn config;                 ///< Log index of the sender's membership record.
   epoch at;                   ///< The sender's epoch.
   message_body body;
 

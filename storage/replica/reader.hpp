@@ -1,7 +1,7 @@
-/// Lets a port read the rows of a replica without a message.
-///
-/// Any thread can read from a master (`direct_reads.hpp`). Only the loop of the replica can read
-/// from a slave. The replica's actor is the only one that changes a reader.
+/// Lets a protocol server, such as the Redis port, read a local replica's data without an actor
+/// message. Any thread can read from a master (Raft's leader), through `permit` and
+/// `direct_reads.hpp`. Only the replica's own event loop can `read` from a slave (follower). Only
+/// the replica's actor changes a reader.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -47,33 +47,34 @@ public:
     return home_ == &loop;
   }
 
-  /// Returns null if the replica is no master that serves reads. The result is valid until the
-  /// caller's `read_section` ends.
+  /// Returns the master's published rows and lease; null if the replica is no master that serves
+  /// reads. The result is valid until the caller's `read_section` (an RCU guard) ends.
   [[nodiscard]] const read_permit* permit() const {
     return permit_.load(std::memory_order_acquire);
   }
 
   // -- for the loop of the replica
 
-  /// Returns the reply of `query` at a slave, as `read_here` does. None means that the replica
-  /// must be asked by a message.
+  /// Runs `query` on a slave's rows of the hash slot `in`, with the consistency `terms`. None means
+  /// that the replica must be asked by a message.
   [[nodiscard]] std::optional<direct_reply>
   read(slot in, const read_terms& terms, const row_query& query) const {
     return read_ ? read_(in, terms, query) : std::nullopt;
   }
 
+  /// `open` sets the function that implements `read`. `close` disables both kinds of reads.
   void open(function read) { read_ = std::move(read); }
   void close() {
     read_ = nullptr;
     withdraw();
   }
 
-  /// Shows the state of the core to other threads. Call it after each event, before anything of
-  /// its output is performed. Readers need at least `trust_min` in their clock, and add to
-  /// `reads`, which may be null.
+  /// Updates `permit` from the Raft state `s`. Call it after each event, before any of the event's
+  /// I/O. Readers need a wall clock that is verified to at least `trust_min`, and count themselves
+  /// in the metric `reads`, which may be null.
   void publish(const replica_state& s, actors::wall_trust trust_min, counter* reads);
 
-  /// No read begins until the next `publish`.
+  /// Clears `permit`, so that no read from the master begins until the next `publish`.
   void withdraw();
 
 private:

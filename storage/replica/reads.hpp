@@ -1,6 +1,7 @@
-/// Linearizable reads at the master of a shard, by Raft's read index or by a lease.
-///
-/// This file owns `reads`, `read_round` and `round_wanted` of `mastership`.
+/// Linearizable reads at a shard's master (leader), by Raft's read index or by a lease. *Beats* are
+/// heartbeats, an *epoch* is a term, and the *store* is the replica's database. A `turn` holds the
+/// replica's state, output and time for one event. This file owns `reads`, `read_round` and
+/// `round_wanted` of `mastership`, the master's state.
 ///
 /// A read is evaluated when it arrives, against the store with all pending changes
 /// applied. So it sees the writes that came before it and none that came later. Its reply
@@ -33,26 +34,26 @@ class rows_at_hand;
 [[nodiscard]] std::optional<std::string>
 read_rows(const replica_state& s, const read_request& request, const row_view& rows);
 
-/// Evaluates a read on the rows of this master. Does nothing if they lack one.
+/// Evaluates a read on the rows in memory, and queues its reply. Does nothing if `rows` lacks one.
 /// @pre this replica is the master, and the first record of its epoch is applied.
 void take_read(turn& t, const read_request& request, const rows_at_hand& rows);
 
-/// Takes a read that a worker has evaluated. Its reply shows only committed records.
+/// Queues the reply of a read that a worker thread has evaluated on committed records only.
 void take_reply(turn& t, const read_request& request, std::string reply);
 
-/// The clock was read after the newest reads were evaluated.
+/// Checks the lease for newly queued reads, or starts Beats.
+/// @pre `t.now` was read after their rows.
 void on_confirm_reads(turn& t);
 
-/// Answers the reads that have what they wait for. Call it after each commit and each
-/// acknowledged round.
+/// Sends the queued replies that are now safe. Call it after each commit and acknowledged round.
 /// @pre this replica is the master.
 void reads_may_go(turn& t);
 
-/// A Beat was acknowledged.
+/// Handles an acknowledged Beat: starts the next round if reads need one, and calls `reads_may_go`.
 /// @pre this replica is the master.
 void rounds_advanced(turn& t);
 
-/// Answers the reads whose deadline has passed.
+/// Fails the reads whose deadline has passed, with `no_quorum`.
 /// @pre this replica is the master.
 void expire_reads(turn& t);
 

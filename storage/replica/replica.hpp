@@ -1,10 +1,10 @@
 /// One replica of a shard: a Raft state machine without I/O, threads or clocks. *Master*, *slave*,
 /// *epoch* and *LSN* are Raft's leader, follower, term and log index.
 ///
-/// The caller passes in events (messages, requests of clients, completions of I/O) with
-/// the time, and performs the output that each call returns (`replica/output.hpp`). An
-/// instance serves one incarnation of a node and is not thread-safe. The only thing that
-/// it reads by itself are rows, through a `row_view`.
+/// The caller passes in events (messages, requests of clients, completions of I/O) with the time,
+/// and performs the output that each call returns (`replica/output.hpp`). An instance serves one
+/// run of a node's process and is not thread-safe. By itself, it only reads rows (values) of the
+/// *store*, the database of applied records, through a `row_view`.
 ///
 /// Invariants: `check_invariants`. Cost: an event is O(replicas), and O(log n) in the
 /// number of waiting requests; `tick` is O(waiting requests).
@@ -33,7 +33,7 @@ public:
   /// Sets the stopwatch by which a master notices that an event takes long (`replica/rests.hpp`).
   void watch_time(stopwatch x) { state_.time_since = std::move(x); }
 
-  /// Starts this incarnation.
+  /// Starts the replica from the state that was `found` on disk.
   /// @pre nothing else was called before.
   [[nodiscard]] replica_output start(recovered found, time_point now);
 
@@ -42,7 +42,7 @@ public:
   /// Does what is due. Call it at `wake_at` of the last output. An earlier call does no harm.
   [[nodiscard]] replica_output tick(time_point now);
 
-  /// The link to the master's node broke, or membership suspects the node.
+  /// Brings the election forward: the master's node is disconnected, or suspected to be dead.
   [[nodiscard]] replica_output master_suspected(time_point now);
 
   [[nodiscard]] replica_output write(write_request request, time_point now);
@@ -55,19 +55,19 @@ public:
   /// Checks the lease for evaluated reads. @pre `now` was taken after their rows were read.
   [[nodiscard]] replica_output confirm_reads(time_point now);
 
-  /// A node says which of its connections are closed.
+  /// Logs which client connections of a node are closed, to free their deduplication state.
   [[nodiscard]] replica_output sessions_closed(dedup_trim_record closed, time_point now);
 
   /// Appends a no-op record as the point of a backup, even while writes must wait for the store.
   [[nodiscard]] replica_output mark_cut(time_point now);
 
-  /// A request of the mover of slots. The reply of its answer is a `slot_reply`.
+  /// Handles a request of a hash-slot migration between shards. The answer holds a `slot_reply`.
   [[nodiscard]] replica_output move_slots(move_request request, time_point now);
 
   /// Hands the mastership over to `to`, or to the best slave.
   [[nodiscard]] replica_output transfer_to(std::optional<replica_id> to, time_point now);
 
-  /// A client waits until `count` slaves have its write (`replica/spare_slaves.hpp`).
+  /// Reports that a client waits for `count` slaves, so records go to all at once if necessary.
   [[nodiscard]] replica_output slaves_awaited(std::size_t count, time_point now);
 
   /// A reluctant replica is master only while no other one can be. As master, it hands over
@@ -78,8 +78,8 @@ public:
   /// Reports how full the node's disk is (`replica/full_disk.hpp`).
   [[nodiscard]] replica_output disk_is(disk_level level, time_point now);
 
-  /// The catalog says which members the shard should have. A master changes the CONFIG
-  /// accordingly, one step at a time. Older versions are ignored.
+  /// Sets the members that the shard should have. A master changes the membership accordingly, one
+  /// step at a time. Older versions of `x` are ignored.
   [[nodiscard]] replica_output members_wanted(const wanted_members& x, time_point now);
 
   /// The store has found rows that have expired. A master deletes them.
@@ -96,11 +96,11 @@ public:
   /// The store would still have everything up to `seq` after a crash.
   [[nodiscard]] replica_output flushed_to(lsn seq, time_point now);
 
-  /// The log on disk now begins behind `base`.
+  /// The log on disk has deleted the records up to `base`.
   [[nodiscard]] replica_output released_to(lsn base, time_point now);
 
-  /// Applies the committed records up to `last` without waiting, and none behind it. So the
-  /// stores of several replicas can be compared. Without `last`, the replica goes on.
+  /// Applies the committed records up to `last` at once and then pauses, so that the stores of
+  /// several replicas can be compared. Without `last`, applying resumes.
   [[nodiscard]] replica_output hold_applying(std::optional<lsn> last, time_point now);
 
   /// The snapshot of another replica's store that an output asked for is complete, and not in use
@@ -121,7 +121,7 @@ public:
   [[nodiscard]] replica_output
   job_ended(const long_job& job, std::optional<job_result> result, time_point now);
 
-  /// `page` is what `read_as_of` has returned for a scan.
+  /// A scan of the store has ended. `page` is what `read_as_of` has returned for it.
   [[nodiscard]] replica_output page_read(answer page, time_point now);
 
   [[nodiscard]] replica_output log_was_read(
