@@ -1,5 +1,4 @@
 /// Decodes the body of an HTTP/1.1 message: finds its payload and its end.
-///
 /// The input may be cut anywhere. Chunks are checked as strictly as heads (head.hpp).
 /// Extensions of chunks and trailers are dropped. Source: RFC 9112, sections 6 and 7.
 #pragma once
@@ -19,12 +18,11 @@ public:
   explicit body_reader(const http_head& head) : body_reader{head.body, head.body_bytes} {}
 
   struct piece {
-    std::string_view payload; ///< A part of the input.
-    std::size_t used = 0;     ///< Bytes of the input that belong to the body.
+    std::string_view payload; ///< Decoded body bytes: a view into the input.
+    std::size_t used = 0;     ///< Input bytes consumed, including chunk framing.
   };
 
-  /// Takes the next piece. Uses the whole input in the end, unless the body ends within it
-  /// or is broken.
+  /// Decodes the next piece. Drop `used` bytes and repeat until `done`, `broken` or out of input.
   [[nodiscard]] piece next(std::string_view input);
 
   /// The body has ended. One of kind `until_close` never does.
@@ -33,7 +31,7 @@ public:
   /// The body violates the format.
   [[nodiscard]] bool broken() const { return at_ == place::broken; }
 
-  /// It ends when the connection does.
+  /// Whether the body ends only when the connection closes.
   [[nodiscard]] bool until_close() const { return at_ == place::endless; }
 
 private:

@@ -1,4 +1,4 @@
-/// The sets of characters of HTTP's grammar. Source: RFC 9110, section 5.6; RFC 3986.
+/// Checks texts against the character sets of HTTP. Source: RFC 9110, section 5.6; RFC 3986.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace troupe::router {
 /// The value of a field: everything except control characters. May be empty.
 [[nodiscard]] bool is_text(std::string_view text);
 
-/// A target: everything except blanks and control characters. Bytes above 127 are allowed,
+/// A request target: all except blanks, `#` and control characters. Bytes above 127 are allowed,
 /// because clients send paths in UTF-8. Not empty.
 [[nodiscard]] bool is_target(std::string_view text);
 

@@ -1,4 +1,4 @@
-/// Provides the server certificates for the ports of clients, and reloads them when they change.
+/// Provides and reloads the TLS *server* certificates that the Redis, HTTP and SQL ports present.
 #pragma once
 
 #include "actors/base/log.hpp"
@@ -22,7 +22,8 @@ namespace troupe::router {
 /// its own, because a slow disk must not delay requests.
 class certificate_files : public noncopyable {
 public:
-  /// Fails as `tls_certificates::load`.
+  /// Loads `paths`, and checks them for changes every `interval`. Fails as
+  /// `tls_certificates::load`.
   [[nodiscard]] static expected<std::unique_ptr<certificate_files>> open(
     const std::vector<std::string>& paths, std::chrono::milliseconds interval,
     const logger& log);
@@ -32,7 +33,7 @@ public:
     std::shared_ptr<const actors::tls_certificates> first);
   ~certificate_files();
 
-  /// For new connections. Any thread may call this.
+  /// Returns the latest certificates, for a new connection. Thread-safe.
   [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current() const;
 
 private:
@@ -53,9 +54,9 @@ private:
   std::thread thread_;
 };
 
-/// Returns what gives a port the certificates for a new connection, from the settings
-/// `tls.certificates` and `tls.automatic`. Empty: no TLS. Fails with ec::invalid_config if a file
-/// cannot be used, or if the cluster key is missing.
+/// Returns a function that yields the certificates for a new connection, as the settings
+/// `tls.certificates` and `tls.automatic` say. Empty: no TLS. Fails with ec::invalid_config if a
+/// file is unusable, or if `tls.automatic` lacks the cluster key (the nodes' shared secret).
 [[nodiscard]] expected<std::function<std::shared_ptr<const actors::tls_certificates>()>>
 client_certificates(const parts::environment& in);
 

@@ -10,11 +10,11 @@
 namespace troupe::router {
 
 struct client_tls_config {
-  std::vector<std::string> certificates{};
-  std::chrono::milliseconds certificates_interval{10'000};
-  bool automatic = false;
-  std::vector<std::string> names{};
-  std::chrono::milliseconds certificate_life{std::chrono::days{90}};
+  std::vector<std::string> certificates{}; ///< PEM files, or folders with them.
+  std::chrono::milliseconds certificates_interval{10'000}; ///< Between reload checks.
+  bool automatic = false;           ///< Without `certificates`, the node makes its own.
+  std::vector<std::string> names{}; ///< Further hosts for that automatic certificate.
+  std::chrono::milliseconds certificate_life{std::chrono::days{90}}; ///< If `automatic`.
 
   /// Whether the ports accept TLS only.
   [[nodiscard]] bool is_on() const { return automatic || !certificates.empty(); }

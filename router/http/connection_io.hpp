@@ -1,13 +1,10 @@
-/// One connection of an HTTP client, and all connections of one port.
+/// The HTTP server's side of one client connection, and all connections of one listening port.
 ///
-/// A connection has one exchange at a time. Requests that are pipelined wait, unparsed,
-/// until the response before theirs is complete. After the last response, the connection
-/// shuts down its own side, and discards input for a while before it closes the socket:
-/// closing at once could destroy the response on its way.
-///
+/// A connection runs one *exchange* (request handler) at a time. Pipelined requests wait, unparsed,
+/// until the response before theirs is complete. After the last response, the connection shuts down
+/// its own side, and discards input for a while: closing at once could destroy the response.
 /// A client that begins with the preface of HTTP/2 gets an `http2_connection` instead.
-///
-/// Runs on one loop.
+/// Everything runs on one event loop.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -38,6 +35,7 @@ class http_connections;
 
 using http_connection_list = std::list<std::shared_ptr<http_connection>>;
 
+/// Parses the requests on one socket, and writes the responses of their exchanges.
 class http_connection final : public actors::socket_stream_owner,
                               public http_client,
                               public std::enable_shared_from_this<http_connection> {
@@ -62,10 +60,9 @@ public:
   /// Ends the connection if it has been idle for `drain_idle_min`. HTTP/2 sends GOAWAY.
   void leave_when_idle();
 
-  [[nodiscard]] bool is_endless() const; ///< See `http_exchange`.
+  [[nodiscard]] bool is_endless() const; ///< Carries a tunnel or an endless stream.
 
-  /// Keeps the time limits of HTTP/2.
-  void tick();
+  void tick(); ///< Enforces the timeouts of HTTP/2.
 
   void close();
 
@@ -157,6 +154,7 @@ private:
   std::unique_ptr<http_exchange> exchange_; // Last, because it may use the others.
 };
 
+/// Owns a port's connections and enforces their limits. `service` answers the requests.
 class http_connections final : public actors::port_protocol {
 public:
   /// @pre all arguments outlive it.
@@ -164,7 +162,7 @@ public:
     boost::asio::io_context& context, const actors::node_clock& clock,
     http_service& service, const http_client_limits& limits, http_preface preface);
 
-  /// If there are too many connections, closes the one that has been idle longest.
+  /// Takes over an accepted socket. With too many connections, closes the longest idle one.
   /// @pre not `full()`.
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
 
@@ -172,11 +170,11 @@ public:
   [[nodiscard]] bool full() override;
 
   [[nodiscard]] duration sweep_interval() const override;
-  void sweep() override;
+  void sweep() override; ///< Enforces the timeouts.
   [[nodiscard]] bool has_connections() const override {
     return count() + http2_count() > 0;
   }
-  void leave() override;
+  void leave() override; ///< Begins the graceful shutdown.
   void close_connections() override;
   void close() override;
 
@@ -195,7 +193,7 @@ public:
   void request_ends(http_connection& x);
   /// Closes an idle connection if that is needed. Returns false if there is no room.
   [[nodiscard]] bool make_room_for_http2();
-  void http2_is(http_connection& x, bool busy);
+  void http2_is(http_connection& x, bool busy); ///< Lists `x` as busy or idle.
   [[nodiscard]] bool draining() const { return draining_; }
   [[nodiscard]] time_point now() const { return clock_.now(); }
   [[nodiscard]] std::string_view date() { return dates_.text_of(clock_.wall_time()); }

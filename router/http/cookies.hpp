@@ -8,8 +8,8 @@
 
 namespace troupe::router {
 
-/// The cookie with which people use the pages of a node. Browsers send it to all ports of
-/// the host, but servers never get it.
+/// The cookie that logs a browser in to a node's web console. Browsers send it to all ports of the
+/// host, so the proxy removes it before a request reaches a backend server.
 inline constexpr auto login_cookie = std::string_view{"troupe-key"};
 
 /// Returns the value of `name` in "a=1; b=2", or in "a=1&b=2".

@@ -13,14 +13,14 @@ namespace troupe::router {
 /// Returns "Tue, 22 Dec 2026 09:30:00 GMT".
 [[nodiscard]] std::string http_date(wall_point x);
 
-/// Reads all three forms of a date, and returns the time since 1970. That is no `wall_point`,
-/// which cannot hold the year 9999. A year of two digits is between 1970 and 2069.
+/// Parses all three HTTP date formats, and returns the time since 1970, because a `wall_point`
+/// cannot hold the year 9999. A year of two digits is between 1970 and 2069.
 [[nodiscard]] std::optional<std::chrono::seconds> parse_http_date(std::string_view text);
 
 /// Formats each second once. Not thread-safe.
 class http_date_cache {
 public:
-  /// Valid until the next call.
+  /// Returns `http_date(x)`. The view is valid until the next call.
   [[nodiscard]] std::string_view text_of(wall_point x);
 
 private:

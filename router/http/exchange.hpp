@@ -22,10 +22,10 @@ public:
   /// Takes the next part of the body. `last` comes once, also for a request without a body.
   virtual void receive(std::string_view payload, bool last) = 0;
 
-  /// While this is false, the client has to wait.
+  /// Whether the exchange can take more of the body. While it cannot, the client has to wait.
   [[nodiscard]] virtual bool wants_body() const = 0;
 
-  /// The client has received output that had to wait.
+  /// Called when buffered output has been sent, so the exchange can send more.
   virtual void output_moved() = 0;
 
   /// The client has ended its side after the request, before or during the response. It may
@@ -37,10 +37,11 @@ public:
   /// The exchange must not use its client, and is destroyed next.
   virtual void body_broken() {}
 
-  /// Whether it may last for as long as its client stays, as a tunnel does.
+  /// Whether the exchange may last for as long as its client stays, as a tunnel does.
   [[nodiscard]] virtual bool is_endless() const { return false; }
 };
 
+/// The status line and the headers of a response.
 struct response_start {
   unsigned status = 200;
   /// Header lines with CRLF, without hop-by-hop headers. `Date` is added if it is missing.
@@ -64,7 +65,7 @@ public:
   virtual ~connection_attachment() = default;
 };
 
-/// What an exchange can do with its client.
+/// The server's handle of a connected client, through which an exchange sends its response.
 class http_client : public noncopyable {
 public:
   http_client() = default;
@@ -123,6 +124,7 @@ protected:
   ~http_client() = default;
 };
 
+/// The application behind an HTTP port: creates the exchange for each request.
 class http_service : public noncopyable {
 public:
   http_service() = default;

@@ -18,10 +18,8 @@
 
 namespace troupe::router::front {
 
-/// Writes the access log of a front, with a thread of its own, because a slow disk must not
-/// delay requests.
-///
-/// The file is opened again for each batch of lines, so log rotation can simply rename it.
+/// Writes the access log on a thread of its own, because a slow disk must not delay requests.
+/// Reopens the file for each batch of lines, so log rotation can simply rename it.
 class log_writer : public noncopyable {
 public:
   /// Fails with ec::system if the file cannot be written.
@@ -30,8 +28,7 @@ public:
 
   explicit log_writer(std::string path);
 
-  /// Writes what is left.
-  ~log_writer();
+  ~log_writer(); ///< Writes the queued lines first.
 
   /// Queues and empties `lines`. Thread-safe. Drops them and returns false if the disk is too slow.
   [[nodiscard]] bool write(std::string& lines);
@@ -47,9 +44,10 @@ private:
   std::thread thread_;
 };
 
+/// Counts each request that `ended` reports, and buffers its log line until `write_log`.
 class request_log final : public reporter {
 public:
-  /// `log` may be null. `has_lines` asks for a call of `write_log`, soon.
+  /// A null `log` means metrics only. The callback `has_lines` must schedule a `write_log`.
   request_log(
     metrics_registry& metrics, const actors::node_clock& clock, log_writer* log,
     std::function<void()> has_lines)

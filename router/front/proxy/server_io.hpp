@@ -1,6 +1,5 @@
-/// The reverse proxy's connections to backend servers. An `upstream` has the connections and the
-/// queued requests of one thread for one group. The `server_pool` has what all threads share.
-///
+/// The reverse proxy's connections to backend servers. A *group* is a set of interchangeable
+/// servers, and a `server` number is an index into it. `server_pool` has what all threads share.
 /// Idle connections are reused, the latest first, and are watched in case the server closes them.
 #pragma once
 
@@ -32,9 +31,9 @@ class upstream;
 /// Why a server does not answer a request.
 enum class server_failure : std::uint8_t {
   unreachable,
-  broken, ///< It has closed the connection.
-  late,
-  malformed,
+  broken,        ///< The server has closed the connection.
+  late,          ///< A timeout has passed.
+  malformed,     ///< The response is not valid HTTP/1.1.
   no_descriptor, ///< The node lacks a descriptor or memory. This is no fault of the server.
 };
 
@@ -46,11 +45,9 @@ public:
   virtual void connected() = 0;
   virtual void received(std::string_view bytes) = 0;
 
-  /// The server accepts more of the request.
-  virtual void request_moved() = 0;
+  virtual void request_moved() = 0; ///< The server accepts more of the request.
 
-  /// The server has closed its side in an orderly way.
-  virtual void server_ended() = 0;
+  virtual void server_ended() = 0; ///< The server has closed its side cleanly.
 
   virtual void server_failed(server_failure why) = 0;
 
@@ -58,6 +55,7 @@ protected:
   ~connection_user() = default;
 };
 
+/// One connection to a server. Get it from `upstream`, call `send`, and at last `release`.
 class server_connection final : public actors::socket_stream_owner,
                                 public std::enable_shared_from_this<server_connection> {
 public:
@@ -65,11 +63,9 @@ public:
 
   void connect(connection_user& user);
 
-  /// Sends a part of the request. `last`: the request is complete, so the server has to
-  /// answer in time.
-  ///
-  /// A server may answer and close before it has read the request. So after a failed write,
-  /// all output is dropped and the connection goes on reading. Returns false only if a kept
+  /// Sends a piece of the request. `last` completes the request and starts the response timeout. A
+  /// server may answer and close before it has read the request. So after a failed write, all
+  /// output is dropped and the connection goes on reading. Returns false only if a reused
   /// connection has taken nothing of the request, which can then be repeated.
   [[nodiscard]] bool send(std::string_view text, bool last);
   [[nodiscard]] std::size_t unsent_bytes() const { return stream_.unsent_bytes(); }
@@ -78,7 +74,7 @@ public:
   void pause();
   void go_on();
 
-  /// No time limit: the connection has become a tunnel.
+  /// Disables the timeouts, because the connection has become a tunnel.
   void take_any_time();
   void end_output() { stream_.end_output(); }
 
@@ -105,7 +101,7 @@ public:
   /// Whether the server's side is still open, as far as the socket knows.
   [[nodiscard]] bool is_alive() const { return stream_.is_alive(); }
 
-  // For the owner of the connection. `check` enforces `deadline`.
+  // Only for `upstream`. `use` lends an idle connection to `user`; `check` enforces `deadline`.
   void use(connection_user& user);
   [[nodiscard]] time_point deadline() const { return deadline_; }
   void check(time_point now);
@@ -154,7 +150,7 @@ struct environment {
   const actors::node_clock& clock;
   metrics_registry& metrics;
   std::size_t thread_count = 1;
-  bool probes = true; ///< Only one thread probes the servers.
+  bool probes = true; ///< This thread runs the health checks. Only one does.
 
   /// Asks for calls of `upstream::sweep`, until that returns false.
   std::function<void()> start_sweeping{};
@@ -168,6 +164,7 @@ struct environment {
   }
 };
 
+/// One thread's connections and queued requests for one group of servers.
 class upstream final : public pool_member, public std::enable_shared_from_this<upstream> {
 public:
   upstream(front::environment& environment, std::shared_ptr<server_pool> shared);
@@ -181,11 +178,11 @@ public:
   [[nodiscard]] bool wait(waiting_request& x, std::optional<std::size_t> bound);
   void stop_waiting(const waiting_request& x);
 
-  /// A request of `pick` has ended.
+  /// Reports the outcome of a request for which `pick` chose a server.
   void ended(server_request x, server_group::outcome how);
 
-  /// Logs a warning with the cause that the connection has found, at a limited rate. Call it
-  /// before `ended`, which passes the cause on to the journal. `request`: "GET /path".
+  /// Logs the cause of a failure as a rate-limited warning. Call it before `ended`, which passes
+  /// the cause on to the journal (the cluster's event log). `request`: "GET /path".
   void log_failure(std::size_t server, server_failure why, std::string_view request);
 
   /// Describes the server's latest failure if that was `why`; otherwise returns a general text.
@@ -212,7 +209,7 @@ public:
   /// Times out overdue connections and requests. Returns whether any deadline remains.
   bool sweep();
 
-  /// Another configuration has replaced this one: keeps no idle connections.
+  /// Stops keeping idle connections, because a new configuration has replaced this one.
   void retire();
   void close();
 

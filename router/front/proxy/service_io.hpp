@@ -1,4 +1,5 @@
-/// Begins a `request_context` for each request that arrives on one loop of the load balancer.
+/// The load balancer's entry point for HTTP requests, one per event loop. `begin` creates the
+/// `request_context` that routes and answers a request. First set `plan` and call `use(config)`.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -19,7 +20,7 @@ namespace troupe::router::front {
 
 class proxy_service final : public http_service {
 public:
-  /// @pre the references outlive it.
+  /// `trusted`: proxies that may name the client's address. @pre the references stay valid.
   proxy_service(
     front::reporter& reporter, resources& shared, const network_set& trusted,
     service_caller caller, const actors::node_clock& clock, actors::event_loop& loop,
@@ -27,15 +28,14 @@ public:
       : tools_{reporter, shared, std::move(caller), clock, loop}, trusted_{trusted},
         random_{random} {}
 
-  /// For all requests from now on.
-  std::shared_ptr<const front::plan> plan;
+  std::shared_ptr<const front::plan> plan; ///< The routing table for new requests.
 
-  site_certificates* certificates = nullptr; ///< May be null.
+  site_certificates* certificates = nullptr; ///< Answers ACME challenges. May be null.
 
-  /// Call it before the first request.
-  /// @pre `config` outlives it.
+  /// Sets the load balancer's settings. @pre `config` outlives this object.
   void use(const front::config& config);
 
+  /// Sets the optional stages that requests pass, such as waiting rooms and the response cache.
   void use(const front::gates& gates) {
     tools_.gates = gates;
     if (gates.cache != nullptr)
@@ -52,6 +52,7 @@ public:
   [[nodiscard]] std::unique_ptr<http_exchange>
   begin(const request_head& head, http_client& client, front::entrance entrance);
 
+  /// Logs and counts a request that the HTTP parser has refused.
   void rejected(
     std::string_view client, unsigned status, std::string_view first_line) override;
 

@@ -1,5 +1,5 @@
-/// The interface through which the load balancer gets its TLS certificates. The component that
-/// keeps them publishes a pointer to this interface in the node's service locator. Thread-safe.
+/// The interface through which the load balancer gets its TLS certificates. The implementation
+/// publishes a pointer to itself in the node's service locator. Thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -20,10 +20,10 @@ public:
   /// Reports the sites (virtual hosts) of a new configuration. Must not block.
   virtual void sites_are(const std::vector<site>& sites) = 0;
 
-  /// Whether `current` has the certificates of the catalog and of the latest sites.
+  /// Whether `current` reflects the cluster's stored certificates and the latest `sites_are`.
   [[nodiscard]] virtual bool has_caught_up() const = 0;
 
-  /// For a new connection. Never null.
+  /// Returns the certificates to use for a new connection. Never null.
   [[nodiscard]] virtual std::shared_ptr<const actors::tls_certificates>
   current() const = 0;
 

@@ -1,4 +1,4 @@
-/// TLS from the load balancer to its servers, with OpenSSL.
+/// Sets up TLS for the load balancer's connections to its backend servers, with OpenSSL.
 #pragma once
 
 #include "actors/net/tls_io.hpp"
@@ -17,8 +17,8 @@ using tls_resumption = std::shared_ptr<ssl_session_st>;
 /// The TLS context of a group of backend servers, with the trusted CAs. Immutable.
 class tls_client {
 public:
-  /// Reads `tls_ca`. While an object is in use, the same authorities give the same object.
-  /// Thread-safe. Fails with ec::invalid_config, naming the file.
+  /// Returns the context for `group`, after reading its CA file `tls_ca`. Groups with the same CAs
+  /// share one object. Thread-safe. Fails with ec::invalid_config, naming the file.
   [[nodiscard]] static expected<std::shared_ptr<const tls_client>>
   of(const group_config& group);
 
@@ -26,9 +26,9 @@ public:
   /// `host` is a name, an IP address, or empty if the group does not verify certificates.
   [[nodiscard]] SSL* begin(std::string host, const tls_resumption& former) const;
 
-  [[nodiscard]] static bool is_established(const SSL* x);
+  [[nodiscard]] static bool is_established(const SSL* x); ///< The handshake is done.
 
-  /// Call it after the first input, because TLS 1.3 sends its tickets after the handshake.
+  /// Returns `former` for a later `begin`. Call after the first input: TLS 1.3 sends tickets late.
   [[nodiscard]] static tls_resumption resumption_of(const SSL* x);
 
   /// Why the latest read or write of this thread has failed. Empty if TLS is not the cause.

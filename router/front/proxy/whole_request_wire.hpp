@@ -1,4 +1,5 @@
-/// Converts HTTP messages to and from troupe/http.proto, for routes with `whole_request`.
+/// Converts HTTP messages to and from Protobuf (troupe/http.proto). The load balancer needs this
+/// for routes with `whole_request`, where an RPC method gets the request and returns the response.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -9,8 +10,8 @@
 
 namespace troupe::router::front {
 
-/// Names the host that has chosen the route, and removes what only a trusted proxy may say about
-/// the client and its URL. Otherwise a client could put its own links into a cached page.
+/// Sets the Host header to `host`, and removes the headers about the client and its URL that only a
+/// trusted proxy may send. Otherwise a client could put its own links into a cached page.
 void correct_origin(http_fields& fields, std::string_view host, bool is_from_proxy);
 
 /// Serializes the request, without the login cookie, which holds an access key of the cluster.

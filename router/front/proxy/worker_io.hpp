@@ -1,4 +1,4 @@
-/// A thread for work that would delay a loop: reading files, and checking passwords.
+/// The load balancer's thread for work that would block an event loop: file reads, password checks.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -20,7 +20,7 @@ class worker : public noncopyable {
 public:
   using task = std::function<void()>;
 
-  /// The thread starts with the first task. @pre `loop` and `name` outlive it.
+  /// The thread, called `name`, starts with the first task. @pre both arguments outlive the worker.
   worker(actors::event_loop& loop, const char* name) : loop_{loop}, name_{name} {}
   ~worker();
 

@@ -1,6 +1,6 @@
-/// The clock by which a waiting room admits visitors from its queue, the *line*. All load balancers
-/// (*fronts*) must agree on it, and share only a record in the catalog with a timestamp.
-///
+/// The clock by which a waiting room admits a web site's visitors from its queue, the *line*. All
+/// load balancers (*fronts*) must agree on the time, but share only a replicated, timestamped
+/// record (`room_line`). A line is *moving* while the room is open and visitors wait.
 /// A wall clock that jumps ahead would admit the whole line at once. So each front advances the
 /// last record's timestamp by its own monotonic clock, and never falls behind a record that it
 /// reads. All fronts then follow the fastest of these clocks.
@@ -21,8 +21,8 @@
 namespace troupe::router::front {
 
 struct room_moment {
-  time_point now;
-  wall_point wall;
+  time_point now;  ///< The local monotonic clock.
+  wall_point wall; ///< The local wall clock at the same instant.
 };
 
 class room_clock {
@@ -70,8 +70,8 @@ public:
     return now.time_since_epoch() + offset_;
   }
 
-  /// Whether a turn in so many seconds may have come already. A front that joins a moving line
-  /// is behind by the age of the record, until it has seen the next version.
+  /// Whether a visitor whose turn seems `seconds` away may be due already. A front that joins a
+  /// moving line is behind by the age of the record, until it has seen the next version.
   [[nodiscard]] bool may_have_missed(double seconds, time_point now) const {
     return now < lags_until_ && std::chrono::duration<double>{seconds} < lag_max;
   }

@@ -1,7 +1,6 @@
 /// The load balancer's admission check (*gate*) for waiting rooms, which queue a site's visitors.
-///
-/// The threads of the load balancer decide about most requests at once. For the others they wake
-/// the actor, which alone talks to the storage (room_part.cpp). Thread-safe.
+/// The load balancer's threads decide about most requests at once. They hold the others and wake
+/// the rooms' actor (room_part.cpp), which alone reads and writes the stored queues. Thread-safe.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -23,10 +22,11 @@
 
 namespace troupe::router::front {
 
+/// A snapshot of one room, for operators.
 struct room_status {
-  room_rule rule;
-  std::optional<room_line> line{};
-  std::optional<duration> age{}; ///< Since the storage has answered.
+  room_rule rule;                  ///< The room's configuration.
+  std::optional<room_line> line{}; ///< The queue's state. None until it was read.
+  std::optional<duration> age{};   ///< The time since the storage last answered.
 };
 
 /// The state machine of a room, and the requests that wait for it.
@@ -39,12 +39,12 @@ public:
     metrics_registry& metrics);
 
   [[nodiscard]] const std::string& name() const { return name_; }
-  void rule_is(const room_rule& x);
+  void rule_is(const room_rule& x); ///< Applies a new configuration.
 
   /// Decides about a request. Returns nothing if the request is held, to be answered later.
   [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x, bool can_hold);
 
-  /// Passes an event to the machine, and answers requests. Returns the rest of the output.
+  /// Runs `x` on the machine and answers held requests. Returns the I/O that the actor must do.
   [[nodiscard]] room_machine::output take(const event& x);
 
   /// Call it when the room leaves the configuration. Releases held requests; ignores later events.
@@ -76,9 +76,10 @@ private:
   bool has_ended_ = false;
 };
 
+/// Owns all rooms of the configuration, and passes each request to the room of its route.
 class room_gate final : public gate {
 public:
-  /// `wake` makes the actor call `woken`. Until its first call, no request is held.
+  /// `wake` must make the actor call `woken`. No request is held before the first `woken`.
   room_gate(
     const actors::node_clock& clock, metrics_registry& metrics, random_source random,
     std::function<void()> wake);
@@ -86,7 +87,7 @@ public:
   void rules_are(const front::rules& rules) override;
   [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x) override;
 
-  /// Returns all rooms. The actor must let each of them tick.
+  /// Acknowledges `wake` and returns all rooms. The actor must then tick the machine of each.
   [[nodiscard]] std::vector<std::shared_ptr<shared_room>> woken();
 
   [[nodiscard]] std::vector<std::shared_ptr<shared_room>> all() const;

@@ -3,7 +3,6 @@
 ///
 /// The record is also a schedule: `advance` depends on nothing else, and two steps equal one. So
 /// each load balancer (*front*) computes "now serving" for itself, even while nobody can write.
-///
 /// Times are *room times*: they count from the creation of the record (`room_machine`).
 #pragma once
 
@@ -20,11 +19,11 @@
 
 namespace troupe::router::front {
 
-/// What the schedule needs of the rule.
+/// The settings of a room (`room_rule`) that determine the schedule.
 struct room_terms {
-  duration interval{}; ///< The time between two admissions.
-  std::uint64_t active_max = 0;
-  duration stay{};
+  duration interval{};          ///< The time between two admissions.
+  std::uint64_t active_max = 0; ///< The most passes at one time. 0: no limit.
+  duration stay{};              ///< How long a pass is valid.
 
   friend bool operator==(const room_terms&, const room_terms&) = default;
 };
@@ -39,7 +38,7 @@ struct room_batch {
   friend bool operator==(const room_batch&, const room_batch&) = default;
 };
 
-/// The places from `first` to `last` were shuffled at an opening.
+/// A lottery: the places from `first` to `last` were shuffled when the room opened.
 struct room_draw {
   std::uint64_t first = 0;
   std::uint64_t last = 0;
@@ -47,8 +46,7 @@ struct room_draw {
   friend bool operator==(const room_draw&, const room_draw&) = default;
 };
 
-/// Invariant: expired <= serving <= issued, the last places that have ended, were called and were
-/// given out. `batches` cover the places in (expired, serving].
+/// The record. Invariant: expired <= serving <= issued; `batches` cover (expired, serving].
 struct room_line {
   static constexpr std::size_t batches_max = 160;
   static constexpr std::size_t draws_max = 16;
@@ -56,19 +54,19 @@ struct room_line {
   /// Limits `unseen` and `revoked` together. Further passes count for their whole stay.
   static constexpr std::size_t absent_max = 10'000;
 
-  std::string secret{}; ///< Random. The keys of the room follow from it.
+  std::string secret{}; ///< Random. The room's signing key derives from it.
   room_terms terms{};
   duration at{};        ///< The room time that this record describes.
   wall_point written{}; ///< By the clock of the last writer.
 
-  std::uint64_t issued = 0;
-  std::uint64_t serving = 0;
-  std::uint64_t expired = 0;
+  std::uint64_t issued = 0;  ///< The last number given out.
+  std::uint64_t serving = 0; ///< The last place called.
+  std::uint64_t expired = 0; ///< The last place whose pass has ended.
   /// The earliest time at which the rate allows the next call.
   duration due = -std::chrono::seconds{1};
   std::vector<room_batch> batches{};
 
-  bool is_closed = false;
+  bool is_closed = false; ///< The opening time is still ahead, so nobody is called.
   std::optional<wall_point> opened{}; ///< The last `room_rule::opens` that has come.
   std::vector<room_draw> draws{};
 
@@ -109,10 +107,10 @@ struct room_line {
   /// a stale record does not know which visitors have come back.
   void revoke(std::uint64_t last);
 
-  /// Returns where a number stands after the draws.
+  /// Returns the place of `number` after the draws. `key` is the room's key, which seeds them.
   [[nodiscard]] std::uint64_t place_of(std::uint64_t number, const sip_key& key) const;
 
-  /// @pre expired < place <= serving.
+  /// Returns the room time at which a pass expires. @pre expired < place <= serving.
   [[nodiscard]] duration end_of_pass(std::uint64_t place) const;
 
   /// Returns the minimum wait, unless terms change or passes are revoked. @pre place > serving.
@@ -121,7 +119,7 @@ struct room_line {
   friend bool operator==(const room_line&, const room_line&) = default;
 };
 
-/// See docs/internals/formats/room.md.
+/// Serializes the record; see docs/internals/formats/room.md.
 [[nodiscard]] std::string encode_line(const room_line& x);
 
 /// Returns nothing for a record that breaks the invariant, or has values out of range.

@@ -1,5 +1,5 @@
-/// The state machine of one waiting room on one load balancer (*front*). It gives visitors numbers,
-/// admits them with a *pass* when their turn comes, and updates the room's record in the catalog.
+/// The state machine of a web site's waiting room on one load balancer (*front*). It numbers the
+/// visitors, admits each with a *pass* (a signed cookie), and updates the queue's shared record.
 ///
 /// No front leads. Each reads the record twice a second, and changes it by compare-and-swap: to
 /// take one number for each request that it holds, to apply a changed rule, to open the room, and
@@ -28,8 +28,8 @@ namespace troupe::router::front {
 
 /// The values of a request's cookies.
 struct room_visitor {
-  std::string_view ticket{};
-  std::string_view session{}; ///< From `session_of`.
+  std::string_view ticket{};  ///< The room's cookie: a number or a pass.
+  std::string_view session{}; ///< The site's session cookie, from `session_of`.
 };
 
 enum class room_outcome : std::uint8_t {
@@ -42,22 +42,23 @@ enum class room_outcome : std::uint8_t {
 
 struct room_decision {
   room_outcome outcome = room_outcome::unavailable;
-  std::string ticket{}; ///< The new value of the cookie, if there is one.
-  std::uint64_t place = 0;
-  std::uint64_t position = 0; ///< 1 is called next.
+  std::string ticket{};       ///< The new value of the cookie, if there is one.
+  std::uint64_t place = 0;    ///< Counted from the room's first visitor.
+  std::uint64_t position = 0; ///< Counted from the queue's head: 1 is next.
   double wait_seconds = 0;    ///< Until the turn or the opening, at least.
 };
 
+/// The result of storing a claim. `refused`: the pass already has too many sessions.
 enum class claim_result : std::uint8_t { granted, refused, failed };
 
 class room_machine {
 public:
-  /// How long a request is held. Longer than the election of a master.
+  /// The longest time that a request is held. Exceeds a leader election in the storage.
   static constexpr auto hold_max = duration{std::chrono::seconds{4}};
   static constexpr std::size_t held_count_max = 20'000;
 
   struct answer {
-    std::uint64_t request = 0;
+    std::uint64_t request = 0; ///< The id from `hold`.
     room_decision decision;
   };
 
@@ -68,16 +69,16 @@ public:
 
   /// The I/O that the caller must do. Report each result through one of the named methods.
   struct output {
-    std::vector<answer> answers{};
-    std::vector<room_claim> claims{}; ///< Ends with `claimed`.
-    std::optional<write> put{};       ///< Ends with `written`, `lost` or `failed`.
-    bool read = false;                ///< Ends with `seen` or `failed`.
-    time_point wake_at = time_point::max();
+    std::vector<answer> answers{};          ///< Decisions for held requests.
+    std::vector<room_claim> claims{};       ///< Ends with `claimed`.
+    std::optional<write> put{};             ///< Ends with `written`, `lost` or `failed`.
+    bool read = false;                      ///< Ends with `seen` or `failed`.
+    time_point wake_at = time_point::max(); ///< Call `tick` then.
   };
 
   room_machine(room_rule rule, random_source random);
 
-  void rule_is(const room_rule& x);
+  void rule_is(const room_rule& x); ///< Applies a new configuration.
   [[nodiscard]] const room_rule& rule() const { return rule_; }
 
   /// Sets the cluster's secret, from which `room_key` derives the key that signs cookies.
@@ -87,15 +88,17 @@ public:
   [[nodiscard]] std::optional<room_decision>
   decide(const room_visitor& x, const room_moment& at);
 
-  /// Returns the id under which an output will answer within `hold_max`, or nothing if too many
-  /// requests are held. Call `tick` afterwards.
+  /// Queues a request. Returns the id under which an output will answer within `hold_max`, or
+  /// nothing if too many requests are held. Call `tick` afterwards.
   [[nodiscard]] std::optional<std::uint64_t>
   hold(const room_visitor& x, const room_moment& at);
 
+  /// Ends overdue requests, and starts the next read or write if one is due.
   [[nodiscard]] output tick(const room_moment& at);
 
   /// Reports a finished read. If there is no usable record, pass an `x` with only a new secret.
   [[nodiscard]] output seen(std::uint64_t version, room_line x, const room_moment& at);
+  /// Reports a successful write, with the record's new version.
   [[nodiscard]] output written(std::uint64_t version, const room_moment& at);
 
   /// Loads a record of any age. Until `seen`, it serves to verify passes, but admits nobody new.
@@ -104,12 +107,13 @@ public:
 
   /// Reports that the compare-and-swap has failed: another front changed the record first.
   [[nodiscard]] output lost(const room_moment& at);
+  /// Reports a read or write that the storage could not complete.
   [[nodiscard]] output failed(const room_moment& at);
-  [[nodiscard]] bool is_busy() const { return is_busy_; }
+  [[nodiscard]] bool is_busy() const { return is_busy_; } ///< I/O is under way.
   [[nodiscard]] output
   claimed(std::uint64_t request, claim_result result, const room_moment& at);
 
-  /// The line at this moment. Null until the record is known.
+  /// Returns the queue's record, advanced to `now`. Null until the record is known.
   [[nodiscard]] const room_line* line(time_point now);
 
   /// When the storage has answered last.

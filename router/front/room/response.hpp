@@ -1,4 +1,4 @@
-/// What a visitor gets from a waiting room: the cookie, and a page or JSON.
+/// Builds the HTTP response of a waiting room, which queues a site's visitors at the load balancer.
 #pragma once
 
 #include "router/front/room/machine.hpp"
@@ -11,22 +11,22 @@
 namespace troupe::router::front {
 
 struct room_client {
-  bool wants_page = false;
-  bool is_encrypted = false;
+  bool wants_page = false;   ///< Accepts HTML; otherwise gets JSON.
+  bool is_encrypted = false; ///< Uses TLS, so the cookie is marked Secure.
 };
 
 struct room_response {
-  std::optional<own_answer> answer{}; ///< None: the request goes on.
-  std::string fields{};               ///< Whole lines.
+  std::optional<own_answer> answer{}; ///< The waiting page. None: the visitor may pass.
+  std::string fields{};               ///< Header lines to add, each with CRLF.
 };
 
-[[nodiscard]] std::string cookie_of_room(std::string_view room);
+[[nodiscard]] std::string cookie_of_room(std::string_view room); ///< The cookie's name.
 
-/// @pre The name of the room needs no escapes, as the routes file ensures.
+/// Turns the decision `x` into a response. @pre `room`, the name, needs no HTML or JSON escapes.
 [[nodiscard]] room_response response_of_room(
   std::string_view room, const room_decision& x, const room_client& client);
 
-/// Replaces the names in braces that docs/proxy/room.md lists. Other braces stay.
+/// Fills {state}, {position}, {wait_seconds} and {wait_minutes} into `page`. Other braces stay.
 [[nodiscard]] std::string filled_room_page(std::string_view page, const room_decision& x);
 
 } // namespace troupe::router::front

@@ -1,5 +1,6 @@
 /// Finds the visitors of a waiting room who were admitted but never came back, so that a full room
-/// can give their places to others. Each load balancer (*front*) reports the cookies that it sees.
+/// can revoke their *passes* (admissions) for others. Each load balancer (*front*) notes the
+/// cookies that it sees, and reports them in the queue's shared record, the `room_line`.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -15,12 +16,13 @@ namespace troupe::router::front {
 
 class room_returns {
 public:
+  /// Notes a request of the visitor who has `place` in the queue.
   void came_back(std::uint64_t place, const room_line& x) {
     if (is_news(place, x) && places_.size() < room_line::absent_max)
       places_.insert(place);
   }
 
-  /// Call it after each read, with the line at this moment.
+  /// Advances the timeouts of length `return_within`. Call it after each read of the record `x`.
   void saw(const room_line& x, time_point now, duration return_within) {
     std::erase_if(
       places_, [&](std::uint64_t y) { return y > x.issued || !is_news(y, x); });
@@ -37,7 +39,7 @@ public:
     overdue_ = 0;
   }
 
-  /// Whether `apply` would change the line that `saw` has got.
+  /// Whether `apply` would change `x`, the record last passed to `saw`.
   [[nodiscard]] bool changes(const room_line& x) const {
     return (!places_.empty() && *places_.begin() <= x.serving) || x.can_revoke(overdue_);
   }

@@ -1,4 +1,5 @@
-/// The signed cookie of a waiting room (docs/internals/formats/room.md).
+/// Signs and verifies the cookie of a waiting room, which queues a site's visitors at the load
+/// balancer. Format: docs/internals/formats/room.md.
 #pragma once
 
 #include "actors/base/sip_hash.hpp"
@@ -12,10 +13,10 @@
 
 namespace troupe::router::front {
 
-/// A ticket until the visitor's turn, and then a pass.
+/// The cookie's content: a *ticket* while the visitor waits, then a *pass* that grants access.
 struct room_ticket {
-  std::uint64_t number = 0;  ///< A pass has the place after the draws.
-  duration ends{};           ///< When a pass ends, in room time. 0 in a ticket.
+  std::uint64_t number = 0;  ///< The queue number. A pass has it after any lottery.
+  duration ends{};           ///< Expiry, since the room's creation. 0 in a ticket.
   std::uint64_t session = 0; ///< From `session_mark`.
 
   [[nodiscard]] bool is_pass() const { return ends != duration{0}; }
@@ -36,11 +37,11 @@ read_ticket(std::string_view text, const sip_key& key);
 
 /// A request to bind a pass to a session of the site, which limits the sharing of passes.
 struct room_claim {
-  std::uint64_t request = 0;
-  std::string row; ///< The key of the row that lists the sessions of this pass.
-  std::uint64_t session = 0;
-  std::uint32_t sessions_max = 0;
-  duration time_left{}; ///< The remaining life of the pass.
+  std::uint64_t request = 0; ///< The id of the HTTP request that waits for the result.
+  std::string row;           ///< The key of the row that lists the sessions of this pass.
+  std::uint64_t session = 0; ///< From `session_mark`.
+  std::uint32_t sessions_max = 0; ///< The most sessions that one pass may have.
+  duration time_left{};           ///< The remaining life of the pass.
 };
 
 /// Adds the claim's session to the stored list `row`. Returns the new list, or nothing if full.

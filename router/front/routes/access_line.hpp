@@ -1,5 +1,5 @@
-/// A line of the access log: the format `combined` of nginx and Apache, then the seconds
-/// that the request took, the server that answered, and the trace (http/trace_parent.hpp).
+/// Formats a line of the load balancer's access log: the format `combined` of nginx and Apache,
+/// then the request's seconds, the server that answered, and the trace id (http/trace_parent.hpp).
 ///
 ///     10.0.0.7 - - [22/Dec/2026:09:30:00 +0000] "GET / HTTP/1.1" 200 5 "-" "curl" 0.002 a:80
 ///     4bf92f3577b34da6a3ce929d0e0e4736
@@ -14,7 +14,7 @@
 
 namespace troupe::router::front {
 
-/// What the line needs of a request, whose head does not last as long as the request.
+/// A copy of what the log needs of a request, because the parsed headers are freed earlier.
 class access_subject {
 public:
   access_subject() = default;
@@ -27,6 +27,7 @@ public:
   [[nodiscard]] std::string_view request() const {
     return std::string_view{text_}.substr(0, request_bytes_);
   }
+  /// The Referer and the User-Agent, each in quotes and after a blank.
   [[nodiscard]] std::string_view agent() const {
     return std::string_view{text_}.substr(request_bytes_);
   }

@@ -27,11 +27,11 @@
 namespace troupe::router::front {
 
 struct address_config {
-  std::string public_address{};
-  std::string public_interface{};
+  std::string public_address{};   ///< The floating address, such as "10.0.0.100/24".
+  std::string public_interface{}; ///< Its network interface, such as "eth0".
 
-  std::chrono::milliseconds lease{3'000};
-  std::chrono::milliseconds renew_interval{500};
+  std::chrono::milliseconds lease{3'000};        ///< Must be the same on all nodes.
+  std::chrono::milliseconds renew_interval{500}; ///< Other nodes poll as often.
 
   [[nodiscard]] static const std::vector<config_key>& keys();
 
@@ -39,6 +39,7 @@ struct address_config {
   [[nodiscard]] error validate() const;
 };
 
+/// One node's state machine. Begin with `tick`, carry out each `output`, and report the results.
 class address_lease {
 public:
   /// @param self the name of this node, which the entry contains.
@@ -64,10 +65,10 @@ public:
     time_point wake_at = time_point::max(); ///< Call `tick` then.
   };
 
-  /// Another node is about to write this value.
+  /// Reports that another node is about to write `value`.
   void announced(const std::string& value, time_point now);
 
-  /// What the catalog says: the version of the entry, 0 if there is none, and its value.
+  /// Reports a finished read: the version of the entry, 0 if there is none, and its value.
   [[nodiscard]] output
   seen(std::uint64_t version, const std::string& value, time_point now);
   [[nodiscard]] output written(std::uint64_t version, time_point now);
@@ -75,7 +76,7 @@ public:
   /// Reports a refused write: another node has written the entry first.
   [[nodiscard]] output lost(time_point now);
 
-  /// There was no answer. The entry may have been written.
+  /// Reports a read or write without an answer. The entry may have been written.
   [[nodiscard]] output failed(time_point now);
   [[nodiscard]] output tick(time_point now);
 

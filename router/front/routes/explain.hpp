@@ -11,15 +11,15 @@ namespace troupe::router::front {
 struct explained_request {
   std::string url;
   std::string method = "GET";
-  std::string client = "127.0.0.1";
-  std::string field{}; ///< "Accept: text/html", or empty.
-  /// Hides the values of headers and queries, and looks at no file.
+  std::string client = "127.0.0.1"; ///< The client's IP address.
+  std::string field{}; ///< One header, such as "Accept: text/html", or empty.
+  /// For users with the read-only role: hides header values and queries, and looks at no file.
   bool is_for_viewer = false;
 };
 
 struct explained_step {
   std::string step; ///< One word, such as "site", "route" or "server".
-  std::string text;
+  std::string text; ///< What happens in this step, for people to read.
 
   friend bool operator==(const explained_step&, const explained_step&) = default;
 };

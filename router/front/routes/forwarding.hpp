@@ -1,5 +1,4 @@
 /// Rewrites the header fields of the HTTP requests and responses that the reverse proxy forwards.
-///
 /// Most fields are copied verbatim. Hop-by-hop ones are replaced. Source: RFC 9110, section 7.6.1.
 #pragma once
 
@@ -22,14 +21,11 @@ struct field_rule {
 
 /// What a server is told about the client.
 struct forwarded_client {
-  std::string_view address;
-  /// The client is a proxy of ours: what it says about its own client is passed on.
-  bool trusted = false;
-  bool encrypted = false; ///< It uses TLS.
-  /// The first client, behind all trusted proxies. Empty: `address`.
-  std::string_view first{};
-  /// The field `traceparent`, if the request begins a trace here.
-  std::string_view new_trace{};
+  std::string_view address; ///< The IP address of the direct peer.
+  bool trusted = false;     ///< The peer is a trusted proxy, so its X-Forwarded-* count.
+  bool encrypted = false;   ///< The client uses TLS.
+  std::string_view first{}; ///< The client behind all trusted proxies. Empty: `address`.
+  std::string_view new_trace{}; ///< The `traceparent` header, if a trace begins here.
 };
 
 /// Compares header names, and treats `_` as `-`, because many servers read X_User as X-User.
@@ -43,6 +39,7 @@ struct forwarded_client {
 /// @pre `tells_origin(name)`.
 [[nodiscard]] bool is_set_by_proxies(std::string_view name);
 
+/// Whether a header's name has only the characters that `rule` permits.
 [[nodiscard]] bool is_allowed_name(std::string_view name, field_name_rule rule);
 
 /// Whether a field is a login or a challenge whose scheme applies to the whole connection, as NTLM
@@ -50,8 +47,8 @@ struct forwarded_client {
 [[nodiscard]] bool binds_login(std::string_view name, std::string_view value);
 [[nodiscard]] bool binds_login(const http_head& x);
 
-/// Returns the list of those `wanted` protocols that are `allowed`, as in `route::upgrades`.
-/// It has none that carries HTTP: in such a tunnel, a client could reach what no route allows.
+/// Filters the Upgrade header `wanted` down to the `allowed` protocols (`route::upgrades`). Drops
+/// all that carry HTTP: in such a tunnel, a client could reach what no route allows.
 [[nodiscard]] std::string
 allowed_upgrades(std::string_view wanted, const std::vector<std::string>& allowed);
 
@@ -61,7 +58,7 @@ allowed_upgrades(std::string_view wanted, const std::vector<std::string>& allowe
 /// The value of Max-Forwards, if the method obeys it. Source: RFC 9110, section 7.6.2.
 [[nodiscard]] std::optional<std::uint32_t> forwards_left(const request_head& x);
 
-/// What the route and the group decide about a request.
+/// The settings of the route and its backend servers that affect a forwarded request.
 struct forwarding_options {
   std::string_view upgrade{}; ///< The result of `allowed_upgrades`.
   field_name_rule names = field_name_rule::any;

@@ -35,7 +35,7 @@ enum class server_state : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(server_state x);
 
-enum class probe_kind : std::uint8_t { none, tcp, http };
+enum class probe_kind : std::uint8_t { none, tcp, http }; ///< Active health checks.
 
 [[nodiscard]] std::string_view to_string(probe_kind x);
 
@@ -45,20 +45,19 @@ inline constexpr auto unix_socket_prefix = std::string_view{"unix:"};
 struct server_config {
   actors::address address;
   std::uint32_t weight = 1;    ///< At least 1.
-  std::uint32_t max_fails = 1; ///< 0: failed requests do not matter.
+  std::uint32_t max_fails = 1; ///< Failures until the server is down. 0: never.
+  /// How long failures count, and how long the server is then avoided.
   std::chrono::milliseconds fail_timeout{10'000};
-  std::chrono::milliseconds slow_start{0};
-  std::uint32_t requests_max = 0; ///< Concurrent requests. 0: no limit.
-  bool backup = false;            ///< Used only when all others are down.
+  std::chrono::milliseconds slow_start{0}; ///< Ramp-up time after being down.
+  std::uint32_t requests_max = 0;          ///< Concurrent requests. 0: no limit.
+  bool backup = false;                     ///< Used only when all others are down.
   server_state state = server_state::ready;
-  /// The configuration is valid even if DNS does not know the server's name.
-  bool may_be_unknown = false;
+  bool may_be_unknown = false; ///< Accept the server even if DNS lacks its name.
 
   // The load balancer makes one copy of a server for each address of its name (server_names.hpp).
   std::string ip{};         ///< Empty for a Unix socket, and if the name is unknown.
   bool shares_name = false; ///< The name has further addresses.
-  /// The server always counts as down, for example because its name is unknown.
-  bool is_unusable = false;
+  bool is_unusable = false; ///< Always counts as down, as with an unknown name.
 
   /// Empty if the server has no Unix socket.
   [[nodiscard]] std::string_view socket_path() const;
@@ -71,23 +70,22 @@ struct server_config {
 
 struct group_config {
   group_strategy strategy = group_strategy::round_robin;
-  request_key hash_key{};
+  request_key hash_key{}; ///< What `group_strategy::hash` hashes.
   std::vector<server_config> servers;
 
   /// The settings for self-registering servers, without an address. None: the group accepts none.
   std::optional<server_config> registered{};
 
-  /// The name of the cookie that binds clients to their server. Empty: no cookie.
-  std::string sticky_cookie;
-  std::chrono::milliseconds sticky_for{0}; ///< 0: until the browser ends.
+  std::string sticky_cookie; ///< The cookie that binds clients to a server. Empty: none.
+  std::chrono::milliseconds sticky_for{0}; ///< Cookie life. 0: the browser session.
 
   probe_kind probe = probe_kind::none;
   std::string probe_path = "/";
-  std::string probe_host;
+  std::string probe_host; ///< The Host header of HTTP probes.
   std::chrono::milliseconds probe_interval{5'000};
   std::chrono::milliseconds probe_deadline{2'000};
-  std::uint32_t probe_fails = 3;
-  std::uint32_t probe_passes = 2;
+  std::uint32_t probe_fails = 3;  ///< Failures in a row that take a server down.
+  std::uint32_t probe_passes = 2; ///< Successes in a row that bring it back.
 
   /// Requests that wait while all servers have `requests_max`, and how long they do.
   std::uint32_t queue_max = 1'000;
@@ -100,7 +98,7 @@ struct group_config {
   std::chrono::milliseconds send_deadline{60'000}; ///< An inactivity timeout.
   std::chrono::milliseconds read_deadline{60'000}; ///< An inactivity timeout.
 
-  std::chrono::milliseconds lookup_interval{30'000}; ///< For the names of the servers.
+  std::chrono::milliseconds lookup_interval{30'000}; ///< Between DNS look-ups.
 
   bool tls = false;
   std::string tls_name{}; ///< For SNI and verification. Empty: the host of each server.

@@ -32,7 +32,7 @@ struct limit_rate {
   friend bool operator==(const limit_rate&, const limit_rate&) = default;
 };
 
-/// For settings (base/config_value.hpp).
+/// Parses a rate such as "100/s", for settings (base/config_value.hpp).
 [[nodiscard]] inline error read_value(std::string_view text, limit_rate& result) {
   const auto wrong = [&](const std::string& remedy) {
     return fail(ec::invalid_config, "'" + std::string{text} + "' is no rate; " + remedy);
@@ -74,30 +74,31 @@ struct client_limits_config {
 };
 
 struct key_template {
-  route_template text{};
+  route_template text{}; ///< Builds a limit's key from a request, as in "{host}{path}".
 
   friend bool operator==(const key_template& x, const key_template& y) {
     return x.text.source() == y.text.source();
   }
 };
 
+/// A named limit, the table [limits.NAME]. Requests above it get the HTTP status `status`.
 struct limit_rule {
   /// Requests with the same value count together. Without a key, all requests do.
   std::optional<request_key> key = request_key{};
   limit_rate rate{};
-  std::uint32_t burst = 1; ///< Requests at once, after a pause. At least 1.
-  bool is_per_node = false;
+  std::uint32_t burst = 1;          ///< Requests at once, after a pause. At least 1.
+  bool is_per_node = false;         ///< Each node counts alone, not the whole cluster.
   std::uint32_t keys_max = 100'000; ///< How many keys one node remembers.
 
   std::optional<key_template> composed_key{}; ///< Replaces `key`.
-  bool has_rate = true;
+  bool has_rate = true;                       ///< False: only `active_max` applies.
   /// After this many requests, the rest of a burst is slowed to the rate. 0: never.
   std::uint32_t delay_after = 0;
   std::uint32_t active_max = 0; ///< Requests at a time. 0: no limit. Nodes divide it.
   unsigned status = 429;
   bool counts_empty = true;   ///< A request without a value counts by its address.
   bool counts_denied = false; ///< Counts even a request that its route refuses anyway.
-  bool is_short_form = false; ///< Its name is made up, so it has no metrics.
+  bool is_short_form = false; ///< Made from `client_limits_config`; has no metrics.
 
   [[nodiscard]] std::string key_text() const {
     if (composed_key)

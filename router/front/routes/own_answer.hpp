@@ -10,20 +10,20 @@ namespace troupe::router::front {
 
 struct own_answer {
   unsigned status = 0;
-  std::string type{};
+  std::string type{}; ///< The Content-Type.
   std::string body{};
 
-  /// Whole lines: the type and the length, if the status allows a body.
+  /// Returns the header lines Content-Type and Content-Length, if the status allows a body.
   [[nodiscard]] std::string fields() const;
   [[nodiscard]] bool has_body() const { return status != 204 && status != 304; }
 };
 
-/// "404 Not Found" as plain text. A success has an empty body.
+/// Returns a plain text such as "404 Not Found". A success has an empty body.
 [[nodiscard]] own_answer plain_answer(unsigned status);
 
 [[nodiscard]] own_answer html_answer(unsigned status, std::string html);
 
-/// @pre the route has a text.
+/// Returns the route's configured response, filled in for request `x`. @pre `route.text` is set.
 [[nodiscard]] own_answer fixed_answer(const front::route& route, const request_info& x);
 
 } // namespace troupe::router::front

@@ -1,4 +1,4 @@
-/// Checks a password against the text of a file that `htpasswd` has written.
+/// Checks HTTP Basic logins for the load balancer. `file` is htpasswd text: lines of "user:hash".
 #pragma once
 
 #include "router/front/routes/request_info.hpp"
@@ -8,7 +8,7 @@
 
 namespace troupe::router::front {
 
-/// Each line is "user:hash". Password hashes are slow by design, so never call it on an event loop.
+/// Whether `file` has this user and password. Slow by design, so never call it on an event loop.
 [[nodiscard]] bool has_password(std::string_view file, const basic_login& x);
 
 /// Returns why nobody or not everybody in the file can log in, or an empty text.

@@ -9,11 +9,11 @@
 namespace troupe::router::front {
 
 struct path_form {
-  std::string_view text; ///< Empty if the path is not valid, or leaves the root.
+  std::string_view text; ///< The normalized path. Empty if invalid or above the root.
   bool went_up = false;  ///< It had a `..`, which servers may resolve in another way.
 
-  /// A parameter has an encoded slash. Some servers end the parameter there. Tomcat drops
-  /// parameters before it decodes, up to the next real slash.
+  /// A path parameter (`;x=y`) has an encoded slash. Some servers end the parameter there. Tomcat
+  /// drops parameters before it decodes, up to the next real slash.
   bool is_ambiguous = false;
 };
 
@@ -23,14 +23,13 @@ struct path_form {
 /// @pre `path` begins with a slash.
 [[nodiscard]] path_form normal_path(std::string_view path, std::string& space);
 
-/// Returns the normal `path` as servers read it that know parameters, such as Tomcat:
-/// /a;x=y/b is /a/b. A view of `path`, or of `space`.
+/// Strips parameters as Tomcat does: the normal /a;x=y/b is /a/b. A view of `path`, or of `space`.
 [[nodiscard]] std::string_view
 without_parameters(std::string_view path, std::string& space);
 
-/// The normal paths that servers may take `sent` for: with and without parameters, and with a
-/// backslash as a slash. The first is that of Tomcat. Empty if one of them is not valid.
-/// %3B begins no parameter, unless the server gets it decoded or the path has others.
+/// Returns all paths that servers may take the raw path `sent` for, Tomcat's first: with and
+/// without parameters, and with a backslash as a slash. Empty if one is invalid. `normal` is from
+/// `normal_path`. %3B begins a parameter only if the server gets it decoded or the path has others.
 [[nodiscard]] std::vector<std::string>
 readings_of(std::string_view sent, const std::string& normal, bool is_decoded);
 
@@ -44,7 +43,7 @@ void append_encoded(std::string_view path, std::string& result);
 /// Encodes only what no URL may have, such as blanks. For texts that may be encoded already.
 [[nodiscard]] std::string as_target(std::string_view text);
 
-/// Returns `text` as it is if it cannot be decoded.
+/// Decodes the %XX escapes. Returns `text` unchanged if it cannot be decoded.
 [[nodiscard]] std::string percent_decoded(std::string_view text);
 
 } // namespace troupe::router::front

@@ -1,5 +1,4 @@
-/// A regular expression of PCRE2 that matches bytes, as in nginx. Immutable.
-///
+/// A PCRE2 regular expression for the load balancer's routes. Matches bytes, like nginx. Immutable.
 /// PCRE2 backtracks, so a client could choose a text that takes hours. A `match_budget` ends that.
 #pragma once
 
@@ -28,7 +27,7 @@ struct match_budget {
 
 class pcre2_pattern {
 public:
-  /// Fails with ec::invalid_config, and only the words of PCRE2.
+  /// Compiles `expression`. Fails with ec::invalid_config and PCRE2's message, without context.
   [[nodiscard]] static expected<pcre2_pattern> compile(std::string_view expression);
 
   /// Returns whether a part of `text` matches. Then sets `groups`, unless that is null.
@@ -37,13 +36,13 @@ public:
 
   [[nodiscard]] std::size_t group_count() const;
   [[nodiscard]] std::map<std::string, std::size_t> group_names() const;
-  [[nodiscard]] std::size_t code_bytes() const;
+  [[nodiscard]] std::size_t code_bytes() const; ///< The size of the compiled pattern.
 
 private:
   std::shared_ptr<pcre2_real_code_8> code_;
 };
 
-/// Fails for `~* ^/a` or `/^a/i`. They compile, but a guard with them would never match.
+/// Rejects delimiters, as in `~* ^/a` or `/^a/i`. Such expressions compile, but would never match.
 [[nodiscard]] error check_no_delimiters(std::string_view expression);
 
 } // namespace troupe::router::front

@@ -13,14 +13,14 @@ namespace troupe::router::front {
 
 class address_rules {
 public:
-  /// Adds "10.0.0.1", "10.0.0.0/8", the same of IPv6, or "all". Fails with
-  /// ec::invalid_config, also if the other list has the same network.
+  /// Adds "10.0.0.1", "10.0.0.0/8", the same in IPv6, or "all" to `allow` (if `allows`) or `deny`.
+  /// Fails with ec::invalid_config, also if the other list has the same network.
   [[nodiscard]] error add(const std::string& text, bool allows);
 
   enum class verdict : std::uint8_t { unknown, allowed, denied };
 
-  /// The smallest network that has `address` decides. Without one, it is denied if any
-  /// network is allowed.
+  /// Returns the verdict of the smallest network that contains `address`. Without such a network,
+  /// returns `denied` if `allow` has entries, and otherwise `unknown`.
   [[nodiscard]] verdict judge(std::string_view address) const;
 
   [[nodiscard]] bool empty() const { return networks_.empty(); }

@@ -1,7 +1,6 @@
-/// A regular expression in the syntax of RE2, which needs linear time for any input.
-///
+/// A regular expression for the load balancer's routes, in RE2, which matches in linear time.
 /// A dot also matches a line feed. A text that is not UTF-8 is matched byte by byte.
-/// An expression that begins with `pcre_mark` is a `pcre2_pattern` instead.
+/// The prefix `pcre_mark` selects PCRE2 instead, whose backtracking a `match_budget` limits.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -32,12 +31,11 @@ public:
   /// Whether the pattern matches a part of `text`. Use `^` and `$` for the whole.
   [[nodiscard]] bool matches(std::string_view text, match_budget& budget) const;
 
-  /// If the pattern matches, sets `groups` to the match and to what the first nine
-  /// parentheses match.
+  /// Like `matches`, but also sets `groups` to the match and its first nine capture groups.
   [[nodiscard]] bool capture(
     std::string_view text, std::vector<std::string>& groups, match_budget& budget) const;
 
-  // For texts that no client chooses. A match that gives up counts as none.
+  // The same with a fresh budget, for texts that no client chooses. False if the budget runs out.
   [[nodiscard]] bool matches(std::string_view text) const;
   [[nodiscard]] bool
   capture(std::string_view text, std::vector<std::string>& groups) const;
@@ -70,7 +68,7 @@ struct pattern_budget : noncopyable {
   ~pattern_budget();
 
   std::size_t size_max;
-  std::size_t size = 0;
+  std::size_t size = 0; ///< The instructions compiled so far.
   std::shared_ptr<std::map<std::string, text_pattern>> patterns
     = std::make_shared<std::map<std::string, text_pattern>>();
 };

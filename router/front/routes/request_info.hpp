@@ -1,5 +1,4 @@
-/// The state of an HTTP request while the load balancer routes it. The conditions and templates of
-/// routes read it.
+/// The state of an HTTP request in the load balancer, which route conditions and templates read.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -22,12 +21,12 @@ struct value_maps;
 
 struct request_info {
   const request_head* head = nullptr;
-  front::entrance entrance{};
-  bool is_encrypted = false; ///< As the first client has sent it, before any proxy.
-  std::string_view client{}; ///< The client's address, behind all trusted proxies.
-  std::string_view trace{};
-  const value_maps* maps = nullptr;
-  mutable std::shared_ptr<const kept_map_value> map_values{};
+  front::entrance entrance{};       ///< The port at which the request arrived.
+  bool is_encrypted = false;        ///< The original client, before any proxy, used TLS.
+  std::string_view client{};        ///< The client's address, behind all trusted proxies.
+  std::string_view trace{};         ///< The trace id.
+  const value_maps* maps = nullptr; ///< The look-up tables, as `map` in nginx.
+  mutable std::shared_ptr<const kept_map_value> map_values{}; ///< Cached look-ups.
   bool reads_underscores = false;  ///< {field.a-b} also finds A_B.
   std::string_view cache_status{}; ///< A literal such as "HIT".
 
@@ -35,7 +34,7 @@ struct request_info {
   std::string bare{};                 ///< The variant of `path` that matched the route.
   std::optional<std::string> query{}; ///< As it was sent, without the question mark.
   bool is_rewritten = false;          ///< Forward `path` instead of the original target.
-  std::vector<std::string> groups{};  ///< What the route's expression has matched.
+  std::vector<std::string> groups{};  ///< The captures of the route's regex.
 
   /// Takes path and query from an encoded target. Returns false if the path is not valid.
   [[nodiscard]] bool take_target(std::string_view target);
@@ -44,7 +43,7 @@ struct request_info {
   /// host as that of another site.
   [[nodiscard]] bool has_valid_host() const;
 
-  /// In lower case, without the port and without a dot at the end.
+  /// Returns the host in lower case, without the port and without a dot at the end.
   [[nodiscard]] std::string host() const;
 };
 
@@ -77,7 +76,7 @@ cookie_values(const request_head& x, std::string_view name) {
   return result;
 }
 
-/// A copy of the head of a request, for steps that follow after its input is gone.
+/// An owning copy of a request line and its headers, for use after the input buffer is gone.
 class kept_head : public noncopyable {
 public:
   explicit kept_head(const request_head& x);

@@ -1,7 +1,5 @@
-/// Rewrites the header fields of a response as its route in the load balancer says, and decides
-/// about its compression.
-///
-/// A `fields` string holds HTTP headers, each as "Name: value" and CRLF.
+/// Rewrites the headers of a response as its route in the load balancer says, and decides about
+/// compression. A `fields` string holds HTTP headers, each as "Name: value" and CRLF.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -20,10 +18,11 @@ namespace troupe::router::front {
 
 struct response_origin {
   unsigned status = 0;
-  bool is_from_server = false; ///< Only then are redirects and cookies mapped.
+  bool is_from_server = false; ///< From a backend: rewrite its redirects and cookies.
   wall_point now{};
 };
 
+/// Returns `fields` after the route's edits, such as added headers, expiry and charset.
 [[nodiscard]] std::string edit_response(
   const front::route& route, const request_info& x, const response_origin& origin,
   std::string_view fields);
@@ -38,12 +37,12 @@ struct response_origin {
 [[nodiscard]] bool is_accel_field(std::string_view name);
 [[nodiscard]] std::string without_accel_fields(std::string_view fields);
 
-/// What decides how the body is treated.
+/// What a response's headers say about its body. Decides about compression and buffering.
 struct body_info {
   explicit body_info(std::string_view fields);
 
-  std::string_view type; ///< Without parameters.
-  std::optional<std::uint64_t> bytes;
+  std::string_view type;              ///< The Content-Type without parameters.
+  std::optional<std::uint64_t> bytes; ///< The Content-Length.
   bool must_stay = false; ///< It is encoded already, or must not be transformed.
   bool is_stream = false; ///< Each part must reach the client at once.
 };

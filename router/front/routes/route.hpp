@@ -1,6 +1,5 @@
 /// A route of the load balancer, a `location` in nginx: which requests it takes, who answers them,
 /// and what changes on the way.
-///
 /// Members are named after their keys in the routes file (docs/proxy/routes.md). The defaults are
 /// those of the *short form*, a table [[routes]] outside any site (virtual host).
 #pragma once
@@ -25,18 +24,18 @@ namespace troupe::router::front {
 // A route's settings for the response cache. docs/proxy/cache.md describes each member by key.
 struct cache_rule {
   // These three apply where the response does not name the time.
-  std::chrono::milliseconds fresh_for{0}; ///< The key `for`.
-  std::chrono::milliseconds stale{0};
-  std::chrono::milliseconds stale_if_error{0};
+  std::chrono::milliseconds fresh_for{0};      ///< The key `for`.
+  std::chrono::milliseconds stale{0};          ///< Then served this long while refetched.
+  std::chrono::milliseconds stale_if_error{0}; ///< The same, while the server fails.
 
   /// The statuses to which `fresh_for` applies.
   std::vector<std::uint32_t> statuses{200, 203, 204, 300, 301, 308, 404, 410};
 
-  std::chrono::milliseconds wait_max{5'000};
-  byte_size page_max = mib(8);
-  bool with_cookies = false;
-  bool strict_purges = true;
-  std::vector<route_template> tags{};
+  std::chrono::milliseconds wait_max{5'000}; ///< Until a second fetch may start.
+  byte_size page_max = mib(8);               ///< The largest cached body.
+  bool with_cookies = false;                 ///< Also cache requests with cookies.
+  bool strict_purges = true;                 ///< No hits if a purge may have been missed.
+  std::vector<route_template> tags{};        ///< Names to purge pages by.
 
   /// A service route has its own, not inherited, `cache`, which declares its methods read-only.
   bool is_for_service = false;
@@ -54,7 +53,7 @@ struct field_template {
 struct route_condition {
   route_template subject;
   text_pattern pattern;
-  bool must_match = true;
+  bool must_match = true; ///< False: `subject` must not match `pattern`.
 };
 
 /// Replaces the beginnings of URLs or paths in a server's response.
@@ -98,93 +97,91 @@ struct route {
     prefix,
     exact,
     regex,
-    name,
+    name, ///< Reached only by `go_to = "@NAME"`.
     rest, ///< What no other route of its site takes.
   };
 
   // -- Which requests
 
-  /// The first host name of the route's site. Labels the metrics.
-  std::string host;
+  std::string host; ///< The first host name of the route's site. Labels the metrics.
   match how = match::prefix;
-  std::string location = "/";
-  std::size_t site = 0; ///< An index into `rules::sites`.
-  std::string origin{}; ///< "routes.toml:12"
+  std::string location = "/"; ///< The prefix, path, regex or name; see `how`.
+  std::size_t site = 0;       ///< An index into `rules::sites`.
+  std::string origin{};       ///< "routes.toml:12"
 
   /// The route comes from a table [[routes]]. Such a route answers 404 for a folder without an
   /// index and 405 for any POST to a file, and forwards X-Accel-* headers.
   bool is_short_form = false;
 
-  bool like_nginx = false;
+  bool like_nginx = false; ///< Treats ;parameters and folders as nginx does.
 
-  bool first = false;
-  bool again = false;
-  bool before_regex = false;
-  bool internal = false;
-  bool slash_redirect = false;
+  bool first = false;            ///< Is tried before all other routes.
+  bool again = false;            ///< With `first`: also after each internal redirect.
+  bool before_regex = false;     ///< This prefix wins over regex routes.
+  bool internal = false;         ///< Only other routes lead here.
+  bool slash_redirect = false;   ///< Redirects /a to the prefix /a/.
   bool only_unencrypted = false; ///< HTTPS requests would be redirected in a loop.
   std::vector<std::string> methods{};
-  std::optional<text_pattern> when_path{};
+  std::optional<text_pattern> when_path{}; ///< The path must match this too.
   std::vector<route_condition> conditions{};
 
-  /// Its other templates that read maps.
+  /// The route's other templates that read maps (look-up tables, as `map` in nginx).
   std::vector<route_template> mapped_templates{};
 
   // -- Checks
 
-  bool https_only = false;
+  bool https_only = false;       ///< Redirects clients without TLS to https.
   client_limits_config limits{}; ///< For each client address.
 
   /// Routes with the same name and the same `limits` count a client's requests together.
   std::string limits_name{};
 
   std::vector<std::string> named_limits{}; ///< Keys of `rules::limits`.
-  std::string room{};                      ///< A key of `rules::rooms`, or empty.
+  std::string room{}; ///< A waiting room in `rules::rooms`, or empty.
 
-  byte_size body_max{}; ///< 0: no limit, except for services.
-  address_rules addresses{};
-  std::string passwords{};
+  byte_size body_max{};      ///< 0: no limit, except for services.
+  address_rules addresses{}; ///< Allowed and denied client networks.
+  std::string passwords{};   ///< The path of an htpasswd file.
   std::string realm = "Restricted";
-  bool allow_suffices = false;
+  bool allow_suffices = false; ///< An allowed address needs no password.
 
   // -- Files, which come before any other answer
 
-  std::string root{};
-  std::string directory{};
-  std::vector<route_template> tries{};
+  std::string root{};      ///< The folder in which the whole path names a file.
+  std::string directory{}; ///< The same for the path after the prefix.
+  std::vector<route_template> tries{}; ///< As `try_files` in nginx.
   std::vector<std::string> index{"index.html"};
   std::map<std::string, std::string, std::less<>> file_types{};
-  bool precompressed = false;
+  bool precompressed = false; ///< Sends FILE.br or FILE.gz for FILE.
 
   // -- The other answers: at most one of `group`, `service`, `redirect`, `status` and `go_to`
 
-  std::string group{};
-  std::string service{}; ///< The service's interface, or group/interface:version.
-  /// The service's method. Empty: the path after the prefix names it.
-  std::string method{};
-  std::vector<std::string> attached_fields{}; ///< In lower case.
+  std::string group{};   ///< The backend servers to forward to.
+  std::string service{}; ///< An RPC service: interface, or group/interface:version.
+  std::string method{};  ///< The service's method. Empty: the path after the prefix.
+  std::vector<std::string> attached_fields{}; ///< Headers for the service, lower case.
   bool whole_request = false; ///< The method has the messages of troupe/http.proto.
   route_template redirect{};
   std::uint32_t redirect_status = 301;
-  bool decode_redirect = false;
-  std::uint32_t status = 0;
+  bool decode_redirect = false; ///< Decodes the URL up to its query.
+  std::uint32_t status = 0;     ///< The status of a fixed answer with `text`.
   std::optional<route_template> text{};
   std::string content_type = "text/plain; charset=utf-8";
-  route_template go_to{};
-  bool skip_first = false;
-  bool normalize_go_to = true;
+  route_template go_to{};      ///< An internal redirect: a path or "@NAME".
+  bool skip_first = false;     ///< `go_to` tries no route with `again`.
+  bool normalize_go_to = true; ///< Removes // and /./ from that path.
 
   // -- The request to a server
 
-  std::string new_prefix{}; ///< Encoded.
+  std::string new_prefix{}; ///< Replaces the matched prefix. Percent-encoded.
   route_template new_path{};
-  bool raw_path = false;
+  bool raw_path = false; ///< Sends `new_path` without decoding its parts.
   std::vector<field_template> request_fields{};
   field_name_rule field_names = field_name_rule::any;
   std::vector<std::string> upgrades{"websocket"}; ///< In lower case. "*": all but h2c.
   bool buffer_request = false;
   std::vector<std::uint32_t> retry_statuses{};
-  bool retry_unsafe = false;
+  bool retry_unsafe = false; ///< Retries requests with any method.
   std::uint32_t attempts_max = 3;
 
   // -- The response
@@ -197,14 +194,14 @@ struct route {
   prefix_mapping rewrite_redirects{};
   prefix_mapping cookie_path{};
   std::vector<field_template> cookie_domain{};
-  bool accel_redirect = false;
+  bool accel_redirect = false; ///< Follows X-Accel-Redirect.
   bool buffer_response = false;
   bool gzip = false;
   std::vector<std::string> gzip_types = usual_gzip_types();
   byte_size gzip_min = kib(1);
   std::uint32_t gzip_level = 4;
   front::error_pages error_pages{};
-  bool replace_errors = false;
+  bool replace_errors = false; ///< `error_pages` also replace the errors of servers.
   std::optional<cache_rule> cache{};
 
   [[nodiscard]] std::uint64_t body_bytes_max() const;

@@ -1,7 +1,6 @@
-/// Finds the route of a request: first its site by host and port, and then a route by the path
-/// and the conditions. The order is that of nginx (docs/proxy/routes.md).
-///
-/// Immutable. A result is void if its search has spent the `match_budget`.
+/// Finds the load balancer's route for a request: first the site (virtual host) by host and port,
+/// then a route by path and conditions, in the order of nginx (docs/proxy/routes.md). Immutable. A
+/// result is invalid if its search has spent the `match_budget`, the limit on regex work.
 #pragma once
 
 #include "router/front/routes/re2_pattern.hpp"
@@ -28,7 +27,7 @@ public:
   [[nodiscard]] static expected<route_finder> make(const front::rules& rules);
 
   /// Returns an index into `rules::sites`, or `none`.
-  /// @pre `x.has_valid_host()`, because the time grows with the square of its dots.
+  /// @pre `x.has_valid_host()`, because the time is quadratic in the number of dots in the host.
   [[nodiscard]] std::size_t site_of(const request_info& x, match_budget& budget) const;
 
   /// The route for what no other route of the site takes, or `none`.
@@ -37,7 +36,7 @@ public:
   }
 
   struct finding {
-    std::size_t route = none;
+    std::size_t route = none; ///< An index into `rules::routes`.
     bool lacks_slash = false; ///< The path is that of the route without its last slash.
 
     friend bool operator==(const finding&, const finding&) = default;
@@ -45,8 +44,8 @@ public:
 
   struct search {
     std::size_t site = none;
-    bool is_first = true;                         ///< No route has had the request yet.
-    bool is_again = false;                        ///< It tries the routes with `again`.
+    bool is_first = true;                         ///< No internal redirect has happened.
+    bool is_again = false;                        ///< Retry routes with `route::again`.
     std::vector<std::size_t>* left_out = nullptr; ///< Gets routes whose conditions fail.
     mutable match_budget budget{};
   };
@@ -55,12 +54,12 @@ public:
   [[nodiscard]] finding
   find(const front::rules& rules, const search& how, const request_info& x) const;
 
-  /// Returns `none` if the site has no route with this name whose conditions hold.
+  /// Returns the site's route called `name` whose conditions hold, or `none`.
   [[nodiscard]] std::size_t find_named(
     const front::rules& rules, const search& how, std::string_view name,
     const request_info& x) const;
 
-  /// Sets the groups of `x` to what the expression of the route matches, if it has one.
+  /// Sets `x.groups` to the captures of the route's regular expression, if the route has one.
   void capture(
     const front::rules& rules, std::size_t route, request_info& x,
     match_budget& budget) const;

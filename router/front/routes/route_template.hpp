@@ -1,8 +1,6 @@
-/// A template in the load balancer's routes file. Names in braces stand for parts of a request:
-/// "https://{host}{target}".
-///
-/// docs/proxy/routes.md lists the names. Each value is encoded for the place of the result, so
-/// that no request can add a field, an argument or a tag.
+/// A text template in the load balancer's routes file. Names in braces (docs/proxy/routes.md) stand
+/// for parts of a request: "https://{host}{target}". Each value is escaped for the place where the
+/// result is used (`template_place`), so that no request can inject a header, argument or tag.
 #pragma once
 
 #include "router/front/routes/pcre2_pattern.hpp"
@@ -36,16 +34,16 @@ class route_template {
 public:
   route_template() = default;
 
-  /// An unknown name stays text; see `unknown_name`.
+  /// Parses `source`. An unknown name stays literal text; see `unknown_name`.
   route_template(std::string_view source);
   route_template(const std::string& source) : route_template{std::string_view{source}} {}
   route_template(const char* source) : route_template{std::string_view{source}} {}
 
-  /// Also reads \1 as {1}, and two backslashes as one. Fails with ec::invalid_config for any
-  /// other backslash.
+  /// Parses `source`, with \1 as {1} and \\ as one backslash. Other escapes give
+  /// ec::invalid_config.
   [[nodiscard]] static expected<route_template> with_backslashes(std::string_view source);
 
-  /// Fills in the values of request `x`. The result is invalid if a map exhausts `budget`.
+  /// Fills in the values of request `x`. Invalid if the regexes of a `value_map` exhaust `budget`.
   [[nodiscard]] std::string
   expand(const request_info& x, template_place where, match_budget& budget) const;
 
@@ -70,7 +68,7 @@ public:
   [[nodiscard]] const std::vector<std::string>& map_names() const { return map_names_; }
 
   enum class part : std::uint8_t {
-    text,
+    text, ///< Literal text. All other values are placeholders.
     scheme,
     host,
     port,
@@ -78,7 +76,7 @@ public:
     target,
     path,
     query,
-    marked_query,
+    marked_query, ///< {?query}: with a leading `?`, unless empty.
     client,
     forwarded_for,
     trace,
@@ -88,11 +86,12 @@ public:
     has_field,
     cookie,
     argument,
-    group,
+    group, ///< {1} to {9}: a capture of the route's regex.
     cache_status,
     map,
   };
 
+  /// One literal or placeholder of a parsed template.
   struct piece {
     part what = part::text;
     std::string text{}; ///< The text itself, or the name of a field, cookie or argument.
@@ -119,13 +118,13 @@ private:
 /// Decodes the marks and letters of a URL up to its first `?`, as `rewrite` of nginx does.
 [[nodiscard]] std::string decoded_redirect(std::string_view url);
 
-/// For `config_key`.
+/// Parses a template as the value of a setting (`config_key`).
 [[nodiscard]] error read_value(std::string_view text, route_template& result);
 [[nodiscard]] std::string print_value(const route_template& x);
 
 // A table that computes a value from a request, as `map` of nginx. Templates read {map.NAME}.
 struct value_map {
-  route_template subject;
+  route_template subject; ///< Expands to the key that is looked up.
   std::unordered_map<std::string, route_template> exact{}; ///< Keys are in lower case.
   std::vector<std::pair<text_pattern, route_template>> patterns{};
   route_template otherwise{};
@@ -139,7 +138,7 @@ struct kept_map_value {
   std::shared_ptr<const kept_map_value> next;
 };
 
-/// No map reads itself, directly or through others.
+/// All maps of a routes file. No map reads itself, directly or through others.
 struct value_maps {
   std::map<std::string, value_map> by_name; ///< In lower case.
 };

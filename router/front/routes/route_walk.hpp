@@ -1,6 +1,5 @@
 /// Routes one HTTP request through a site of the load balancer, with internal redirects and access
 /// checks. Does no I/O. A *reading* of a path is one way in which a server may interpret it.
-///
 /// The load balancer makes a walk for each request, and the command `front explain` for a URL.
 #pragma once
 
@@ -57,7 +56,7 @@ public:
   /// `target` is encoded, or "@NAME".
   [[nodiscard]] route_refusal go_to_target(std::string_view target);
 
-  /// Moves to the path of an index file. Returns nothing if the same route has it.
+  /// Redirects to the index file `path`. Returns nothing if the route stays the same.
   [[nodiscard]] std::optional<route_refusal> go_to_index(std::string_view path);
 
   // The functions below require that a route was found.
@@ -66,11 +65,11 @@ public:
   [[nodiscard]] route_refusal screen() const;
   [[nodiscard]] bool needs_password() const;
 
-  [[nodiscard]] route_refusal redirect() const;
+  [[nodiscard]] route_refusal redirect() const; ///< The route's configured redirect.
 
-  [[nodiscard]] std::vector<file_candidate> candidates() const;
+  [[nodiscard]] std::vector<file_candidate> candidates() const; ///< Files to try.
 
-  /// Whether a folder answers this method with 405.
+  /// Whether a request for a folder gets 405 because of its method.
   [[nodiscard]] bool refuses_folders() const;
 
   /// The redirect from the path of a folder to the same with a slash.
@@ -81,6 +80,7 @@ public:
 
   /// Returns the path and query to forward, or nothing if the new path would leave its folder.
   [[nodiscard]] std::optional<std::string> target_for_server() const;
+  /// Returns the headers that the route sets or removes in the forwarded request.
   [[nodiscard]] std::vector<field_rule> fields_for_server() const;
 
   [[nodiscard]] std::size_t site() const { return search_.site; }

@@ -16,21 +16,21 @@
 
 namespace troupe::router::front {
 
-/// How the address of a client is found, whatever the settings of a node say.
+/// How to find a client's IP address behind proxies. Overrides the settings of each node.
 struct real_ip_table {
-  std::vector<std::string> from{};
-  std::string field{}; ///< In lower case.
-  bool is_recursive = false;
+  std::vector<std::string> from{}; ///< The networks of trusted proxies.
+  std::string field{};             ///< The header with the address, in lower case.
+  bool is_recursive = false;       ///< Skip trusted addresses in that header.
 };
 
 struct rules {
   std::map<std::string, group_config> groups;
-  std::vector<site> sites;
+  std::vector<site> sites; ///< Virtual hosts.
   std::vector<route> routes;
 
-  std::map<std::string, limit_rule> limits;
-  std::map<std::string, room_rule> rooms;
-  std::shared_ptr<const value_maps> maps{}; ///< May be null.
+  std::map<std::string, limit_rule> limits; ///< Rate and concurrency limits.
+  std::map<std::string, room_rule> rooms;   ///< Waiting rooms, which queue visitors.
+  std::shared_ptr<const value_maps> maps{}; ///< As `map` in nginx. May be null.
 
   std::optional<real_ip_table> real_ip{};
 
@@ -41,8 +41,7 @@ struct rules {
   /// have none. Stored rules that have some are still used, and raise an alert.
   std::vector<std::string> doubts;
 
-  /// Keeps all its regular expressions compiled.
-  std::shared_ptr<const void> patterns{};
+  std::shared_ptr<const void> patterns{}; ///< Keeps the file's regexes compiled.
 };
 
 } // namespace troupe::router::front

@@ -26,14 +26,11 @@
 
 namespace troupe::router::front {
 
-/// Decides whether a server of a group is up.
-///
+/// Decides whether a server of a group is up. Does no I/O and is not thread-safe.
 /// Failed requests and failed probes take it down. A server that is probed comes up again
 /// after enough successful probes. Any other one is tried with a single request after
 /// `fail_timeout`. In both cases, it is also up as soon as it answers a request that it was
 /// sent while it was down.
-///
-/// Does no I/O and is not thread-safe.
 class server_health {
 public:
   server_health(const server_config& server, const group_config& group)
@@ -52,7 +49,7 @@ public:
   /// Records the start of a trial request, and postpones the next trial by `fail_timeout`.
   void trial_began(time_point now) { trial_at_ = now + fail_timeout_; }
 
-  // These return whether `is_up` has changed.
+  // These report the result of a request or probe, and return whether `is_up` has changed.
 
   /// The server has answered a request that was sent at `asked`.
   [[nodiscard]] bool answered(time_point asked);
@@ -82,11 +79,12 @@ private:
 
 /// A request in progress at a server. `server_group::pick` returns it; pass it to `ended`.
 struct server_request {
-  std::size_t server = 0;
+  std::size_t server = 0; ///< An index into `group_config::servers`.
   time_point since{};
-  active_request load{};
+  active_request load{}; ///< Counts the request in the server's load.
 };
 
+/// The health and load of one group's servers. Call `pick` and then `ended` for each attempt.
 class server_group {
 public:
   /// `former` is the same group in the previous configuration, or null. Servers that it
@@ -98,9 +96,9 @@ public:
   struct pick_options {
     time_point now{};
     std::uint64_t key = 0; ///< For `group_strategy::hash`: `hash_of` the key.
-    std::optional<std::size_t> bound{};   ///< The server of this client.
+    std::optional<std::size_t> bound{};   ///< The client's sticky server.
     std::span<const std::size_t> tried{}; ///< Servers that have failed this request.
-    bool has_turn = false;                ///< It has waited in the queue.
+    bool has_turn = false;                ///< The request has waited in the queue.
   };
 
   enum class refusal : std::uint8_t {
@@ -111,7 +109,7 @@ public:
 
   struct choice {
     refusal why = refusal::none;
-    server_request request{};
+    server_request request{}; ///< Valid only if `why` is `none`.
   };
 
   [[nodiscard]] choice pick(const pick_options& x);
@@ -126,7 +124,7 @@ public:
     cancelled, ///< By the client; says nothing about the server.
   };
 
-  // These return whether the server has gone down.
+  // These report the result of a request or probe, and return whether the server has gone down.
   bool ended(server_request request, outcome how, time_point now);
   bool probed(std::size_t server, bool passed, time_point now);
   bool confirmed_down(std::size_t server, time_point now);
@@ -184,10 +182,8 @@ private:
   bool retired_ = false;
 };
 
-/// Binds clients to servers with a cookie.
-///
-/// Its value is a hash of the server's name. So all nodes agree about it, and clients
-/// learn nothing about the network behind the front.
+/// Binds clients to servers with a cookie, whose value is a hash of the server's name. So all nodes
+/// agree about the value, and clients learn nothing about the network behind the load balancer.
 class sticky_clients {
 public:
   explicit sticky_clients(const group_config& config);
@@ -198,8 +194,7 @@ public:
   /// Whether clients are bound at all.
   [[nodiscard]] bool enabled() const { return !cookie_.empty(); }
 
-  /// Appends a field that binds the client. `encrypted`: browsers must not send the cookie
-  /// without TLS.
+  /// Appends the Set-Cookie header that binds the client. `encrypted` marks the cookie as Secure.
   void append_cookie(std::size_t server, bool encrypted, std::string& result) const;
 
 private:
@@ -233,8 +228,7 @@ public:
     std::size_t thread = 0;
   };
 
-  /// Returns the ticket of a new request of this thread. Tickets grow.
-  /// `bound` is the server that a cookie binds it to.
+  /// Queues a request, and returns its ticket, an increasing id. `bound` is its sticky server.
   [[nodiscard]] std::uint64_t
   add(std::size_t thread, std::optional<std::size_t> bound = {});
   void remove(std::uint64_t ticket) { all_.erase(ticket); }

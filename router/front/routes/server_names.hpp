@@ -1,11 +1,8 @@
-/// The load balancer's DNS cache: the addresses of its backend servers, and when to look them up
-/// again.
+/// The load balancer's DNS cache for its backend servers. Does no I/O and is not thread-safe.
 ///
 /// A name is looked up after the shortest `lookup_interval` of its groups, and sooner while it
 /// is unknown or one of its servers fails. While the name server does not answer, a name keeps
 /// its addresses.
-///
-/// Does no I/O and is not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -21,8 +18,8 @@ namespace troupe::router::front {
 /// The result of a look-up.
 struct name_answer {
   std::vector<std::string> addresses{};
-  std::string failure{};     ///< Why there are none.
-  bool is_temporary = false; ///< The name server has not said that there are none.
+  std::string failure{};     ///< Why `addresses` is empty.
+  bool is_temporary = false; ///< The failure is no definite "no such name".
   bool is_fixed = false;     ///< The name is an IP address.
 };
 
@@ -31,20 +28,19 @@ public:
   /// Look-ups at a time. Each takes a thread.
   static constexpr std::size_t lookups_max = 64;
 
-  /// Takes the names of these groups, and forgets all others.
+  /// Tracks the host names in these groups of servers, and forgets all other names.
   void groups_are(const std::map<std::string, group_config>& groups);
 
   /// Returns the names to look up now. None is returned again before `answered`.
   [[nodiscard]] std::vector<std::string> take_due(time_point now);
 
-  /// Returns whether the addresses of the name have changed.
+  /// Stores the result of a look-up. Returns whether the addresses of `host` have changed.
   bool answered(const std::string& host, name_answer x, time_point now);
 
-  /// A server with this name has failed.
+  /// Reports that a server with this name has failed, which brings the next look-up forward.
   void failed(const std::string& host);
 
-  /// Returns the group with one server for each address. A server whose name has none is
-  /// unusable.
+  /// Returns `group` with one server for each address. A server without an address is unusable.
   [[nodiscard]] group_config resolved(group_config group) const;
 
   /// The names whose latest look-up has failed, each with the reason.

@@ -1,5 +1,4 @@
-/// A site (virtual host) of the load balancer: the hosts and ports that share routes, and where
-/// their certificate comes from.
+/// A site (virtual host) of the load balancer: hosts and ports that share routes and a certificate.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +14,15 @@ struct entrance {
 };
 
 struct site_ports {
-  bool http = true;  ///< All ports without TLS.
-  bool https = true; ///< All ports with TLS.
-  std::vector<std::uint16_t> numbers{};
+  bool http = true;                     ///< All ports without TLS.
+  bool https = true;                    ///< All ports with TLS.
+  std::vector<std::uint16_t> numbers{}; ///< Further ports of the site.
 
   friend bool operator==(const site_ports&, const site_ports&) = default;
 };
 
 struct site_tls {
-  /// `tls = "auto"`: ACME. All hosts of the site are plain names.
+  /// Gets the certificate by ACME (`tls = "auto"`). Then no host of the site is a pattern.
   bool is_automatic = false;
 
   /// Paths of PEM files on each node. Both empty: the site names none.

@@ -1,7 +1,5 @@
 /// Decides how the load balancer answers a conditional or range request for a static file.
-///
-/// Source: RFC 9110, sections 13 and 14. Several ranges at once are answered with the whole
-/// file, as the RFC allows.
+/// Source: RFC 9110, sections 13 and 14. Several ranges at once get the whole file, as it allows.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -32,38 +30,39 @@ range_in(std::string_view text, std::uint64_t size);
 
 enum class tag_comparison : std::uint8_t { strong, weak };
 
-/// Whether the list is `*` or has `tag`, which is strong. A tag can contain commas.
+/// Whether a list of ETags is `*` or has the strong ETag `tag`. A tag can contain commas.
 [[nodiscard]] bool
 lists_tag(std::string_view list, std::string_view tag, tag_comparison how);
 
-/// What matters of the request. Outlives its head.
+/// A copy of a request's conditional and range headers, which can outlive the request.
 struct file_request {
   file_request() = default;
   explicit file_request(const request_head& x);
 
   bool is_head = false;
-  std::string known_tags;  ///< The fields If-None-Match, ...
-  std::string known_date;  ///< If-Modified-Since,
-  std::string condition;   ///< If-Range,
-  std::string range;       ///< Range,
+  std::string known_tags;  ///< If-None-Match
+  std::string known_date;  ///< If-Modified-Since
+  std::string condition;   ///< If-Range
+  std::string range;       ///< Range
   std::string needed_tags; ///< If-Match
-  std::string needed_date; ///< and If-Unmodified-Since.
+  std::string needed_date; ///< If-Unmodified-Since
 };
 
 struct file_info {
   std::string_view path;
   std::uint64_t bytes = 0;
-  wall_point changed{};
+  wall_point changed{};    ///< The modification time.
   std::string_view type{}; ///< Empty: `type_of_file(path)`.
 };
 
 struct file_answer {
   unsigned status = 200;
   std::uint64_t first = 0; ///< The offset of the bytes to send.
-  std::uint64_t bytes = 0; ///< 0 for HEAD too.
-  std::string fields;      ///< All that the response needs, whole lines.
+  std::uint64_t bytes = 0; ///< How many bytes to send. 0 for HEAD.
+  std::string fields;      ///< All header lines of the response, each with CRLF.
 };
 
+/// Chooses the status, the headers and the byte range of the response. Does no I/O.
 [[nodiscard]] file_answer answer_with_file(const file_request& x, const file_info& file);
 
 /// "text/html" for "index.html", in any letter case. Knows all endings that nginx knows.

@@ -17,13 +17,14 @@
 
 namespace troupe::router::front {
 
+/// Rejects the entry `x`, whose key is none of the `known` ones.
 [[noreturn]] inline void
 reject_unknown(const toml_entry& x, const toml_entry::names& known) {
   x.reject_key(unknown_key(x.key(), known, ""));
 }
 
-/// Reads what `keys` describe. `other` takes the remaining entries, and returns whether it
-/// knows them. Keys that are absent keep the value of `initial`.
+/// Reads the settings `keys` from a table; absent ones keep the value of `initial`. `other` takes
+/// the remaining entries and returns whether it knows them. `other_keys` names those for errors.
 template <class Config, class Other>
 Config read_table(
   const toml_entry& from, const std::vector<config_key>& keys,
@@ -101,19 +102,19 @@ void check_inherited(
 [[nodiscard]] group_config
 read_group(const toml_entry& x, std::vector<std::string>& doubts);
 
-// Reads the tables [maps.NAME].
+// Reads the tables [maps.NAME], which are look-up tables like `map` in nginx.
 void read_maps(const toml_entry& all, rules& to);
 
 /// Rejects `x`, the table of a route, if a template of the route or of its limits reads a map that
 /// `rules` lack. Sets `mapped_templates`.
 void link_maps(front::route& route, const toml_entry& x, const front::rules& rules);
 
-/// How many bytes at the start of an exact key are a part of a URL before its query, and are
-/// therefore percent-decoded. 0 unless `subject` has {path}, and otherwise only parts of a URL.
+/// Returns how many leading bytes of a map's exact `key` precede the URL's query, and so are
+/// percent-decoded. 0 unless the template `subject` has {path}, and otherwise only parts of a URL.
 [[nodiscard]] std::size_t
 path_bytes_in_key(std::string_view subject, std::string_view key);
 
-// Reads the tables [limits.NAME].
+// Reads the tables [limits.NAME], which define rate and concurrency limits.
 void read_limit_rules(const toml_entry& all, rules& to);
 
 /// Reads the key `limits` of a route or a site. On entry, `to` has the inherited values.
@@ -136,7 +137,7 @@ void check_room(const front::route& route, const toml_entry& x, front::rules& ru
 // Reads the key `cache` of a route or a site. On entry, `to` has the inherited values.
 void read_cache(const toml_entry& x, route& to);
 
-/// Sets `cache_rule::version`. `root` is the whole file.
+/// Sets `cache_rule::version`, so changed routes miss old cached pages. `root` is the whole file.
 void set_cache_versions(const toml_entry& root, std::vector<route>& routes);
 
 } // namespace troupe::router::front

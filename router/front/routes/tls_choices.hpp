@@ -1,4 +1,4 @@
-/// Narrows what the load balancer offers in a handshake of TLS. Lists are those of OpenSSL.
+/// Restricts the ciphers and curves that the load balancer offers in TLS. Lists use OpenSSL syntax.
 #pragma once
 
 #include <string>
@@ -13,14 +13,13 @@ namespace troupe::router::front {
 /// The ciphers of TLS 1.2 that `make_tls_context` offers.
 inline constexpr auto offered_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
-/// The names of the ciphers with certificates that `list` allows in TLS 1.2. Empty if it is not
-/// valid.
+/// Returns the certificate-based TLS 1.2 ciphers that `list` allows. Empty if `list` is invalid.
 [[nodiscard]] std::vector<std::string> ciphers_in(const std::string& list);
 
 /// Whether `part` names at least one cipher, and `list` allows all of them.
 [[nodiscard]] bool has_ciphers(const std::string& list, const std::string& part);
 
-[[nodiscard]] bool are_curves(const std::string& list);
+[[nodiscard]] bool are_curves(const std::string& list); ///< Whether OpenSSL accepts it.
 
 /// Restricts the ciphers, curves and session tickets of `x`. An empty list changes nothing.
 /// @pre no connection uses `x` yet. The lists are valid, and `ciphers` outlives all handshakes.

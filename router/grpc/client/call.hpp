@@ -1,5 +1,4 @@
 /// The gRPC client: one call of a server, and the channel that carries calls.
-///
 /// A streaming call buffers its input until the user reads it, and only then reopens the server's
 /// flow-control window. So that input outlives the connection. Not thread-safe.
 #pragma once
@@ -20,12 +19,12 @@
 
 namespace troupe::router::grpc {
 
-/// What a call needs of its connection.
+/// The HTTP/2 connection, as a call sees it. `consumed` reopens the stream's flow-control window.
 class carrier {
 public:
   virtual void consumed(std::int32_t stream, std::size_t bytes) = 0;
   virtual void reset(std::int32_t stream) = 0;
-  /// The body has grown, or has ended.
+  /// Resumes sending, because the request body has grown or ended.
   virtual void resume(std::int32_t stream) = 0;
 
 protected:
@@ -33,10 +32,10 @@ protected:
 };
 
 struct grpc_result {
-  error why{};
+  error why{}; ///< None on success.
   /// Classifies an error. `failed`: the server's answer. `abandoned`: the call may have run.
   outcome failure = outcome::failed;
-  std::optional<ending> answer{}; ///< None if the server has sent no status.
+  std::optional<ending> answer{}; ///< The server's status and metadata, if it sent any.
 
   [[nodiscard]] bool is(grpc_code x) const { return answer && answer->status.code == x; }
 };
@@ -45,14 +44,13 @@ class call {
 public:
   // -- for the user: set the members, call `channel::start`, then read `next` and `result`
 
-  std::string path;
-  std::string fields; ///< Lines with metadata.
-  std::string body;   ///< The request with its prefix.
+  std::string path;   ///< "/package.Service/Method"
+  std::string fields; ///< Metadata, as header lines with CRLF.
+  std::string body;   ///< The request, with gRPC's 5-byte prefix.
   time_point deadline = time_point::max();
-  bool streams = false;
-  bool uploads = false; ///< The body follows by `upload`. Needs `streams`.
-  /// `changed` also comes when the head of the response has arrived.
-  bool tells_head = false;
+  bool streams = false;    ///< The response is a stream of messages.
+  bool uploads = false;    ///< The body follows by `upload`. Needs `streams`.
+  bool tells_head = false; ///< Also call `changed` when the response headers arrive.
   /// Called when the call ends, a stream has input, or upload bytes were sent. Never called from
   /// within a function that the user has called.
   std::function<void(call&)> changed;
@@ -63,7 +61,7 @@ public:
   /// Returns the response headers, once. None before they arrive, or once a unary reply has begun.
   [[nodiscard]] std::optional<std::string> take_head();
 
-  /// Appends to the body. The user limits what waits there.
+  /// Appends to the request body. The user must limit the unsent bytes; see `sent_bytes`.
   void upload(std::string_view bytes, bool is_last);
   [[nodiscard]] std::uint64_t sent_bytes() const { return erased_ + sent_; }
 
@@ -75,25 +73,25 @@ public:
 
   // -- for its connection
 
+  /// Binds the call to an HTTP/2 stream. The `take_` functions below then deliver the response.
   void attach(carrier& to, std::int32_t stream, std::size_t message_bytes_max);
   /// Moves the next bytes of `body` to `to`. From then on, the server may execute the call.
   [[nodiscard]] std::size_t read_body(char* to, std::size_t size);
   [[nodiscard]] bool is_body_sent() const {
     return sent_ == body.size() && (!uploads || is_uploaded_);
   }
-  /// A server begins a method that takes a stream without waiting for a request.
+  /// Notes that the headers were sent. A server may begin a client-streaming method from then on.
   void head_sent() { has_left_ = has_left_ || uploads; }
   void head_arrived() { has_new_head_ = is_grpc_ && http_status_ == 200; }
   void take_field(std::string_view name, std::string_view value, bool is_trailer);
   void take_data(std::string_view bytes);
-  /// The server has ended its response.
-  void answered();
-  /// @param is_refused The server says that it has not begun the call.
+  void answered(); ///< The server has ended its response.
+  /// Fails the call after a transport error. `is_refused`: the server has not begun the call.
   void broken(std::string_view why, bool is_refused);
-  void expire();
+  void expire(); ///< Fails the call at its deadline.
   void close(grpc_result x);
   [[nodiscard]] bool is_open() const { return carrier_ != nullptr; }
-  void tell();
+  void tell(); ///< Calls `changed`.
 
 private:
   void refuse_response(const error& why);

@@ -1,5 +1,4 @@
 /// The client's side of one HTTP/2 connection to a gRPC server, on libnghttp2.
-///
 /// It has no I/O. Each call ends exactly once. A call counts as not executed only if its request
 /// has not left, or if the server says so, with REFUSED_STREAM or with GOAWAY.
 /// Not thread-safe. Source: RFC 9113, section 8.7.
@@ -18,16 +17,16 @@ namespace troupe::router::grpc {
 
 class grpc_session : public noncopyable {
 public:
-  /// @param wake Requests a call of `take_output`, which must come after `wake` has returned.
+  /// Creates a session. `wake` must schedule a call of `take_output` for after its own return.
   [[nodiscard]] static std::unique_ptr<grpc_session>
   make(std::string authority, std::size_t message_bytes_max, std::function<void()> wake);
 
   /// Cancels the calls that are left.
   virtual ~grpc_session() = default;
 
-  /// @pre `takes_calls()`
+  /// Sends the call on a new stream. @pre `takes_calls()`
   virtual void start(std::shared_ptr<call> x, time_point now) = 0;
-  virtual void receive(std::string_view input) = 0;
+  virtual void receive(std::string_view input) = 0; ///< Takes bytes from the socket.
   /// Appends pending frames until `result` has `bytes_max`. Calls `wake` if it stops at that limit.
   virtual void take_output(std::size_t bytes_max, std::string& result) = 0;
   /// Ends the calls whose deadlines have passed.
@@ -39,13 +38,13 @@ public:
   virtual void lost(std::string_view why) = 0;
 
   [[nodiscard]] virtual bool takes_calls() const = 0;
-  /// Whether another call would leave without waiting for the end of one.
+  /// Whether the connection is below the server's limit of concurrent streams.
   [[nodiscard]] virtual bool has_room() const = 0;
   /// Whether the server has sent its settings, and so speaks HTTP/2.
   [[nodiscard]] virtual bool is_greeted() const = 0;
-  /// Whether it ends without a fault, as after a GOAWAY without an error.
+  /// Whether the connection is draining without a fault, as after a GOAWAY without an error.
   [[nodiscard]] virtual bool is_retired() const = 0;
-  [[nodiscard]] virtual bool is_over() const = 0;
+  [[nodiscard]] virtual bool is_over() const = 0; ///< The socket can be closed.
 };
 
 } // namespace troupe::router::grpc

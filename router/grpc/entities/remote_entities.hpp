@@ -1,5 +1,4 @@
 /// Defines a service of entities (persistent actors) whose code runs in an external gRPC server.
-///
 /// Each server is a separate provider (instance) of the service. A *turn* is one method execution.
 /// An unanswered turn has changed nothing, so the caller can repeat its call at another provider.
 #pragma once
@@ -29,14 +28,14 @@ inline constexpr auto entity_code_path
   = std::string_view{"/troupe.entities.v1.EntityCode/Run"};
 
 struct turn_call {
-  std::string turn; ///< The request.
+  std::string turn; ///< The serialized request for `entity_code_path`.
   duration time_left{};
   trace_id trace{};
 };
 
-/// Makes one unary call of `entity_code_path`. Calls `done` once, within the time, in the actor of
-/// the service, and not after that has ended. A status comes as `error_of` makes it, and a server
-/// that is gone as ec::unreachable or ec::link_lost.
+/// Makes one unary call of `entity_code_path`. Calls `done` once, within `time_left`, in the
+/// service's actor, unless that actor has ended. `error_of` converts a gRPC status; a server that
+/// is gone gives ec::unreachable or ec::link_lost.
 using turn_sender
   = std::function<void(turn_call, std::function<void(expected<std::string>)> done)>;
 
@@ -48,16 +47,17 @@ struct entity_node {
   std::shared_ptr<type_checks> types{}; ///< Null: stored types are not checked.
 };
 
-/// @pre the part "types" has started.
+/// Collects the `entity_node` from a node's environment. @pre the module "types" has started.
 [[nodiscard]] entity_node entity_node_of(parts::environment& in);
 
+/// One service of entities at one external gRPC server.
 struct entity_server {
   registry::service_name name;
   std::string address; ///< Shown in messages.
   std::shared_ptr<const service_description> description;
-  /// Is called whenever the actor of the service starts.
+  /// Creates the sender to this server. Called whenever the actor of the service starts.
   std::function<turn_sender(service_runtime&)> connect;
-  /// Patterns for the services that it may send to, and the types that it may publish.
+  /// Glob patterns for the services that the server may send to, and the events it may publish.
   std::vector<std::string> reach{"*"};
 };
 
@@ -67,8 +67,8 @@ entity_server_title(const std::string& service, const std::string& address) {
   return service + " at " + address;
 }
 
-/// The service is held until the catalog has accepted its stored types.
-/// Fails with ec::invalid_argument if its .proto file describes no valid entity.
+/// Defines the service, which takes no calls until the cluster has accepted the types that it
+/// stores. Fails with ec::invalid_argument if the .proto file describes no valid entity.
 [[nodiscard]] expected<service_definition>
 define_remote_entities(entity_server server, const entity_node& node);
 

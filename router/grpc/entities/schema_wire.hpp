@@ -1,4 +1,5 @@
-/// The methods and the stored types of an entity, as its .proto file declares them.
+/// Reads the schema of an entity (a persistent actor with a key) from Protobuf descriptors, for
+/// entities whose code runs in a gRPC server. An entity stores one *state* and named *rows*.
 #pragma once
 
 #include "actors/base/log.hpp"
@@ -22,9 +23,9 @@ namespace troupe::router::grpc {
 
 /// The options of troupe/options.proto in a service that the program was not compiled for.
 struct entity_options {
-  std::string key;   ///< The name of a field. Empty: the service is no entity.
-  std::string state; ///< The name of a type. May be empty.
-  std::map<std::string, std::string> rows; ///< The names of types, by those of the rows.
+  std::string key;   ///< The request field with the key. Empty: the service is no entity.
+  std::string state; ///< The message type of the state. May be empty.
+  std::map<std::string, std::string> rows; ///< Message types, by row name prefix.
 };
 
 [[nodiscard]] entity_options
@@ -32,25 +33,25 @@ entity_options_of(const google::protobuf::ServiceDescriptor& x);
 
 [[nodiscard]] bool is_entity_service(const google::protobuf::ServiceDescriptor& x);
 
-/// The number of the request's field with the key of the entity; 0 if there is no such text.
+/// Returns the number of the request's string field with the entity's key, or 0 if there is none.
 [[nodiscard]] std::uint32_t entity_field_of(const google::protobuf::MethodDescriptor& x);
 
 [[nodiscard]] bool is_event_method(const google::protobuf::MethodDescriptor& x);
 
-/// Calls `subscribe` for the methods with the option `event`.
+/// Subscribes each method with the option `event` to the published events of its request type.
 void subscribe_to_events(
   service_runtime& runtime, const google::protobuf::ServiceDescriptor& x,
   const registry::service_name& name, const logger& log);
 
-/// An entity's (persistent actor's) schema. Thread-safe. Must outlive the messages that it makes.
+/// An entity's methods and stored types. Thread-safe. Must outlive the messages that it makes.
 class entity_schema {
 public:
-  /// Fails with ec::invalid_argument.
+  /// Builds the schema. Fails with ec::invalid_argument if the service is no valid entity.
   [[nodiscard]] static expected<std::shared_ptr<const entity_schema>> read(
     std::shared_ptr<const service_description> description,
     std::vector<std::string> reach = {"*"});
 
-  /// Whether it may send to this service, or publish this type. See `entity_server::reach`.
+  /// Whether the glob patterns `reach` let the entity send to this service, or publish this type.
   [[nodiscard]] bool reaches(std::string_view name) const;
 
   [[nodiscard]] const google::protobuf::ServiceDescriptor& service() const {
@@ -59,6 +60,7 @@ public:
   [[nodiscard]] const std::string& key_name() const { return key_name_; }
   [[nodiscard]] std::uint32_t key_field() const { return key_field_; }
   [[nodiscard]] const std::vector<entity_method>& methods() const { return methods_; }
+  /// The declared message types of the state and the rows.
   [[nodiscard]] const std::vector<declared_root>& stored() const { return stored_; }
 
   /// The type of the row with this name, or of the state. Null if none is declared.
@@ -69,7 +71,7 @@ public:
   [[nodiscard]] const google::protobuf::Descriptor*
   find_type(const std::string& name) const;
 
-  /// Returns null if the bytes have another type.
+  /// Parses `bytes` as a message of `type`. Returns null if that fails.
   [[nodiscard]] std::unique_ptr<google::protobuf::Message>
   parse(const google::protobuf::Descriptor& type, const std::string& bytes) const;
 

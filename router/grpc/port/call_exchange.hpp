@@ -1,6 +1,5 @@
-/// One call of a gRPC, Connect or Triple client: reads its request, passes it as a task to the actor
-/// that calls the service, and writes the response.
-///
+/// Serves one call of a gRPC, Connect or Triple (Dubbo) client: reads the request, passes it as a
+/// *task* to the actor that calls the service, and writes the response.
 /// A response stream gets flow-control credit only for messages that were sent. A request stream is
 /// forwarded unparsed. Each reflection request waits until the previous reply was sent.
 #pragma once
@@ -38,7 +37,7 @@ public:
   rpc_response(http_client& to, const rpc_dialect& dialect, bool may_compress)
       : to_{to}, dialect_{dialect}, may_compress_{may_compress} {}
 
-  /// @pre The protocol is not `connect_unary`.
+  /// Sends one message of a stream. @pre The protocol is not `connect_unary`.
   void send(const rpc_message& x);
 
   /// Sends the response headers, unless they were sent. @pre The protocol is not `connect_unary`.
@@ -64,6 +63,7 @@ class gzip_budget {
 public:
   [[nodiscard]] bool has_room(time_point now) const { return paid_until_ <= now + burst; }
 
+  /// Charges the budget for `bytes` of decompressed data. Check `has_room` before decompressing.
   void decompressed(std::size_t bytes, time_point now) {
     paid_until_
       = std::max(paid_until_, now) + cost_of_byte * static_cast<duration::rep>(bytes);
@@ -84,17 +84,17 @@ private:
   time_point paid_until_ = time_point::min();
 };
 
-/// What the port has found out about a client.
+/// The result of authenticating a client.
 struct rpc_caller {
   actors::client_identity who{};
   status refusal{}; ///< Unless it is `ok`, the client may only check the node's health.
-  /// Whether its key and rights still permit this service. Null: nothing can change that.
+  /// Whether the client's access key still permits this service. Null: nothing can change that.
   std::function<bool(const std::string& service)> may_stay{};
 };
 
 class rpc_exchange;
 
-/// What exchanges need of their node.
+/// Passes tasks to the node's actors. `form` (Protobuf or JSON) selects the actor.
 class rpc_backend : public noncopyable {
 public:
   rpc_backend() = default;
@@ -104,18 +104,19 @@ public:
   virtual void cancel(content_form form, rpc_cancel x) = 0;
   virtual void credit(content_form form, rpc_credit x) = 0;
   virtual void upload(rpc_upload&& x) = 0;
-  virtual void ended(grpc_code how) = 0;
+  virtual void ended(grpc_code how) = 0; ///< Counts a finished call in the metrics.
   [[nodiscard]] virtual bool is_ready() const = 0;
   [[nodiscard]] virtual time_point now() const = 0;
 
   std::size_t message_bytes_max = 0;
-  std::uint64_t last_ticket = 0;
+  std::uint64_t last_ticket = 0; ///< The last id given to a task.
   gzip_budget gzip;
 
 protected:
   ~rpc_backend() = default;
 };
 
+/// The HTTP handler of one call. Create it with `begin`.
 class rpc_exchange final : public http_exchange {
 public:
   [[nodiscard]] static std::unique_ptr<http_exchange> begin(

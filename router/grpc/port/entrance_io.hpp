@@ -1,4 +1,5 @@
-/// Connects the gRPC requests of the HTTP port, on the node's loop, with the actors that serve them.
+/// Passes gRPC calls (*tasks*) from the HTTP port's event loop to the actors that serve them, and
+/// their replies back. `form` (Protobuf or JSON) selects the actor.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -11,17 +12,17 @@ namespace troupe::router::grpc {
 
 class entrance final : public rpc_backend {
 public:
-  /// @pre `in` has loops, and outlives the entrance.
+  /// @pre `in`, the node's environment, has event loops and outlives the entrance.
   explicit entrance(const parts::environment& in);
 
-  /// The node leaves, so streams must end. Any thread may call it.
+  /// Tells the actors to end their streams, because the node shuts down. Thread-safe.
   void leave() const;
 
   void start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) override;
   void cancel(content_form form, rpc_cancel x) override;
-  void credit(content_form form, rpc_credit x) override;
-  void upload(rpc_upload&& x) override;
-  void ended(grpc_code how) override;
+  void credit(content_form form, rpc_credit x) override; ///< Flow control of replies.
+  void upload(rpc_upload&& x) override;                  ///< More of a request stream.
+  void ended(grpc_code how) override; ///< Counts a call in the metrics.
   [[nodiscard]] bool is_ready() const override;
   [[nodiscard]] time_point now() const override { return in_.context.clock->now(); }
 

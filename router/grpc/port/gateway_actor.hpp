@@ -1,5 +1,4 @@
 /// The actor that calls services for gRPC, Connect and Triple clients, and answers health checks.
-///
 /// A request (*task*) does not say whether its method is idempotent or streams. The registry
 /// entries of the service's instances (*providers*) do, so a task waits until there is one. Only
 /// JSON calls and providers of an earlier version need the service's Protobuf description.
@@ -23,6 +22,7 @@ namespace troupe::router::grpc {
 using grpc_gateway_actor = worker::extend_with<service_client_parts>::extend<
   caf::reacts_to<caf::timeout_atom, std::uint64_t>, caf::reacts_to<actors::room_came>>;
 
+/// The actor's state and message handlers. `make_grpc_gateway` calls `start` first.
 class gateway_state {
 public:
   static inline constexpr const char* name = "grpc-gateway";
@@ -37,10 +37,10 @@ public:
   void on(const rpc_cancel& x);
   void on(const rpc_credit& x);
   void on(const rpc_upload& x);
-  void room_came();
-  void on(const routes_changed& x);
-  void tick(std::uint64_t number);
-  void leave();
+  void room_came(); ///< Resumes uploads that waited for a congested connection.
+  void on(const routes_changed& x); ///< A service's providers or rules have changed.
+  void tick(std::uint64_t number);  ///< Retries waiting tasks, unless `number` is stale.
+  void leave();                     ///< The node shuts down: ends streams after 1 s.
   [[nodiscard]] service_client& client() { return *client_; }
 
 private:
@@ -94,8 +94,8 @@ private:
   std::optional<service_client> client_;
 };
 
-/// Spawn function.
-/// @param passed_deadline The setting `grpc.deadline`.
+/// Creates the actor. `describer` fetches Protobuf descriptions. `passed_deadline` (the setting
+/// `grpc.deadline`) is the default timeout of unary calls to external gRPC servers.
 /// @pre `environment` outlives the actor.
 grpc_gateway_actor::behavior_type make_grpc_gateway(
   gateway_state::pointer self, const service_client_environment* environment,

@@ -1,4 +1,4 @@
-/// The settings for gRPC, Connect and Triple clients. `keys()` describes them.
+/// The settings `grpc.*`, for the calls of gRPC, Connect and Triple (Dubbo) clients to a node.
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -10,7 +10,8 @@
 namespace troupe::router::grpc {
 
 struct config {
-  byte_size message_max = mib(4);
+  byte_size message_max = mib(4); ///< The largest request, also after decompression.
+  /// The timeout of a unary call to an external gRPC server, if client and service set none.
   std::chrono::milliseconds deadline = std::chrono::hours{1};
 
   [[nodiscard]] static const std::vector<config_key>& keys();

@@ -5,10 +5,10 @@
 
 namespace troupe::router::grpc {
 
-/// Has the actors that serve the gRPC requests of the HTTP port.
+/// Returns the module whose actors serve the gRPC requests that arrive at the HTTP port.
 [[nodiscard]] parts::part grpc_part();
 
-/// Registers external gRPC servers as instances of the cluster's services.
+/// Returns the module that registers external gRPC servers as instances of the cluster's services.
 [[nodiscard]] parts::part providers_part();
 
 } // namespace troupe::router::grpc

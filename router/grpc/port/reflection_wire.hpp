@@ -1,5 +1,6 @@
 /// Answers requests of gRPC server reflection, which are the same in `v1` and `v1alpha`.
-///
+/// Requests and replies are serialized. Try `own_reflection_reply`, then `reflection_reply` with
+/// each of the `reflection_candidates`, and at last `reflection_failure`.
 /// Each service has its own descriptor pool, because two versions of a file can be live. So a reply
 /// always includes all files that the requested file imports.
 #pragma once
@@ -14,15 +15,15 @@
 
 namespace troupe::router::grpc {
 
-/// The services whose descriptions may answer `request`, the most likely last. None for a list.
+/// Returns `all` services, sorted so that the one most likely to answer `request` is last.
 [[nodiscard]] std::vector<registry::service_name> reflection_candidates(
   const std::string& request, const std::vector<registry::service_name>& all);
 
-/// The reply if it needs no description of a provider.
+/// Answers requests for the service list or the health service, and invalid ones. Otherwise none.
 [[nodiscard]] std::optional<std::string> own_reflection_reply(
   const std::string& request, const std::vector<registry::service_name>& all);
 
-/// None if the description lacks what the request names.
+/// Answers from one service's descriptors. None if they lack what the request names.
 [[nodiscard]] std::optional<std::string>
 reflection_reply(const std::string& request, const service_description& from);
 

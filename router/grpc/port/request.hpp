@@ -1,5 +1,4 @@
-/// Parses the HTTP headers of a gRPC, Connect or Triple call. Triple extends the other two.
-///
+/// Parses the HTTP headers of a gRPC, Connect or Triple call. Dubbo's Triple extends the other two.
 /// Source: gRPC over HTTP2; the Connect protocol reference.
 #pragma once
 
@@ -23,11 +22,11 @@ enum class rpc_protocol : std::uint8_t {
 
 struct rpc_dialect {
   rpc_protocol protocol{};
-  content_form form{};
+  content_form form{};           ///< Protobuf or JSON.
   std::string_view content_type; ///< The type of the response.
 };
 
-/// None unless `x` is `POST /SERVICE/METHOD` with a type of these protocols.
+/// Detects the protocol. None unless `x` is `POST /SERVICE/METHOD` with a matching Content-Type.
 [[nodiscard]] std::optional<rpc_dialect> rpc_dialect_of(const request_head& x);
 
 /// Who answers a call.
@@ -35,29 +34,28 @@ enum class rpc_target : std::uint8_t { service, health_check, health_watch, refl
 
 inline constexpr auto health_service = std::string_view{"grpc.health.v1.Health"};
 
+/// What the path and the headers say about a call.
 struct rpc_request {
   rpc_dialect dialect{};
   rpc_target target{};
-  std::string group{};
-  std::string interface_name{};
+  std::string group{};          ///< With `version`, selects a variant of the service.
+  std::string interface_name{}; ///< "package.Service"
   std::string version{};
   std::string method{};
   std::optional<duration> deadline{};
   std::string key{}; ///< The idempotency key.
   trace_id trace{};
-  router::attachments attachments{};
-  error attachments_error{}; ///< It refuses a call that does not pass through.
-  std::string metadata{};    ///< See `invocation`.
-  bool has_troupe_key = false;
-  std::string_view encoding{}; ///< `gzip`, `deflate` or empty.
+  router::attachments attachments{}; ///< Metadata for troupe's own services.
+  error attachments_error{};         ///< Fails the call, unless it goes to a gRPC server.
+  std::string metadata{};            ///< Header lines for an external gRPC server.
+  bool has_troupe_key = false;       ///< A header holds an access key of the cluster.
+  std::string_view encoding{};       ///< `gzip`, `deflate` or empty.
   bool accepts_gzip = false;
 
-  /// `group/interface:version`
-  [[nodiscard]] std::string service() const;
+  [[nodiscard]] std::string service() const; ///< `group/interface:version`
 };
 
-/// Returns why the call is refused, or `ok`.
-/// @pre `result.dialect` is that of `head`.
+/// Fills `result`. Returns `ok`, or why the call is refused. @pre `result.dialect` is from `head`.
 [[nodiscard]] status read_rpc_request(const request_head& head, rpc_request& result);
 
 /// Whether `text` can be a part of the name of a service or a method.

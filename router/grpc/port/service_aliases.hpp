@@ -1,4 +1,5 @@
-/// Further names by which gRPC clients can call services, such as Java's. Published in the locator.
+/// Further names by which gRPC clients can call services, such as the names of Java interfaces.
+/// Published in the node's service locator. `resolve` replaces an alias, and leaves other names.
 #pragma once
 
 #include <map>
@@ -8,7 +9,7 @@
 namespace troupe::router::grpc {
 
 struct service_aliases {
-  using table = std::map<std::string, std::string>; ///< Interfaces by alias.
+  using table = std::map<std::string, std::string>; ///< Service names by alias.
 
   void resolve(std::string& interface_name) const {
     if (all)
@@ -16,7 +17,7 @@ struct service_aliases {
         interface_name = found->second;
   }
 
-  std::shared_ptr<const table> all;
+  std::shared_ptr<const table> all; ///< May be null.
 };
 
 } // namespace troupe::router::grpc

@@ -1,5 +1,5 @@
-/// The messages between the gRPC port, which reads a request on the HTTP connection, and the gateway
-/// actor, which calls the service. A ticket identifies one call in all of them.
+/// The messages between the gRPC port, which reads a request on the HTTP connection, and the
+/// gateway actor, which calls the service. A *task* is one call, and its *ticket* is its id.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -13,11 +13,11 @@
 
 namespace troupe::router::grpc {
 
-/// A unary reply has a message and an ending. All other events have one member.
+/// The gateway's output for a task. A unary reply sets `message` and `ending`; others one member.
 struct rpc_event {
   std::optional<std::string> message{};
-  std::optional<grpc::ending> ending{};
-  std::optional<std::string> head{}; ///< The lines of a server's initial metadata.
+  std::optional<grpc::ending> ending{}; ///< The final status and metadata.
+  std::optional<std::string> head{};    ///< The lines of a server's initial metadata.
   /// The method takes a stream of requests, and this many of its bytes are passed on.
   std::optional<std::uint64_t> uploaded{};
   /// Ends a task with `lacks_request`: the method takes one request. Resubmit with the whole body.
@@ -30,12 +30,12 @@ struct rpc_event {
 
 struct rpc_task {
   std::uint64_t ticket = 0;
-  rpc_request what{}; ///< For health, it names the service in question.
-  std::string content{};
+  rpc_request what{};    ///< The parsed headers. For health, the service in question.
+  std::string content{}; ///< The request message.
   actors::client_identity who{};
   time_point since{}; ///< When the head arrived. The deadline counts from then.
-  std::function<void(rpc_event)> tell{}; ///< Any thread may call it.
-  bool lacks_request = false; ///< The body may be a stream; only the method tells.
+  std::function<void(rpc_event)> tell{}; ///< Sends an event to the port. Thread-safe.
+  bool lacks_request = false; ///< No `content` yet, as the body may be a stream.
 };
 
 struct rpc_cancel {
@@ -49,9 +49,10 @@ struct rpc_upload {
   bool is_last = false;
 };
 
+/// Flow control of a response stream: lets the service send more messages.
 struct rpc_credit {
   std::uint64_t ticket = 0;
-  std::uint64_t consumed = 0; ///< Messages since the beginning.
+  std::uint64_t consumed = 0; ///< The messages sent to the client so far.
 };
 
 } // namespace troupe::router::grpc

@@ -1,5 +1,5 @@
-/// Buffers the bytes of a client-streaming call, and sends them within a flow-control window.
-///
+/// Buffers the bytes of a client-streaming gRPC call, and sends them within a flow-control window.
+/// Call `flush` after `append` and `take`. Nothing is sent until `take` has reported an attempt.
 /// Bytes are kept until the service acknowledges them. So an attempt that a server refuses, as
 /// after its GOAWAY, can be repeated. The caller must limit how much it appends.
 #pragma once

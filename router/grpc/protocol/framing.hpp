@@ -1,5 +1,4 @@
-/// The messages in the body of a gRPC call: `[u8 flags][u32 length BE][payload]`.
-///
+/// Writes and reads the messages in the body of a gRPC call: `[u8 flags][u32 length BE][payload]`.
 /// Source: gRPC over HTTP2, "Length-Prefixed-Message". Connect's streams have the same form.
 #pragma once
 
@@ -22,10 +21,10 @@ void append_grpc_message(
 /// Whether `body` has exactly the size that its first prefix announces.
 [[nodiscard]] bool is_one_grpc_message(std::string_view body);
 
-/// Finds the messages in a body that may be cut anywhere. Holds at most one.
+/// Extracts and decompresses the messages of a body that arrives in pieces. Buffers at most one.
 class message_reader {
 public:
-  /// @param bytes_max of a message, before and after decompression
+  /// @param bytes_max The largest message, before and after decompression.
   /// @param has_encoding The head names gzip or deflate.
   message_reader(std::size_t bytes_max, bool has_encoding)
       : bytes_max_{bytes_max}, has_encoding_{has_encoding} {}

@@ -1,9 +1,8 @@
 /// Filters and encodes gRPC metadata: the headers (*fields*) that an app adds to a call.
-///
-/// Those of a request travel as `invocation::metadata`, and most are also attachments with the
-/// same names. Values of `-bin` fields stay in Base64.
-/// Those of a response travel as `invocation_result::metadata`: the lines of the head, an empty
-/// line, and the lines of the trailers (router/http/response.hpp).
+/// A request's fields travel as `invocation::metadata`. Most also become *attachments*, troupe's
+/// own name-value pairs of a call. Values of `-bin` fields stay in Base64. A response's fields
+/// travel as `invocation_result::metadata`: header lines, an empty line, and trailer lines
+/// (router/http/response.hpp).
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -38,10 +37,10 @@ void append_metadata(std::string_view name, std::string_view value, std::string&
 
 inline constexpr auto details_field = std::string_view{"grpc-status-details-bin"};
 
-/// Marks a node's answer to a health check. A node that adopted such a port would call itself.
+/// Marks a node's answer to a health check, so that no node takes it for an external gRPC server.
 inline constexpr auto troupe_port_line = std::string_view{"troupe-port: true\r\n"};
 
-/// A response without its messages.
+/// How a call has ended: the status, headers and trailers of the response, without its messages.
 struct ending {
   grpc::status status{};
   std::string head{};     ///< Lines with the app's fields.
@@ -62,11 +61,11 @@ struct ending {
 /// @param metadata The answer's metadata. If `why` is an error, its own metadata is used instead.
 [[nodiscard]] ending ending_of(const error& why, std::string_view metadata = {});
 
-/// The field `grpc-timeout`: up to eight digits and a unit, such as `250m`.
+/// Parses `grpc-timeout`: up to eight digits and a unit, such as `250m`.
 /// None if `text` is not valid. Longer times than a year count as a year.
 [[nodiscard]] std::optional<duration> parse_grpc_timeout(std::string_view text);
 
-/// Rounds up, so that the server does not give up before its caller.
+/// Formats `grpc-timeout`. Rounds up, so that the server does not give up before its caller.
 [[nodiscard]] std::string timeout_text(duration x);
 
 } // namespace troupe::router::grpc

@@ -1,5 +1,4 @@
-/// How a gRPC call ends, and what that is as an error of troupe.
-/// docs/services/grpc.md has the tables.
+/// gRPC statuses, and their conversion to and from troupe's errors (see docs/services/grpc.md).
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -10,7 +9,7 @@
 
 namespace troupe::router::grpc {
 
-/// The values are on the wire.
+/// gRPC's standard status codes, with their numbers on the wire.
 enum class grpc_code : std::uint8_t {
   ok,
   cancelled,
@@ -43,23 +42,23 @@ enum class grpc_code : std::uint8_t {
 struct status {
   grpc_code code = grpc_code::ok;
   std::string message{}; ///< UTF-8
-  /// The trailer `troupe-code`: the code of the app, or the name of troupe's. May be empty.
+  /// The trailer `troupe-code`: the app's error code, or the name of troupe's `ec`. May be empty.
   std::string troupe_code{};
 
   friend bool operator==(const status&, const status&) = default;
 };
 
-/// Ignores the metadata of `why`; see `ending_of`.
+/// Converts an error to a status. Unlike `ending_of`, ignores a server's status in its metadata.
 [[nodiscard]] status grpc_status_of(const error& why);
 
-/// The answer of a server. None for `ok`. The code is never one that says "not executed":
+/// Converts a server's status to an error; none for `ok`. The code never means "not executed":
 /// `unavailable` becomes ec::link_lost. Codes that troupe lacks become ec::app_failed.
 [[nodiscard]] error error_of(const status& x);
 
 /// Encodes a text for the field `grpc-message`.
 [[nodiscard]] std::string encode_grpc_text(std::string_view text);
 
-/// Never fails. The result is UTF-8: other bytes become `?`.
+/// Decodes `grpc-message`. Never fails: bytes that are not UTF-8 become `?`.
 [[nodiscard]] std::string decode_grpc_text(std::string_view field);
 
 } // namespace troupe::router::grpc

@@ -3,8 +3,7 @@
 ///
 /// A host whose server has failed or is removed *retires*: it leaves the registry, lets its calls
 /// end, and refuses late ones for a while, so that their callers can go elsewhere.
-///
-/// It runs on the thread of the channels, as its hosts do, and has no timer without servers.
+/// Adopter and hosts run on the thread of the gRPC channels. Without servers, no timer runs.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -49,23 +48,24 @@ private:
   std::map<std::string, std::shared_ptr<keyed_calls>> all_;
 };
 
-/// Outlives the adopter and its hosts.
+/// The adopter's dependencies. Outlives the adopter and its hosts.
 struct adopter_environment {
   service_host_environment hosts;
-  actors::directory* names = nullptr;
+  actors::directory* names = nullptr; ///< Where other nodes find the hosts.
   const parts::locator* locator = nullptr;
-  entity_node entities;
+  entity_node entities; ///< For services of persistent actors.
   provider_config config;
   channel_maker connect;
-  std::vector<server_spec> of_file;
+  std::vector<server_spec> of_file; ///< The servers in the configuration file.
   std::shared_ptr<kept_calls> kept = std::make_shared<kept_calls>();
   mutable std::shared_ptr<wanted_servers> wanted{}; ///< So leases survive a restart.
   /// The last instance number given to a host. Above those of the program's own services.
   mutable std::uint32_t last_instance = 10'000;
 
-  void release() { hosts.release(); }
+  void release() { hosts.release(); } ///< Drops the actor handles.
 };
 
+/// The adopter's state and message handlers. `make_adopter` calls `start` first.
 class adopter_state : public noncopyable {
 public:
   static inline constexpr const char* name = "adopter";
@@ -75,10 +75,11 @@ public:
   ~adopter_state();
 
   void start(const adopter_environment* environment, random_source random);
+  /// Begins, renews or ends the lease by which a server registers itself.
   [[nodiscard]] expected<lease_state> lease(const lease_request& x);
-  void share(const shared_servers& x);
-  void update();
-  void tick();
+  void share(const shared_servers& x); ///< Replaces a cluster-wide list of servers.
+  void update();                       ///< Starts and retires hosts as needed.
+  void tick();                         ///< Drives timeouts and health checks.
 
 private:
   struct adopted_server {
@@ -129,7 +130,7 @@ private:
   bool ticks_ = false;
 };
 
-/// Spawn function.
+/// Creates the adopter actor; pass this function to `spawn`.
 adopter_actor::behavior_type make_adopter(
   adopter_state::pointer self, const adopter_environment* environment,
   random_source random);

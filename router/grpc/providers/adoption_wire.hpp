@@ -1,9 +1,7 @@
 /// Health checks and service discovery for one external gRPC server that this node forwards to.
-///
-/// It checks the server's health in rounds, and learns its services after each new start. Any
+/// An `adoption` checks the health in rounds, and learns the services after each server start. Any
 /// answer to a check shows that the server lives, so it needs no health service. Checks are calls:
 /// servers close connections that ping often, and a watch would not show that a server hangs.
-///
 /// The network and time come through interfaces. Not thread-safe.
 #pragma once
 
@@ -35,7 +33,7 @@ public:
   adoption(wanted_server what, tools with);
   ~adoption();
 
-  /// Begins a round if one is due.
+  /// Begins a round of health checks if one is due. Call it regularly.
   void tick();
 
   /// The healthy services. After a restart of the server, the descriptions are new objects.

@@ -18,18 +18,18 @@ namespace troupe::router::grpc {
 
 using service_descriptions = std::vector<std::shared_ptr<const service_description>>;
 
-/// The services that `x` names, or else those of the files that no other file imports. Never
-/// empty. Fails with ec::invalid_argument.
+/// Returns the services in `x.descriptors` that `x.services` names, or else those of the files that
+/// no other file imports. Never empty. Fails with ec::invalid_argument.
 [[nodiscard]] expected<service_descriptions>
 services_in_descriptors(const server_spec& x);
 
-/// Checks the content of a file, and stores it without comments and without Protobuf's own files.
+/// Checks a FileDescriptorSet, and stores it in `to` without comments and Protobuf's own files.
 [[nodiscard]] error take_descriptors(const std::string& content, server_spec& to);
 
 /// Whether a pattern of `server_spec::idempotent` matches the method.
 [[nodiscard]] bool
 names_method(const std::string& pattern, const google::protobuf::MethodDescriptor& x);
-/// Fails if a name without `*` is no method.
+/// Fails if a pattern of `x.idempotent` without `*` names no method in `all`.
 [[nodiscard]] error
 check_idempotent(const server_spec& x, const service_descriptions& all);
 
@@ -45,7 +45,7 @@ public:
   /// all that the server lists.
   explicit reflection_dialogue(std::vector<std::string> services);
 
-  /// Returns nothing once the result is complete.
+  /// Returns the next serialized request, or nothing once the result is complete.
   [[nodiscard]] std::optional<std::string> request() const;
   [[nodiscard]] error take(const std::string& reply);
   [[nodiscard]] found_services result() const;

@@ -1,5 +1,5 @@
-/// Defines a service that forwards its calls to a gRPC server. An ordinary service host (actor)
-/// runs it, so rules, limits, idempotency keys and metrics need no second implementation.
+/// Defines a service that forwards its calls to an external gRPC server. An ordinary *host* (the
+/// actor of a service) runs it, so access rules, limits, idempotency keys and metrics all apply.
 #pragma once
 
 #include "router/grpc/client/call.hpp"
@@ -14,7 +14,8 @@ namespace troupe::router::grpc {
 /// Returns the headers to forward: the call's metadata (or else attachments), trace and caller.
 [[nodiscard]] std::string fields_of(const invocation& x);
 
-/// The service's host must run on the channel's thread. Fails as `define_remote_entities` does.
+/// Defines the service `description` of the server `wanted`. The host must run on the channel's
+/// thread. `node` serves entities (persistent actors). Fails as `define_remote_entities` does.
 [[nodiscard]] expected<service_definition> define_forwarded(
   const std::shared_ptr<const service_description>& description,
   const wanted_server& wanted, const std::weak_ptr<grpc::channel>& channel,

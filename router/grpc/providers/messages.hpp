@@ -1,5 +1,5 @@
-/// The interface of the adopter, which makes external gRPC servers providers. Real nodes publish it in
-/// the locator when they have joined.
+/// The messages of the *adopter*, the actor that offers (adopts) the services of external gRPC
+/// servers in the cluster. Real nodes publish it in their service locator once they have joined.
 #pragma once
 
 #include "actors/parts/document.hpp"
@@ -14,17 +14,17 @@
 
 namespace troupe::router::grpc {
 
-/// The name of the document with the servers of `provider add`.
+/// The name of the cluster-wide stored text that lists the servers of the command `provider add`.
 inline constexpr auto servers_document = std::string_view{"provider-servers"};
 
 /// Replaces the servers of one source. All nodes must get the same, and two adopt each server.
 struct shared_servers {
-  std::string source;
+  std::string source; ///< Where the list comes from, such as "catalog".
   std::vector<server_spec> servers;
-  trusted_names trusted{};
+  trusted_names trusted{}; ///< The service names that an operator has approved.
 };
 
-/// A request of something that is no actor.
+/// A server's request to register itself for a time (a lease), from a sender that is no actor.
 struct lease_with_callback {
   lease_request what;
   std::function<void(const expected<lease_state>&)> done; ///< Must not block.

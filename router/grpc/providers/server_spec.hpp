@@ -1,4 +1,4 @@
-/// What a person or a program says about a gRPC server that shall provide services.
+/// The configuration of an external gRPC server whose services the cluster offers to its callers.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -15,15 +15,15 @@ inline constexpr auto descriptors_bytes_max = std::size_t{4} << 20U;
 struct server_spec {
   std::string address;             ///< HOST:PORT
   std::vector<std::string> tags{}; ///< NAME=VALUE
-  std::uint32_t weight = 100;
-  std::string group{};
+  std::uint32_t weight = 100;      ///< The server's relative share of the calls.
+  std::string group{};             ///< With `version`, names a variant of the services.
   std::string version{};
-  std::vector<std::string> services{}; ///< Empty: all that it has.
+  std::vector<std::string> services{}; ///< The services to offer. Empty: all.
   /// Methods that may run twice, besides those of the .proto file: patterns for `Method` or
   /// `package.Service.Method`.
   std::vector<std::string> idempotent{};
   std::string descriptors{}; ///< A FileDescriptorSet. Empty: the server has reflection.
-  std::string descriptors_file{};
+  std::string descriptors_file{}; ///< A path from which to load `descriptors`.
 
   friend bool operator==(const server_spec&, const server_spec&) = default;
 };
@@ -32,7 +32,7 @@ struct server_spec {
   return service.substr(service.rfind('.') + 1);
 }
 
-/// Fails with ec::invalid_argument. Does not look into the descriptors.
+/// Validates `x`, except the content of its descriptors. Fails with ec::invalid_argument.
 [[nodiscard]] error check_spec(const server_spec& x);
 
 } // namespace troupe::router::grpc

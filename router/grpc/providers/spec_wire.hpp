@@ -1,4 +1,5 @@
-/// Reads and writes the entries of external gRPC servers: as Protobuf, JSON lines and TOML tables.
+/// Converts the configuration of external gRPC servers (`server_spec`) and the state of their
+/// self-registration (`lease_state`) to and from Protobuf (*wire*), JSON and TOML.
 #pragma once
 
 #include "actors/toml/reader.hpp"
@@ -22,10 +23,11 @@ namespace troupe::router::grpc {
 
 [[nodiscard]] std::string server_list_text(const std::vector<server_spec>& all);
 
-/// Fails with ec::invalid_argument, naming the line. A server may be there once.
+/// Parses `server_list_text`: one JSON object per line and server. Fails with ec::invalid_argument,
+/// naming the line, also for a repeated address.
 [[nodiscard]] expected<std::vector<server_spec>> parse_server_list(std::string_view text);
 
-/// Fails with ec::invalid_argument.
+/// Parses one server. Fails with ec::invalid_argument.
 [[nodiscard]] expected<server_spec> parse_server_json(const std::string& text);
 [[nodiscard]] std::string lease_json(const lease_state& x);
 

@@ -1,5 +1,4 @@
-/// Decides which external gRPC servers this node adopts, that is, registers as providers.
-///
+/// Decides which external gRPC servers this node *adopts*, that is, forwards service calls to.
 /// A node adopts the servers in its configuration file, and those that register there with a lease.
 /// All nodes know the *shared* servers; rendezvous hashing picks two nodes for each. Does no I/O.
 #pragma once
@@ -20,39 +19,42 @@
 
 namespace troupe::router::grpc {
 
-/// The settings for gRPC servers that provide services. `keys()` describes them.
+/// The settings `provider.*`, for external gRPC servers.
 struct provider_config {
-  std::string servers{};
+  std::string servers{}; ///< This node's servers, one JSON object per line.
+  /// The networks in which this node may connect to servers.
   std::vector<std::string> networks{
     "127.0.0.0/8", "::1", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"};
-  std::size_t leases_max = 256;
-  std::chrono::milliseconds lease{10'000};
-  std::chrono::milliseconds check_interval{1'000};
-  std::chrono::milliseconds check_deadline{3'000};
-  std::chrono::milliseconds finish_calls{20'000};
+  std::size_t leases_max = 256;                    ///< The most leases at this node.
+  std::chrono::milliseconds lease{10'000};         ///< Lasts so long without renewal.
+  std::chrono::milliseconds check_interval{1'000}; ///< Between health checks.
+  std::chrono::milliseconds check_deadline{3'000}; ///< Silence that stops new calls.
+  std::chrono::milliseconds finish_calls{20'000};  ///< Drain time of a removed server.
   byte_size reply_max = mib(4);
 
   [[nodiscard]] static const std::vector<config_key>& keys();
   [[nodiscard]] error validate() const;
 };
 
+/// A server's request to register itself for a limited time. The reply is a `lease_state`.
 struct lease_request {
   server_spec server;
-  bool leaving = false;
+  bool leaving = false; ///< Ends the lease, instead of beginning or renewing it.
   actors::client_identity who{};
 };
 
 struct lease_state {
-  std::string name;
-  std::string state;
+  std::string name;  ///< The server's name.
+  std::string state; ///< "waiting", "ready", "draining" or "gone".
   std::vector<std::string> services{};
   std::string problem{};
-  std::chrono::milliseconds length{};
+  std::chrono::milliseconds length{}; ///< The duration of the lease.
 };
 
+/// A server to adopt, with its permissions.
 struct wanted_server {
   server_spec spec;
-  /// Patterns for the services it may provide. No group or version: those share the entities' data.
+  /// Patterns for the services it may provide. No group or version, as all of those share data.
   std::vector<std::string> permitted{"*"};
   /// Patterns for the services it may send to, and the events it may publish or subscribe to.
   std::vector<std::string> reach{"*"};
@@ -61,8 +63,8 @@ struct wanted_server {
   friend bool operator==(const wanted_server&, const wanted_server&) = default;
 };
 
-/// The right to provide is checked for one name of a service, and the server's own descriptors
-/// give the other. So in a cluster with keys, an operator must have written out both.
+/// The service names that an operator has approved. A Dubbo service has a Java and a Protobuf name.
+/// Rights cover only one, and the server states the other. So with access keys, both must be here.
 struct trusted_names {
   [[nodiscard]] bool has(const std::string& name) const {
     return !only || only->contains(name);
@@ -79,7 +81,7 @@ public:
   /// Begins, renews or ends a lease, and returns the server's name. Fails with
   /// ec::invalid_argument, ec::unauthorized, ec::already_exists or ec::busy.
   [[nodiscard]] expected<std::string> lease(const lease_request& x, time_point now);
-  void tick(time_point now);
+  void tick(time_point now); ///< Removes expired leases.
 
   /// The source that only operators can add to. Servers of others reach only their own services.
   static constexpr auto catalog_source = "catalog";
@@ -92,7 +94,7 @@ public:
   [[nodiscard]] static std::string name_in(const std::string& key) {
     return key.substr(0, key.find(' '));
   }
-  /// The nodes that adopt shared servers.
+  /// Sets the nodes that can adopt shared servers.
   void adopters_are(std::set<std::string> nodes);
   [[nodiscard]] bool has_shared() const { return !shared_.empty(); }
 
