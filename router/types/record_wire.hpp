@@ -1,4 +1,5 @@
-/// Parses the catalog's records of the Protobuf types that apps store, and describes their fields.
+/// Reads type records: the history of the Protobuf schema of an app's stored data, against which
+/// upgrades are checked. A field has one *form* (name, type, label) for each way it was declared.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -8,14 +9,15 @@
 
 namespace troupe::router {
 
-/// In the result, each index is in range, and each field has a valid form. Fails with
-/// ec::malformed.
+/// Parses a record, and checks that all indexes and forms are valid. Fails with ec::malformed.
 [[nodiscard]] expected<v1::TypeRecord> read_type_record(const std::string& bytes);
 
+/// Returns the field as the most recently started program declares it.
 [[nodiscard]] inline const v1::FieldForm& last_form(const v1::StoredField& x) {
   return x.forms(x.forms_size() - 1);
 }
 
+/// Whether the field's type is a message or a group.
 [[nodiscard]] bool is_message_form(const v1::FieldForm& x);
 
 /// Whether `reader` reads each value that `writer` can write, without loss.

@@ -1,12 +1,11 @@
-/// Schema check: compares the Protobuf types that a service stores with the catalog's records.
+/// Keeps a service from misreading stored data: compares its Protobuf types with the schema
+/// *records* in the catalog (the cluster's metadata store). The service is held (gets no calls)
+/// until its types are recorded. So no data of an unknown type is written, and of two conflicting
+/// programs only one starts. While the catalog has no master, a replica's record will do if it has
+/// these types already. If no replica answers, so will the record that this node has read last.
 ///
-/// The service is held until its types are in the catalog. So no data is written whose type
-/// the catalog does not know, and of two programs that contradict each other only one starts.
-/// While the catalog has no master, a replica's record will do if it has these types already. If
-/// no replica answers, so will the record that this node has read last.
-///
-/// The check is repeated every minute, because a restore or `types.allow_change` can replace
-/// a record. A difference is then an alert: ending the node would end all nodes at once.
+/// The check is repeated every minute, because a restore or `types.allow_change` can replace a
+/// record. A difference is then an alert: ending the node would end all nodes at once.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -25,9 +24,9 @@
 
 namespace troupe::router {
 
-/// Settings of the check of stored types. `keys()` describes them.
+/// The `[types]` section of the configuration.
 struct types_config {
-  std::vector<std::string> allow_change;
+  std::vector<std::string> allow_change; ///< Types whose records may be overwritten.
 
   [[nodiscard]] static const std::vector<config_key>& keys();
 };
@@ -38,9 +37,10 @@ struct refuse_program {
   std::function<void(const error&)> because;
 };
 
+/// The schema that this program declares for one table or entity type (persistent actor).
 struct declared_types {
-  std::string key;    ///< See `type_record.hpp`.
-  std::string record; ///< From `declare_types`.
+  std::string key;    ///< The catalog key, such as "types/shop.Item".
+  std::string record; ///< This program's schema, encoded by `declare_types`.
 };
 
 /// The records that a node has last had from the master of the catalog.
@@ -48,7 +48,7 @@ struct known_types {
   using by_key = std::map<std::string, std::string>;
 
   by_key records{};
-  /// Keeps them for the next start. Called in any thread, under a lock.
+  /// Persists the records for the next start. Called in any thread, under a lock.
   std::function<void(const by_key&)> store = [](const by_key&) {};
 };
 
@@ -66,13 +66,13 @@ public:
   void dismiss(const std::string& service);
   [[nodiscard]] std::vector<std::string> unchecked() const;
 
-  /// Calls `runtime.resume()` when the service may use its data, or refuses the program.
+  /// Starts the check. Calls `runtime.resume()` if the types are compatible, else stops the node.
   /// @pre Called in the actor behind `runtime`, which this object outlives.
   void
   check(service_runtime& runtime, std::string service, std::vector<declared_types> all);
 
-  /// Like `check`, for a gRPC server, whose types must not end the node. If they differ, the service
-  /// stays held and has an alert, until `forget_server`.
+  /// Like `check`, for an external gRPC server, whose types must not stop the node. If they differ,
+  /// the service stays held and has an alert, until `forget_server`.
   void check_server(service_runtime& runtime, std::string service, declared_types types);
   void forget_server(const std::string& service);
 

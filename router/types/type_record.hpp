@@ -1,12 +1,11 @@
-/// Builds and compares schema records, and uses them to show stored data as JSON. The *record* of
-/// an entity type or table lists each field ever declared, as the bytes of `record.proto`.
+/// Builds and compares schema records, to catch incompatible upgrades and to show stored data as
+/// JSON. The *record* of a table or of an entity type (persistent actor) lists each Protobuf field
+/// ever declared, as the bytes of `record.proto`. It only grows, because old data may still have a
+/// dropped field. Types are compared by their structure, so messages and fields can be renamed.
 ///
-/// A record only grows, because old data may still have a field that programs have dropped.
-/// Types are compared by their structure, so messages and fields can be renamed.
-///
-/// Source: "Updating A Message Type" in Protobuf's Language Guide (proto3). A change that it
-/// allows only for some values, such as int64 to int32, is a problem here, unless a program
-/// has had this type before. So a former program can return.
+/// Source: "Updating A Message Type" in Protobuf's Language Guide (proto3). A change that it allows
+/// only for some values, such as int64 to int32, is a problem here, unless a program has had this
+/// type before. So a rollback is possible.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -23,10 +22,7 @@ class Descriptor;
 
 namespace troupe::router {
 
-// Where the catalog has the types of stored data.
-//
-//     types/shop.Item
-//     types/table:visitor
+// Keys of records in the catalog (metadata store): "types/shop.Item", "types/table:visitor".
 
 inline constexpr auto types_prefix = std::string_view{"types/"};
 inline constexpr auto table_types_prefix = std::string_view{"types/table:"};
@@ -37,13 +33,14 @@ inline constexpr auto table_types_prefix = std::string_view{"types/table:"};
 /// Returns the catalog key for a table. Escapes bytes that keys cannot have as %XX.
 [[nodiscard]] std::string table_types_key(std::string_view table);
 
+/// A top-level stored type. `rows` names a `troupe::rows`, an entity's collection of keyed rows.
 struct declared_root {
   std::optional<std::string> rows; ///< None: the state, or the rows of a table.
   const google::protobuf::Descriptor* type = nullptr;
 };
 
 /// Returns the record of what one program declares. Of roots with one name, the first counts.
-/// @param key_number 0 for a table.
+/// @param key_number the field number of the key in an entity's requests; 0 for a table.
 [[nodiscard]] std::string
 declare_types(const std::vector<declared_root>& roots, std::uint32_t key_number = 0);
 
@@ -59,7 +56,7 @@ struct type_verdict {
   bool adds = false;
 };
 
-/// @param stored Empty if there is no record yet.
+/// Checks a program's record against the `stored` one, which is empty if there is none yet.
 /// @pre `declared` is a result of `declare_types`.
 [[nodiscard]] type_verdict
 compare_types(const std::string& stored, const std::string& declared);
@@ -72,7 +69,7 @@ compare_types(const std::string& stored, const std::string& declared);
 [[nodiscard]] expected<std::string>
 state_to_json(const std::string& record, const std::string& bytes);
 
-/// @param row The name of a `troupe::rows`, '/', and the key of the row.
+/// Converts a row of an entity. `row` is the name of a `troupe::rows`, '/', and the row's key.
 [[nodiscard]] expected<std::string>
 row_to_json(const std::string& record, std::string_view row, const std::string& bytes);
 

@@ -1,15 +1,12 @@
-/// The commands and replies of the catalog, a small versioned map from keys to bytes.
+/// The commands and replies of the catalog: the cluster's metadata store, a small versioned map
+/// from keys to bytes in shard 0. `catalog_wire.hpp` converts commands to requests for that shard.
 ///
-/// The version of an entry is the LSN of the record that wrote it. So versions ascend
-/// over all keys, and none is used twice. A put or delete can state which version it
-/// expects to replace, which makes it safe to read, change and write an entry.
+/// An entry's version is the LSN (log index) of the record that wrote it. So versions ascend over
+/// all keys and are never reused. A put or delete can expect a version (compare-and-swap).
 ///
-/// There is no command to watch entries. Committed changes are published through the
-/// registry, as entries of kind config with the owner "catalog" (`feed.hpp`). A
-/// subscriber first receives the present state, with the version of each entry.
-///
-/// `catalog_wire.hpp` converts commands to requests for shard 0. Source:
-/// docs/internals/decisions/0003.
+/// There is no watch command. Committed changes appear in the registry (the directory gossiped to
+/// all nodes), with the kind config and the owner "catalog" (`feed.hpp`). A subscriber first gets
+/// the present state, with each entry's version. Source: docs/internals/decisions/0003.
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -22,7 +19,7 @@
 
 namespace troupe::storage {
 
-struct is_anything {};
+struct is_anything {}; ///< Makes a put unconditional.
 
 /// Writes an entry, if the present one is as expected.
 struct catalog_put {
@@ -34,7 +31,7 @@ struct catalog_put {
 /// Deletes an entry, if it has the expected version.
 struct catalog_delete {
   std::string key;
-  std::optional<std::uint64_t> expected;
+  std::optional<std::uint64_t> expected; ///< None: any version.
 };
 
 struct catalog_get {
@@ -66,6 +63,7 @@ struct catalog_entry {
   friend bool operator==(const catalog_entry&, const catalog_entry&) = default;
 };
 
+/// One value in the history of a key.
 struct catalog_revision {
   std::string value;
   std::uint64_t version = 0;

@@ -1,8 +1,6 @@
-/// Runs the `catalog_feed` of a node that has a replica of the catalog. The applier sends
-/// it the rows of the catalog's store and then the records, and it sends the changes to the
-/// registry. It begins again when the replica gets another store.
-///
-/// Reading the rows blocks on the disk, so production spawns the actor detached.
+/// Publishes the catalog (the cluster's metadata, shard 0) in the registry (the directory gossiped
+/// to all nodes). Runs on each node with a replica of the catalog, and starts over when a snapshot
+/// replaces that replica's store. Reading the rows blocks, so production spawns the actor detached.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -20,7 +18,7 @@
 namespace troupe::storage {
 
 using catalog_feed_actor = caf::typed_actor<
-  // From the applier. Other shards are ignored.
+  // From the actor that applies the log: the store, then committed batches. Ignores other shards.
   caf::reacts_to<apply_start>, caf::reacts_to<apply_job>,
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
@@ -52,8 +50,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
-/// @pre `context` outlives the actor.
+/// Returns the actor's behavior, for `spawn`. @pre `context` outlives the actor.
 catalog_feed_actor::behavior_type make_catalog_feed(
   catalog_feed_actor::stateful_pointer<catalog_feed_state> self,
   const actors::actor_context* context, registry::registry_actor registry);

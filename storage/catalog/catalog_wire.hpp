@@ -1,6 +1,5 @@
-/// Converts commands and replies of the catalog to bytes and back, and commands to
-/// requests for shard 0. Decoding fails with ec::malformed.
-/// docs/internals/formats/catalog.md describes the format.
+/// Encodes the commands and replies of the catalog (the cluster's metadata store, shard 0), and
+/// builds requests. Decoding fails with ec::malformed. Format: docs/internals/formats/catalog.md.
 #pragma once
 
 #include "storage/catalog/catalog.hpp"
@@ -18,14 +17,13 @@ namespace troupe::storage {
 [[nodiscard]] std::string encode(const catalog_reply& x);
 [[nodiscard]] expected<catalog_reply> decode_catalog_reply(std::string_view bytes);
 
-/// Returns a put or delete as `data_request::what`. Send the request to `catalog_slot`.
-/// The position in the answer is the new version of the entry. The answer to a repeated
-/// request has no position.
+/// Returns a put or delete as `data_request::what`, to send to `catalog_slot`. `request`
+/// deduplicates retries; the sender has the answers to all its requests below `answered_below`. The
+/// answer's log position is the entry's new version. The answer to a retry has no position.
 [[nodiscard]] data_write write_of(
   const catalog_command& x, const request_id& request, std::uint64_t answered_below);
 
-/// Returns a get, list or history as `data_request::what`. Send the request to
-/// `catalog_slot`.
+/// Returns a get, list or history as `data_request::what`, to send to `catalog_slot`.
 [[nodiscard]] data_read
 read_of(const catalog_command& x, read_level level = read_level::lease);
 

@@ -1,10 +1,6 @@
-/// Executes the commands of the catalog on the rows of shard 0.
-///
-/// A put or delete keeps the replaced value in the key's history. Commands that only read
-/// change nothing.
-///
-/// Cost: a put or delete O(history of the key), a list O(entries listed). Source:
-/// docs/internals/decisions/0003; `rows.hpp` describes the rows.
+/// Executes the commands of the catalog (the cluster's versioned metadata store) on the rows of
+/// shard 0 (`rows.hpp`). A put or delete keeps the replaced value in the key's history, and costs
+/// O(that history). A list costs O(entries listed). Source: docs/internals/decisions/0003.
 #pragma once
 
 #include "storage/catalog/catalog.hpp"
@@ -16,8 +12,8 @@
 
 namespace troupe::storage {
 
-/// The size of the catalog is limited because the registry copies it to every node. The
-/// defaults are below the registry's limits for one owner.
+/// Limits the catalog's size, because the registry (a gossiped directory) copies it to every node.
+/// The defaults are below the registry's limits for one publisher.
 struct catalog_limits {
   /// Bytes of a value. The largest values are rules with scripts.
   std::size_t value_bytes_max = std::size_t{48} << 10;
@@ -40,10 +36,12 @@ class catalog_evaluator final : public evaluator {
 public:
   explicit catalog_evaluator(const catalog_limits& limits = {}) : limits_{limits} {}
 
+  /// Returns the row changes and the encoded reply for any command. Does not apply the changes.
   [[nodiscard]] evaluation evaluate(
     const command& what, slot in, const row_view& rows,
     std::uint64_t wall_ms) const override;
 
+  /// Returns the encoded reply to a get, list or history. The reply to a write is a refusal.
   [[nodiscard]] std::optional<std::string> query(
     const command& what, slot in, const row_view& rows,
     std::uint64_t wall_ms) const override;

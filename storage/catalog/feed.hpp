@@ -1,23 +1,17 @@
-/// Publishes the committed entries of the catalog in the registry, so that all nodes can watch
-/// them.
+/// Publishes the committed entries of the catalog (the cluster's metadata store, shard 0) in the
+/// registry (a directory gossiped to all nodes), so that all nodes can watch them.
 ///
-/// Each node with a replica of the catalog tells its own registry what the replica has
-/// applied. The registries exchange the changes by gossip. Changes are ordered by (epoch,
-/// LSN), and all replicas apply the same log, so it does not matter whose news arrives
-/// first.
+/// Each node with a replica of the catalog tells its own registry what the replica has applied.
+/// Changes are ordered by (epoch, LSN), Raft's term and index, and all replicas apply the same log,
+/// so it does not matter whose gossip arrives first. One message is under way at a time. The next
+/// has the last value of each key changed since, or all entries if the registry lacks earlier ones.
 ///
-/// Only one message is under way at a time. The next message has the last value of each
-/// key that has changed since. If the registry lacks earlier changes, it gets the whole
-/// state.
+/// The feed keeps all entries in memory: a scan of the store would run beside the applying of
+/// records, so its log position would be unknown. A stored row has an LSN but no epoch, so entries
+/// read from the store are published with the epoch at which the feed has started.
 ///
-/// The feed keeps all entries in memory. A scan of the store would not do: it runs beside
-/// the applying of records, so the position of its result would be unknown.
-///
-/// A stored row has an LSN but no epoch. So an entry that was read from the store is
-/// published with the epoch of the position at which the feed has started.
-///
-/// Does no I/O and is not thread-safe. Cost: a change O(log entries), a message
-/// O(entries). Source: docs/internals/decisions/0003.
+/// Does no I/O and is not thread-safe. Cost: a change O(log entries), a message O(entries). Source:
+/// docs/internals/decisions/0003.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -41,25 +35,22 @@ struct catalog_feed_config {
 
 class catalog_feed {
 public:
-  /// Send at most one of the two to the registry, and report the answer with `told` or
-  /// `refused`.
+  /// Send `changes` or `state`, if one is set, to the registry. Then call `told` or `refused`.
   struct output {
     std::optional<registry::catalog_delta> changes;
     std::optional<registry::catalog_state> state;
     time_point wake_at = time_point::max(); ///< Call `tick` then.
   };
 
-  /// @param applied the position of the store.
-  /// @param rows the store. It is only read here.
+  /// Loads all entries from `rows`, the replica's store at the log position `applied`.
   /// @pre nothing is applied before this returns.
   catalog_feed(
     position applied, const row_view& rows, const catalog_feed_config& config = {});
 
-  /// Publishes the whole state.
+  /// Publishes the whole state. Call it first.
   [[nodiscard]] output start(time_point now);
 
-  /// A batch was applied.
-  /// @pre it follows the previous one.
+  /// Reports log records that the replica has applied. @pre `batch` follows the previous one.
   [[nodiscard]] output applied(const apply_batch& batch, time_point now);
 
   /// The registry has accepted the last message.

@@ -1,5 +1,7 @@
-/// Where new shards are placed. The catalog (shard 0) follows from the charter that the founders
-/// have agreed on, so it is the same on each of them. Source: docs/internals/decisions/0004.
+/// Chooses the nodes (*placement*) and slots (hash partitions of the keys) of new shards. Shard 0,
+/// the metadata store, follows from the *charter*: the node list and settings on which the
+/// cluster's first nodes (*founders*) have agreed. So all compute the same. Source:
+/// docs/internals/decisions/0004.
 #pragma once
 
 #include "cluster/founding/founding.hpp"
@@ -13,8 +15,7 @@
 
 namespace troupe::storage {
 
-/// Returns the settings that the cluster was founded with. Fails with ec::malformed if
-/// the charter's settings cannot be read.
+/// Returns the storage settings that the cluster was founded with, or ec::malformed.
 [[nodiscard]] expected<storage_genesis> genesis_of(const cluster::charter& x);
 
 /// Returns the first records of each founder's replica of shard 0. The founders are
@@ -37,10 +38,9 @@ struct genesis_difference {
 [[nodiscard]] std::vector<genesis_difference>
 differences(const storage_genesis& here, const storage_genesis& agreed);
 
-/// Returns the placements that are missing in `placed`. Replicas and first members are
-/// spread evenly over `nodes`. The first member of a shard becomes its first master.
-/// @pre if a placement is missing, `nodes` has at least `genesis.replica_count` different
-/// nodes.
+/// Returns the placements of the initial shards that `placed` lacks. Spreads replicas and first
+/// members, which become the first masters, evenly over `nodes`.
+/// @pre if a placement is missing, `nodes` has at least `genesis.replica_count` different nodes.
 [[nodiscard]] std::vector<placement> first_placements(
   const storage_genesis& genesis, const std::vector<node_id>& nodes,
   const std::map<shard_id, placement>& placed);
@@ -51,7 +51,7 @@ differences(const storage_genesis& here, const storage_genesis& agreed);
   const storage_genesis& genesis, const std::vector<node_id>& nodes,
   const std::map<shard_id, placement>& placed);
 
-/// Returns ranges of equal size, in the order of the shards. Sizes differ by one at most.
+/// Divides all slots into one range per shard, in shard order. Sizes differ by one at most.
 [[nodiscard]] slot_map initial_slots(std::uint32_t shard_count);
 
 } // namespace troupe::storage

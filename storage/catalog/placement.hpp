@@ -16,8 +16,7 @@
 
 namespace troupe::storage {
 
-/// Settings of all shards, from the first founder's configuration. Fixed at founding, as
-/// part of the charter.
+/// Settings of all shards. Fixed when the cluster is created, from its first node's configuration.
 struct storage_genesis {
   std::uint32_t shard_count = 4;   ///< Shards at founding; the catalog is one more.
   std::uint32_t replica_count = 3; ///< Replicas per shard.
@@ -26,14 +25,14 @@ struct storage_genesis {
   friend bool operator==(const storage_genesis&, const storage_genesis&) = default;
 };
 
-/// Each shard costs a log, a store and Beats on every node that has a replica of it.
+/// Each shard costs a log, a store and heartbeats on every node that has a replica of it.
 inline constexpr auto shard_count_max = std::uint32_t{1'024};
 inline constexpr auto replica_count_max = std::uint32_t{9};
 
 /// Returns ec::invalid_config if a value is out of range, and names it.
 [[nodiscard]] error validate(const storage_genesis& x);
 
-/// The value of the catalog key "placement/<shard>".
+/// The replicas that a shard should have, and their nodes. Catalog key: "placement/<shard>".
 struct placement {
   shard_id shard;
 
@@ -82,15 +81,15 @@ inline constexpr auto wanted_slots_key = "slots-wanted";
 /// Returns the shard of a placement's key; none for any other key.
 [[nodiscard]] std::optional<shard_id> shard_of_placement_key(std::string_view key);
 
-/// Registry entry of kind shard_role with the name `shard/<shard>`: the owner's replica
-/// is master in epoch `at`. The entry with the highest epoch is the right one. It is
-/// written when the first record of the epoch is committed, and again when a CONFIG is.
+/// Announces that `replica` is master in the epoch (Raft term) `at`; the highest epoch wins. Its
+/// node writes this registry entry (kind shard_role, name `shard/<shard>`) when the epoch's first
+/// record is committed, and again when a change of members is.
 struct shard_role_entry {
   shard_id shard;
   epoch at;
   replica_id replica;
   node_id node;
-  troupe::incarnation incarnation;
+  troupe::incarnation incarnation;     ///< The start count of `node`.
   lsn as_of{};                         ///< A committed record.
   std::vector<member> members{};       ///< At `as_of`; empty from earlier versions.
   std::vector<replica_id> reluctant{}; ///< Slaves that should not become master.
@@ -104,8 +103,8 @@ struct shard_role_entry {
 [[nodiscard]] bool
 was_removed(replica_id replica, const position& end, const shard_role_entry& entry);
 
-/// Registry entry of kind shard_role with the name `damage/<shard>`: the owner's replica is
-/// quarantined, and must be replaced.
+/// Announces that a replica has failed and is out of service, so it must be replaced. Its node
+/// writes this registry entry (kind shard_role, name `damage/<shard>`).
 struct damage_entry {
   shard_id shard;
   replica_id replica;
@@ -131,10 +130,8 @@ inline constexpr auto catalog_shard = shard_id{0};
 /// for clients' keys, slot 0 belongs to another shard.
 inline constexpr auto catalog_slot = slot{0};
 
-/// The names of the nodes with replicas: the value of the catalog key "node-names".
-///
-/// Membership forgets a node that is gone when all others restart. With its name, the placer
-/// still recognises the node that has taken its place, and people read which one is missing.
+/// The names of the nodes with replicas (catalog key "node-names"). Membership forgets a dead node
+/// when all others restart. The name still identifies its successor, and tells people what is gone.
 struct node_names {
   std::map<node_id, node_name> of;
 
@@ -147,13 +144,12 @@ inline constexpr auto node_names_key = "node-names";
 struct node_order {
   node_id node;
   bool drained = false; ///< Its replicas move to other nodes, until that is taken back.
-  /// The node is drained only up to this incarnation. A node that has left for good can be
-  /// started again, and is then used as before.
+  /// Drains the node only up to this incarnation (start count). After a restart it is used again.
   incarnation leaving;
-  /// In maintenance until then: it is not replaced, and gets neither replicas nor
-  /// masterships. Milliseconds since 1970.
+  /// In maintenance until then (ms since 1970): not replaced, and gets no replicas or master roles.
   std::uint64_t maintained_until_ms = 0;
 
+  /// Whether the node's replicas must move away, given its current incarnation.
   [[nodiscard]] bool empties(incarnation present) const {
     return drained || present <= leaving;
   }
@@ -163,8 +159,7 @@ struct node_order {
 
 struct node_orders {
   std::vector<node_order> nodes; ///< Each node once; others have no orders.
-  /// When somebody has last asked to balance the masterships without waiting.
-  /// Milliseconds since 1970.
+  /// When an operator last asked to spread the master roles evenly at once, in ms since 1970.
   std::uint64_t balance_asked_ms = 0;
 
   [[nodiscard]] const node_order* find(const node_id& node) const {

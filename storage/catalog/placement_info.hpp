@@ -1,8 +1,7 @@
-/// What a node knows of the cluster's nodes, placements and masters, as input for the
-/// placement plan. Every node has the same information, a moment sooner or later.
-///
-/// Does no I/O and is not thread-safe. Cost: an event O(log entries), a snapshot and
-/// `input` O(all).
+/// Collects the input for planning replica moves: the nodes, each shard's master and *placement*
+/// (wanted replicas), and operators' *orders* (drain, maintenance). The catalog (metadata store)
+/// has placements and orders; the registry gossips them, so all nodes soon know the same.
+/// Does no I/O and is not thread-safe. Cost: an event O(log entries), a snapshot or `input` O(all).
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -25,19 +24,20 @@ public:
   placement_info(std::uint32_t replica_count, duration replace_after)
       : replica_count_{replica_count}, replace_after_{replace_after} {}
 
+  /// Records a membership event, such as a node's joining or death.
   void member(const cluster::member_news& x, time_point now);
 
-  /// Handles a push of all entries of kind config, or of all of kind shard_role. Returns an
-  /// error for each entry that was ignored because it does not parse.
+  /// Applies a registry update of the kind config (the catalog) or shard_role (masters, damage).
+  /// Returns an error for each entry that was ignored because it does not parse.
   [[nodiscard]] std::vector<error>
   entries(const registry::push& x, time_point now, wall_point wall);
 
-  /// The catalog has accepted what this node has written. The registry reports it later.
+  /// These record this node's successful writes to the catalog, before the registry reports them.
   void placed(const placement& x, std::uint64_t version);
   void slot_map_written() { has_slot_map_ = true; }
   void names_written(node_names x) { names_ = std::move(x); }
 
-  /// The names that the catalog should have; none if it lacks none of them.
+  /// Returns the names of the nodes with replicas, or none if the catalog already has them all.
   [[nodiscard]] std::optional<node_names> names_to_write() const;
 
   /// The nodes that have left, and were told not to come back.
@@ -53,18 +53,19 @@ public:
 
   [[nodiscard]] bool is_alive(const node_id& id) const;
 
-  /// The nodes that are alive and can hold shards with slots.
+  /// The nodes that are alive and can hold shards with user data.
   [[nodiscard]] std::map<node_id, node_name> data_nodes() const;
 
   [[nodiscard]] bool has_slot_map() const { return has_slot_map_; }
   [[nodiscard]] const node_orders& orders() const { return orders_; }
 
-  /// Replaces the orders of the catalog, to see what they would lead to.
+  /// Replaces the orders in this object only, for a dry run.
   void try_orders(const node_orders& x, time_point now, wall_point wall);
 
+  /// Returns the current state of all nodes and shards, as input for `next_steps`.
   [[nodiscard]] plan_input input(time_point now);
 
-  /// The master's report; none while there is no master, or one of an earlier version.
+  /// Returns what the shard's master has announced; none without one, or if its release is too old.
   [[nodiscard]] std::optional<shard_role_entry> master_of(shard_id shard) const;
 
   /// When `input` changes next without an event; `time_point::max()` for never.

@@ -1,7 +1,5 @@
-/// Decides which replicas and masterships (the master role of a shard) move to other nodes.
-///
-/// `next_steps` returns what can begin now. The rules, the most important first:
-///
+/// Decides which replicas and masterships (the master role of a shard) move to other nodes. A
+/// *zone* is a failure domain; the *catalog* is the metadata shard. The rules, by priority:
 /// 1. A node has at most one replica of a shard. This is never given up.
 /// 2. A replica that is damaged, or whose node must not hold it, is replaced.
 /// 3. The replicas of a shard are in different zones, as far as there are zones.
@@ -29,6 +27,7 @@
 
 namespace troupe::storage {
 
+/// How the plan may use a node.
 enum class node_use : std::uint8_t {
   full,    ///< It can get replicas and masterships.
   keeps,   ///< It keeps the replicas that it has, and gets no others.
@@ -45,16 +44,16 @@ struct planned_node {
   std::string zone{};
   bool alive = true;
   bool in_maintenance = false;
-  node_verdict data{};    ///< For the shards with slots.
-  node_verdict catalog{}; ///< For the catalog.
+  node_verdict data{};    ///< How shards with user data may use the node.
+  node_verdict catalog{}; ///< How the catalog may use it.
 };
 
 struct planned_shard {
-  placement wanted;
+  placement wanted;                         ///< The replicas that the shard should have.
   std::uint64_t version = 0;                ///< Version of the placement in the catalog.
   std::optional<shard_role_entry> master{}; ///< None: no master, or an old one.
   std::set<replica_id> damaged{};           ///< Among the wanted and the present members.
-  bool repairs_pause = false; ///< Damaged replicas were replaced several times of late.
+  bool repairs_pause = false; ///< Repairs are backing off after recent damage.
 };
 
 struct plan_input {
@@ -86,7 +85,7 @@ struct mastership_move {
   friend bool operator==(const mastership_move&, const mastership_move&) = default;
 };
 
-/// Something that cannot be done now.
+/// A reason why necessary moves of these shards cannot begin now.
 struct obstacle {
   std::vector<shard_id> shards;
   std::string why; ///< With the remedy.
@@ -102,6 +101,7 @@ struct placement_plan {
   [[nodiscard]] bool moves() const { return !replicas.empty() || !masterships.empty(); }
 };
 
+/// Returns the moves that can begin now, and the obstacles to others.
 [[nodiscard]] placement_plan
 next_steps(const plan_input& in, const plan_limits& limits = {});
 
@@ -112,7 +112,7 @@ next_steps(const plan_input& in, const plan_limits& limits = {});
 /// Returns the placement that results from applying `move` to `x`.
 [[nodiscard]] placement with_move(placement x, const replica_move& move);
 
-/// Whether the members are those that are wanted.
+/// Whether the shard's master reports exactly the wanted replicas.
 [[nodiscard]] bool is_settled(const planned_shard& x);
 
 /// Returns the moves that have begun and not ended, as far as the masters' reports show it.

@@ -1,16 +1,14 @@
-/// Decides on which nodes the replicas of all shards are, and which of them are masters.
+/// Decides on which nodes each shard has its replicas (its *placement*), and which is the master.
 ///
-/// Each node has a placer. It acts only while the node's replica of the catalog is the
-/// master. When a cluster is new, it waits until enough nodes for a shard's replicas are
-/// alive, and for a limited time until all founders are. Then it writes the placements, and
-/// after them the slot map. From then on it changes placements and asks masters to hand
-/// over, as `placement_plan.hpp` says.
+/// Each node has a placer, which acts only while the node is master of the catalog (shard 0, the
+/// metadata store). In a new cluster, it waits until enough nodes for a shard's replicas are alive,
+/// and for a limited time until all *founders* (initial nodes) are. Then it writes the placements,
+/// and after them the slot map (key hashes to shards). From then on it changes placements and asks
+/// masters to hand over (`placement_plan.hpp`). Puts are compare-and-swap, so two placers cannot
+/// contradict each other.
 ///
-/// Two placers cannot contradict each other: each put names the version that it replaces,
-/// so the first one wins.
-///
-/// Does no I/O and is not thread-safe. The caller passes in events with the time, and
-/// performs the output. Source: docs/internals/decisions/0004 and 0015.
+/// Does no I/O and is not thread-safe. The caller passes in events with the time, and performs the
+/// output. Source: docs/internals/decisions/0004 and 0015.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -39,8 +37,7 @@ struct placing_report {
 class placer {
 public:
   struct output {
-    /// Write all of them. Report with `written`, or with `failed` if one had no answer or
-    /// was refused.
+    /// Write these to the catalog. Then call `written`, or `failed` after a refusal or timeout.
     std::vector<catalog_put> puts;
     std::vector<std::string> begun; ///< Moves that the catalog has accepted, for people.
     /// Ask the master to hand over. Report with `handed_over`.
@@ -50,18 +47,18 @@ public:
     time_point wake_at = time_point::max(); ///< Call `tick` then.
   };
 
-  /// @param catalog the founding of shard 0. Its members are the founders. Among equal nodes,
-  /// they are chosen first, in their order.
+  /// `genesis` has the numbers of shards and replicas. `catalog` is the initial configuration of
+  /// shard 0 and lists the founders. Among equal nodes, they are chosen first, in their order.
   placer(
     const storage_genesis& genesis, founding catalog, const placer_config& config = {});
 
-  /// This node's replica of the catalog is the master, or no longer is. A repeat changes
-  /// nothing.
+  /// Reports whether this node is the catalog's master. Idempotent.
   [[nodiscard]] output mastership(bool held, time_point now);
 
+  /// Reports a membership event, such as a node's joining or death.
   [[nodiscard]] output member(const cluster::member_news& x, time_point now);
 
-  /// See `placement_info::entries`. Adds the errors to `unread`.
+  /// Reports gossiped changes of the catalog or of masters. Sets `unread` to the parse errors.
   [[nodiscard]] output entries(
     const registry::push& x, time_point now, wall_point wall, std::vector<error>& unread);
 
@@ -75,11 +72,11 @@ public:
 
   [[nodiscard]] output tick(time_point now);
 
-  /// Returns the running and planned moves. With `orders`, it is a dry run of those orders.
+  /// Returns the running and planned moves. With `orders` (drain, maintenance), it is a dry run.
   [[nodiscard]] placing_report
   report(const std::optional<node_orders>& orders, time_point now, wall_point wall) const;
 
-  /// Returns where one more shard should be. Fails with ec::wrong_state if there is no room.
+  /// Returns where one more shard should be. Fails with ec::wrong_state if none can be added.
   [[nodiscard]] expected<placement> additional_shard(time_point now) const;
 
   [[nodiscard]] const placement_info& info() const { return info_; }

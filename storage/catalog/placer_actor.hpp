@@ -1,8 +1,6 @@
-/// Runs the `placer`, which assigns the replicas of shards to nodes. It writes to the catalog
-/// through the node's replica of it, if there is one.
-///
-/// The actor subscribes to membership and registry by itself. The caller must subscribe it
-/// to the node's shards.
+/// Runs the `placer`, which assigns the replicas of shards to nodes. It writes to the catalog (the
+/// metadata shard) through the node's replica, if any. The actor subscribes itself to membership
+/// and registry (gossiped metadata). The caller must subscribe it to the node's shards.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -26,9 +24,9 @@
 
 namespace troupe::storage {
 
-/// Asks what moves, and what would follow.
+/// Asks for the running and the planned moves of replicas.
 struct placing_query {
-  std::optional<node_orders> orders; ///< None: those of the catalog.
+  std::optional<node_orders> orders; ///< Drain orders etc. to try. None: the real ones.
 };
 
 /// Asks to wait until a node has no replicas.
@@ -40,7 +38,7 @@ struct await_emptied {
 /// Asks for the master of a shard, and waits if it has none.
 struct await_master {
   shard_id shard;
-  epoch after; ///< It must have a later epoch.
+  epoch after; ///< Waits for a master with a later epoch (Raft term).
   duration within{};
 };
 
@@ -77,19 +75,18 @@ struct placer_environment {
   using pointer = placer_actor::stateful_pointer<placer_state>;
 
   const actors::actor_context* context = nullptr;
-  // The client that writes the placements.
+  // This node's id and start count, which identify the placer's writes.
   node_id self;
   troupe::incarnation incarnation;
   cluster::membership_actor membership;
   registry::registry_actor registry;
 
-  /// Asks the master of a shard to hand over. Calls `done` in `self`, with the error if
-  /// there is one.
+  /// Asks a shard's master to transfer its role. Calls `done` in `self`, with any error.
   std::function<void(
     pointer self, const mastership_move& what, std::function<void(const error&)> done)>
     hand_over;
 
-  /// Writes in the journal of the cluster.
+  /// Adds a line to the journal, the cluster's event history for operators.
   std::function<void(const std::string& text)> note;
 };
 
@@ -148,7 +145,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
+/// Returns the behavior of the actor that runs `core`; pass it to `spawn`.
 placer_actor::behavior_type make_placer(
   placer_actor::stateful_pointer<placer_state> self, placer_environment environment,
   placer core);

@@ -1,5 +1,5 @@
-/// The settings of the placer, which assigns the replicas of shards to nodes. `keys()` describes
-/// those that users can change. Only those of the node with the catalog's master apply.
+/// The settings of the placer, which assigns the replicas of shards to nodes. Users can set the
+/// first three. Only the values on the master node of the catalog (the metadata shard) apply.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -11,23 +11,24 @@
 namespace troupe::storage {
 
 struct placer_config {
+  /// When a node has been gone for this long, its replicas are rebuilt on other nodes.
   std::chrono::milliseconds replace_after{600'000};
+  /// Master roles are spread evenly when no node has come or gone for this long.
   std::chrono::milliseconds balance_after{60'000};
-  std::uint32_t moves_max = 2;
+  std::uint32_t moves_max = 2; ///< Shards that may change replicas at the same time.
 
   /// Shortest time between two plans, so that events that arrive together lead to one plan.
   std::chrono::milliseconds pace{50};
 
-  /// Wait after a failed put. It doubles with each further failure, up to the maximum.
+  /// Back-off after a failed write to the catalog. It doubles with each failure, up to the maximum.
   std::chrono::milliseconds retry_min{100};
   std::chrono::milliseconds retry_max{5'000};
 
-  /// How long to wait for an answer of the catalog. Longer than an election, so that no
-  /// request is repeated because of one.
+  /// The timeout of catalog requests. Longer than an election, so that none causes a retry.
   std::chrono::milliseconds answer_within{10'000};
 
-  /// How long a new master waits for founders that are not alive. Longer tolerates a slow
-  /// start of one, but all data waits if one is lost.
+  /// How long the first placement waits for all initial nodes of the cluster. Longer tolerates a
+  /// slow start of one, but all data waits if one is lost.
   std::chrono::milliseconds founders_within{10'000};
 
   /// Pause before another damaged replica of a shard is replaced. It doubles each time, until

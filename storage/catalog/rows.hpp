@@ -1,13 +1,12 @@
-/// The rows of the catalog. All are in `catalog_slot`:
-///
+/// Builds and parses the row keys of the catalog, the cluster's versioned metadata store:
 /// - `e` key: an entry. The version of the row is that of the entry.
 /// - `h` key NUL version: a replaced value and the version that it had. The version of
-///   the row is the LSN of the record that has replaced it.
+///   the row is the LSN (log index) of the record that has replaced it.
 /// - `s`: the size of the catalog, `[u64 entries][u64 their bytes][u64 replaced values]`,
 ///   little-endian.
 ///
-/// The version in a row's key has 8 bytes, big-endian, so that the history of a key is
-/// ordered by time. Keys contain no NUL, so the rows of two keys never mix.
+/// All rows are in `catalog_slot`. The version in a row's key has 8 bytes, big-endian, so that a
+/// key's history is ordered by time. Keys contain no NUL, so the rows of two keys never mix.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +16,11 @@
 
 namespace troupe::storage {
 
-/// The size of the catalog.
+/// The value of the row `s`, with which the catalog enforces its limits.
 struct catalog_size {
   std::uint64_t entry_count = 0;
-  std::uint64_t entry_bytes = 0; ///< As the registry counts them.
-  std::uint64_t history_count = 0;
+  std::uint64_t entry_bytes = 0;   ///< Keys and values, in their gossiped size.
+  std::uint64_t history_count = 0; ///< Replaced values that are kept.
 
   friend bool operator==(const catalog_size&, const catalog_size&) = default;
 };
@@ -32,9 +31,9 @@ inline constexpr auto catalog_size_row = "s";
 /// Returns zeros for bytes that `encode` does not produce.
 [[nodiscard]] catalog_size decode_catalog_size(std::string_view bytes);
 
-[[nodiscard]] std::string entry_row(std::string_view key);
+[[nodiscard]] std::string entry_row(std::string_view key); ///< Returns `e` + key.
 
-/// Returns the beginning of a key's history rows, up to the version.
+/// Returns the common prefix of a key's history rows. `history_row` appends the version.
 [[nodiscard]] std::string history_rows(std::string_view key);
 [[nodiscard]] std::string history_row(std::string_view key, std::uint64_t version);
 

@@ -1,7 +1,6 @@
-/// Plans the moves of slots (hash partitions of the keys) between shards.
-///
-/// People change the *wanted* slot map. The mover makes the present one equal to it, a few
-/// slots at a time. Pure functions; cost: O(slots).
+/// Plans resharding: the moves of slots (hash partitions of the keys) between shards. Operators
+/// change the *wanted* slot map in the catalog (the metadata store). The mover, an actor, makes the
+/// present map equal to it, a few slots at a time. Pure functions; cost: O(slots).
 #pragma once
 
 #include "storage/catalog/placement.hpp"
@@ -14,8 +13,8 @@
 
 namespace troupe::storage {
 
-/// The catalog keeps a map in one value of limited size. While slots move, the map can have
-/// the ranges of both the old and the wanted one.
+/// Limits the ranges of a map, which must fit into one catalog value. While slots move, the map can
+/// have the ranges of both the old and the wanted one.
 inline constexpr auto slot_ranges_max = std::size_t{1'024};
 
 /// Slots that go from one shard to another.
@@ -27,7 +26,7 @@ struct slot_transfer {
   friend bool operator==(const slot_transfer&, const slot_transfer&) = default;
 };
 
-/// The numbers are in the catalog.
+/// How far a running transfer (`slot_move`) is. The numbers are stored.
 enum class move_stage : std::uint8_t {
   copying = 1,   ///< Not decided yet.
   committed = 2, ///< The map names the target. Both shards have yet to hear of it.
@@ -37,7 +36,7 @@ enum class move_stage : std::uint8_t {
 struct slot_move {
   slot_transfer what;
   move_stage stage = move_stage::copying;
-  std::uint64_t version_base = 0; ///< For the target, when the move is committed.
+  std::uint64_t version_base = 0; ///< The target's row version offset, once committed.
 
   friend bool operator==(const slot_move&, const slot_move&) = default;
 };
@@ -46,7 +45,7 @@ struct slot_move {
 /// changes the map.
 struct slot_plan {
   slot_map owners;
-  std::uint64_t move_count = 0;    ///< Also the number of `move`.
+  std::uint64_t move_count = 0;    ///< Counts all moves; also the id of `move`.
   std::optional<slot_move> move{}; ///< None: both shards know how the last one has ended.
   std::string failure{};           ///< Why the last attempt has failed, for people.
 

@@ -1,13 +1,10 @@
-/// Fetches snapshots (*copies*) of other nodes' stores, one after the other, for replicas that are
-/// too far behind to catch up from the log.
+/// Fetches snapshots (*copies*) of other nodes' stores (a replica's database), one at a time, for
+/// replicas that are too far behind to catch up from the log. An interrupted copy resumes from its
+/// files on disk, even after a restart. A complete copy is checked and opened, and the replica
+/// decides whether to use it. Replaced stores are removed when nobody uses them any more.
 ///
-/// A copy that was interrupted, by a broken link or by the end of the process, is continued:
-/// its files stay on disk. When it is complete, it is checked and opened, and the replica
-/// decides whether to use it. Stores that were replaced are removed when nobody uses them any
-/// more.
-///
-/// The actor blocks on the disk, so production spawns it detached. If the disk refuses a
-/// copy, for example because it is full, the replica tries again later.
+/// The actor blocks on the disk, so production spawns it detached. If the disk refuses a copy, for
+/// example because it is full, the replica tries again later.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -33,7 +30,7 @@
 
 namespace troupe::storage {
 
-/// Name of the actor in each node's directory.
+/// The name under which other nodes address the actor.
 inline constexpr auto copy_fetcher_name = "shards/copying";
 
 /// Fetch a copy of the store that `source` has of the shard. Replaces an earlier order for the
@@ -45,8 +42,7 @@ struct fetch_copy {
   replica_actor to;
 };
 
-/// A store that its replica does not use any more. Removes its directory when nobody else
-/// uses it.
+/// Asks to delete `path`, the directory of a replaced store, once nobody refers to `what`.
 struct retire_store {
   std::shared_ptr<const store> what;
   std::string path;
@@ -66,11 +62,11 @@ using copy_fetcher_actor = caf::typed_actor<
 struct copy_fetcher_environment {
   const actors::actor_context* context = nullptr;
   disk* files = nullptr;
-  note_sender links;
+  note_sender links; ///< Sends messages to other nodes.
   store_opener open_store;
-  copy_checker check_copy;
-  std::uint64_t bytes_per_second = 0;
-  disk_room* room = nullptr; ///< May be null.
+  copy_checker check_copy;            ///< Verifies a copy, and returns its log position.
+  std::uint64_t bytes_per_second = 0; ///< The rate limit. Must be set.
+  disk_room* room = nullptr;          ///< Checks for free disk space. May be null.
 };
 
 class copy_fetcher_state {
@@ -127,7 +123,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
+/// Returns the actor's behavior; pass it to `spawn`.
 copy_fetcher_actor::behavior_type make_copy_fetcher(
   copy_fetcher_actor::stateful_pointer<copy_fetcher_state> self,
   copy_fetcher_environment environment, random_source random);

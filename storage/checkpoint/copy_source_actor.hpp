@@ -1,12 +1,9 @@
-/// Makes copies of this node's stores for other nodes and for backups, and sends them piece by
-/// piece.
+/// Makes snapshots (*copies*) of this node's stores (the databases of its replicas) for other nodes
+/// and for backups, and sends them piece by piece. Also computes digests, which take as long.
 ///
-/// Each other node has at most one copy of a store, and all backups together have a few. A copy
-/// is removed when the receiver has it, or has not asked for so long that it will not come
-/// back. Also computes digests, because that takes as long as a copy.
-///
-/// The actor blocks on the disk, so production spawns it detached. If a copy cannot be made
-/// or read, only its receiver is told.
+/// Each other node has at most one copy of a store, and all backups together have a few. A copy is
+/// removed when the receiver has it, or after `keep_for` without a request. If it cannot be made or
+/// read, only its receiver is told. The actor blocks on the disk, so production spawns it detached.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -29,10 +26,10 @@
 
 namespace troupe::storage {
 
-/// Name of the actor in each node's directory.
+/// The name under which other nodes address the actor.
 inline constexpr auto copy_source_name = "shards/copies";
 
-/// A replica introduces its store, also when it has another one.
+/// Registers a replica's store as the source of its shard's copies. Replaces an earlier one.
 struct serve_copies {
   shard_id shard;
   std::string directory; ///< The directory of the replica.
@@ -40,16 +37,16 @@ struct serve_copies {
   replica_actor replica;
 };
 
-/// Compute a digest (`store::digest_of_now`).
+/// Asks to run `digest` (from `store::digest_of_now`), which hashes `rows` to compare replicas.
 struct digest_job {
   std::shared_ptr<const store> rows;
   std::function<std::uint64_t()> digest;
 };
 
-/// Asks where the copy of a backup is. Like each request, it keeps the copy for a while.
+/// Asks for the directory of a backup's copy. Like each request, it restarts `keep_for`.
 struct locate_copy {
   shard_id shard;
-  std::uint64_t copy = 0;
+  std::uint64_t copy = 0; ///< The id that the backup chose in its `copy_query`.
 };
 
 struct located_copy {
@@ -76,7 +73,7 @@ using copy_source_actor = caf::typed_actor<
 struct copy_source_environment {
   const actors::actor_context* context = nullptr;
   disk* files = nullptr;
-  note_sender links;
+  note_sender links; ///< Sends messages to other nodes.
 
   /// A copy that nobody has asked for for so long is removed. Larger: a receiver whose link
   /// was broken for longer can continue. Smaller: the disk space is freed sooner.
@@ -151,7 +148,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
+/// Returns the actor's behavior; pass it to `spawn`.
 copy_source_actor::behavior_type make_copy_source(
   copy_source_actor::stateful_pointer<copy_source_state> self,
   copy_source_environment environment);

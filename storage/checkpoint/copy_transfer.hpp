@@ -1,10 +1,8 @@
-/// Decides how a copy of a store is received: what to ask for next, when to repeat a
-/// query, how fast to go, and when to give up.
+/// The state machine that downloads a snapshot (*copy*) of another replica's database: first the
+/// file list, then each file in pieces, one query at a time, with retries and a rate limit.
 ///
-/// At most one query is open. While a large copy arrives, its source changes, and may
-/// delete the records that follow the copy. So a transfer that took long is followed by a
-/// newer copy, of which only the files are sent that the first one does not have.
-///
+/// Meanwhile the source may delete the log records that follow the copy. So a long transfer is
+/// followed by a newer copy, of which only the new files are sent.
 /// Does no I/O and is not thread-safe. Every call is O(1), except `listed`.
 #pragma once
 
@@ -22,7 +20,7 @@ namespace troupe::storage {
 struct copy_transfer_config {
   std::uint64_t bytes_per_second = std::uint64_t{64} << 20;
 
-  /// When a query is repeated. Making a copy takes longer than reading a piece.
+  /// Retry timeouts for a piece and for the file list, for which the source must make the copy.
   duration piece_after = std::chrono::seconds{1};
   duration list_after = std::chrono::seconds{5};
 
@@ -38,13 +36,13 @@ class copy_transfer {
 public:
   /// The fields are in the order in which the caller must perform them.
   struct output {
-    std::optional<copy_query> ask;
+    std::optional<copy_query> ask;     ///< Send this to the source.
     bool complete = false;             ///< All files are there.
     std::optional<std::string> failed; ///< Why the transfer ends without a copy.
     time_point wake_at = time_point::max();
   };
 
-  /// `copy` is a random number.
+  /// `copy` is a random number that identifies the snapshot at the source.
   copy_transfer(
     shard_id shard, std::uint64_t copy, const copy_transfer_config& config,
     time_point now);
@@ -60,14 +58,15 @@ public:
   /// Handles the copy's file list. `missing` has the indexes of the files that must be fetched.
   [[nodiscard]] output
   listed(const copy_list& x, std::vector<std::uint32_t> missing, time_point now);
-  /// The piece is stored.
+  /// Reports that the caller has written a received piece to its file.
   [[nodiscard]] output stored(const copy_piece& x, time_point now);
+  /// Reports that the source no longer has the copy, and asks for a new one.
   [[nodiscard]] output gone(time_point now);
 
-  /// What was listed last.
+  /// Returns the latest file list.
   [[nodiscard]] const copy_list& list() const { return list_; }
 
-  /// Names the present copy.
+  /// Returns the id of the present copy.
   [[nodiscard]] std::uint64_t copy() const { return copy_; }
 
   [[nodiscard]] const copy_progress& progress() const { return progress_; }

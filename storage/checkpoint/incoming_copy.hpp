@@ -1,9 +1,7 @@
-/// The files of a store's snapshot (*copy*) that a replica receives, in `incoming/` of its
-/// directory.
-///
-/// A file gets its name when all its bytes are on disk. So after a crash, the files that
-/// never change are complete if they are there. The file SOURCE names the database that they
-/// are from. When the copy is complete, the directory becomes that of a store.
+/// Writes a received snapshot (*copy*) of a store (a replica's database) into `incoming/` of the
+/// replica's directory. Call `begin`, `write` for each piece, and then `adopt`.
+/// A file gets its name when all its bytes are on disk. So after a crash, immutable files are
+/// complete if they exist. The file SOURCE names the database that they are from.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -26,18 +24,17 @@ public:
   /// The directory with the files.
   [[nodiscard]] const std::string& path() const { return path_; }
 
-  /// Begins to receive a copy. Removes files that do not belong to it, and returns the places
-  /// of those that are missing.
+  /// Starts or resumes a copy. Removes other files; returns the indexes in `x.files` to fetch.
   [[nodiscard]] expected<std::vector<std::uint32_t>> begin(const copy_list& x);
 
   /// Writes the next piece of a file.
   /// @pre the pieces of a file come in their order.
   [[nodiscard]] error write(const copy_piece& x);
 
-  /// Makes the complete copy a store, durably, and returns its number.
+  /// Durably renames the complete copy to a new store directory, and returns that store's number.
   [[nodiscard]] expected<store_number> adopt();
 
-  [[nodiscard]] error remove();
+  [[nodiscard]] error remove(); ///< Deletes `incoming/` with all files.
 
 private:
   [[nodiscard]] error make_directory(const std::string& database);

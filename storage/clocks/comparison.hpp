@@ -1,5 +1,4 @@
-/// Compares the wall clock of a node with those of the others, and decides which time the
-/// node uses.
+/// Compares a node's wall clock with those of the others, and decides which time the node uses.
 ///
 /// A round asks the four members that follow this node in the order of ids, so its cost does
 /// not grow with the cluster, and it uses the same links each time. After a jump or a
@@ -11,12 +10,11 @@
 /// | the majority agrees on another time | that time |
 /// | no majority | the last one that a majority had, continued with the monotonic clock |
 ///
-/// All times are kept as skews against this node's monotonic clock (`reading::skew`), so a
-/// jump during a round does not spoil the answers.
+/// All times are kept as *skews*: wall time minus this node's monotonic time. So a jump during a
+/// round does not spoil the answers. A `reading` has both clocks of the machine at one moment.
 ///
 /// Does no I/O: the caller performs the output. Not thread-safe. Cost: an event O(log members).
-/// Source: the offset and its error are those of Cristian, "Probabilistic clock
-/// synchronization" (1989).
+/// The offset and its error follow Cristian, "Probabilistic clock synchronization" (1989).
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -44,25 +42,26 @@ struct clock_answer {
   std::uint64_t round = 0;
   wall_point system;      ///< What the machine's clock shows.
   wall_point used;        ///< The time that the node uses.
-  bool confirmed = false; ///< `used` goes back to a majority.
+  bool confirmed = false; ///< `used` derives from a majority's time.
 
   friend bool operator==(const clock_answer&, const clock_answer&) = default;
 };
 
+/// The result of comparing this machine's wall clock with the others.
 enum class verdict : std::uint8_t {
-  agrees,   ///< Or nothing speaks against the clock.
-  differs,  ///< From the majority.
-  disputed, ///< From other nodes or from its own past, and there is no majority.
+  agrees,   ///< The own clock matches the majority, or nothing contradicts it.
+  differs,  ///< The majority agrees on another time.
+  disputed, ///< No majority, and the clock contradicts other nodes or its own past.
 };
 
-/// How far a node is that has just started.
+/// The progress of the first comparison after the node's start.
 enum class startup : std::uint8_t {
   waiting, ///< For the first answers.
   alone,   ///< None has come for a while.
   done,
 };
 
-/// What a member can contribute.
+/// Whether another node can take part in comparisons.
 enum class peer_kind : std::uint8_t {
   answers,
   too_old, ///< Runs a version that does not compare clocks.
@@ -72,8 +71,8 @@ enum class peer_kind : std::uint8_t {
 class comparison {
 public:
   struct settings {
-    duration offset_max{};
-    duration interval{};
+    duration offset_max{};      ///< Clocks agree if they differ by at most this.
+    duration interval{};        ///< Between rounds, while all is well.
     bool expects_peers = false; ///< The node knows addresses of others.
   };
 
@@ -82,11 +81,12 @@ public:
     std::vector<node_id> ask; ///< Send `question` to each.
     clock_query question{};
     std::optional<duration> jump{}; ///< The system's clock has jumped by so much.
-    time_point wake_at;
+    time_point wake_at;             ///< Call `tick` then.
   };
 
   comparison(const settings& config, const node_id& self, reading at);
 
+  /// Events: a peer's state changed, a query came (then send `answer_to`), an answer came, a timer.
   [[nodiscard]] output member(const node_id& id, peer_kind kind, reading at);
   [[nodiscard]] output asked(const clock_query& x, reading at);
   [[nodiscard]] output answered(const node_id& from, const clock_answer& x, reading at);

@@ -1,5 +1,5 @@
-/// Compares this node's wall clock with those of the others (`comparison`). It sets the node's
-/// clock, and raises an alert and tells the replicas when the system's clock is wrong.
+/// The actor that compares this node's wall clock with those of the others. If the machine's clock
+/// is wrong, it corrects the node's `guarded_clock`, raises an alert and tells the replicas.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -36,17 +36,18 @@ using comparison_actor = caf::typed_actor<
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
+/// Registers the wire formats of `clock_query` and `clock_answer`.
 void register_codecs(actors::message_codecs& codecs);
 
 /// `context` and `clock` must outlive the actor.
 struct comparison_environment {
   const actors::actor_context* context = nullptr;
-  guarded_clock* clock = nullptr;
+  guarded_clock* clock = nullptr; ///< The clock that the node's modules read.
   cluster::node_identity self;
-  cluster::links_actor links;
+  cluster::links_actor links; ///< Sends messages to other nodes.
   cluster::membership_actor membership;
   std::shared_ptr<parts::alerts> alerts;
-  std::shared_ptr<storage::reluctance> replicas;
+  std::shared_ptr<storage::reluctance> replicas; ///< Makes them avoid the master role.
   comparison::settings settings;
 };
 
@@ -78,7 +79,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
+/// Returns the actor's behavior; pass it to `spawn`.
 comparison_actor::behavior_type make_comparison(
   comparison_actor::stateful_pointer<comparison_state> self,
   comparison_environment environment);

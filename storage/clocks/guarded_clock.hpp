@@ -1,8 +1,6 @@
-/// The clock that the parts of a node read. Its wall time does not follow a jump of the
-/// system's wall clock until the node has compared that with other nodes.
-///
-/// Meanwhile the time goes on with the monotonic clock. Each reading makes this check itself,
-/// so there is no moment between a jump and its detection. Thread-safe.
+/// The clock that a node's modules read. Its wall time ignores a jump of the system's wall clock
+/// until the node has compared that with other nodes, and meanwhile advances with the monotonic
+/// clock. Each reading checks for a jump itself, so none is ever visible. Thread-safe.
 #pragma once
 
 #include "actors/engine/node_clock.hpp"
@@ -24,10 +22,11 @@ public:
   void
   schedule(caf::strong_actor_ptr receiver, duration delay, caf::message content) override;
 
-  /// Returns both clocks of the system, without the guard.
+  /// Returns the system's monotonic and wall time, without the guard.
   [[nodiscard]] reading read_system() const;
 
-  /// From now on, the wall time is the monotonic time plus `skew`.
+  /// Sets the wall time to the monotonic time plus `skew`, and `trust()` to `how`. The system's
+  /// wall time is still shown while it is within `jump_min` of that time.
   void use(duration skew, actors::wall_trust how);
 
 private:

@@ -1,4 +1,4 @@
-/// The two clocks of a machine at one moment.
+/// A machine's monotonic and wall clock at one moment, for detecting jumps of the wall clock.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -8,7 +8,7 @@
 namespace troupe::clocks {
 
 struct reading {
-  time_point now;
+  time_point now; ///< The monotonic time.
   wall_point wall;
 
   /// The wall time minus the monotonic time. It is constant while nobody sets the clock.
@@ -17,7 +17,7 @@ struct reading {
   }
 };
 
-/// A smaller change of the skew is followed without a comparison.
+/// The smallest change of the skew that is a jump, which a node first checks with other nodes.
 inline constexpr auto jump_min = duration{std::chrono::milliseconds{500}};
 
 } // namespace troupe::clocks

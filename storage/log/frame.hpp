@@ -1,12 +1,10 @@
-/// Frames: what the log of a node consists of. docs/internals/formats/node-log.md has the
-/// grammar.
+/// Encodes *frames*, the units of the write-ahead log that all Raft replicas of a node share
+/// (docs/internals/formats/node-log.md). A *record* is a Raft entry, and an *epoch* a Raft term.
 ///
-/// Each frame belongs to one replica. All frames of the log are numbered without gaps, so
-/// a missing one is noticed. Each frame contains the checksum of the previous frame of
-/// its replica, which shows whether a missing frame belonged to this replica.
-///
-/// The checksum of a header is seeded with the number of its segment, which is never
-/// reused. So frames that are left from an earlier use of the file are never valid.
+/// Each frame belongs to one replica. All frames are numbered without gaps, so a missing one is
+/// noticed. Each has the checksum of its replica's previous frame, which shows whose frame is
+/// missing. A header's checksum is seeded with the number of its segment, so frames left from an
+/// earlier use of the file are never valid.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -21,7 +19,7 @@
 
 namespace troupe::storage {
 
-/// A file of the log. Ascending, never reused.
+/// Identifies a segment, one file of the log. Ascending, never reused.
 using segment_number = strong<struct segment_number_tag, std::uint64_t>;
 
 /// Names the log of a replica within the log of its node.
@@ -38,21 +36,21 @@ struct log_key {
 
 /// Everything that the log says about a replica, except its records.
 struct log_state {
-  hard_state hard;
-  position base; ///< The last record before the beginning of the log.
-  position end;  ///< The last record. Later ones were cut off.
+  hard_state hard; ///< The epoch and the vote.
+  position base;   ///< The last record before the beginning of the log.
+  position end;    ///< The last record. Later ones were cut off.
 
-  /// The store that the log belongs to. A copy of another replica's store replaces both
-  /// the store and the log, so one frame must name them.
+  /// The replica's database that the log belongs to. A snapshot from another replica replaces both
+  /// the database and the log, so one frame must name them.
   store_number store{};
 
   friend bool operator==(const log_state&, const log_state&) = default;
 };
 
-/// The numbers are on disk.
+/// What the payload of a frame is. The numbers are on disk.
 enum class frame_kind : std::uint8_t {
   state = 1,   ///< A `log_state`, which replaces the earlier one.
-  records = 2, ///< Records behind the end. All have the same epoch.
+  records = 2, ///< Appended records. All have the same epoch.
   moved = 3,   ///< Copies of records from an older segment.
   removed = 4, ///< The replica has no log any more.
 };
@@ -76,7 +74,7 @@ struct frame_header {
 
   [[nodiscard]] lsn last() const { return before(first.seq + count); }
 
-  /// With header and padding.
+  /// Returns the size of the frame, with header and padding.
   [[nodiscard]] std::size_t bytes() const {
     return (frame_header_bytes + payload_bytes + frame_alignment - 1) / frame_alignment
            * frame_alignment;
@@ -92,8 +90,7 @@ struct frame_header {
 frame_header
 finish_frame(byte_buffer& out, std::size_t begin, segment_number in, frame_header x);
 
-/// Reads the header at the beginning of `bytes`; none if it is not a whole one of segment
-/// `in`.
+/// Parses the header at the start of `bytes`; none if incomplete, damaged or not of segment `in`.
 [[nodiscard]] std::optional<frame_header>
 read_frame_header(byte_view bytes, segment_number in);
 
@@ -101,7 +98,7 @@ read_frame_header(byte_view bytes, segment_number in);
 [[nodiscard]] std::optional<byte_view>
 read_payload(byte_view bytes, const frame_header& x);
 
-/// The payload of a frame of the kind `state`.
+/// These encode and decode the payload of a frame of the kind `state`.
 void append_state(byte_buffer& out, const log_state& x);
 [[nodiscard]] std::optional<log_state> read_log_state(byte_view payload);
 

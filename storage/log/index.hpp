@@ -1,9 +1,7 @@
-/// Where the records of one replica are in the segments of its node.
-///
-/// The index does not know single records. It knows stretches: parts of a segment, some
-/// 64 KiB long, which also contain frames of other replicas. Whoever reads a record
-/// searches its stretch. So for each GiB of the log, a replica needs at most 2 MiB of
-/// memory, however small its records are.
+/// Locates one replica's Raft records in the segments (files) of the write-ahead log that all
+/// replicas of a node share. It indexes only *stretches*: some 64 KiB of a segment, which also
+/// contain frames (batches of records) of other replicas. A reader searches the record's stretch.
+/// So a replica needs at most 2 MiB of memory per GiB of log, however small its records are.
 #pragma once
 
 #include "storage/log/frame.hpp"
@@ -14,10 +12,10 @@
 
 namespace troupe::storage {
 
-/// The length of a stretch, unless it has only one frame.
+/// The maximum length of a stretch, unless it has only one frame.
 inline constexpr std::uint64_t stretch_bytes_max = std::uint64_t{64} << 10;
 
-/// A part of a segment.
+/// A byte range in a segment.
 struct log_place {
   segment_number in;
   std::uint64_t begin = 0;
@@ -26,7 +24,7 @@ struct log_place {
   [[nodiscard]] std::uint64_t bytes() const { return end - begin; }
 };
 
-/// Records of one epoch that are close together.
+/// Consecutive records of one epoch (Raft term) that are close together. An `lsn` is a log index.
 struct stretch {
   lsn first;
   lsn last;
@@ -40,10 +38,10 @@ public:
   /// The index of a log without records, which continues behind `base`.
   explicit log_index(position base = {}) : base_{base}, end_{base} {}
 
-  [[nodiscard]] position base() const { return base_; }
-  [[nodiscard]] position end() const { return end_; }
+  [[nodiscard]] position base() const { return base_; } ///< Precedes the first record.
+  [[nodiscard]] position end() const { return end_; }   ///< The last record.
 
-  /// Ascending.
+  /// Returns all stretches, ascending by LSN.
   [[nodiscard]] const std::vector<stretch>& stretches() const { return stretches_; }
 
   /// Whether each record between `base` and `end` has a place. Always true, except for
@@ -53,15 +51,14 @@ public:
   /// Returns the stretch that contains a record; null if there is none.
   [[nodiscard]] const stretch* find(lsn seq) const;
 
-  /// Returns the position of a record from `base` to `end`.
-  /// @pre `complete()`.
+  /// Returns the epoch and LSN of a record from `base` to `end`. @pre `complete()`.
   [[nodiscard]] position position_of(lsn seq) const;
 
-  /// @pre `complete()`.
+  /// Returns which records belong to which epoch. @pre `complete()`.
   [[nodiscard]] epoch_history history() const;
 
   /// Returns the last record that must go so that the rest has at most `bytes_max` bytes;
-  /// `base` if it has no more. O(log).
+  /// `base` if nothing must go. O(stretches).
   [[nodiscard]] lsn last_beyond(std::uint64_t bytes_max) const;
 
   /// Adds the records from `first` to `last`, which become the end of the log.

@@ -1,9 +1,7 @@
-/// Records that were removed from the log of a replica, because its master does not have them.
-///
-/// With `storage.ack` "async" or "semi", clients may have been told that they were written. So
-/// they are saved in `lost+found/` of the replica first, each in a file of its own. People can
-/// read them, and write their content again. docs/internals/formats/node-log.md describes
-/// the files.
+/// Keeps the records that a replica truncates from its log because its master lacks them. With
+/// `storage.ack` "async" or "semi", clients may have been told that they were written. So they are
+/// first saved in the replica's `lost+found/`, one file each, where operators can read them and
+/// write their content again. docs/internals/formats/node-log.md describes the files.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -26,9 +24,9 @@ inline constexpr auto keep_store_name = "KEEP_STORE";
 /// Returns the replica that a directory with this name belongs to; none for other names.
 [[nodiscard]] std::optional<log_key> replica_of_directory(std::string_view name);
 
-// `directory` is that of a replica.
+// `directory` is that of one replica; `shards_directory` contains those of all replicas.
 
-/// Saves records. Their files are on disk afterwards, but not their names yet.
+/// Writes and syncs the records' files. Call `note_lost_records` next, to sync the directory.
 [[nodiscard]] error save_lost_records(
   disk& files, const std::string& directory, std::span<const record_ptr> records);
 
@@ -36,22 +34,22 @@ inline constexpr auto keep_store_name = "KEEP_STORE";
 [[nodiscard]] error note_lost_records(
   disk& files, const std::string& directory, const position& last, wall_point now);
 
-/// Returns all of them, in no particular order.
+/// Returns all saved records of one replica, in no particular order.
 [[nodiscard]] expected<std::vector<record_ptr>>
 read_lost_records(disk& files, const std::string& directory);
 
 /// Records that follow each other and were removed at the same time.
 struct lost_range {
-  log_key of;
+  log_key of; ///< The shard and the replica.
   position first;
   position last;
-  std::uint64_t cut_ms = 0; ///< When, in milliseconds since 1970; 0 if it is unknown.
+  std::uint64_t cut_ms = 0; ///< Time of removal, in ms since 1970; 0 if unknown.
   bool dismissed = false;   ///< An operator has dealt with them.
 
   friend bool operator==(const lost_range&, const lost_range&) = default;
 };
 
-/// Returns those of all replicas that the node has or had, the oldest first.
+/// Returns the lost ranges of all replicas that the node has or had, the oldest first.
 [[nodiscard]] expected<std::vector<lost_range>>
 list_lost_records(disk& files, const std::string& shards_directory);
 
@@ -60,7 +58,7 @@ list_lost_records(disk& files, const std::string& shards_directory);
   disk& files, const std::string& shards_directory, const lost_range& range, lsn first,
   std::size_t count_max);
 
-/// False if it is certain that the range has only the shard's own records, which change no row.
+/// Whether the range may contain user data. False only if all its records are internal ones.
 [[nodiscard]] bool
 may_have_rows(disk& files, const std::string& shards_directory, const lost_range& range);
 

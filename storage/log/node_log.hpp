@@ -1,24 +1,21 @@
-/// The write-ahead log of a node, which holds the Raft logs of all its replicas.
+/// The write-ahead log of a node, which holds the Raft logs of all its replicas. A *record* is a
+/// Raft entry, a *frame* a checksummed batch or state, and the *store* a replica's database.
 ///
-/// Changes of all replicas are collected in memory. `sync` writes them behind each other
-/// into one file, with one durable write. So the number of replicas does not change the cost
-/// of a round. The changes themselves never wait for the disk, and `begin_sync` lets another
-/// thread or the kernel do the write.
+/// Changes of all replicas are collected in memory and never wait for the disk. `sync` appends them
+/// to one file with one durable write, whatever the number of replicas. `begin_sync` lets another
+/// thread or the kernel do the write. The log also stores each replica's epoch (Raft term) and vote
+/// (`hard_state`), so an election needs no other file, and votes share a sync.
 ///
-/// The log also stores the epoch and the vote of each replica. An election needs no other
-/// file, and the votes of several replicas share a sync.
-///
-/// The log is a list of segments. The oldest segment is deleted when nobody needs its
-/// records any more. If it contains only a few that are needed, `clean` copies them to the
-/// end of the log. Each segment begins with the states of all replicas, so older segments
-/// are needed only for their records.
+/// The log is a list of *segments* (files). The oldest is deleted when nobody needs its records. If
+/// only a few are needed, `clean` copies them to the end of the log. Each segment begins with the
+/// states of all replicas, so older segments are needed only for their records.
 ///
 /// Not thread-safe. Every error of a change is final: the process must end
 /// (`actors/base/disk.hpp`), and the next start finds what was durable.
 ///
-/// Source: TiKV's Raft Engine works in a similar way.
-/// docs/internals/decisions/0002-log-as-durability.md explains the choice,
-/// docs/internals/formats/node-log.md the files.
+/// Source: TiKV's Raft Engine works in a similar way. The choice is explained in
+/// docs/internals/decisions/0002-log-as-durability.md, the files in
+/// docs/internals/formats/node-log.md.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -99,7 +96,7 @@ public:
 
   /// Begins the log of a new replica. Replaces an earlier log of the same replica.
   void create(const log_key& of, const hard_state& hard);
-  void save(const log_key& of, const hard_state& hard);
+  void save(const log_key& of, const hard_state& hard); ///< Stores epoch and vote.
   /// @pre the records follow the end.
   void append(const log_key& of, std::span<const record_ptr> records);
   /// Removes all records behind `last`. @pre it is from base to end.
@@ -144,11 +141,11 @@ public:
   /// if the file system does not allow that.
   [[nodiscard]] bool bypass_cache();
 
-  /// Notes beside the segments how far they are on disk, so that a start notices if they have
-  /// lost their end. Cost: one small write without a sync, if there were changes.
+  /// Records in a separate file how far the log is durable, so that a start notices a lost end.
+  /// Cost: one small write without a sync, if there were changes.
   [[nodiscard]] error mark_synced() { return mark_.raise(markable_); }
 
-  /// These split `mark_synced` into two steps. `mark` may run beside all other functions.
+  /// `mark(markable())` is `mark_synced` in two steps. `mark` may run beside all other functions.
   [[nodiscard]] std::uint64_t markable() const { return markable_; }
   [[nodiscard]] error mark(std::uint64_t number) { return mark_.raise(number); }
 
@@ -158,7 +155,7 @@ public:
   [[nodiscard]] expected<std::vector<record_ptr>>
   read(const log_key& of, lsn first, std::size_t bytes_max);
 
-  /// Returns the stretches that `read` would read, for `read_stretches` in another thread. Empty
+  /// Returns the file ranges that `read` would read, for `read_stretches` in another thread. Empty
   /// if the log does not have `first` on disk. Does not block.
   [[nodiscard]] std::vector<stretch>
   plan_read(const log_key& of, lsn first, std::size_t bytes_max) const;
@@ -184,10 +181,10 @@ public:
     const log_key& of, const position& stored, store_number store,
     const record_sink& behind_gap);
 
-  /// A damaged replica is removed, so its segments are not kept any longer.
+  /// Discards what is left of a damaged replica, so that its segments can be freed.
   void forget_damaged(const log_key& of);
 
-  /// Returns the damage that has only shortened logs since the last call.
+  /// Returns the damage found since the last call that only cost records which the store has.
   [[nodiscard]] std::map<log_key, error> take_harmless() {
     return std::exchange(harmless_, {});
   }
@@ -213,13 +210,12 @@ public:
     return std::exchange(shortened_, {});
   }
 
-  /// Returns what must be done with the files now; none if there is nothing to do, or if
-  /// the last job is not finished. Until the next segment is made, the log extends the
-  /// current one, so it never waits.
+  /// Returns the segment files to create or remove; none if there are none, or a job is unfinished.
+  /// Until the next segment is made, the log extends the current one, so it never waits.
   /// @pre `synced()`.
   [[nodiscard]] std::optional<segment_job> next_job();
 
-  /// @pre `job` was performed.
+  /// Reports that the caller has performed `job`, a result of `next_job`.
   [[nodiscard]] error finish(const segment_job& job);
 
   /// Performs all jobs in this thread.

@@ -1,10 +1,7 @@
-/// The connections of a SQL supervisor to its database servers, for checks and commands.
-///
-/// Only one connection at a time controls a server: it has the server's lock
-/// `control_lock`. To get it, a new connection ends that of the former supervisor and
-/// waits until its last statement has ended.
-///
-/// Runs on the loop of the node.
+/// Sends the health checks and commands of a SQL supervisor (the failover manager of a replication
+/// group) to its servers. Only the connection with the server's lock `control_lock` *controls* it.
+/// To get the lock, a new connection kills that of the former supervisor and waits until its last
+/// statement has ended. Runs on the node's event loop.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -29,10 +26,10 @@
 
 namespace troupe::sql {
 
-/// The server is under control.
+/// This supervisor has connected to the server and holds its lock.
 struct controlled {};
 
-/// The server is not under control, or no longer.
+/// The connection or the lock could not be obtained, or was lost.
 struct uncontrolled {
   bool is_refused = false; ///< Nothing listens there.
   std::string why;
@@ -48,6 +45,7 @@ struct beat_done {
   error failure;
 };
 
+/// A report about one server. `member_info` is the result of a `check` command.
 struct server_event {
   member_id server = 0;
   std::variant<controlled, uncontrolled, command_done, member_info, beat_done> what;
@@ -58,9 +56,9 @@ struct control_environment {
   const actors::node_clock* clock = nullptr;
   std::string user;
   std::string password;
-  duration silent_max{}; ///< For answers to checks, and for connecting.
-  duration drain_max{};
-  std::function<void(server_event)> tell;  ///< May be called by `send`.
+  duration silent_max{};                   ///< For answers to checks, and for connecting.
+  duration drain_max{};                    ///< Limits a command's waits for SQL locks.
+  std::function<void(server_event)> tell;  ///< Gets events, even within `send`.
   std::shared_ptr<const server_tls> tls{}; ///< Null: no TLS.
 };
 
@@ -69,16 +67,16 @@ public:
   explicit control(control_environment environment);
   ~control();
 
-  /// Controls the members of `group` and no others. Connects again when a connection ends.
+  /// Connects to the members of `group` and no others, and reconnects as needed. Call it first.
   void attach(const record& group);
 
-  /// Controls nothing more.
+  /// Closes all connections.
   void release();
 
-  /// @pre the server is under control, and has no other command.
+  /// Runs a command on the server `x.to`. @pre it is controlled, and has no other command.
   void send(const server_command& x, const record& group);
 
-  /// Commits a write through a second connection.
+  /// Commits a heartbeat write through a second connection, and reports `beat_done`.
   /// @pre the server is under control, and has no other heartbeat.
   void beat(member_id id);
 

@@ -1,8 +1,8 @@
-/// The decisions of the supervisor of a SQL replication group, as pure functions of what it has
-/// observed. They change only `next`, the draft of the record that it writes to the catalog next.
-/// The *holders* of a record are the servers that together have all acknowledged writes.
-///
-/// @pre `in.record` is known.
+/// The failover decisions of the supervisor of a SQL replication group, as pure functions. They
+/// change only `next`, the draft of the group's *record*: its members and roles, as stored in the
+/// catalog (the cluster's metadata store). *Holders* are the servers that together have all
+/// acknowledged writes. A *switch* is a failover or a planned switchover. A *task* is what a server
+/// needs before use, such as a restart or a copy of the data. @pre `in.record` is known.
 #pragma once
 
 #include "router/sql/supervisor/observed.hpp"
@@ -13,23 +13,23 @@
 
 namespace troupe::sql {
 
-/// What an operator wants.
+/// An operator's request: change the master, re-admit, add or remove a server, or set the domain.
 struct group_change {
   enum class kind : std::uint8_t { switchover, rejoin, add, remove, domain };
 
   std::uint64_t ticket = 0; ///< Returned with the answer.
   kind what = kind::switchover;
-  member_id server = 0; ///< 0: the best one, for `switchover`.
-  bool accepts_loss = false;
-  sql::member member{};     ///< For `add`.
+  member_id server = 0;      ///< The target. For `switchover`, 0 picks the best one.
+  bool accepts_loss = false; ///< Switch even if acknowledged writes may be lost.
+  sql::member member{};      ///< For `add`.
   member_id former = 0;     ///< The master before a `switchover`. The supervisor sets it.
-  std::uint32_t domain = 0; ///< For `domain`.
+  std::uint32_t domain = 0; ///< The new GTID domain, for `domain`.
 };
 
 struct change_answer {
   std::uint64_t ticket = 0;
-  error failure{}; ///< None: it is done.
-  std::string text{};
+  error failure{};    ///< Empty on success.
+  std::string text{}; ///< For the operator.
 };
 
 // -- holders.cpp: semi-synchronous slaves, while there is a master
@@ -59,8 +59,8 @@ void replace_master(const observed_group& in, record& next, time_point now);
 /// Deposes the master, and begins a new epoch.
 void begin_switch(const observed_group& in, record& next, member_task of_former);
 
-/// Whether a planned switch still has to close the old master. A former supervisor may have
-/// made that server read-only, and no more.
+/// Whether a planned switch must still make the old master read-only and disconnect its clients. A
+/// former supervisor may have done only the first step.
 /// @pre the state of the old master is known.
 [[nodiscard]] bool must_close_former(const observed_group& in);
 
@@ -84,7 +84,7 @@ void finish_switch(const observed_group& in, record& next, time_point now);
 /// Takes the master from the roles that the servers show, or reports that they are ambiguous.
 void find_master(const observed_group& in, record& next, time_point now);
 
-/// Replaces all that the record says about roles. It orders no copy, so nothing is erased.
+/// Makes `id` the master, and resets all roles in `next`. Orders no copy, so nothing is erased.
 void take_master(const observed_group& in, record& next, member_id id, bool accepts_loss);
 
 // -- next_commands.cpp: the steps that bring each server to its role
@@ -93,7 +93,7 @@ void take_master(const observed_group& in, record& next, member_id id, bool acce
 [[nodiscard]] std::optional<server_command>
 command_for(const observed_group& in, const member& x, time_point now);
 
-/// Returns the next job for the node on the server's machine, if any.
+/// Returns the next job (install, restart, copy, ...) for the node on the server's machine, if any.
 [[nodiscard]] std::optional<job>
 job_for(const observed_group& in, const member& x, time_point now);
 

@@ -1,7 +1,6 @@
-/// Supervises a group of database servers: the actor around `supervisor`.
-///
-/// Each node has one actor per group, but only that on the catalog's master node is active. The
-/// catalog is the cluster's replicated metadata store. `groups_actor` starts these actors.
+/// The actors that manage failover for groups of SQL servers (a master and its slaves). Each node
+/// has one `group_actor` per group, which does the I/O for the state machine `supervisor`. Only the
+/// one on the master node of the catalog (the cluster's replicated metadata store) is active.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -30,6 +29,7 @@
 
 namespace troupe::sql {
 
+/// Asks for the status of the named group.
 struct group_query {
   std::string group;
 };
@@ -37,11 +37,12 @@ struct group_query {
 /// A group, as its supervisor sees it.
 struct group_view {
   std::string group;
-  sql::record record;
+  sql::record record; ///< Members and roles, as stored in the catalog.
   std::map<member_id, server_view> servers;
-  std::optional<sql::commit_wait> commit_wait{};
+  std::optional<sql::commit_wait> commit_wait{}; ///< Set while commits stall.
 };
 
+/// An operator's request, such as a switchover. The reply is a text for the operator.
 struct group_request {
   std::string group;
   group_change what;
@@ -61,17 +62,18 @@ using group_actor = caf::typed_actor<
 class group_state;
 using group_pointer = group_actor::stateful_pointer<group_state>;
 
+/// The dependencies that all `group_actor`s of a node share.
 struct group_environment {
   const actors::actor_context* context = nullptr;
   node_id node;
-  std::string process; ///< Differs for each process.
-  router::data_client_actor data;
+  std::string process;            ///< A unique name of this process.
+  router::data_client_actor data; ///< Reads and writes the catalog.
   router::data_router_actor router;
   boost::asio::io_context* sockets = nullptr;
   supervisor_rules rules;
-  sql::owner owner;
+  sql::owner owner; ///< The SQL account of the supervisor.
 
-  /// Passes work to the node of the server. `done` runs in `self`.
+  /// Starts or polls a job (restart, copy, ...) on the server's node. `done` runs in `self`.
   std::function<void(
     group_pointer self, const work_request& x,
     std::function<void(expected<work_state>)> done)>
@@ -83,13 +85,13 @@ struct group_environment {
     std::function<void(std::optional<std::uint64_t> free_bytes)> done)>
     measure;
 
-  /// Writes an event to the cluster's journal.
+  /// Writes an event to the journal, the cluster's event history for operators.
   std::function<void(const std::string& group, const std::string& text)> tell;
 
   std::shared_ptr<parts::alerts> alerts;
   std::shared_ptr<const server_tls> tls; ///< To the servers. Null: none.
 
-  /// Drops the handles of actors, or the engine could not end.
+  /// Drops the actor handles, which would block the shutdown of the actor system.
   void release() {
     data = nullptr;
     router = nullptr;
@@ -140,23 +142,22 @@ private:
   std::vector<parts::alert> raised_;
 };
 
-/// Spawn function.
-/// @pre `environment` outlives the actor.
+/// Returns the behavior of the actor for `group`; pass it to `spawn`. `environment` outlives it.
 group_actor::behavior_type
 make_group(group_pointer self, std::string group, const group_environment* environment);
 
 // -- all groups
 
-/// All groups, as the catalog has them. Nothing is known about their servers.
+/// Asks for all groups as the catalog has them. `group_view::servers` stays empty.
 struct list_groups {};
 
 /// Follows the groups of database servers in the catalog: starts a `group_actor` for
 /// each, and tells the operator's script about new roles of servers on this machine.
 using groups_actor = caf::typed_actor<
-  // From the registry.
+  // Changes of the catalog, from the registry (the node's gossiped copy of the metadata).
   caf::replies_to<registry::push>::with<std::uint64_t>,
   caf::replies_to<list_groups>::with<std::vector<group_view>>,
-  // For the group that it names. Fails with ec::not_found if there is none.
+  // Forwarded to the named group's actor. Fail with ec::not_found if there is none.
   caf::replies_to<group_query>::with<group_view>,
   caf::replies_to<group_request>::with<std::string>>;
 
@@ -164,9 +165,9 @@ struct groups_environment {
   const actors::actor_context* context = nullptr;
   const group_environment* group = nullptr;
   registry::registry_actor registry;
-  agent_actor agent;
+  agent_actor agent;  ///< Runs `script`.
   std::string node;   ///< The name of this node.
-  std::string script; ///< Empty: none.
+  std::string script; ///< Is run when a local server changes its role. Empty: none.
 };
 
 class groups_state {
@@ -195,8 +196,7 @@ private:
   std::map<std::pair<std::string, member_id>, bool> is_master_; // As told.
 };
 
-/// Spawn function.
-/// @pre what `environment` points to outlives the actor.
+/// Returns the actor's behavior, for `spawn`. What `environment` points to outlives the actor.
 groups_actor::behavior_type
 make_groups(groups_state::pointer self, groups_environment environment);
 

@@ -1,6 +1,7 @@
-/// What the supervisor of a SQL replication group knows: the group's record in the catalog, and
-/// each server's observed state. Only `supervisor` changes it; decisions read it. To *confirm* is
-/// to send a semi-synchronous acknowledgement. The *holders* together have all acknowledged writes.
+/// What the supervisor (failover manager) of a SQL replication group knows: the group's *record* of
+/// members and roles in the catalog (the cluster's metadata store), and each server's state. Only
+/// `supervisor` changes it. To *confirm* is to send a semi-synchronous ack. The *holders* together
+/// have all acknowledged writes. A *command* is SQL; a *job* (restart, copy) is a node's work.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -18,73 +19,73 @@ namespace troupe::sql {
 struct supervisor_rules {
   duration silent_max = std::chrono::seconds{2}; ///< Then a server counts as down.
   duration check_interval = std::chrono::milliseconds{500};
-  duration drain_max = std::chrono::seconds{3};
+  duration drain_max = std::chrono::seconds{3}; ///< A switchover's wait for clients.
   /// How long writes wait for a slave when none is there. 0: for ever.
   duration alone_after = std::chrono::seconds{10};
   bool rejoins = true;             ///< A former master needs no operator to rejoin.
-  std::uint64_t disk_free_min = 0; ///< With less, a master is replaced if that helps.
+  std::uint64_t disk_free_min = 0; ///< With fewer bytes, replace a master if that helps.
   std::string cluster{}; ///< A record with another cluster id has been restored.
 };
 
-/// InnoDB counts its transactions anew only if nobody has asked for 100 ms.
+/// The pause between counts of open transactions: InnoDB recounts only after 100 ms unasked.
 inline constexpr auto count_interval = duration{std::chrono::milliseconds{120}};
 
 /// The state of one server. `check_at`, `command_at`, `beat_at`, `acknowledge_at`, `conform_at`
 /// and `job_at` are the earliest times for the next step of that kind.
 struct observed_server {
   bool is_connected = false;
-  bool is_controlled = false;     // Nobody else is in charge since it was connected.
-  std::uint64_t connected_in = 0; // The number of the catalog's last operation then.
-  bool is_refused = false;
+  bool is_controlled = false;     // No other supervisor took over since the connect.
+  std::uint64_t connected_in = 0; // `catalog_operations` at the connect.
+  bool is_refused = false;        // Nothing listens at its address.
   std::string failure;
   time_point answered_at{};
-  std::optional<member_info> info;
-  bool is_fresh = false; // No command has changed the state.
-  std::optional<command_kind> busy;
+  std::optional<member_info> info;  // The result of the last health check.
+  bool is_fresh = false;            // No command or job has outdated `info`.
+  std::optional<command_kind> busy; // The command in progress.
   time_point check_at{};
   time_point command_at{};
-  time_point asked_at{};         // When the last command was sent.
-  time_point checked_at{};       // When the check that has found the state was sent.
-  time_point confirmed_at{};     // When it replicated and confirmed last.
-  std::optional<position> start; // What it had when it began to follow.
-  bool has_refused_close = false;
-  bool has_ended_clients = false; // It has done so in this switch.
-  global_values to_adopt;         // What has changed at the master.
+  time_point asked_at{};          // When the last command was sent.
+  time_point checked_at{};        // When the check behind `info` was sent.
+  time_point confirmed_at{};      // When it replicated and confirmed last.
+  std::optional<position> start;  // What it had when it began to follow.
+  bool has_refused_close = false; // The command to become read-only has failed.
+  bool has_ended_clients = false; // Its clients were disconnected in this switch.
+  global_values to_adopt;         // The master's changed globals, to set here.
   std::optional<std::uint64_t> disk_free_bytes;
-  time_point disk_at{}; // When it is measured next.
-  std::optional<time_point> out_since;
+  time_point disk_at{};                // When it is measured next.
+  std::optional<time_point> out_since; // Out of service since then.
 
-  bool is_beating = false;
+  bool is_beating = false; // A heartbeat write is in progress.
   time_point beat_at{};
   std::string beat_failure;
   std::optional<time_point> unproven_since; // The first heartbeat without success.
   std::optional<time_point> stalled_since;  // Commits wait, and none is confirmed.
   time_point acknowledge_at{};
   std::optional<time_point> behind_since; // It lacks writes, and receives no byte.
-  bool receives_nothing = false;
+  bool receives_nothing = false;          // `behind_since` is `silent_max` old.
   time_point conform_at{};
 
-  sql_wrong_settings wrong_settings; // The last ones that a check has found.
-  std::optional<time_point> wrong_at;
+  sql_wrong_settings wrong_settings;  // The last ones that a check has found.
+  std::optional<time_point> wrong_at; // When they were found.
   std::optional<std::uint64_t> unconfirmed_commits; // At the last check.
   std::optional<position> unconfirmed; // Acknowledged, and perhaps at no holder.
   std::optional<time_point> unconfirmed_at;
   std::optional<time_point> stranger_since; // A slave confirms that is no member.
 
   std::optional<position> had; // Its GTIDs when the master's check was sent.
-  bool has_own_writes = false; // That check has not found them.
+  bool has_own_writes = false; // That check showed that the master lacks some of `had`.
 
-  std::optional<server_job_kind> job;
+  std::optional<server_job_kind> job; // The job in progress.
   time_point job_at{};
   std::string job_failure;
-  std::uint32_t job_domain = 0; // The job writes it into the options.
-  member_id job_source = 0;     // The server that the job copies.
-  std::optional<member_task> finished;
-  bool is_replayed = false;
+  std::uint32_t job_domain = 0;        // The job writes it into the options.
+  member_id job_source = 0;            // The server that the job copies.
+  std::optional<member_task> finished; // Done, but still in the record.
+  bool is_replayed = false;            // It has applied its relay log since the connect.
   bool cannot_replay = false;
   std::optional<bool> cuts_log; // A restart drops unconfirmed commits. None: unknown.
 
-  /// The master or the server's data have changed.
+  /// Discards the GTID comparisons. Call it when the master or the server's data have changed.
   void forget_writes() {
     had.reset();
     unconfirmed.reset();
@@ -112,9 +113,9 @@ public:
   time_point had_slave_at{}; ///< When a slave confirmed writes last.
   std::optional<time_point> masterless_since{};
 
-  // -- events
+  // -- events: each `note_` function updates the fields above
 
-  /// Drops what another supervisor may have outdated.
+  /// Resets the observations of all servers, which another supervisor may have outdated.
   void forget_servers(time_point now);
 
   void note_record_read(sql::record x, time_point now);
@@ -132,7 +133,7 @@ public:
 
   // -- queries
 
-  /// Whether this node leads, and the catalog says so.
+  /// Whether this node has to supervise, and the record names this supervisor.
   [[nodiscard]] bool is_in_charge() const {
     return is_leading && record && record->supervisor == self;
   }

@@ -1,7 +1,6 @@
-/// The file with the options that a database server needs in a group.
-///
-/// The server reads it after its other files, so it takes precedence. Options on the command
-/// line, and MySQL's `SET PERSIST`, take precedence over all files.
+/// Generates the option file (my.cnf fragment) that a SQL server needs in a replication group that
+/// troupe supervises. The server reads it last, so it overrides the other files. The command line
+/// and MySQL's `SET PERSIST` override all files.
 #pragma once
 
 #include "router/sql/supervisor/record.hpp"
@@ -12,7 +11,7 @@
 namespace troupe::sql {
 
 struct options_place {
-  std::string file; ///< For the options of troupe alone.
+  std::string file; ///< The path of troupe's own option file.
 
   /// The server's `--defaults-file`, which must include `file`. Empty if the server reads
   /// `file` by default.
@@ -21,15 +20,15 @@ struct options_place {
   bool operator==(const options_place&) const = default;
 };
 
-/// Finds the place for a server. Fails with ec::wrong_state
-/// if it reads no files, or if its `--defaults-file` is a relative path.
+/// Chooses the file's location from how the server was started. Fails with ec::wrong_state if the
+/// server reads no files, or if its `--defaults-file` is a relative path.
 [[nodiscard]] expected<options_place> options_place_of(const process& x);
 
 struct options {
-  member_id id = 0;
-  std::uint32_t domain = 0; ///< The GTID domain of the group.
-  std::string binlog{};     ///< The option log-bin.
-  bool cuts_log = false;    ///< A restart drops transactions that no slave has confirmed.
+  member_id id = 0;          ///< The server's number in its group.
+  std::uint32_t domain = 0;  ///< The GTID domain of the group.
+  std::string binlog{};      ///< The option log-bin.
+  bool cuts_log = false;     ///< A restart drops commits that no slave has acked.
   std::string certificate{}; ///< A file with a key and a certificate. Empty: none.
 };
 
@@ -37,7 +36,7 @@ struct options {
 [[nodiscard]] std::string
 options_text(sql_dialect dialect, const options_place& place, const options& x);
 
-/// `text` with the line that includes the options. Unchanged if it has that line.
+/// Returns `text`, the content of `place.including`, with an `!include` of `place.file` if missing.
 [[nodiscard]] std::string with_include(std::string text, const options_place& place);
 
 /// The file with the certificate that troupe makes, in the data directory of the server.

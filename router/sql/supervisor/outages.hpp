@@ -10,7 +10,7 @@
 
 namespace troupe::sql {
 
-/// The master does not commit.
+/// Describes a stall of commits at the master.
 struct commit_wait {
   duration time{};   ///< How long commits have waited.
   std::string why{}; ///< The cause and the remedy.
@@ -27,8 +27,8 @@ struct outage {
 /// What `sql status` shows about a server.
 struct server_view {
   bool is_connected = false;
-  std::optional<member_info> info;
-  std::string failure;
+  std::optional<member_info> info; ///< Replication status from the last health check.
+  std::string failure;             ///< The last error of a connection, command or job.
   std::optional<std::uint64_t> disk_free_bytes;
   bool is_short_of_disk = false;
   bool receives_nothing = false; ///< A connected slave is behind, but gets no bytes.
@@ -38,7 +38,7 @@ struct server_view {
 [[nodiscard]] server_view
 view_server(const observed_group& in, member_id id, time_point now);
 
-/// Returns none unless commits have waited for `silent_max`.
+/// Returns the master's stall, or none unless commits have waited for `in.rules.silent_max`.
 [[nodiscard]] std::optional<commit_wait>
 commit_wait_of(const observed_group& in, time_point now);
 

@@ -1,7 +1,6 @@
-/// Inspects, starts, stops, configures and queries this machine's SQL servers. All functions block.
-///
-/// The node must see their processes and files, and log in through their Unix sockets: it
-/// runs as root, or as the user of the servers.
+/// Inspects, starts, stops, configures and queries this machine's SQL servers, for automatic
+/// failover. All functions block. The node must see the servers' processes and files, and log in
+/// through their Unix sockets: it runs as root, or as the user of the servers.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -16,18 +15,18 @@
 
 namespace troupe::sql {
 
-/// What `sql init` has to know of a server.
+/// What the shell command `sql init` must know of a server to put it into a replication group.
 struct instance {
-  sql::process process{};
-  member_id id = 0;
+  sql::process process{}; ///< Its command line, user and paths.
+  member_id id = 0;       ///< Its present `server_id`.
   std::string version{};
   std::string report_host{}; ///< The advertised host, if behind another address.
   std::uint16_t report_port = 0;
-  std::string databases{}; ///< The user databases, separated by commas.
-  bool runs_events = false;
+  std::string databases{};      ///< The user databases, separated by commas.
+  bool runs_events = false;     ///< Its event scheduler is on.
   std::string uncopyable{};     ///< Tables whose rows a copy would lack, with commas.
   std::string position{};       ///< Its GTIDs.
-  std::uint64_t supervisor = 0; ///< The connection that controls it. 0: none.
+  std::uint64_t supervisor = 0; ///< Connection id of its failover manager. 0: none.
 };
 
 /// Inspects the server on `port`. Fails with ec::not_found if there is none, ec::unauthorized if it
@@ -79,10 +78,10 @@ struct instance {
 /// The first row of a query. Empty if it has none. Values lose their line breaks.
 [[nodiscard]] expected<sql_row> query_local_row(const process& x, std::string_view query);
 
-/// Whether the server has refused the login.
+/// Whether an error of `query_locally` means that the server has refused the login.
 [[nodiscard]] bool is_refused_login(const error& x);
 
-/// The failure of `query_locally` as ec::unauthorized, with its remedy.
+/// Turns `why`, an error of `query_locally`, into ec::unauthorized with advice for the operator.
 [[nodiscard]] error explain_refusal(sql_dialect x, std::uint16_t port, const error& why);
 
 } // namespace troupe::sql

@@ -1,5 +1,5 @@
-/// Installs, restarts, recovers and clones the supervised SQL servers of this machine. All
-/// functions block.
+/// Installs, restarts, recovers and clones this machine's SQL servers for their supervisor
+/// (failover manager). All functions block. `domain` is the GTID domain of the replication group.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -14,17 +14,17 @@
 
 namespace troupe::sql {
 
-/// The account of the supervisor.
+/// The SQL account with which the supervisor logs in.
 struct owner {
   std::string user;
   std::string password;
 };
 
-/// Runs any job except `copy` on the server `on`. `domain` is the GTID domain of its group.
+/// Runs any job except `copy` on the server `on`. Copies use the classes below or `clone_mysql`.
 [[nodiscard]] error run_server_job(
   server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
 
-/// The data of a running MariaDB server, as a stream.
+/// Streams a backup of a running MariaDB server (mariadb-backup). Call `open`, then `read`.
 class copy_source : public noncopyable {
 public:
   [[nodiscard]] static expected<std::unique_ptr<copy_source>>
@@ -44,7 +44,7 @@ private:
   std::unique_ptr<actors::memory_descriptor> errors_;
 };
 
-/// Replaces the data of a MariaDB server.
+/// Replaces a MariaDB server's data. Call `open`, `write` each chunk of a `copy_source`, `finish`.
 class copy_target : public noncopyable {
 public:
   [[nodiscard]] static expected<std::unique_ptr<copy_target>> open(const member& to);
@@ -57,7 +57,7 @@ public:
 
   [[nodiscard]] error write(std::string_view bytes);
 
-  /// All bytes have been written: ends the server, replaces its data, and starts it.
+  /// Stops the server, replaces its data with the received backup, and starts it.
   [[nodiscard]] error finish(std::uint32_t domain);
 
 private:
@@ -71,6 +71,7 @@ private:
 
 // -- the jobs that differ for MySQL
 
+/// Restarts the server with troupe's options, and creates the supervisor's account and tables.
 [[nodiscard]] error
 install_mysql(const member& on, std::uint32_t domain, const sql::owner& owner);
 
@@ -80,7 +81,7 @@ install_mysql(const member& on, std::uint32_t domain, const sql::owner& owner);
 /// Fails if a copy of this server would lack rows.
 [[nodiscard]] error check_mysql_donor(const process& x);
 
-/// Erases the data of the server, which then fetches those of `from` by itself.
+/// Replaces the data of `on` with that of `from`, using MySQL's CLONE.
 [[nodiscard]] error clone_mysql(
   const member& on, const member& from, std::uint32_t domain, const sql::owner& owner);
 

@@ -1,5 +1,6 @@
-/// What the catalog stores about a supervised group of database servers. The supervisor
-/// changes it before each decision takes effect, and only if nobody else has changed it.
+/// The *record* of a SQL replication group: its members and roles, as stored in the catalog (the
+/// cluster's metadata store). The group's supervisor (failover manager) updates the record by
+/// compare-and-swap before each decision takes effect.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -38,18 +39,18 @@ enum class member_task : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(member_task x);
 
-/// Why a server waits, and what `sql rejoin` would cost.
+/// Returns `why` a server waits, followed by advice on the command `sql rejoin` and its risk.
 [[nodiscard]] std::string with_rejoin_advice(std::string_view why);
 
 /// How a server was started, so that it can be started again.
 struct process {
   std::vector<std::string> command{};
-  std::string folder{}; ///< Its working directory.
-  std::uint32_t user = 0;
-  std::uint32_t group = 0;
-  std::string unit{}; ///< Its systemd unit. Empty: none.
-  std::string socket{};
-  std::string data{};
+  std::string folder{};    ///< Its working directory.
+  std::uint32_t user = 0;  ///< Unix uid.
+  std::uint32_t group = 0; ///< Unix gid.
+  std::string unit{};      ///< Its systemd unit. Empty: none.
+  std::string socket{};    ///< The path of its Unix socket.
+  std::string data{};      ///< Its data directory.
   std::string pid_file{};
   std::string binlog{}; ///< The option log-bin.
   sql_dialect dialect = sql_dialect::mariadb;
@@ -58,6 +59,7 @@ struct process {
   bool operator==(const process&) const = default;
 };
 
+/// One database server of the group.
 struct member {
   member_id id = 0;
   actors::address address{};  ///< Where others reach it.
@@ -75,9 +77,9 @@ struct member {
 struct record {
   using state = published_roles::state;
 
-  std::uint64_t epoch = 0; ///< Increases with each switch of the master.
-  state what = state::serving;
-  member_id master = 0; ///< 0: none has been chosen yet.
+  std::uint64_t epoch = 0;     ///< Increases with each switch of the master.
+  state what = state::serving; ///< Serving, switching masters, or lost (no master).
+  member_id master = 0;        ///< 0: none has been chosen yet.
   std::vector<member> members{};
   std::string failure{}; ///< For people, if `lost`.
 
@@ -85,18 +87,18 @@ struct record {
   /// when each of them has told what it has.
   server_ids holders{};
 
-  std::string supervisor{};  ///< Who makes the decisions.
+  std::string supervisor{};  ///< The name of the supervisor in charge.
   std::uint64_t term = 0;    ///< Increases with each new supervisor.
   member_id wanted = 0;      ///< The next master, if an operator has chosen it.
-  member_id former = 0;      ///< The master before the switch.
+  member_id former = 0;      ///< The old master during a switch, else 0.
   bool is_alone = false;     ///< The master does not wait for slaves.
   position newest{};         ///< The acknowledged transactions that were seen.
   bool checks_hosts = false; ///< The default of `sql.check_hosts`.
   bool runs_events = false;  ///< The master has `event_scheduler=ON`.
-  std::uint32_t domain = 0;  ///< See `domains.hpp`. 0: it has none of its own.
+  std::uint32_t domain = 0;  ///< The group's GTID domain. 0: none of its own.
   sql_dialect dialect = sql_dialect::mariadb; ///< All members have it.
   std::string cluster{};                      ///< The supervisor's cluster, if known.
-  bool is_outdated = false; ///< It may be older than the servers: see `outdated.cpp`.
+  bool is_outdated = false; ///< May be older than the servers, as after a restore.
 
   bool operator==(const record&) const = default;
 
@@ -111,7 +113,7 @@ struct record {
 
 [[nodiscard]] std::string encode(const record& x);
 
-/// Fails with ec::malformed.
+/// Parses the result of `encode`. Fails with ec::malformed.
 [[nodiscard]] expected<record> decode_record(std::string_view bytes);
 
 void to_wire(const member& x, v1::GroupMember& out);

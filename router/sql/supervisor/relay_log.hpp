@@ -1,7 +1,5 @@
-/// Finds what a slave has received but not applied, in the files of its relay log.
-///
-/// Source of the format: https://mariadb.com/kb/en/replication-protocol/, and
-/// sql/log_event.h of MariaDB 10.11.
+/// Finds what a restarted MariaDB slave has in its relay log but has not applied, for a replay.
+/// Format: https://mariadb.com/kb/en/replication-protocol/ and sql/log_event.h of MariaDB 10.11.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -17,7 +15,7 @@ namespace troupe::sql {
 
 struct relay_file {
   std::string name;
-  std::string_view bytes; ///< All of it.
+  std::string_view bytes; ///< The whole content.
 };
 
 struct relay_place {
@@ -30,18 +28,13 @@ struct relay_place {
 struct relay_range {
   relay_place begin;
   relay_place end;
-  position last; ///< The position of a server that has applied them.
+  position last; ///< The GTID position of a server that has applied them.
   bool operator==(const relay_range&) const = default;
 };
 
-/// Returns none if the server has applied everything. Fails with ec::wrong_state if the
-/// files are encrypted.
-///
-/// A crash can interrupt the last transaction. It is left out, and nobody was promised it
-/// because of this slave: a slave confirms a transaction when it has all of it.
-///
-/// @param files in the order in which they were written.
-/// @param applied by the server.
+/// Returns the transactions in `files` (oldest first) beyond the GTID position `applied`, or none.
+/// Fails with ec::wrong_state if the files are encrypted. Omits a last transaction that a crash has
+/// cut short, which is safe: a slave acknowledges only complete transactions.
 [[nodiscard]] expected<std::optional<relay_range>>
 find_unapplied(const std::vector<relay_file>& files, const position& applied);
 

@@ -1,5 +1,5 @@
-/// What the supervisor of a SQL replication group exchanges with its members: the replication
-/// status of a server, commands that it gets as SQL, and jobs for the node on its machine.
+/// What the supervisor (failover manager) of a SQL replication group exchanges with the servers:
+/// their replication status, commands that run as SQL, and jobs for the node on their machine.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -38,42 +38,42 @@ struct member_info {
   bool receives = false;                   ///< Its I/O thread runs.
   bool is_connected = false;               ///< That thread reaches the master.
   bool applies = false;                    ///< Its SQL thread runs.
-  position applied{};                      ///< With the commits that wait for a slave.
+  position applied{};                      ///< GTIDs, with commits that await a slave.
   position received{};                     ///< Includes what it has applied.
-  std::uint64_t transactions = 0;          ///< Counts the open ones of clients.
+  std::uint64_t transactions = 0;          ///< Open transactions of clients.
   std::optional<duration> lag{};
   sql::obstacle obstacle = sql::obstacle::none;
-  std::string failure{};             ///< The server's own words about the obstacle.
+  std::string failure{};             ///< The server's replication error message.
   binlog_place read_up_to{};         ///< The end of what it has received from its master.
   std::uint64_t waiting_commits = 0; ///< They wait for a slave's confirmation.
   std::uint64_t confirmed_commits = 0; ///< Increases when such a wait ends.
-  bool runs_events = false;
+  bool runs_events = false;            ///< Its event scheduler is on.
   global_values globals{};
-  std::uint32_t domain = 0; ///< `gtid_domain_id`
-  bool conforms = true;     ///< It has the settings that `conform` makes.
-  sql_wrong_settings wrong_settings{};
+  std::uint32_t domain = 0;            ///< `gtid_domain_id`
+  bool conforms = true;                ///< It has the settings that `conform` makes.
+  sql_wrong_settings wrong_settings{}; ///< Those that make a failover unsafe.
   std::uint32_t server_id = 0;
-  std::uint64_t confirming_slaves = 0;   ///< Also those that are no members.
+  std::uint64_t confirming_slaves = 0;   ///< Semi-sync slaves, including non-members.
   std::uint64_t unconfirmed_commits = 0; ///< Increases when a wait ends without a slave.
-  bool has_given_up = false; ///< In spite of `waits_for_slaves`, as after a time-out.
+  bool has_given_up = false; ///< Semi-sync is enabled but off, as after a timeout.
 };
 
 enum class command_kind : std::uint8_t {
-  check, ///< Tell the state.
-  seal,  ///< Receive nothing more, but apply what has been received.
-  open,  ///< Become the master: follow nobody, wait for slaves, accept writes.
-  close, ///< Accept no writes, and run no events.
-  admit, ///< Let only these slaves connect.
-  follow,
+  check,           ///< Report a `member_info`.
+  seal,            ///< Receive nothing more, but apply what has been received.
+  open,            ///< Become the master: follow nobody, wait for slaves, accept writes.
+  close,           ///< Accept no writes, and run no events.
+  admit,           ///< Let only these slaves connect.
+  follow,          ///< Replicate from `server_command::master`.
   confirm,         ///< As a slave, confirm what is received from now on.
   wait_for_slaves, ///< Wait for a slave with each commit.
   go_alone,        ///< Wait for no slaves.
   dismiss,         ///< Follow nobody any more.
-  /// Take it as confirmed that a slave has the binlog up to a place. It ends the connection.
+  /// Release waiting commits by confirming the binlog up to `up_to`. Ends the connection.
   acknowledge,
-  stop_events,
-  adopt, ///< Change global settings.
-  /// Use the domain of the group. It ends the connections of clients, which keep theirs.
+  stop_events, ///< Turn the event scheduler off.
+  adopt,       ///< Change global settings.
+  /// Set the group's GTID domain. Disconnects clients, whose sessions would keep the old one.
   take_domain,
   conform, ///< Undo changes of settings on which supervision and moves depend.
 };
@@ -99,18 +99,17 @@ struct server_command {
 enum class server_job_kind : std::uint8_t {
   install, ///< Write its settings, restart it, and create the accounts.
   start,   ///< Start it if it has crashed.
-  restart, ///< End it at once. It is read-only. MariaDB drops what is unconfirmed.
+  restart, ///< Kill and restart it read-only. MariaDB drops unconfirmed commits.
   replay,  ///< Apply what it had received before it was restarted.
   copy,    ///< Replace its data by those of another server.
-  /// A restart drops what no slave has confirmed: right for a master that waits for slaves.
-  /// MySQL cannot do that, and keeps all.
+  /// Configure restarts to drop unconfirmed commits, for a semi-sync master. MySQL keeps them.
   cut_log,
-  keep_log, ///< A restart keeps all writes.
+  keep_log, ///< Configure restarts to keep all writes.
 };
 
 [[nodiscard]] std::string_view to_string(server_job_kind x);
 
-/// Done by the node on the server's machine.
+/// Work on the process or files of the server `to`, done by the troupe node on its machine.
 struct job {
   member_id to = 0;
   server_job_kind what = server_job_kind::start;

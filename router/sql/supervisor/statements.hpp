@@ -1,5 +1,5 @@
-/// The SQL behind a supervisor's commands, and what servers answer.
-/// `statements.cpp` has that of MariaDB 10.11, and `mysql_statements.cpp` that of MySQL.
+/// Builds the SQL with which a supervisor (failover manager) checks and reconfigures the servers of
+/// a replication group, and parses the answers. For MariaDB 10.11 and MySQL. Does no I/O.
 #pragma once
 
 #include "router/sql/protocol/result.hpp"
@@ -18,7 +18,7 @@ inline constexpr auto control_lock = std::string_view{"troupe.control"};
 
 /// What the statements need besides the command.
 struct command_context {
-  const record* group = nullptr;
+  const record* group = nullptr; ///< The members and their roles.
   std::string user;      ///< Accounts for replication are called `<user>_<server_id>`.
   std::string password;  ///< All these accounts have it.
   duration timeout{};    ///< For locks of the server.
@@ -28,9 +28,10 @@ struct command_context {
 /// Stands before a statement whose failure does not end its script. KILL needs none.
 inline constexpr auto may_fail_mark = std::string_view{"/* may fail */ "};
 
+/// The steps that perform one `server_command`.
 struct command_script {
-  /// MySQL has no loops outside of stored programs. So the rows of a SELECT are further
-  /// statements, in the column `statement`. They are executed next, and may fail.
+  /// Run first, in order. If a SELECT returns a column `statement`, its values run next and may
+  /// fail. This replaces loops, which MySQL has only in stored programs.
   std::vector<std::string> statements{};
 
   /// Then this query is repeated until its value is 0. Empty: it is not needed.
@@ -47,8 +48,8 @@ script_of(const server_command& x, const command_context& in);
 /// What a supervisor sends besides commands.
 struct queries {
   std::string settings;  ///< Makes a session independent of the global settings.
-  std::string variables; ///< A check's first row goes to `read_info`.
-  std::string slave;     ///< The second query of a check.
+  std::string variables; ///< The first query of a health check, for `read_info`.
+  std::string slave;     ///< Its second query: the slave status.
   std::string heartbeat; ///< Commits a write that is replicated.
 };
 
@@ -60,7 +61,7 @@ struct queries {
   sql_dialect x, const sql_row& variables, const sql_row& slave,
   const sql_row& binlog = {});
 
-/// Quotes a text.
+/// Returns `x` as an escaped SQL string literal.
 [[nodiscard]] std::string quote_text(std::string_view x);
 
 // -- what the statements for MariaDB and for MySQL have in common
@@ -72,8 +73,7 @@ inline constexpr auto replay_id = std::uint32_t{4'294'967'295};
 /// The quoted user with which the server `id` replicates.
 [[nodiscard]] std::string replication_user(const command_context& in, member_id id);
 
-/// The query for `command_script::until_zero`: the connections of slaves that `x` does not admit.
-/// Empty if it admits all.
+/// Returns the `until_zero` query that counts connections of slaves not in `x.slaves`, or "".
 [[nodiscard]] std::string
 count_refused(const server_command& x, const command_context& in);
 
@@ -85,18 +85,18 @@ count_refused(const server_command& x, const command_context& in);
 /// former master may need lost ones back. A master gets a new id too, as the id shows the epoch.
 [[nodiscard]] std::string take_new_id(const server_command& x, const command_context& in);
 
-/// Limits the session's waits for locks.
+/// Returns the SQL that limits the session's lock waits to `in.timeout`, within 1 to 3 seconds.
 [[nodiscard]] std::string limit_lock_waits(const command_context& in);
 
-/// A semi-synchronous slave that asks for the binlog from a place on confirms all before
-/// that place. Returns the payload of this command.
+/// Returns a COM_BINLOG_DUMP payload. From a semi-sync slave, it acknowledges all before `place`.
 [[nodiscard]] std::string binlog_request(const binlog_place& place);
 
 /// Adds the statements that correct `x.wrong_settings`.
 void correct_settings(const server_command& x, command_script& out);
 
-/// The columns that the queries of variables have for both servers, and their `FROM`.
+/// Returns the columns and FROM that `queries::variables` has in both dialects.
 [[nodiscard]] std::string common_columns(sql_dialect x);
+/// Parses the result of those columns.
 [[nodiscard]] member_info read_common_info(const sql_row& variables);
 
 /// Reads the columns of SHOW SLAVE STATUS that differ only in the words for `master` and `slave`.
@@ -105,7 +105,7 @@ void correct_settings(const server_command& x, command_script& out);
   const sql_row& row, const std::string& master, const std::string& slave,
   member_info& out);
 
-// -- MySQL 8.0.26 to 8.4
+// -- `script_of`, `queries_of` and `read_info` for MySQL 8.0.26 to 8.4
 
 [[nodiscard]] command_script
 mysql_script_of(const server_command& x, const command_context& in);
@@ -123,10 +123,10 @@ inline constexpr auto mysql_uncopyable_query = std::string_view{
   "AS name FROM information_schema.tables WHERE engine IN ('MyISAM', 'ARCHIVE', 'CSV') "
   "AND table_schema <> 'mysql' LIMIT 10) AS found"};
 
-/// Why a server with these tables cannot be copied, and the remedy.
+/// Returns the error text, with a remedy, for a server with such `tables`.
 [[nodiscard]] std::string text_for_uncopyable(std::string_view tables);
 
-/// Follows `ALTER USER account`. The server's rules must not refuse or expire the password.
+/// Returns the password clause of `ALTER USER`. Server policy must not refuse or expire it.
 [[nodiscard]] std::string mysql_identified_by(std::string_view password);
 
 } // namespace troupe::sql

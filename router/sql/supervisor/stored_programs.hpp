@@ -1,9 +1,7 @@
-/// Compound statements that a supervisor runs on a server. For MariaDB 10.11, in a session
-/// that has executed `session_settings`.
-///
-/// A slave marks each replicated event as SLAVESIDE_DISABLED, whether it is enabled at the
-/// master or not. So the master lists its disabled events in a table that is replicated,
-/// and the next master enables all others.
+/// Builds the compound statements that a supervisor (failover manager) runs on MariaDB 10.11, after
+/// `session_settings`. Each function only returns SQL; its comment says what that SQL does.
+/// A slave marks each replicated scheduler event as SLAVESIDE_DISABLED, even if it is enabled. So
+/// the master lists its disabled events in a replicated table, and the next one enables the others.
 #pragma once
 
 #include <array>
@@ -29,24 +27,23 @@ inline constexpr auto own_tables = std::to_array<own_table>(
                               "utf8mb3_general_ci, PRIMARY KEY (db, name)"},
    {"troupe_heartbeat", "id TINYINT PRIMARY KEY, beats BIGINT UNSIGNED NOT NULL"}});
 
+/// Creates the table `x` if it is missing.
 [[nodiscard]] std::string creation_of(const own_table& x);
 
 /// Creates the tables of the supervisor if they are missing. Ends with a semicolon.
 [[nodiscard]] std::string create_tables();
 
-/// Commits a write that is replicated, and lists the disabled events. Does nothing on a
-/// read-only server.
+/// Commits a replicated write, and updates the table of disabled events. A no-op if read-only.
 [[nodiscard]] std::string heartbeat_script();
 
-/// Only lists the disabled events, and ignores errors.
+/// Only updates the table of disabled events, and ignores errors.
 [[nodiscard]] std::string list_events();
 
 /// Gives the events the status that they had at the former master.
 /// @pre the session does not write to the binlog.
 [[nodiscard]] std::string take_events();
 
-/// Ends all connections except the own one and those of replication. Their clients get no
-/// further answer.
+/// Kills all connections except this one and those of replication. Clients get no further answer.
 [[nodiscard]] std::string end_clients_script();
 
 } // namespace troupe::sql

@@ -1,25 +1,22 @@
-/// Supervises a group of database servers: decides who is the master, and brings each
-/// server to where it belongs.
+/// The failover state machine of a SQL replication group: chooses the master, and brings each
+/// server into its role. The roles are stored as a *record* in the catalog (the cluster's metadata
+/// store). Call `leads` first, report each event, and perform each `output`. No I/O; not
+/// thread-safe.
 ///
 /// Semi-synchronous replication acknowledges a write when one slave has received it.
-/// `record::holders` are servers that together have all acknowledged writes. Before a
-/// new master is chosen, each of them stops receiving and tells what it has. From then on
-/// nobody confirms anything to the old master, so it acknowledges nothing, whether it is
-/// dead, paused or isolated. The new master has all that any of them has received. If one
-/// of them is missing, the supervisor waits, or an operator accepts what may be lost.
+/// `record::holders` together have all acknowledged writes. Before a new master is chosen, each
+/// holder stops receiving and reports its position. The old master then gets no acks and so
+/// acknowledges nothing, whether it is dead, paused or isolated. The new master has all that any
+/// holder has received. If a holder is missing, the supervisor waits, or an operator accepts a
+/// loss.
 ///
-/// Each decision is first a conditional write in the catalog. A supervisor that has stood
-/// still cannot do harm afterwards: only one connection at a time may send commands to a
-/// server (`control_io.hpp`), the next supervisor ends that of its predecessor, and a new
-/// connection counts only after its owner has seen in the catalog that it is still in
-/// charge.
+/// Each decision is first a conditional write in the catalog. A stalled supervisor is fenced: only
+/// one connection at a time may send commands to a server (`control_io.hpp`), the next supervisor
+/// kills that of its predecessor, and a new connection counts only after its owner has seen in the
+/// catalog that it is still in charge.
 ///
-/// The record and what the servers say determine the next step, so a supervisor can take
-/// over at any time. This class passes each event to an `observed_group`, asks the pure
-/// functions of `decisions.hpp` what follows from it, and schedules that: operations of the
-/// catalog, commands, jobs and answers.
-///
-/// Does no I/O and is not thread-safe.
+/// The record and the servers' state determine the next step, so a supervisor can take over at any
+/// time. This class records events in an `observed_group`, and schedules what `decisions.hpp` says.
 #pragma once
 
 #include "router/sql/supervisor/decisions.hpp"
@@ -48,21 +45,21 @@ public:
     std::uint64_t expected = 0; ///< The version that it replaces.
   };
 
-  /// At most one operation of the catalog is in progress, and one command and one job for
-  /// each server.
+  /// What the caller must do. At most one catalog operation is in progress, and one command and one
+  /// job for each server.
   struct output {
-    std::optional<write> put;
-    bool read = false; ///< Read the record from the catalog's master.
-    std::vector<server_command> commands;
+    std::optional<write> put; ///< Write the record. Report `written` or `not_written`.
+    bool read = false; ///< Read the record from the catalog's master. Report `seen`.
+    std::vector<server_command> commands; ///< Report `checked` or `command_ended`.
     /// The server that must commit a heartbeat, or 0. The commit may block, so it runs beside the
     /// commands. Report with `heartbeat_ended` or `lost`.
     member_id heartbeat = 0;
-    std::vector<sql::job> jobs;
+    std::vector<sql::job> jobs;   ///< Restarts, copies etc. Report `finished`.
     std::vector<member_id> disks; ///< Measure the free disk space of these servers.
-    std::vector<answer> answers;
+    std::vector<answer> answers;  ///< The replies to `ask`.
   };
 
-  /// @param self differs for each process and group.
+  /// @param self this supervisor's name, unique for each process and group.
   supervisor(std::string group, std::string self, supervisor_rules rules)
       : observed_{std::move(group), std::move(self), std::move(rules)} {}
 
@@ -88,7 +85,7 @@ public:
   lost(member_id id, bool is_refused, std::string why, time_point now);
   [[nodiscard]] output checked(member_id id, member_info info, time_point now);
 
-  /// Any other command has ended.
+  /// Reports the end of a command other than a health check, whose result goes to `checked`.
   [[nodiscard]] output command_ended(member_id id, const error& failure, time_point now);
 
   /// A heartbeat has been committed, or has failed.
@@ -105,6 +102,7 @@ public:
 
   // -- others
 
+  /// Submits an operator's request, such as a switchover.
   [[nodiscard]] output ask(group_change x, time_point now);
   [[nodiscard]] output tick(time_point now);
 
@@ -116,7 +114,7 @@ public:
   }
   [[nodiscard]] bool is_leading() const { return observed_.is_leading; }
 
-  /// It leads, and the catalog says so.
+  /// Whether this node has to supervise (`is_leading`), and the record names this supervisor.
   [[nodiscard]] bool is_in_charge() const { return observed_.is_in_charge(); }
   [[nodiscard]] server_view view(member_id id, time_point now) const {
     return view_server(observed_, id, now);

@@ -1,6 +1,6 @@
-/// The syntax tree of a SELECT, INSERT, UPDATE or DELETE, for plans and merges.
-///
-/// Expressions stay ranges of tokens ("words"). The parser finds every table, or returns nullopt.
+/// Parses SELECT, INSERT, UPDATE and DELETE, so that the SQL proxy can route them to shards and
+/// merge the results. Expressions stay ranges of tokens ("words"). The parser finds every table, or
+/// returns nullopt. Blocks and sources are identified by their indexes in `query`.
 #pragma once
 
 #include "router/sql/map/map.hpp"
@@ -14,6 +14,7 @@
 
 namespace troupe::sql::planning {
 
+/// A table name in a statement. A *split* table is sharded by key; a *global* one is in all shards.
 struct named_table {
   range words{};
   std::string_view database{}; ///< The current database, if none is written.
@@ -26,10 +27,10 @@ struct named_table {
   [[nodiscard]] bool is_split() const { return is(table_layout::kind::split); }
   [[nodiscard]] bool is_global() const { return is(table_layout::kind::global); }
 
-  /// Whether the home schema lacks its rows.
+  /// Whether the rows are outside the home schema, the database that has the unsharded tables.
   [[nodiscard]] bool is_away() const { return layout != nullptr && !is_global(); }
 
-  /// Whether it is in the map, but has not been created.
+  /// Whether the table is in the sharding map, but has not been created.
   [[nodiscard]] bool is_missing() const {
     return layout != nullptr && layout->columns.empty();
   }
@@ -41,8 +42,8 @@ struct table_names {
   const sharding_map& map;
   std::string_view database{}; ///< The current one.
 
-  /// Reads `table` or `database.table`. None if there is no name, or if only its letter case
-  /// differs from that of a table of the map: some servers ignore the case.
+  /// Reads `table` or `database.table` at token `i`. None if there is no name, or if only its
+  /// letter case differs from that of a table of the map: some servers ignore the case.
   [[nodiscard]] std::optional<named_table> at(std::size_t i) const;
 };
 
@@ -50,11 +51,11 @@ struct table_names {
 [[nodiscard]] const table_layout* find_table_in_lower_case(
   const sharding_map& map, std::string_view database, std::string_view table);
 
-/// What a FROM names.
+/// One table or subquery in a FROM clause.
 struct table_source {
-  named_table table{};      ///< No words for a derived table, a CTE or JSON_TABLE.
-  std::string_view alias{}; ///< The table's name, if it has no alias.
-  std::size_t block = 0;
+  named_table table{};          ///< No words for a derived table, a CTE or JSON_TABLE.
+  std::string_view alias{};     ///< The table's name, if it has no alias.
+  std::size_t block = 0;        ///< The block whose FROM has this source.
   std::size_t inner = no_index; ///< The block of a derived table that has only one.
   bool has_alias = false;
   bool is_nullable = false; ///< It is on the inner side of an outer join.
@@ -72,7 +73,7 @@ struct scope {
 /// One SELECT without its UNION, or the outermost part of a write.
 struct block {
   range words{};
-  scope outer{};
+  scope outer{};                ///< The enclosing scope of a subquery.
   std::size_t owner = no_index; ///< The derived table whose `inner` it is.
   range sources{};              ///< Includes the sources of the blocks within its FROM.
   std::size_t source_count = 0; ///< Counts only its own sources.
@@ -84,7 +85,7 @@ struct block {
   range order{};
   range limit{}; ///< Only this clause and the next include their keywords.
   range lock{};
-  bool is_in_expression = false;
+  bool is_in_expression = false; ///< It is a subquery within an expression.
   bool is_distinct = false;
   bool has_aggregate = false;
   bool has_rollup = false;
@@ -92,7 +93,7 @@ struct block {
   bool has_limit = false;
 };
 
-/// A WHERE, or what joins two lists of sources.
+/// A WHERE, or the condition of a join (ON, USING or NATURAL).
 struct row_condition {
   enum class kind : std::uint8_t { expression, using_columns, natural };
 
@@ -111,6 +112,7 @@ struct call {
   std::size_t block = no_index;
 };
 
+/// The clauses of an INSERT or REPLACE, as token ranges.
 struct insertion {
   std::size_t head_end = 0; ///< The token behind the table and its partitions.
   range columns{};          ///< Includes the brackets.
@@ -119,10 +121,11 @@ struct insertion {
   range select{};
   std::string_view row_alias{};
   bool has_column_aliases = false;
-  bool replaces = false;
-  bool ignores = false;
+  bool replaces = false; ///< REPLACE
+  bool ignores = false;  ///< IGNORE, also of an UPDATE.
 };
 
+/// A parsed statement.
 struct query {
   enum class kind : std::uint8_t { select, insert, update, remove, other };
 
@@ -131,14 +134,14 @@ struct query {
   std::vector<block> blocks;         ///< Sorted by their first tokens.
   std::vector<row_condition> conditions;
   std::vector<call> calls; ///< The calls of impure functions and of DATABASE().
-  std::vector<std::size_t> qualifiers; ///< The databases in names of columns.
-  std::vector<named_table> sequences;
+  std::vector<std::size_t> qualifiers; ///< The `db` tokens of `db.table.column`.
+  std::vector<named_table> sequences;  ///< Used by NEXTVAL and the like.
   std::vector<range> removed; ///< The tables before the FROM or USING of a DELETE.
   range assignments{};        ///< The list of UPDATE, or ON DUPLICATE KEY UPDATE.
   planning::insertion insertion{};
   std::size_t main = 0;  ///< The block of a write.
   bool has_into = false; ///< PROCEDURE counts, too.
-  bool has_lock = false;
+  bool has_lock = false; ///< FOR UPDATE, or a share lock.
 
   /// The block that has exactly these words, or `no_index`.
   [[nodiscard]] std::size_t block_of(range words) const;

@@ -1,4 +1,4 @@
-/// The tokens ("words") of one SQL statement with matched brackets, for the parser and planner.
+/// Splits one SQL statement into tokens ("words") and matches its brackets, for the SQL proxy.
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
@@ -27,14 +27,15 @@ struct range {
   bool operator==(const range&) const = default;
 };
 
+/// A lower-case keyword or symbol, turned into its id at compile time: `words.is(i, "select")`.
 struct keyword {
   consteval keyword(const char* word) : id{sql_id(word)} {}
   std::uint64_t id;
 };
 
 struct matched_token {
-  std::uint64_t id = 0; ///< `lexeme::id`, but 0 for the parts of a name with dots.
-  std::uint32_t begin = 0;
+  std::uint64_t id = 0;    ///< `lexeme::id`, but 0 for the parts of a name with dots.
+  std::uint32_t begin = 0; ///< `begin` and `end` are byte offsets in the text.
   std::uint32_t end = 0;
   std::uint32_t partner = 0; ///< The index of its closing bracket, or else its own.
   lexeme::kind what = lexeme::kind::end;
@@ -42,14 +43,13 @@ struct matched_token {
   bool is_in_code = false;  ///< The token is within `/*! ... */`.
 };
 
-/// An index beyond the words, also `0 - 1`, stands for the end.
+/// The tokens of one statement. Any index out of range, also `0 - 1`, gives an end token.
 class token_list {
 public:
-  /// More words than these are not kept.
+  /// Tokens beyond this number are dropped.
   static constexpr std::size_t count_max = std::size_t{1} << 22;
 
-  /// @param splits whether a `;` may end the statement before the text ends.
-  /// @pre `text` outlives it.
+  /// Tokenizes `text`, which must outlive the list. With `splits`, stops after the first statement.
   token_list(std::string_view text, const sql::syntax& syntax, bool splits);
 
   [[nodiscard]] std::size_t size() const { return all_.size() - 1; }
@@ -61,6 +61,7 @@ public:
   [[nodiscard]] bool is(std::size_t i, std::initializer_list<keyword> any) const {
     return std::ranges::any_of(any, [this, i](keyword x) { return is(i, x); });
   }
+  /// A *text* is a string literal. `is_word` means a keyword or an identifier, quoted or not.
   [[nodiscard]] bool is_text(std::size_t i) const {
     return (*this)[i].what == lexeme::kind::text;
   }
@@ -69,6 +70,7 @@ public:
            || (*this)[i].what == lexeme::kind::quoted;
   }
   [[nodiscard]] bool is_reserved(std::size_t i) const;
+  /// Whether token `i` can be an identifier: a word that is not reserved.
   [[nodiscard]] bool is_name(std::size_t i) const {
     return is_word(i) && !is_reserved(i);
   }
@@ -81,16 +83,17 @@ public:
   /// Whether an operand may end with this word.
   [[nodiscard]] bool ends_operand(std::size_t i) const;
 
+  /// These return the source text of a token or a range.
   [[nodiscard]] std::string_view raw(std::size_t i) const { return raw({i, i + 1}); }
   [[nodiscard]] std::string_view raw(range x) const;
 
   /// Returns the token without quotes, and a variable without `@` and scope.
   [[nodiscard]] std::string_view name(std::size_t i) const;
 
-  /// The bytes that a text in quotes stands for.
+  /// Returns the value of a quoted token, with its escapes resolved.
   [[nodiscard]] std::string unescaped(std::size_t i) const;
 
-  /// The next word, or the one behind the brackets that open here.
+  /// Returns the index after token `i`, or after the closing bracket if `i` opens one.
   [[nodiscard]] std::size_t after(std::size_t i) const {
     return i < size() ? all_[i].partner + std::size_t{1} : i + 1;
   }
@@ -98,12 +101,13 @@ public:
   /// Like `after`, but also passes `CASE ... END` and `INTERVAL ... DAY`.
   [[nodiscard]] std::size_t after_operand(std::size_t i, std::size_t end) const;
 
-  /// The first such word outside of brackets, or `x.end`.
+  /// Returns the index of the first of the keywords `any` outside of brackets, or `x.end`.
   [[nodiscard]] std::size_t find(range x, std::initializer_list<keyword> any) const;
 
-  /// The parts between commas.
+  /// Splits `x` at the commas outside of brackets.
   [[nodiscard]] std::vector<range> split(range x) const;
 
+  /// Returns the tokens between the bracket at `open` and its closing bracket.
   [[nodiscard]] range inside(std::size_t open) const {
     return {open + 1, (*this)[open].partner};
   }
@@ -113,7 +117,7 @@ public:
   [[nodiscard]] std::size_t alias_of(range item) const;
   [[nodiscard]] range without_alias(range item) const;
 
-  /// Whether it is `a`, `a.b` or `a.b.c`.
+  /// Whether `x` has the form `a`, `a.b` or `a.b.c`.
   [[nodiscard]] bool is_column(range x) const;
 
   /// The statement without its `;`.
@@ -124,15 +128,15 @@ public:
 
   [[nodiscard]] const sql::syntax& syntax() const { return syntax_; }
   [[nodiscard]] std::size_t length() const { return length_; } ///< Includes the `;`.
-  [[nodiscard]] bool has_code() const { return has_code_; }
+  [[nodiscard]] bool has_code() const { return has_code_; }    ///< Has a `/*! ... */`.
 
-  /// Quotes, comments and brackets are closed, and there is no `;` within it.
+  /// Whether all quotes, comments and brackets are closed, and the statement has no inner `;`.
   [[nodiscard]] bool is_sound() const { return is_sound_; }
 
-  /// It has more than `count_max` words.
+  /// Whether tokens were dropped because of `count_max`.
   [[nodiscard]] bool is_shortened() const { return is_shortened_; }
 
-  /// The words that were not kept have a query.
+  /// Whether the dropped tokens include SELECT, TABLE or `;`.
   [[nodiscard]] bool hides_query() const { return hides_query_; }
 
 private:

@@ -1,7 +1,6 @@
-/// The actor interface to the ZooKeeper tree for a node's modules, with or without the port.
-///
-/// Modules can look up `tree_client` once the module "zookeeper" has started. A node keeps a copy
-/// of the tree while it has the port, a listener or held znodes, and for a minute after a read.
+/// Lets a node's modules read, watch and add znodes in troupe's built-in ZooKeeper. They can look
+/// up `tree_client` once the module "zookeeper" has started. A node keeps a copy of the tree while
+/// it serves ZooKeeper clients, has a listener or held znodes, and for a minute after a read.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -21,7 +20,7 @@ namespace troupe::zookeeper {
 struct read_tree {
   /// Paths in which a whole segment may be `*`.
   std::vector<std::string> patterns;
-  duration time_left = std::chrono::seconds{3};
+  duration time_left = std::chrono::seconds{3};  ///< The timeout.
   std::size_t bytes_max = std::size_t{16} << 20; ///< Limits paths and data.
 };
 

@@ -1,4 +1,5 @@
-/// The state machines of the ZooKeeper port, shared by its actor and sockets on the node's loop.
+/// Bundles a node's state machines for the built-in ZooKeeper server. The hub actor, which does
+/// their I/O, and the client sockets share them on the node's event loop.
 #pragma once
 
 #include "router/zookeeper/port/server.hpp"
@@ -14,13 +15,13 @@ struct hub {
   hub(const zookeeper_config& config, random_source random)
       : leading{config, random.fork()}, following{random.fork()} {}
 
-  void release() { wake = nullptr; }
+  void release() { wake = nullptr; } ///< Drops the actor's handle.
 
-  leader leading;
-  follower following;
-  std::optional<server> serving;  ///< If the node has the port.
-  std::optional<own_session> own; ///< From the first `hold_znodes` on.
-  std::function<void()> wake; ///< Lets the actor flush the cores. Null without an actor.
+  leader leading;                 ///< Orders and stores writes, if this node leads.
+  follower following;             ///< This node's copy of the znode tree.
+  std::optional<server> serving;  ///< Serves clients, if the node listens for them.
+  std::optional<own_session> own; ///< The node's own ephemeral znodes, once used.
+  std::function<void()> wake;     ///< Makes the actor send pending output. May be null.
 };
 
 } // namespace troupe::zookeeper

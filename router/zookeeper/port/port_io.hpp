@@ -1,4 +1,4 @@
-/// The sockets of the ZooKeeper port.
+/// Accepts the TCP or TLS connections of ZooKeeper clients, and feeds them to the protocol server.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -8,8 +8,8 @@
 
 namespace troupe::zookeeper {
 
-/// Listens at `zookeeper.listen`, on the node's loop.
-/// @pre `cores` has a server, and outlives the port.
+/// Listens at the setting `zookeeper.listen`, on the node's event loop. Returns the open port.
+/// @pre `cores` (the node's ZooKeeper state machines) has a server, and outlives the port.
 [[nodiscard]] expected<std::unique_ptr<parts::port>>
 open_sockets(const parts::environment& in, hub& cores);
 

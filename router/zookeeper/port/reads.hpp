@@ -15,7 +15,7 @@
 
 namespace troupe::zookeeper {
 
-/// A set of `watch_kind`.
+/// A set of `watch_kind`, with one bit from `mask_of` for each.
 using watch_mask = unsigned;
 
 [[nodiscard]] constexpr watch_mask mask_of(watch_kind x) {
@@ -25,7 +25,7 @@ using watch_mask = unsigned;
 /// The watches of all connections of a node.
 class watch_table {
 public:
-  /// One connection may use a quarter of the bytes.
+  /// `bytes_max` limits the memory of all watches. One connection may use a quarter.
   explicit watch_table(std::size_t bytes_max) : bytes_max_{bytes_max} {}
 
   /// Adds a watch. Returns false if that would exceed the memory limit.
@@ -33,9 +33,9 @@ public:
   add(std::int64_t connection, const std::string& path, watch_kind kind);
   [[nodiscard]] watch_mask find(std::int64_t connection, std::string_view path) const;
   void remove(std::int64_t connection, std::string_view path, watch_mask kinds);
-  void forget(std::int64_t connection);
+  void forget(std::int64_t connection); ///< Removes all its watches.
 
-  /// Returns who gets the event, each once, and removes their one-time watches.
+  /// Returns the connections to notify of an event, each once, and removes their one-time watches.
   [[nodiscard]] std::vector<std::int64_t> fire(event_kind kind, std::string_view path);
 
   /// Counts the watched pairs of a connection and a path.
@@ -58,7 +58,7 @@ using shared_bytes = std::shared_ptr<const std::string>;
 
 struct read_result {
   status code = status::ok;
-  std::string body{};
+  std::string body{};   ///< The encoded reply, without its header.
   shared_bytes names{}; ///< A list of children, which precedes `body`.
 };
 
@@ -67,6 +67,7 @@ public:
   /// @pre `watches` outlives it.
   explicit tree_reader(watch_table& watches) : watches_{watches} {}
 
+  /// Executes exists, getData, getChildren or a watch operation, and sets any requested watch.
   [[nodiscard]] read_result
   read(const znode_tree& tree, std::int64_t connection, const operation& x);
 
@@ -82,7 +83,7 @@ private:
   std::map<std::string, shared_bytes> lists_; // Encoded once for all consumers.
 };
 
-/// The event that a watch has missed since the transaction `seen_zxid`.
+/// Returns the event that a reconnecting client's watch has missed since `seen_zxid`, if any.
 [[nodiscard]] std::optional<event_kind> missed_event(
   const znode_tree& tree, watch_kind kind, std::string_view path, std::int64_t seen_zxid);
 

@@ -1,4 +1,4 @@
-/// The metrics, alerts and log lines of the ZooKeeper port. Use it on the node's loop only.
+/// Emits the metrics, alerts and logs of the ZooKeeper server. No actor; use it on the node's loop.
 #pragma once
 
 #include "actors/base/line_limit.hpp"
@@ -14,14 +14,15 @@ namespace troupe::zookeeper {
 
 class port_reports {
 public:
-  /// @pre `context` outlives it.
+  /// `node` is this node's name, for alerts. @pre `context` outlives this object.
   port_reports(
     const actors::actor_context& context, std::shared_ptr<parts::alerts> alerts,
     std::string node);
 
+  /// Counts and logs a refused request, and alerts for some kinds. `what` is the detail.
   void complain(complaint kind, std::string_view what, const std::string& client);
 
-  /// Call it periodically.
+  /// Updates the metrics and the outage alert, and ends old alerts. Call it periodically.
   void show(const server_figures& x);
 
 private:

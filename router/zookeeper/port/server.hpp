@@ -1,8 +1,7 @@
-/// The connections of ZooKeeper's clients on one node, without their sockets.
-///
-/// Reads come from the follower's tree, and writes go to the leader. A read waits for the earlier
-/// writes of its connection, so replies keep their order. A watch fires when the follower
-/// applies the change, and so before any reply that shows it.
+/// Serves ZooKeeper's client protocol on one node. The caller owns the sockets and passes bytes in.
+/// Reads come from the *follower* (this node's copy of the tree), and writes go to the leader. A
+/// read waits for its connection's earlier writes, so replies keep their order. A watch fires when
+/// the follower applies the change, and so before any reply that shows it.
 ///
 /// A connection has a deadline, which moves only when the leader has confirmed that it has
 /// prolonged the session. So a client is disconnected before its session can expire.
@@ -26,6 +25,7 @@ namespace troupe::zookeeper {
 /// Whether a client's access key may read `path`. In rights, a znode is `zookeeper:PATH`.
 [[nodiscard]] bool may_read(const actors::rights_ptr& rights, std::string_view path);
 
+/// Whether the role and the rights of a client's access key allow the operation.
 [[nodiscard]] bool may_execute(const actors::client_identity& who, const operation& x);
 
 /// Takes the output for one client. No function may call the server.
@@ -34,26 +34,27 @@ public:
   virtual ~client_outlet() = default;
 
   virtual void send(std::string_view bytes) = 0;
-  virtual void share(const shared_bytes& bytes) { send(*bytes); }
+  virtual void share(const shared_bytes& bytes) { send(*bytes); } ///< May avoid a copy.
 
   /// Whether output is backed up. Requests then wait until the next `server::receive`.
   [[nodiscard]] virtual bool is_congested() const { return false; }
 
-  /// The server has no complete request of this client any more.
+  /// Asks for more input. `held_bytes` of an incomplete request are buffered.
   virtual void want_input(std::size_t /*held_bytes*/) {}
 
   /// Closes the connection. No other call follows.
   virtual void close() = 0;
 };
 
+/// Why a request was refused. `full`: a limit is reached. `future_zxid`: the client is ahead.
 enum class complaint { unimplemented, full, malformed, future_zxid, no_key, no_right };
 
 struct server_environment {
-  std::function<std::string()> new_password;
+  std::function<std::string()> new_password; ///< For a new session.
   std::function<void(complaint, std::string_view what, const std::string& client)>
-    complain;
-  std::function<bool()> leads;
-  /// Both are null if the cluster has no keys. The number changes with keys and rights.
+    complain;                  ///< Reports a refused request.
+  std::function<bool()> leads; ///< Whether this node is the leader.
+  /// Authenticates a client. `keys_version` changes with keys and rights. Both null: no keys.
   std::function<expected<actors::client_identity>(
     std::string_view key, std::string_view client)>
     check_key{};
@@ -66,7 +67,7 @@ public:
   server(
     const zookeeper_config& config, follower& source, server_environment environment);
 
-  /// Returns the id of the connection. @pre `outlet` lives until its `close`.
+  /// Adds a connection from the address `client`; returns its id. `outlet` lives until its `close`.
   [[nodiscard]] std::int64_t
   open(client_outlet& outlet, std::string client, time_point now);
 
@@ -74,15 +75,16 @@ public:
   void receive(std::int64_t id, std::string_view bytes, time_point now);
   void close(std::int64_t id);
 
-  /// Call it after the follower has received something.
+  /// Continues requests held by backpressure. Call it after the follower has received a packet.
   void resume(time_point now);
 
-  /// Call it every `tick_interval`.
+  /// Prolongs active sessions, and closes overdue connections. Call it every `tick_interval`.
   void tick(time_point now);
 
   /// Closes each connection when its writes are answered. The sessions stay.
   void leave(time_point now);
 
+  /// Returns the statistics for metrics and four-letter commands.
   [[nodiscard]] server_figures figures() const;
 
 private:

@@ -1,4 +1,4 @@
-/// Jute, the encoding of ZooKeeper: big-endian integers, and texts and lists after their size.
+/// Reads and writes Jute, ZooKeeper's encoding: big-endian integers, size-prefixed texts and lists.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,7 @@
 
 namespace troupe::zookeeper {
 
-/// Clients tell null from empty data.
+/// A Jute buffer. Clients distinguish null (size -1) from empty data.
 using nullable_bytes = std::optional<std::string>;
 
 [[nodiscard]] inline std::size_t size_of(const nullable_bytes& x) {
@@ -26,14 +26,14 @@ public:
   std::int32_t int32() { return static_cast<std::int32_t>(number(4)); }
   std::int64_t int64() { return static_cast<std::int64_t>(number(8)); }
 
-  /// Null counts as empty.
+  /// Reads a string, as a view into the input. Null counts as empty.
   std::string_view text() { return take(count()); }
   nullable_bytes data();
 
-  /// The size of a list, which is never more than the bytes that are left.
+  /// Reads the size of a list. Fails if it exceeds the number of bytes left.
   std::size_t count();
 
-  void fail();
+  void fail(); ///< Marks the input as malformed: `is_good` becomes false.
   [[nodiscard]] bool is_good() const { return is_good_; }
   [[nodiscard]] std::string_view rest() const { return rest_; }
 
@@ -53,7 +53,7 @@ public:
   jute_writer& count(std::size_t x) { return number(x, 4); }
   jute_writer& text(std::string_view x) { return count(x.size()).raw(x); }
   jute_writer& data(const nullable_bytes& x) { return x ? text(*x) : int32(-1); }
-  jute_writer& raw(std::string_view x);
+  jute_writer& raw(std::string_view x); ///< Appends without a size prefix.
 
   template <class Enum>
   jute_writer& code(Enum x) {

@@ -8,18 +8,18 @@
 
 namespace troupe::zookeeper {
 
-/// Dubbo puts a whole URL with all methods of a service into a name.
+/// The longest path. It is large, as Dubbo puts a URL with all methods of a service into a name.
 inline constexpr auto path_bytes_max = std::size_t{32} << 10;
 
-/// Absolute, UTF-8, and without the segments and characters that ZooKeeper forbids.
+/// Whether `x` is absolute, UTF-8, and free of the segments and characters that ZooKeeper forbids.
 [[nodiscard]] bool is_valid_path(std::string_view x);
 
-/// Whether it is /zookeeper or below, where clients cannot write.
+/// Whether `x` is /zookeeper or below, where clients cannot write.
 [[nodiscard]] inline bool is_reserved(std::string_view x) {
   return x == "/zookeeper" || x.starts_with("/zookeeper/");
 }
 
-/// The root is its own parent.
+/// Returns the path without its last segment, which `name_of` returns. The root is its own parent.
 [[nodiscard]] inline std::string_view parent_of(std::string_view x) {
   return x.substr(0, std::max(x.rfind('/'), std::size_t{1}));
 }

@@ -1,5 +1,4 @@
-/// What ZooKeeper's clients send, and the heads of what they receive.
-///
+/// Parses the requests of ZooKeeper clients and encodes reply headers, for troupe's ZooKeeper port.
 /// The numbers and layouts are those of ZooKeeper 3.8. A test compares them with its server.
 #pragma once
 
@@ -69,7 +68,7 @@ enum class event_kind : std::int32_t {
   children_changed
 };
 
-/// The values are in the order of the lists of setWatches2.
+/// In the order of the lists of setWatches2. `absent` waits for a znode's creation.
 enum class watch_kind : std::uint8_t { data, absent, children, persistent, recursive };
 
 enum class create_mode : std::int32_t {
@@ -80,11 +79,11 @@ enum class create_mode : std::int32_t {
   container
 };
 
-/// The first message of a connection.
+/// The first message of a connection (ZooKeeper's ConnectRequest).
 struct greeting {
-  std::int64_t seen_zxid = 0;
-  std::int32_t timeout_ms = 0;
-  std::int64_t session = 0; ///< 0 asks for a new one.
+  std::int64_t seen_zxid = 0;  ///< The last transaction that the client has seen.
+  std::int32_t timeout_ms = 0; ///< The session timeout.
+  std::int64_t session = 0;    ///< 0 asks for a new one.
   std::string password{};
 };
 
@@ -92,9 +91,9 @@ struct operation {
   opcode code = opcode::ping;
   std::string path{}; ///< `auth` has its scheme here.
   nullable_bytes data{};
-  std::int32_t version = -1;
-  std::int32_t mode = 0; ///< A `create_mode`, or the type of a watch.
-  bool watches = false;
+  std::int32_t version = -1; ///< The expected version of the znode. -1: any.
+  std::int32_t mode = 0;     ///< A `create_mode`, or the type of a watch.
+  bool watches = false;      ///< The read also sets a watch.
   /// Whether the ACL asks for nothing but access for all, or for authenticated clients.
   bool has_plain_acl = true;
 
@@ -109,7 +108,7 @@ struct operation {
 };
 
 struct request {
-  std::int32_t xid = 0;
+  std::int32_t xid = 0; ///< The client's request number, echoed in the reply.
   opcode code = opcode::ping;
   std::vector<operation> operations{}; ///< Exactly one, except in a multi.
   std::optional<opcode> missing{};     ///< An operation that troupe lacks.
@@ -126,7 +125,7 @@ struct request {
 [[nodiscard]] std::string encode(const greeting& x);
 [[nodiscard]] std::string encode(const request& x);
 
-/// These begin with the size. A timeout of 0 says that the session has expired.
+/// These encode messages to clients, with the size prefix. A timeout of 0 means "session expired".
 [[nodiscard]] std::string greeting_reply(const greeting& x);
 [[nodiscard]] std::string
 reply_head(std::int32_t xid, std::int64_t zxid, status result, std::size_t body_bytes);

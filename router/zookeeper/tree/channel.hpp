@@ -1,7 +1,6 @@
-/// A reliable, ordered stream of messages between a follower and the leader of the ZooKeeper tree.
-///
-/// Links may drop packets, and their queues are smaller than a tree. So packets are numbered,
-/// few are under way, and all unacknowledged ones are sent again after a while (go-back-N).
+/// A reliable, ordered message stream between a follower and the leader of the built-in ZooKeeper.
+/// Links between nodes may drop packets, and cannot queue a whole znode tree. So packets are
+/// numbered, few are in flight, and unacknowledged ones are resent after a while (go-back-N).
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -25,15 +24,15 @@ inline constexpr auto tick_interval = std::chrono::milliseconds{250};
 
 enum class proposal_kind : std::int32_t {
   join = 1, ///< Asks for all rows, and for all later transactions.
-  touch,    ///< The bytes are the ids of the sessions that were heard.
-  greet,    ///< The bytes are the client's address, and a `greeting`.
+  touch,    ///< Keep-alive. The bytes are the ids of the active sessions.
+  greet,    ///< Opens or resumes a session. The bytes: client address and `greeting`.
   request,  ///< The bytes are a write, a sync or the end of the session.
 };
 
-/// From a follower. The leader answers each, in their order.
+/// A follower's request to the leader, which answers all proposals in order.
 struct proposal {
   proposal_kind kind = proposal_kind::touch;
-  std::int64_t connection = 0; ///< Unique within the follower.
+  std::int64_t connection = 0; ///< The client connection; unique within the follower.
   std::int64_t session = 0;
   std::string bytes{};
 };
@@ -45,19 +44,19 @@ struct proposal_result {
 
 /// The first field of a message from the leader.
 enum class news_kind : std::int32_t {
-  row = 1,
+  row = 1, ///< A piece of the initial copy of the tree.
   transaction,
-  answer,
+  answer,   ///< A `proposal_result`.
   eviction, ///< The session of a connection has moved to another one.
 };
 
 struct packet {
   bool is_for_leader = false;
-  std::int64_t from = 0; ///< The sender's end. 0: the leader has no such channel.
-  std::int64_t to = 0;   ///< 0 until the follower has heard from the leader.
-  std::int64_t number = 0;
-  std::int64_t received_count = 0;
-  std::string bytes{}; ///< Empty: only an acknowledgement.
+  std::int64_t from = 0;   ///< Sender's `channel::id`. 0: the leader has no such channel.
+  std::int64_t to = 0;     ///< Receiver's id. 0 until the leader has answered.
+  std::int64_t number = 0; ///< The sequence number.
+  std::int64_t received_count = 0; ///< The cumulative acknowledgement.
+  std::string bytes{};             ///< Empty: only an acknowledgement.
 };
 
 struct addressed_packet {
@@ -70,12 +69,12 @@ struct addressed_packet {
 
 class channel {
 public:
-  /// `random` becomes the id of this end.
+  /// Creates one end of a stream, the leader's if `leads`. `random` becomes the id of this end.
   channel(node_id peer, bool leads, std::uint64_t random, time_point now)
       : peer_{peer}, leads_{leads}, id_{static_cast<std::int64_t>(random | 1)}, heard_at_{
                                                                                   now} {}
 
-  /// Queues messages, each after its size.
+  /// Queues messages for `flush`. Each message in `frames` must have its size prefix.
   void send(std::string_view frames);
 
   /// Whether the packet belongs to this channel.
@@ -84,7 +83,7 @@ public:
   /// Returns the messages that are complete now. @pre `accepts(x)`
   [[nodiscard]] std::vector<std::string> receive(const packet& x, time_point now);
 
-  /// Adds the packets that are due.
+  /// Appends the packets to send now: new data, retransmissions or an acknowledgement.
   void flush(time_point now, std::vector<addressed_packet>& out);
 
   [[nodiscard]] std::int64_t id() const { return id_; }

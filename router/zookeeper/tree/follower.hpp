@@ -1,7 +1,6 @@
-/// A node's copy of the ZooKeeper tree, and its channel to the leader, which executes all writes.
-///
-/// The copy has only stored transactions, in their order. An answer arrives after the
-/// transactions that it shows. Without a leader that answers, the follower has no tree.
+/// A node's copy of the ZooKeeper tree, and its channel for *proposals* (requests) to the leader,
+/// which executes all writes. The copy has only stored transactions, in order. An answer arrives
+/// after the transactions that it shows. Without a responsive leader, there is no tree. No I/O.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -15,14 +14,14 @@
 
 namespace troupe::zookeeper {
 
-/// Is called between two changes, because a watch must fire before a read shows a later state.
+/// Is notified after each change, because a watch must fire before a read shows a later state.
 class tree_observer {
 public:
   virtual ~tree_observer() = default;
 
   /// The change is applied, but perhaps not the rest of its transaction.
   virtual void changed(const change& x) = 0;
-  virtual void evicted(std::int64_t /*connection*/) {}
+  virtual void evicted(std::int64_t /*connection*/) {} ///< Its session has moved away.
 
   /// The tree is gone. Proposals under way get no answer, and may have been executed.
   virtual void lost() = 0;
@@ -34,7 +33,7 @@ public:
 
   explicit follower(random_source random) : random_{random} {}
 
-  /// @pre `x` lives as long as the follower gets events.
+  /// Adds an observer. @pre `x` lives as long as the follower gets events.
   void observe(tree_observer& x) { observers_.push_back(&x); }
 
   /// Sets the leader's node. Pass nullopt if there is none, or if this node needs no tree.
@@ -50,7 +49,7 @@ public:
   /// Queues a proposal for the leader. `done` gets the answer, and may be null. @pre has a tree.
   void ask(const proposal& x, callback done);
 
-  /// Whether the requests of clients may be added to the proposals under way.
+  /// Whether there is a tree, and few enough unanswered proposals to accept client requests.
   [[nodiscard]] bool has_room() const;
 
   /// Whether proposals wait for `flush`.

@@ -1,12 +1,11 @@
-/// The leader of the ZooKeeper tree: serialises all changes, stores them, and expires sessions.
+/// The leader of the built-in ZooKeeper: orders all changes, stores them, and expires sessions. It
+/// runs on the master of the shard that stores the tree, while followers need it. Does no I/O.
 ///
-/// It runs on the master of the tree's slot, while followers ask for it. It first reads all
-/// rows. Then it works in *rounds*: it executes the waiting proposals in memory, stores their
-/// changes in one write, and only then tells the followers. A round without changes reads the
-/// head instead. Both fail if another leader or a restore has changed the head, so safety does
-/// not depend on who is the master. After any failure the leader forgets everything.
-///
-/// Source: docs/internals/decisions/0026-zookeeper-port.md.
+/// It first reads all rows. Then it works in *rounds*: it executes the followers' requests in
+/// memory, stores their changes in one write, and only then tells the followers. A round without
+/// changes reads the *head* instead, a fencing row that each write updates. Both fail if another
+/// leader or a restore has changed the head, so safety does not depend on who is the master. Any
+/// failure discards the leader's state. Source: docs/internals/decisions/0026-zookeeper-port.md.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -27,8 +26,9 @@ namespace troupe::zookeeper {
 /// A read of the row `head_key`.
 struct head_fetch {};
 
+/// A read or write that the caller must send to the shard that owns `tree_slot`.
 struct store_request {
-  std::uint64_t term = 0;
+  std::uint64_t term = 0; ///< Identifies this period of leadership. Pass it to `stored`.
   std::variant<head_fetch, storage::row_scan, storage::conditional_write> what;
 };
 
@@ -36,22 +36,22 @@ class leader {
 public:
   struct output {
     std::vector<addressed_packet> packets;
-    std::optional<store_request> store; ///< For `tree_slot`. Answer with `stored`.
+    std::optional<store_request> store; ///< Send to the shard, then call `stored`.
     std::vector<std::string> expired;   ///< The clients of sessions that have expired.
-    error failure;                      ///< Why it has forgotten everything.
+    error failure;                      ///< Why the leader has discarded its state.
   };
 
   /// @pre `config` outlives it.
   leader(const zookeeper_config& config, random_source random)
       : config_{config}, random_{random} {}
 
-  void set_master(bool is_master);
+  void set_master(bool is_master); ///< Whether this node is the shard's master.
   void receive(const node_id& from, const packet& x, time_point now);
 
   /// Takes the shard's reply. After an error, a write may still be executed.
   void stored(std::uint64_t term, const expected<std::string>& reply, time_point now);
 
-  /// Call it after events, and every `tick_interval` while `is_active`.
+  /// Returns what the caller must do. Call it after events, and each `tick_interval` if active.
   [[nodiscard]] output flush(time_point now, std::int64_t wall_ms);
 
   [[nodiscard]] bool is_active() const { return term_.has_value(); }

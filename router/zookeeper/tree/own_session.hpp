@@ -1,7 +1,6 @@
 /// The ZooKeeper session in which a node keeps its own ephemeral znodes, such as those for Dubbo.
-///
-/// It compares the wanted znodes with the follower's tree, and proposes what differs. So it
-/// needs no memory of failed or unanswered requests.
+/// It compares the wanted znodes with the node's copy of the tree (`follower`), and asks the leader
+/// to fix what differs. So it needs no memory of failed or unanswered requests.
 #pragma once
 
 #include "router/zookeeper/tree/follower.hpp"
@@ -13,13 +12,13 @@ namespace troupe::zookeeper {
 
 class own_session final : public tree_observer {
 public:
-  /// @pre `source` outlives it.
+  /// `client` and `password` identify the session's owner. @pre `source` outlives this object.
   own_session(follower& source, std::string client, std::string password);
 
-  /// Ignores invalid paths. An empty map ends the session.
+  /// Replaces the set of wanted znodes. Ignores invalid paths. An empty map ends the session.
   void hold(std::map<std::string, std::string> data_by_path);
 
-  /// Call it after `hold`, and every `tick_interval` while `is_active`.
+  /// Sends the keep-alive and the fixes. Call it after `hold`, and each `tick_interval` if active.
   void tick();
 
   [[nodiscard]] bool is_active() const {

@@ -14,11 +14,11 @@ namespace troupe::zookeeper {
 /// The keys of the rows that a change affects.
 [[nodiscard]] std::vector<std::string> keys_of(const change& x);
 
-/// Returns none if the tree has no such row. @pre `key` comes from `keys_of`.
+/// Encodes the row `key`. None if the tree has no such row. @pre `key` comes from `keys_of`.
 [[nodiscard]] std::optional<storage::row>
 row_of(const znode_tree& tree, std::string_view key);
 
-/// `term` tells the heads of different leaders apart.
+/// Encodes the *head*, the fencing row with the last zxid. `term` is unique to each leader.
 [[nodiscard]] std::string head_of(const znode_tree& tree, std::uint64_t term);
 
 /// Visits the keys and bytes of the znodes from the path `from` on, until `visit` returns false.
@@ -30,7 +30,7 @@ row_of(const znode_tree& tree, std::string_view key);
 /// Builds a tree from rows in the order of their keys, or in that of `visit_rows`.
 class tree_loader {
 public:
-  /// Returns false if the row is malformed, or of a later version.
+  /// Adds a row to the tree. Returns false if the row is malformed, or of a later format version.
   [[nodiscard]] bool add(std::string_view key, std::string_view bytes);
 
   [[nodiscard]] znode_tree finish() && { return std::move(tree_); }

@@ -1,4 +1,4 @@
-/// Executes create, delete, setData and multi with the rules and errors of ZooKeeper.
+/// Executes create, delete, setData and multi on the in-memory znode tree, with ZooKeeper's rules.
 #pragma once
 
 #include "router/zookeeper/protocol/requests.hpp"
@@ -9,16 +9,17 @@
 
 namespace troupe::zookeeper {
 
+/// The context in which a write is executed.
 struct write_terms {
-  std::int64_t session = 0;
-  std::int64_t wall_ms = 0;
-  std::size_t tree_bytes_max = 0;
+  std::int64_t session = 0;       ///< The caller, who owns new ephemeral znodes.
+  std::int64_t wall_ms = 0;       ///< The znodes' timestamp, in ms since 1970.
+  std::size_t tree_bytes_max = 0; ///< Growth beyond this fails with `quota_exceeded`.
 };
 
 struct write_result {
-  status code = status::ok;
-  std::string body{};
-  std::vector<change> changes{};
+  status code = status::ok;      ///< `ok` for any multi, whose errors are in `body`.
+  std::string body{};            ///< The encoded reply, without its header.
+  std::vector<change> changes{}; ///< What was applied, to store and replicate.
 };
 
 /// Applies all operations as one transaction with the next zxid, or none of them.

@@ -1,6 +1,5 @@
-/// The znodes and sessions in memory, and the changes that lead from one state to the next.
-///
-/// The leader and all followers apply the same transactions, and so have equal trees.
+/// The in-memory data of the built-in ZooKeeper: znodes, sessions, and changes to them. The leader
+/// and all followers apply the same transactions, and so have equal trees.
 #pragma once
 
 #include "router/zookeeper/protocol/jute.hpp"
@@ -26,7 +25,7 @@ struct znode {
   std::int32_t version = 0;
   std::int32_t sequence = 0; ///< How many children were ever created.
   std::int64_t owner = 0;    ///< The session of an ephemeral znode.
-  bool is_container = false;
+  bool is_container = false; ///< It is deleted after its last child is gone.
   nullable_bytes data = std::string{};
   std::set<std::string_view> children{}; ///< Names, which refer to the keys of the tree.
 
@@ -58,12 +57,13 @@ enum class change_kind : std::int32_t {
   close_session
 };
 
+/// One already validated step of a transaction.
 struct change {
   change_kind kind = change_kind::create;
-  std::string path{};    ///< `open_session` has the client here.
-  nullable_bytes data{}; ///< `open_session` has the password here.
-  std::int64_t session = 0;
-  std::int32_t timeout_ms = 0;
+  std::string path{};          ///< `open_session` has the client here.
+  nullable_bytes data{};       ///< `open_session` has the password here.
+  std::int64_t session = 0;    ///< The session to open or close, or an ephemeral's owner.
+  std::int32_t timeout_ms = 0; ///< For `open_session`.
 };
 
 class znode_tree {
@@ -77,10 +77,10 @@ public:
   znode_tree(znode_tree&&) = default;
   znode_tree& operator=(znode_tree&&) = default;
 
-  /// Applies a change of the transaction `zxid`. Returns false if it does not fit the tree.
+  /// Applies one change of a transaction; set `zxid` first. False if it does not fit the tree.
   [[nodiscard]] bool apply(const change& x, std::int64_t wall_ms);
 
-  /// These add what is stored, and repair what a restore has left inconsistent.
+  /// These rebuild the tree from stored rows, and repair what a restored backup left inconsistent.
   /// @pre the path is valid, and the stat of its parent does not come later.
   void load_stat(std::string_view path, znode x);
   void load_data(std::string_view path, nullable_bytes x);
@@ -104,7 +104,7 @@ public:
     return ephemerals_;
   }
 
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; } ///< Memory of all znodes.
 
   std::int64_t zxid = 0;          ///< The id of the last transaction.
   std::int64_t restored_zxid = 0; ///< The last restore, which may change any znode.
