@@ -1,7 +1,6 @@
-/// The CROSSSLOT errors of the Redis database 0, whose keys are spread over all slots.
-///
-/// A client that does not speak Redis Cluster and gets one is usually at the wrong port. Libraries
-/// often hide the error, so the node logs it, too.
+/// Builds and logs the Redis port's CROSSSLOT errors. Only database 0 has them, because its keys
+/// are spread over all hash slots. A client that does not speak Redis Cluster and gets one is
+/// usually at the wrong port. Libraries often hide the error, so the node logs it, too.
 #pragma once
 
 #include "actors/base/log.hpp"
@@ -20,7 +19,7 @@
 
 namespace troupe::router::redis {
 
-/// Tells the operator which clients get such errors. All loops of a port share one.
+/// Tells the operator which non-cluster clients get such errors. All threads of a port share one.
 class cross_slot_advisor {
 public:
   /// The log names a client once in this time, and at most `clients_max` clients.
@@ -46,6 +45,7 @@ private:
   std::map<std::string, time_point> logged_at_;
 };
 
+/// Whether the client uses Redis Cluster: it is at the cluster port, or has asked for the slot map.
 [[nodiscard]] inline bool speaks_cluster(const client_state& x) {
   return x.terms.is_cluster_port || x.asked_for_map;
 }
@@ -53,8 +53,8 @@ private:
 /// Returns CROSSSLOT with the remedy for this client, and reports its current command.
 [[nodiscard]] std::string refuse_cross_slots(const client_state& client);
 
-/// Does the same for the reply of a script that has used a key of another slot: its master does
-/// not know the ports of this node. Leaves other replies as they are.
+/// If `reply` says that a script has used a key of another slot, reports that and puts this
+/// client's remedy into `reply`. The node that ran the script does not know this node's ports.
 void advise_on_script_error(std::string& reply, const client_state& client);
 
 } // namespace troupe::router::redis

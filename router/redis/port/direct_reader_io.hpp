@@ -1,6 +1,5 @@
-/// The fast path of Redis reads: answers them from this node's replicas, without a message. It
-/// reads a master on any event loop, and a slave only on its own loop.
-///
+/// The fast path of Redis reads: answers them from this node's replicas, without an actor message.
+/// It reads a shard's master (leader) from any event loop, a slave only from the slave's own loop.
 /// It reads the clocks once, at the first read. So an object serves only commands that have
 /// arrived, and whose predecessors were answered, before it was created.
 #pragma once
@@ -26,7 +25,10 @@ public:
   /// Records the latency of its reads, whose replies leave together.
   ~direct_reader();
 
+  /// Finds the local replica for each read in `groups`, and prefetches its row. Call it first.
   void prefetch(std::span<const parsed_commands> groups) override;
+  /// Appends the reply to `out`, and returns the log position that it reflects; none if the shard
+  /// must be asked. With `seen` (positions that the client has seen), a caught-up slave may answer.
   [[nodiscard]] std::optional<seen_record>
   read(const parsed_command& x, const seen_records* seen, std::string& out) override;
 

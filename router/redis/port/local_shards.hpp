@@ -1,5 +1,4 @@
-/// Finds the replica of this node that has the rows of a slot.
-///
+/// Maps a hash slot to this node's replica of its shard, so that the Redis port can read locally.
 /// Does no I/O. Cost: O(1), unless many ranges of slots are small.
 #pragma once
 
@@ -14,20 +13,21 @@ namespace troupe::router::redis {
 
 class local_shards {
 public:
+  /// Consecutive slots of one shard, with the reader of the local replica.
   struct range {
     storage::slot_range slots;
     shard_id shard;
     const storage::replica_reader* reader = nullptr;
-    /// A replica that was removed from its shard cannot measure its lag.
+    /// False if the replica was removed from its shard; it then cannot measure its lag.
     bool is_member = false;
   };
 
   local_shards() = default;
 
-  /// @pre `of` outlives it.
+  /// Indexes a snapshot of the slot map and the local replicas. `of` must outlive this object.
   explicit local_shards(const data_snapshot& of);
 
-  /// Returns null if this node has no replica that can be read.
+  /// Returns the range with the slot `in`; null if this node has no readable replica for it.
   [[nodiscard]] const range* find(slot in) const {
     for (auto i = std::size_t{first_of_[in.value() / stride]}; i < ranges_.size(); ++i)
       if (in <= ranges_[i].slots.last)

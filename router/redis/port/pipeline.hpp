@@ -1,16 +1,14 @@
-/// The input of one connection to the RESP port: parses it, and passes each command to a
-/// `command_runner` when the limits allow it. The replies return in the order of the commands.
+/// The state machine of one Redis connection: parses the input, runs each command when the limits
+/// allow it, and returns the replies in order. The caller reads into `space`, calls `received`,
+/// performs the I/O listed in `out`, reports each result to `ended`, and sends `take_replies`.
 ///
 /// Commands on data are parsed in batches, before the first of them is executed
 /// (`command_batch`). That changes neither their order nor any limit.
 ///
-/// Bounds: it takes no more commands while `in_flight_max` are unanswered, or a limit on
-/// bytes is reached. The caller then stops reading from the socket, which slows the
-/// client down. Missing replies count with the size that is expected of them, so that
-/// only a few reads of large values are under way at a time.
-///
-/// Does no I/O. Not thread-safe; each connection owns one.
-/// Cost: O(bytes).
+/// Bounds: it takes no more commands while `in_flight_max` are unanswered, or a byte limit is
+/// reached. The caller then stops reading from the socket, which slows the client down. Missing
+/// replies count with their expected size, so that few reads of large values run at a time.
+/// Does no I/O. Not thread-safe; each connection owns one. Cost: O(bytes).
 #pragma once
 
 #include "router/redis/port/command_runner.hpp"
@@ -37,6 +35,7 @@ class resp_pipeline {
 public:
   using output = pipeline_output;
 
+  /// `id` is the CLIENT ID, `peer` the client's "host:port", and `terms` the listener's options.
   /// @pre `config.validate()` is none.
   resp_pipeline(
     const resp_pipeline_config& config, std::uint64_t id, std::string peer,
@@ -49,7 +48,7 @@ public:
     return parser_.space(bytes);
   }
 
-  /// Takes `bytes` of input from the buffer of the last `space`.
+  /// Parses and runs `bytes` of input in the buffer of the last `space`. `in` is the node's state.
   void received(std::size_t bytes, const port_environment& in, output& out);
 
   /// Like `received`, but only adds the first commands to `batch`, which other connections may
@@ -57,13 +56,13 @@ public:
   /// `near_rows::prefetch`, and then calls `take_ahead`, before it clears the batch.
   bool look_ahead(std::size_t bytes, command_batch& batch);
 
-  /// The commands of `look_ahead`. Empty if another event has come since.
+  /// The commands that `look_ahead` has parsed. `space`, `resume` and `abandon` clear them.
   [[nodiscard]] parsed_commands ahead() const { return ahead_; }
 
   /// Executes `ahead()`, and then goes on as `resume` does.
   void take_ahead(const port_environment& in, output& out);
 
-  /// Reports the outcome of a request, wait, call or task. Late and repeated reports are ignored.
+  /// Reports the outcome of the item of `output` with this ticket. Ignores late or repeated ones.
   /// Call `resume` after the last of several reports.
   void ended(std::uint64_t ticket, data_outcome&& outcome, output& out);
 
@@ -99,12 +98,11 @@ public:
            && !runner_.pubsub().has_messages();
   }
 
-  /// The number of the command of which only a part has arrived, or of the login. None if
-  /// there is no such command, or if the port must not read from the client now.
+  /// Identifies the partly received command or pending login, so that the caller can time it out.
+  /// None if there is neither, or if the port must not read from the client now.
   [[nodiscard]] std::optional<std::uint64_t> unfinished_command() const;
 
-  /// Ends the connection because that command takes too long. The client gets an error
-  /// after the replies to its earlier commands.
+  /// Ends the connection because `unfinished_command` timed out. An error follows earlier replies.
   void give_up_command();
 
   /// Sets the memory pressure, which applies from the next `received` or `resume` on.

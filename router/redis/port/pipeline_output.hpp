@@ -19,10 +19,10 @@ namespace troupe::router::redis {
 
 /// A read or write for the shard of a slot.
 struct pipeline_request {
-  std::uint64_t ticket = 0; ///< Identifies it in `ended`.
-  slot in;
+  std::uint64_t ticket = 0; ///< Identifies the request in `ended`.
+  slot in;                  ///< The hash slot of its keys.
   bool writes = false;
-  storage::command what;
+  storage::command what;             ///< The encoded command.
   std::vector<std::string> keys;     ///< Set for a read only.
   bool for_slaves = false;           ///< Slaves may answer this read.
   std::optional<seen_record> seen{}; ///< A slave must have applied this log record.
@@ -42,13 +42,13 @@ struct pipeline_wait {
   std::vector<std::pair<shard_id, storage::position>> written;
 };
 
-/// A CALL command. The caller calls the service, and then `ended` with the reply.
+/// troupe's CALL command, an RPC. The connection calls the service, and passes `ended` the reply.
 struct pipeline_call {
   std::uint64_t ticket = 0;
   std::string service;
   std::string method;
-  std::string json;
-  actors::client_identity who{};
+  std::string json;                   ///< The method's request.
+  actors::client_identity who{};      ///< The logged-in caller.
   std::vector<std::string> options{}; ///< The arguments after the JSON.
 };
 

@@ -1,4 +1,4 @@
-/// Settings of the RESP port. `keys()` describes them; comments here add implementation details.
+/// The settings `resp.*` of the Redis port, the node's server for Redis clients.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -18,34 +18,36 @@
 
 namespace troupe::router::redis {
 
-/// `up`, `init` and `join` put the standalone port this far above that of `resp.listen`. It is no
-/// round number, because users put further nodes and clusters at round distances.
+/// `troupe up`, `init` and `join` put the standalone port this far above that of `resp.listen`. It
+/// is no round number, because users put further nodes and clusters at round distances.
 inline constexpr auto standalone_port_offset = std::uint32_t{55};
 
 struct resp_port_config {
   actors::address listen{"127.0.0.1", 6400};
-  actors::address advertise{};
-  std::uint32_t standalone_port = 0;
-  std::uint32_t cluster_port = 0;
-  std::uint32_t slave_port_offset = 0;
-  std::vector<std::string> sentinel_names{};
-  std::chrono::milliseconds deadline{5'000};
+  actors::address advertise{};       ///< What remote clients dial, if not `listen`.
+  std::uint32_t standalone_port = 0; ///< Acts as one plain Redis; 0: none.
+  std::uint32_t cluster_port = 0;    ///< Always redirects; 0: none, or auto on loopback.
+  std::uint32_t slave_port_offset = 0; ///< Adds a READONLY port this far up; 0: none.
+  std::vector<std::string> sentinel_names{}; ///< Master names; empty: "mymaster".
+  std::chrono::milliseconds deadline{5'000}; ///< Time limit for executing a command.
 
-  /// Does not include time in which the port does not read from the client.
+  /// Time limit for receiving a whole command or logging in. Excludes time in which reading pauses.
   std::chrono::milliseconds command_deadline{60'000};
 
+  /// How a shard's master rules out stale reads: by its `lease`, or by asking a quorum (`master`).
   storage::read_level reads = storage::read_level::lease;
 
-  /// Longer than a failover, so that slaves answer during one.
+  /// How stale a slave's answers to READONLY clients may be. Longer than a failover, so that slaves
+  /// answer during one.
   std::chrono::milliseconds read_lag_max{5'000};
 
   std::size_t clients_max = 10'000;
 
-  /// Above `resp.output_max`, a client's further commands are not executed. This limit
-  /// concerns the replies to commands that were in progress by then.
+  /// A client with more unread replies is disconnected. Commands already pause at `output_max`, so
+  /// this limit concerns the replies to commands that were in progress by then.
   byte_size unread_max = mib(64);
 
-  std::chrono::milliseconds keepalive{60'000};
+  std::chrono::milliseconds keepalive{60'000}; ///< Idle time before TCP probes.
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();
@@ -67,9 +69,10 @@ enum class redirect_mode : std::uint8_t {
 [[nodiscard]] std::string_view to_string(redirect_mode x);
 
 struct resp_pipeline_config {
-  resp_limits limits{};
+  resp_limits limits{}; ///< Size limits of a request.
 
   redirect_mode redirect = redirect_mode::automatic;
+  /// Which pipelined commands may run in several slots at once, and so take effect out of order.
   overlap_mode overlap = overlap_mode::loads;
 
   /// Unanswered commands of one connection. Larger speeds up deep pipelines, and lets one
@@ -83,7 +86,8 @@ struct resp_pipeline_config {
   /// lets one client have more large values under way.
   byte_size output_max = mib(16);
 
-  /// Not a setting of its own; copied from `storage.client_reply_bytes_max`.
+  /// Size of the replies that a master keeps for a client's retries. Not a setting of its own;
+  /// copied from `storage.client_reply_bytes_max`.
   byte_size stored_replies_max = mib(1);
 
   /// Describes each setting, with its range.

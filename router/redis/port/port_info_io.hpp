@@ -17,7 +17,7 @@
 
 namespace troupe::router::redis {
 
-/// What all parts of a port use, on all its loops.
+/// The settings, dependencies and counters of one Redis port (the node's Redis server).
 struct resp_shared {
   resp_shared(resp_port_settings given, resp_environment below)
       : settings{std::move(given)}, environment{std::move(below)},
@@ -28,13 +28,13 @@ struct resp_shared {
   resp_metrics metrics;
   const time_point started;
   // Set before the port starts:
-  std::uint16_t port = 0;
+  std::uint16_t port = 0;                  ///< The TCP port.
   std::vector<connection_terms> listeners; ///< Initial connection state, by listener.
-  feature_table features;
+  feature_table features;                  ///< The plug-ins that serve further commands.
 
   std::atomic<std::size_t> client_count = 0;
   std::atomic<std::uint64_t> last_client_id = 0;
-  const peer_ports no_peers{};
+  const peer_ports no_peers{}; ///< Empty stand-in, if there is no Pub/Sub hub.
   const sentinel_info sentinel{
     environment.hub != nullptr ? environment.hub->ports() : no_peers,
     settings.port.sentinel_names};

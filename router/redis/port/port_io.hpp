@@ -1,9 +1,9 @@
-/// The node's RESP port: serves Redis clients and sends their commands to the shards.
+/// The Redis port: the node's server for Redis clients, which sends their commands to the shards.
 ///
-/// New connections are assigned to the port's loops in turn, and stay there. In each turn of a
-/// loop, the port collects all complete commands that have arrived. It then sends one message to
-/// each shard concerned, and for shards on other nodes one to the data router. Replies that are
-/// ready in the same turn leave with one system call for each connection.
+/// Connections are assigned round-robin to event loops, and stay there. In each iteration, a loop
+/// collects all complete commands. It then sends one message to each shard concerned, and for
+/// remote shards one to the data router, the actor that forwards to other nodes. Replies that are
+/// ready in the same iteration leave with one system call for each connection.
 ///
 /// For each connection there are limits on unanswered commands, on their size, and on replies that
 /// the client has not read. Beyond them the port stops reading from the client, so that TCP slows
@@ -41,9 +41,9 @@ namespace troupe::router::redis {
 
 struct resp_port_settings {
   resp_port_config port;
-  resp_pipeline_config pipeline;
-  data_calls_config calls;
-  std::vector<database_port> database_ports{};
+  resp_pipeline_config pipeline;               ///< Limits of each connection.
+  data_calls_config calls;                     ///< Limits of the requests to shards.
+  std::vector<database_port> database_ports{}; ///< Ports with databases of their own.
   /// With a `port.cluster_port` of 0, the port chooses one for cluster clients.
   bool chooses_cluster_port = false;
 };
@@ -54,8 +54,8 @@ struct resp_environment {
   actors::event_loop* loop = nullptr; ///< Accepts connections, and serves its share.
   std::vector<actors::event_loop*> more_loops{}; ///< Serve the other connections.
   const actors::node_clock* clock = nullptr;
-  snapshot_cell* locator = nullptr;
-  session_table* sessions = nullptr;
+  snapshot_cell* locator = nullptr;  ///< Has the current map of slots and shards.
+  session_table* sessions = nullptr; ///< Numbers writes, so that retries are safe.
   const string_evaluator* evaluator = nullptr; ///< For rows that are read directly.
   metrics_registry* metrics = nullptr;
   /// Sends requests to replicas of other nodes.
@@ -65,20 +65,20 @@ struct resp_environment {
   std::function<void(pipeline_call, std::function<void(std::string)> done)> call{};
   /// Checks the login keys of clients. Empty: no login is required.
   key_check keys{};
-  std::function<std::uint64_t()> key_version{}; ///< See `port_environment`.
+  std::function<std::uint64_t()> key_version{}; ///< Changes when keys or rights do.
   /// Returns the certificates for a new connection. Null: no TLS.
   std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
   logger log;
-  std::string version; ///< The version of the program.
-  std::uint64_t seed = 0;
-  actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
+  std::string version;                     ///< The version of the program.
+  std::uint64_t seed = 0;                  ///< For random numbers.
+  actors::port_account* account = nullptr; ///< Descriptor quota; null: none.
 
   // Each may be null:
-  std::vector<port_feature*> features{};
-  database_directory* databases = nullptr; ///< Is a feature, too.
-  keyspace_source* keyspace = nullptr;
-  pubsub_hub* hub = nullptr;
-  std::function<bool()> is_held{}; ///< See `port_server::start`.
+  std::vector<port_feature*> features{};   ///< Plug-ins that serve further commands.
+  database_directory* databases = nullptr; ///< Finds databases; also a plug-in.
+  keyspace_source* keyspace = nullptr;     ///< Database statistics for INFO.
+  pubsub_hub* hub = nullptr;               ///< Pub/Sub and blocking commands.
+  std::function<bool()> is_held{};         ///< Serving begins once it returns false.
 };
 
 class resp_port : public noncopyable {

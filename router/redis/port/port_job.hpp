@@ -1,5 +1,5 @@
-/// A Redis command that takes several steps, such as an MGET of keys in several slots.
-///
+/// A *job* is a Redis command that takes several steps, such as an MGET of keys in several slots.
+/// Its connection calls `advance` until that returns a reply, and `answered` for each step.
 /// A job begins when all earlier commands of its connection are answered, and the later ones wait
 /// for its reply. Does no I/O. Not thread-safe.
 #pragma once
@@ -27,13 +27,12 @@ public:
   /// Whether the limits of the connection allow another `send`.
   [[nodiscard]] virtual bool has_room() const = 0;
 
-  /// Sends a read or write, without checks.
+  /// Sends a read or write to the shard of the hash slot `in`, without checks.
   virtual void send(data_command&& x, slot in) = 0;
   virtual void send_write(storage::command&& what, slot in) = 0;
 
-  // `run` and `start` require that no other step is in flight.
-
-  /// Executes a command that the port or a feature answers.
+  /// `run` executes a command that needs no shard, and `start` any asynchronous task. Both require
+  /// that no other step is in flight.
   virtual void run(const command_spec& spec, const std::vector<std::string>& words) = 0;
   virtual void start(std::function<void(task_done)> task) = 0;
 
@@ -55,7 +54,7 @@ public:
   /// Receives the reply to the oldest unanswered step.
   virtual void answered(std::string reply) = 0;
 
-  [[nodiscard]] virtual std::size_t held_bytes() const = 0;
+  [[nodiscard]] virtual std::size_t held_bytes() const = 0; ///< The job's memory use.
 };
 
 /// Memory of a copy of the request.
@@ -71,27 +70,25 @@ views_of_words(const std::vector<std::string>& words) {
   return {words.begin(), words.end()};
 }
 
-// MGET, MSET, DEL, UNLINK, EXISTS and TOUCH with keys in several slots of database 0.
-//
-// Each slot gets one command, and all are under way together. So the whole is not atomic.
-
+/// Whether `x` is MGET, MSET, DEL, UNLINK, EXISTS or TOUCH, whose keys may be in several slots.
 [[nodiscard]] bool can_split(const command_spec& x);
 
+/// Returns a job that sends one command to each slot, concurrently. The whole is not atomic.
 /// @pre `can_split(*x.spec)`, and the client has the rights for it.
 [[nodiscard]] std::unique_ptr<port_job>
 make_split_job(const data_command& x, std::size_t reply_bytes_max);
 
-// WATCH, and the EXEC of a transaction whose reply the master cannot make alone.
-
+/// Returns a job for WATCH, which reads and records the versions of the keys.
 /// @pre `queued_transaction::begin_watch` has succeeded.
 [[nodiscard]] std::unique_ptr<port_job> make_watch_job(request_arguments keys);
 
+/// Returns a job for an EXEC whose reply the shard's master (leader) cannot make alone.
 /// @param plan the result of `x.plan()`; its `refusal` must be empty
 [[nodiscard]] std::unique_ptr<port_job> make_exec_job(
   queued_transaction x, const transaction_plan& plan, std::uint64_t seed,
   std::size_t reply_bytes_max);
 
-/// The slot whose master executes the record of a plan, or a command without keys.
+/// Returns the slot to execute in: that of a single-slot database, else `of_keys`, else 0.
 [[nodiscard]] inline slot
 slot_for(const client_state& client, std::optional<slot> of_keys) {
   return client.database.home.value_or(of_keys.value_or(slot{0}));

@@ -1,8 +1,7 @@
 /// The part of a Redis connection that waits for other clients: its subscriptions, MONITOR, and a
 /// blocking command such as BLPOP.
-///
-/// It creates a `pubsub_client` when a command first needs one, and passes that client's messages
-/// and requests to the connection's `reply_queue`. Not thread-safe.
+/// It creates a `pubsub_client`, which executes these commands, on first use, and passes its
+/// messages and requests to the connection's `reply_queue`. Not thread-safe.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -21,7 +20,7 @@ public:
       : client_{client}, queue_{queue}, output_bytes_max_{output_bytes_max} {}
 
   /// Begins MONITOR or a command on channels.
-  /// @pre the port has a `pubsub_hub`, here and in `block`.
+  /// @pre the port has a `pubsub_hub` (the node's shared Pub/Sub state), here and in `block`.
   void execute(const command_spec& spec, request_arguments request, pipeline_output& out);
   /// Begins a blocking command.
   void block(const parsed_command& x, const port_environment& in, pipeline_output& out);
@@ -29,8 +28,8 @@ public:
   /// Continues the current command and delivers messages, after `woken` or `stop_blocking`.
   /// @pre `is_open()`
   void serve(const port_environment& in, pipeline_output& out);
-  void woken() { is_woken_ = true; }
-  void stop_blocking() { may_block_ = false; }
+  void woken() { is_woken_ = true; }           ///< Reports that the hub has news.
+  void stop_blocking() { may_block_ = false; } ///< From now on, blocking times out.
 
   /// Adds a Sentinel event to the replies if the client has subscribed. Returns whether it did.
   bool announce(const sentinel_event& x);
@@ -38,6 +37,8 @@ public:
   /// Ends all subscriptions and the blocked command.
   void reset() { pubsub_.reset(); }
 
+  /// Open: the `pubsub_client` exists. Busy: a command is unfinished. Blocked: that is a blocking
+  /// command. Waiting: all nodes also know that the command is queued at its keys.
   [[nodiscard]] bool is_open() const { return pubsub_ != nullptr; }
   [[nodiscard]] bool is_busy() const { return pubsub_ && pubsub_->is_busy(); }
   [[nodiscard]] bool is_blocked() const { return pubsub_ && pubsub_->is_blocked(); }
@@ -55,6 +56,7 @@ public:
 
   /// Whether a client of any node may have sent MONITOR for this client's databases.
   [[nodiscard]] bool is_monitored() const;
+  /// Publishes this client's command to the MONITOR clients of all nodes.
   void show_to_monitors(
     const command_spec& spec, request_arguments request,
     const port_environment& in) const;

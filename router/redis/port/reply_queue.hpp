@@ -10,7 +10,6 @@
 /// it, which was on its way at the same time, the queue reads again. Rows can also be read
 /// directly, without a request (`near_rows`). To keep the order, that happens only while the
 /// connection waits for no write, and for no read of the same slot.
-///
 /// Does no I/O. Not thread-safe; each connection owns one.
 #pragma once
 
@@ -43,9 +42,9 @@ public:
   /// `first`: expected size of a reply until one has arrived.
   explicit reply_forecast(std::size_t first) : each_{first} {}
 
-  void asked() { ++missing_count_; }
+  void asked() { ++missing_count_; } ///< Reports that one more reply is missing.
 
-  /// @pre at least one reply is missing.
+  /// Reports that a missing reply has arrived. At least one must be missing.
   void answered(std::size_t bytes) {
     --missing_count_;
     saw(bytes);
@@ -65,6 +64,7 @@ private:
   std::size_t missing_count_ = 0;
 };
 
+/// Where a reply goes: to the socket, to `take_inner`, or nowhere (CLIENT REPLY).
 enum class reply_route : std::uint8_t { client, inner, nobody };
 
 struct inner_reply {
@@ -80,10 +80,10 @@ public:
   void mute(bool x) { client_route_ = x ? reply_route::nobody : reply_route::client; }
   [[nodiscard]] bool is_muted() const { return client_route_ == reply_route::nobody; }
 
-  /// Gives the request its ticket, and adds it to `out`.
+  /// Reserves a place for the reply, and adds `x` with its ticket to `out`. `what` is its kind.
   void send(pipeline_request&& x, order_class what, reply_route to, pipeline_output& out);
 
-  /// Returns the ticket for a wait, call or task.
+  /// Reserves a place for the reply to WAIT, CALL or a plug-in's task. Returns its ticket.
   [[nodiscard]] std::uint64_t add_other(reply_route to);
 
   /// Adds a reply behind those of all commands so far.
@@ -104,12 +104,13 @@ public:
   /// Drops all pending commands and replies, because the client is gone.
   void abandon();
 
-  /// Whether the command would overtake others, or make its master store a reply on disk.
+  /// Whether a command must wait: it would overtake others, or force a stored reply onto disk.
   [[nodiscard]] bool must_wait(order_class what, slot in, overlap_mode mode) const;
 
   [[nodiscard]] bool is_idle() const { return waiting_.empty(); }
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }
   [[nodiscard]] bool has_writes() const { return write_count_ > 0; }
+  /// The newest position in the shard's log that the client has observed.
   [[nodiscard]] storage::position seen_of(shard_id shard) const {
     return seen_.of(shard);
   }
@@ -130,6 +131,7 @@ public:
     return std::exchange(inner_, {});
   }
 
+  /// Sizes of: pending requests, buffered replies, missing replies (estimated), and all memory.
   [[nodiscard]] std::size_t request_bytes() const { return request_bytes_; }
   [[nodiscard]] std::size_t reply_bytes() const {
     return ready_.size() + held_reply_bytes_;

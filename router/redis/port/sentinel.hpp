@@ -1,10 +1,8 @@
-/// The cluster as clients of Redis Sentinel see it.
-///
-/// Each port is a sentinel for its own set of databases. Any node could serve a client, but some
-/// libraries reconnect whenever two sentinels differ. So all nodes derive one "master" from the
-/// map. It has no replicas, because clients check with ROLE that a replica is one.
-///
-/// Source: the replies of `redis-server --sentinel` 7.0.
+/// Emulates Redis Sentinel, so that clients that are configured for it find a live node.
+/// Each Redis port is a sentinel for its *set*, a namespace of 16 databases. Any node could serve a
+/// client, but some libraries reconnect whenever two sentinels differ. So all nodes derive one
+/// "master" from the shard map. It has no replicas, because clients check with ROLE that a replica
+/// is one. Source: the replies of `redis-server --sentinel` 7.0.
 #pragma once
 
 #include "cluster/model/member.hpp"
@@ -25,10 +23,10 @@ namespace troupe::router::redis {
 [[nodiscard]] bool announce_port(
   cluster::member& self, const database_port& x, const std::string& listen_host);
 
-/// What the loops of a port share.
+/// The input of the emulation. All threads of a port share it.
 struct sentinel_info {
-  const peer_ports& peers;
-  std::vector<std::string> names; ///< `resp.sentinel_names`
+  const peer_ports& peers;        ///< The Redis ports of all nodes.
+  std::vector<std::string> names; ///< Master names to accept; empty: "mymaster".
 };
 
 /// Returns the reply to a SENTINEL command. `set` names the port's set of databases.

@@ -1,9 +1,7 @@
 /// The transaction of a Redis connection: the keys of WATCH, and the commands queued since MULTI.
-///
-/// Together they have the limits of one request. The commands on data become one command, the
-/// *record*, for their master (`transaction_commands.hpp`). The port and its features answer the
-/// others before or after that (`port_job.hpp`).
-///
+/// Together they have the size limits of one request. The commands on data become one command, the
+/// *record*, for their shard's master (`transaction_commands.hpp`). The node's Redis port and its
+/// *features* (plug-ins) answer the others before or after that (`port_job.hpp`).
 /// Does no I/O. Not thread-safe.
 #pragma once
 
@@ -22,26 +20,27 @@ namespace troupe::router::redis {
 
 struct queued_command {
   const command_spec* spec = nullptr;
-  std::vector<std::string> words{};
-  bool is_in_record = false; ///< The master executes it.
+  std::vector<std::string> words{}; ///< The name and the arguments.
+  bool is_in_record = false;        ///< The master executes it.
 };
 
 /// How to execute the queued commands.
 struct transaction_plan {
   std::string refusal{};         ///< The reply to EXEC, if nothing may be executed.
-  std::optional<slot> of_keys{}; ///< None if there are no keys.
+  std::optional<slot> of_keys{}; ///< The keys' hash slot; none without keys.
   std::optional<storage::command> record{}; ///< None if no master is needed.
 
   // By the index of the command:
   std::vector<std::size_t> in_record{};
-  std::map<std::size_t, std::string> errors{}; ///< Such as those of syntax.
-  std::vector<std::size_t> need_tasks{};       ///< See `preparation::needs_task`.
+  std::map<std::size_t, std::string> errors{}; ///< Error replies, as for bad syntax.
+  std::vector<std::size_t> need_tasks{};       ///< Their feature must do work first.
 };
 
+/// Call order: `begin_watch` and `watch` for WATCH, `open`, `add` for each command, then `plan`.
 class queued_transaction {
 public:
   [[nodiscard]] bool is_open() const { return is_open_; }
-  void open() { is_open_ = true; }
+  void open() { is_open_ = true; } ///< Executes MULTI.
 
   /// Makes EXEC fail, because a command was refused. Does nothing outside MULTI.
   void spoil();
@@ -99,7 +98,7 @@ private:
   std::size_t argument_count_ = 0;
 };
 
-/// Whether a feature answers the command outside transactions, although masters implement it too.
+/// Whether the database directory answers `x` outside transactions, although masters can too.
 [[nodiscard]] bool is_keyspace_task(const command_spec& x, const port_environment& in);
 
 } // namespace troupe::router::redis

@@ -1,5 +1,5 @@
-/// A queue that reuses its memory. `std::deque` allocates a block for every few large elements.
-///
+/// A FIFO queue in a vector, for the pending replies of a Redis connection. It reuses its memory,
+/// whereas `std::deque` allocates a block for every few large elements.
 /// Cost: amortised O(1). Each change invalidates references.
 #pragma once
 

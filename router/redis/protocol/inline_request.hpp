@@ -1,5 +1,4 @@
-/// Splits requests that people type: `SET greeting "hello world"`.
-///
+/// Splits inline Redis requests, as people type them in telnet: `SET greeting "hello world"`.
 /// Source: Redis 7, sds.c, sdssplitargs.
 #pragma once
 

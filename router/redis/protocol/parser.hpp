@@ -1,13 +1,12 @@
-/// Parses the requests of a RESP2 connection.
+/// Parses the requests of a Redis connection (RESP2). Read into `space`, call `received`, and then
+/// call `next` until it returns `more`.
 ///
-/// Input may arrive in chunks of any size. Lengths are checked against the limits before
-/// memory is allocated for them. After a protocol error all further input is ignored; the
-/// caller sends the error and closes the connection.
+/// Input may arrive in chunks of any size. Lengths are checked before memory is allocated. After a
+/// protocol error further input is ignored; the caller sends the error and closes the connection.
 ///
 /// There are two differences from Redis. The limits are exact, wherever chunks end. And
 /// the line break after a bulk string is required: otherwise, a client that counts its
 /// bytes wrongly would store half a value, and the rest would be executed as a command.
-///
 /// Does no I/O. Not thread-safe; each connection owns one.
 /// Cost: a request that arrives in one read is not copied; the bytes of others are copied once.
 /// Source: Redis serialization protocol specification, version 2; Redis 7, networking.c
@@ -33,8 +32,7 @@ struct resp_limits {
   /// while the port reads the request.
   std::size_t argument_count_max = 262'144;
 
-  /// Size of one argument. Larger allows larger values, and lets one request occupy a log
-  /// and a link for longer.
+  /// Size of one argument, and so of a value. Large ones occupy the log and the network for longer.
   byte_size bulk_max = mib(6);
 
   /// Fields of a hash that a command reads or writes as a whole. Also bounds the log record
@@ -44,9 +42,8 @@ struct resp_limits {
   /// Length of an inline request, and of a line that announces a length.
   byte_size inline_max = kib(64);
 
-  /// Size of all arguments of a request. The buffer of a connection can grow to this and
-  /// the size of one read. Must be above `bulk_max`, and below `link.frame_bytes_max`: a
-  /// larger request could not be sent to another node.
+  /// Size of all arguments of a request. A connection's buffer can grow to this plus one read. Must
+  /// be above `bulk_max`, and below `link.frame_bytes_max`, the largest message between nodes.
   byte_size request_max = mib(12);
 
   /// Describes each setting, with its range.
@@ -81,7 +78,7 @@ public:
   [[nodiscard]] outcome next(std::vector<std::string_view>& arguments);
 
   struct peeked {
-    std::size_t bytes = 0; ///< 0: only `next` can say what is there.
+    std::size_t bytes = 0; ///< The request's size. 0: none found; use `next`.
     std::size_t argument_count = 0;
   };
 
@@ -98,8 +95,7 @@ public:
     scanned_ = 0;
   }
 
-  /// Frees the buffer if it is empty and has grown beyond `kept_bytes_max`. Invalidates the
-  /// arguments of earlier requests.
+  /// Frees the buffer if it is empty and above `kept_bytes_max`. Invalidates earlier arguments.
   void free_if_above(std::size_t kept_bytes_max) {
     if (capacity_ > kept_bytes_max && pending_bytes() == 0)
       reallocate(0);

@@ -1,4 +1,4 @@
-/// Parses RESP2 replies for callers in this process. The inverse of `reply.hpp`.
+/// Parses Redis replies (RESP2) for callers in this process. The inverse of `reply.hpp`.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,4 @@
-/// Appends Redis replies in RESP2 or RESP3 to a buffer.
-///
+/// Encodes Redis replies in RESP2 or RESP3: `put_x` appends to `out`, `x_reply` returns a string.
 /// Source: Redis serialization protocol specification, versions 2 and 3.
 #pragma once
 
@@ -55,12 +54,12 @@ void put_null(std::string& out, resp_version in);
 /// `*-1` or `_`.
 void put_null_array(std::string& out, resp_version in);
 
-/// In RESP2, an array of names and values in turn.
+/// These begin a map, set or push message. In RESP2 all are arrays; a map alternates name, value.
 void put_map(std::string& out, resp_version in, std::size_t pair_count);
 void put_set(std::string& out, resp_version in, std::size_t count);
 void put_push(std::string& out, resp_version in, std::size_t count);
 
-/// With 17 significant digits, as Redis 7.0 writes it. In RESP2, a bulk string.
+/// Appends `x` with 17 significant digits, as Redis 7.0 does. In RESP2, a bulk string.
 void put_double(std::string& out, resp_version in, double x);
 
 /// Text for people, such as that of INFO. In RESP2, a bulk string.

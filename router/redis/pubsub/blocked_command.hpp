@@ -1,10 +1,8 @@
 /// The state machine of one blocking Redis command, such as BLPOP, from its first attempt to its
 /// reply. A *line* is the queue of the clients that wait at a key.
-///
 /// After an attempt that has found nothing, the client joins the lines of its keys. When all nodes
-/// know of that, it looks at the keys once more. So an element is either seen by that look, or
-/// gives a client its turn. Looks are reads, and cost no record of the log.
-///
+/// know of that, it *looks*: it reads the keys again, which costs no log record. So an element is
+/// either seen by that look, or gives a client its *turn*: a wake-up to retry the command.
 /// Does no I/O. One request is under way at a time.
 #pragma once
 
@@ -26,7 +24,7 @@ namespace troupe::router::redis {
 
 /// A request of a blocked command to the master of its slot.
 struct blocked_attempt {
-  slot in;
+  slot in; ///< The hash slot of the keys.
   bool writes = false;
   storage::command what;
   std::vector<std::string> keys{}; ///< Set for a read only.
@@ -37,8 +35,8 @@ public:
   /// What the caller must do, in this order.
   struct output {
     bool joins_lines = false; ///< Then call `confirmed` when all nodes know.
-    std::optional<blocked_attempt> attempt{};
-    std::optional<std::string> reply{}; ///< The command has ended.
+    std::optional<blocked_attempt> attempt{}; ///< Send it, and then call `attempt_ended`.
+    std::optional<std::string> reply{};       ///< The command has ended.
   };
 
   /// @param who identifies the command; only `waiter` and `client` are used
@@ -50,19 +48,20 @@ public:
   // Events. Call `next` after one or several of them, and after the constructor.
 
   void attempt_ended(data_status status, std::string reply, time_point now);
-  void confirmed();
+  void confirmed(); ///< All nodes know that the client is in the lines.
   void got_turn(std::string key) { turns_.push_back(std::move(key)); }
-  void look() { wants_look_ = true; }
+  void look() { wants_look_ = true; } ///< Asks for another read of the keys.
 
   /// Ends the command with this error, or without one as after its timeout.
   void unblock(std::string_view error);
 
+  /// Returns the next step. Handles the timeout, and looks again after each `poll_interval`.
   [[nodiscard]] output next(time_point now);
 
   /// When to call `next` again.
   [[nodiscard]] time_point wake_at() const;
 
-  [[nodiscard]] std::vector<pubsub_topic> lines() const;
+  [[nodiscard]] std::vector<pubsub_topic> lines() const; ///< The lines to join.
 
   /// Whether all nodes know of the command, so that it is served before later commands.
   [[nodiscard]] bool is_waiting() const { return is_waiting_; }

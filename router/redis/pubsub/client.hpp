@@ -1,9 +1,7 @@
 /// Executes SUBSCRIBE, PUBLISH, MONITOR and blocking commands for one Redis connection.
-///
 /// `execute` and `block` begin a command. Call them only when all earlier commands of the
 /// connection are answered, and take no later command while `is_busy()`. Most commands end within
-/// the call. The node's shared `pubsub_hub` runs all timers.
-///
+/// the call. `pubsub_hub`, the node's shared Pub/Sub state, runs all timers.
 /// Not thread-safe. A connection creates one on demand, and destroys it on close or RESET.
 #pragma once
 
@@ -32,9 +30,9 @@ class pubsub_hub;
 /// The state of the connection at the time of a call.
 struct pubsub_caller {
   resp_version protocol = resp_version::two;
-  /// The id of the selected database. Each set of databases has its own channels.
+  /// The id of the selected database. Each set (namespace) of 16 databases has its own channels.
   std::uint32_t database = 0;
-  actors::rights_ptr rights{};
+  actors::rights_ptr rights{}; ///< The client's ACL; null: unrestricted.
 };
 
 /// Whether `pubsub_client::execute` takes the command. PUBLISH and SPUBLISH are also writes, but
@@ -45,10 +43,11 @@ struct pubsub_caller {
 
 class pubsub_client : public noncopyable {
 public:
-  /// What the caller must do. Events add to it.
+  /// What the connection must do. The member functions append to it.
   struct output {
     std::string replies; ///< Whole replies and messages. They wait for no other reply.
-    std::optional<blocked_attempt> attempt; ///< Send it, and then call `attempt_ended`.
+    /// A blocking command's request. Send it to its shard, and then call `attempt_ended`.
+    std::optional<blocked_attempt> attempt;
     bool closes = false; ///< Messages were lost: close the connection at once.
   };
 
@@ -66,9 +65,8 @@ public:
   void monitor(const pubsub_caller& by, output& out);
   [[nodiscard]] bool is_monitor() const { return monitored_.has_value(); }
 
-  /// Executes a command that has `data_flag::blocks`, from its first attempt on.
-  /// @pre its origin is set, and the client has the rights for it.
-  /// @param client as CLIENT ID says it
+  /// Begins a blocking command, such as BLPOP, in the hash slot `in`. `client` is the CLIENT ID.
+  /// @pre `x` has `data_flag::blocks` and its `origin`, and the client has the rights for it.
   void block(const data_command& x, slot in, std::uint64_t client, output& out);
 
   /// Reports the outcome of `output::attempt`. `reply` is in RESP, also after a failure.
@@ -79,9 +77,8 @@ public:
   /// @param room_bytes no further message is added once `out` has this many bytes. May be 0.
   void poll(const pubsub_caller& by, std::size_t room_bytes, output& out);
 
-  /// Ends a blocked command as its timeout would, or with `error` if that is not empty. An attempt
-  /// that is under way ends first, and may still serve the client. Call it when
-  /// the port drains, and when the client's input has ended.
+  /// Ends a blocked command as its timeout would, or with a non-empty `error`. An attempt in flight
+  /// ends first, and may still serve the client. Call it at shutdown, and at the end of the input.
   void unblock(std::string_view error, output& out);
 
   /// Returns the encoded messages that the client's subscriptions get for a Sentinel event.
@@ -92,7 +89,7 @@ public:
   /// Whether a blocking command waits. The connection must notice the end of its input meanwhile.
   [[nodiscard]] bool is_blocked() const { return blocked_.has_value(); }
 
-  /// See `blocked_command::is_waiting`.
+  /// Whether all nodes know of the blocked command, so that it is served before later commands.
   [[nodiscard]] bool is_waiting() const { return blocked_ && blocked_->is_waiting(); }
   [[nodiscard]] bool has_messages() const {
     return has_messages_ && pending_ != pending::subscribe;

@@ -1,11 +1,9 @@
 /// Routes the messages of Redis Pub/Sub, and the wake-ups of blocked clients, between all nodes.
-///
 /// A *topic* is a channel, pattern or key. Each node knows the topics that all others want (their
 /// *interests*), and sends a message only there. Sessions between nodes begin on demand, so an
 /// unused core sends nothing. A *line* is the queue of clients blocked at a key; a *turn* lets one
 /// of them retry its command. A *note* is a message, notification or wake-up caused by a command.
-///
-/// Does no I/O. Not thread-safe; see `pubsub_hub`.
+/// A *set* is a namespace of 16 databases. Does no I/O. Not thread-safe; `pubsub_hub` locks it.
 #pragma once
 
 #include "actors/base/strong.hpp"
@@ -27,14 +25,15 @@
 
 namespace troupe::router::redis {
 
+/// Identifies a client of this node.
 using listener_id = strong<struct pubsub_listener_tag, std::uint64_t>;
 
 /// What a client is told, as bits.
 enum class pubsub_signal : std::uint8_t {
   confirmed = 1, ///< Its `confirm` or `await_room` has ended.
-  woken = 2,     ///< See `take_turns`.
+  woken = 2,     ///< It has got a turn; call `take_turns`.
   look = 4,      ///< A blocked client must check its keys again.
-  alarm = 8,     ///< See `remind`.
+  alarm = 8,     ///< The time of `remind` has come.
   lost = 16,     ///< It may have missed a message.
   unblock = 32,  ///< CLIENT UNBLOCK.
   unblock_with_error = 64,
@@ -45,10 +44,10 @@ public:
   struct delivery {
     listener_id to;
     message_ptr what;
-    std::optional<std::string> pattern{};
+    std::optional<std::string> pattern{}; ///< The pattern that matched, if any.
   };
 
-  /// What the caller must do, in this order. Events add to it.
+  /// What the caller must do, in this order. The member functions append to it.
   struct output {
     std::vector<delivery> deliveries;
     std::vector<std::pair<listener_id, pubsub_signal>> signals;
@@ -92,7 +91,7 @@ public:
   /// so that they displace no messages.
   void show(std::uint32_t set, std::string line, output& out);
 
-  /// Joins lines, as far as the limits allow. A lower `since_us` is woken earlier.
+  /// Queues `who` in `lines` until `end_wait`, within the limits. A lower `since_us` wakes earlier.
   void wait(listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us);
   void end_wait(listener_id who, output& out);
 
@@ -102,7 +101,7 @@ public:
   /// Sends a message to the clients of a node that wait at a topic.
   void tell_blocked(const waiting_lines::address& to, std::string_view text, output& out);
 
-  /// Signals `alarm` at that time, instead of the earlier one. `time_point::max()`: never.
+  /// Signals `alarm` at `at`, replacing the client's previous alarm. `time_point::max()`: never.
   void remind(listener_id who, time_point at);
 
   void close(listener_id who, output& out);
@@ -112,7 +111,7 @@ public:
   /// Delivers a committed note.
   void take(const note& x, time_point now, output& out);
 
-  /// Reports notes before their commit; see `note_reader::evaluated`.
+  /// Reports a write's encoded notes before its commit, so that blocked clients get the next turns.
   void evaluated(slot in, std::string_view notes) { waiting_.evaluated(in, notes); }
 
   /// Gives the turns that earlier events have made due. `tick` does so too.
@@ -127,7 +126,7 @@ public:
   /// Signals `look` to all blocked clients.
   void look_again(output& out);
 
-  // -- other nodes
+  // -- packets, membership and links (connections) of other nodes; `life` counts a node's starts
 
   void received(const node_id& from, const pubsub_packet& x, time_point now, output& out);
   void
@@ -148,6 +147,7 @@ public:
   [[nodiscard]] const interest_table& interests() const { return info_.interests; }
   [[nodiscard]] const waiting_lines& waiting() const { return waiting_; }
   [[nodiscard]] std::int64_t receiver_count(const pubsub_topic& channel) const;
+  /// The `notify-keyspace-events` of one set, and the event classes that any set publishes.
   [[nodiscard]] std::uint16_t event_flags(std::uint32_t set) const;
   [[nodiscard]] std::uint16_t wanted_events() const { return wanted_events_; }
   [[nodiscard]] std::size_t subscription_count() const { return subscription_count_; }

@@ -1,11 +1,13 @@
-/// PUBSUB, CLIENT UNBLOCK, and the setting `notify-keyspace-events` of CONFIG.
+/// The Redis port's plug-in for PUBSUB and CLIENT UNBLOCK (`run`), and for CONFIG GET
+/// (`add_config`) and CONFIG SET (`set_config`) of `notify-keyspace-events`. `done` receives the
+/// RESP reply.
 #pragma once
 
 #include "router/redis/commands/port_feature.hpp"
 
 namespace troupe::router::redis {
 
-class pubsub_hub;
+class pubsub_hub; ///< The node's shared Pub/Sub state.
 
 class pubsub_feature final : public port_feature {
 public:

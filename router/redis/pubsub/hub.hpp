@@ -1,8 +1,8 @@
-/// Shares a node's state of Redis Pub/Sub (`pubsub_core`) between its ports, masters and actor.
-///
-/// All of them call the core directly, under one lock, so a local message takes no detour. Only the
-/// actor sends packets and has timers; the hub wakes the actor on demand.
-/// Thread-safe.
+/// The thread-safe wrapper of `pubsub_core`, a node's routing logic for Redis Pub/Sub and blocking
+/// commands. Connections, shard masters and the Pub/Sub actor call the core under one lock, so a
+/// local message takes no detour. Only the actor sends packets and has timers; the hub wakes it on
+/// demand. Masters use the `note_reader` interface to report *notes*: the messages, notifications
+/// and wake-ups that commands cause. A *set* is a namespace of 16 databases.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -28,14 +28,14 @@ struct pubsub_metrics {
   gauge& buffered_bytes;
   counter& published;
   counter& delivered;
-  counter& dropped;
+  counter& dropped; ///< Messages that did not fit into the queue to a node.
   counter& wakeups;
-  counter& missed_turns;
-  counter& closed_slow;
-  counter& closed_lost;
+  counter& missed_turns; ///< Times that a master stopped waiting for a blocked client.
+  counter& closed_slow;  ///< Subscribers disconnected for their backlog.
+  counter& closed_lost;  ///< Subscribers disconnected after a possible message loss.
 };
 
-/// Asks to store `notify-keyspace-events` in the catalog.
+/// Asks to store a set's `notify-keyspace-events` in the catalog, the replicated cluster metadata.
 struct event_request {
   std::uint32_t set = 0;
   std::uint16_t flags = 0;
@@ -44,7 +44,7 @@ struct event_request {
 
 class pubsub_hub final : public note_reader {
 public:
-  /// What an event of the core needs.
+  /// The locked core, with the arguments that its functions take.
   struct access {
     pubsub_core& core;
     time_point now;
@@ -55,7 +55,7 @@ public:
   struct turn_output {
     std::vector<pubsub_core::addressed_packet> packets;
     std::vector<event_request> event_requests;
-    time_point wake_at = time_point::max();
+    time_point wake_at = time_point::max(); ///< When to call `turn` again.
   };
 
   /// @pre `clock` and `metrics` outlive the hub.
@@ -106,13 +106,13 @@ public:
   /// Returns a new id for a blocked command (`place_in_line::waiter`).
   [[nodiscard]] std::int64_t next_waiter() { return ++last_waiter_; }
 
-  /// Calls `done` after `pubsub_core::confirm`, on any thread and without the lock.
+  /// Calls `done` once the responsive nodes have exchanged subscriptions; on any thread, unlocked.
   void when_confirmed(std::function<void()> done);
 
-  /// Like `when_confirmed`, but after `pubsub_core::await_delivery`.
+  /// Like `when_confirmed`, but waits until messages published here (or on all nodes) have arrived.
   void when_delivered(bool of_all_nodes, std::function<void()> done);
 
-  void store_events(event_request x);
+  void store_events(event_request x); ///< Passes the request to the actor.
 
   /// Registers the actor. `call` runs with the lock held, and must schedule a call of `turn`.
   void attach(std::function<void()> call);

@@ -1,5 +1,5 @@
 /// The actor of Redis Pub/Sub. It exchanges packets with other nodes, runs the timers, and keeps
-/// `notify-keyspace-events` in the catalog. It has no timer while nothing waits.
+/// `notify-keyspace-events` in the catalog (the cluster's metadata). It has no timer when idle.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -17,14 +17,14 @@
 
 namespace troupe::router::redis {
 
-/// `context` and `hub` must outlive the actor.
+/// The actor's dependencies. `context` and `hub` must outlive the actor.
 struct pubsub_environment {
   const actors::actor_context* context = nullptr;
-  pubsub_hub* hub = nullptr;
-  cluster::links_actor links;
+  pubsub_hub* hub = nullptr;  ///< The node's shared Pub/Sub state.
+  cluster::links_actor links; ///< Owns the connections to other nodes.
   cluster::membership_actor membership;
-  registry::registry_actor registry;
-  data_client_actor data;
+  registry::registry_actor registry; ///< Pushes changes of the catalog.
+  data_client_actor data;            ///< Writes to the catalog.
 };
 
 class pubsub_state {
@@ -38,8 +38,9 @@ public:
   void on(const cluster::peer_identity& from, const pubsub_packet& x);
   void on(const cluster::member_news& x);
   void on(const cluster::link_news& x);
-  std::uint64_t on(const registry::push& x);
-  void tick(std::uint64_t number);
+  std::uint64_t on(const registry::push& x); ///< Applies settings; returns `x.number`.
+  void tick(std::uint64_t number);           ///< Handles the timer, unless it is stale.
+  /// Applies `event` to the hub, sends the packets that are due, and sets the timer.
   void turn(const std::function<void(pubsub_hub::access)>& event = {});
 
 private:
@@ -52,7 +53,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Spawn function.
+/// Starts the actor and returns its message handlers. Pass it to CAF's `spawn`.
 pubsub_actor::behavior_type make_pubsub(
   pubsub_actor::stateful_pointer<pubsub_state> self, pubsub_environment environment);
 

@@ -1,5 +1,4 @@
 /// Bounded queues of the Pub/Sub messages and wake-ups that Redis connections have not yet taken.
-///
 /// Subscribers share the bytes of a message. Not thread-safe.
 #pragma once
 
@@ -16,10 +15,11 @@
 
 namespace troupe::router::redis {
 
+/// What a connection takes from its inbox. *Signals* are flags such as "woken" or "lost a message".
 struct pubsub_mail {
-  unsigned signals = 0;
+  unsigned signals = 0; ///< Bits of `pubsub_signal`.
   std::vector<pubsub_core::delivery> messages{};
-  bool has_more = false;
+  bool has_more = false; ///< Further messages remain in the inbox.
 
   [[nodiscard]] bool has(pubsub_signal x) const {
     return (signals & static_cast<unsigned>(x)) != 0;
@@ -45,7 +45,7 @@ public:
   /// Takes all signals, and messages until their size reaches `room_bytes`.
   [[nodiscard]] pubsub_mail take(listener_id who, std::size_t room_bytes);
 
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; } ///< Size of all inboxes.
 
 private:
   /// Counts a message in `bytes_` until its last receiver has taken it.

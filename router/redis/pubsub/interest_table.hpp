@@ -1,6 +1,5 @@
 /// The routing table of Redis Pub/Sub: which nodes, including this one, have clients that wait for
-/// a channel, pattern or key.
-///
+/// a *topic*: a channel, pattern or key. A node's *interest* counts those clients.
 /// Cost: O(log topics), and for a message also the patterns whose literal prefix matches.
 #pragma once
 
@@ -20,6 +19,7 @@ inline constexpr auto pattern_steps_max = std::size_t{50'000'000};
 
 class interest_table {
 public:
+  /// A node that wants a topic.
   struct holder {
     node_id node;
     topic_interest interest;
@@ -50,14 +50,14 @@ public:
   [[nodiscard]] topic_interest of(const node_id& node, const pubsub_topic& x) const;
   [[nodiscard]] std::int64_t client_count(const pubsub_topic& x) const;
 
-  /// Returns the topics that get a message for `x`. For a channel: itself and the matching
-  /// patterns. For a key: its queues of blocked clients, except those that `waiting_lines` serves.
-  /// Subtracts the steps of the comparisons from `steps_left`.
+  /// Returns the topics that get a message for `x`. For a channel: itself and matching patterns.
+  /// For a key: its queues of blocked clients, except those that `waiting_lines` wakes one by one.
+  /// Subtracts the steps of pattern matching from `steps_left`.
   [[nodiscard]] std::vector<match>
   matches(const pubsub_topic& x, std::size_t& steps_left) const;
 
-  /// Lists the topics of a kind in ascending order, without `monitor_topic`.
-  /// @param scope the required `pubsub_topic::scope`; none: any
+  /// Lists the topics of a kind with cluster-wide counts, ascending, without MONITOR's channel.
+  /// @param scope only this set (namespace) of databases, or for keys this database; none: any
   [[nodiscard]] std::vector<total>
   list(topic_kind kind, std::optional<std::uint32_t> scope) const;
 

@@ -18,11 +18,11 @@ inline constexpr auto pubsub_name = "pubsub";
 using pubsub_actor = caf::typed_actor<
   // From the same actor on another node.
   caf::reacts_to<cluster::peer_identity, pubsub_packet>,
-  // From membership and the links.
+  // A node has joined or gone, or a link (connection to a node) has changed.
   caf::reacts_to<cluster::member_news>, caf::reacts_to<cluster::link_news>,
-  // From its subscription to the catalog; returns the number of the push.
+  // Changed cluster-wide settings. The reply acknowledges the push by its number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // From the hub, which has work for it.
+  // From `pubsub_hub`, the node's shared Pub/Sub state, which has work for the actor.
   caf::reacts_to<caf::flush_atom>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;

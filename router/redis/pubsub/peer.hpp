@@ -1,9 +1,8 @@
 /// Reliable, ordered delivery of Redis Pub/Sub to one other node: sessions, batches and resends.
-///
 /// One batch is under way at a time, and all that happens meanwhile goes into the next one. So
 /// a link that breaks for a moment loses nothing. Nothing is sent before the first `connect` or
 /// packet, and no timer runs while all is acknowledged.
-///
+/// A *session* lasts until a side restarts or gives up; a `session_mark` is one side's id for it.
 /// Does no I/O. docs/internals/formats/pubsub.md has the rules.
 #pragma once
 
@@ -26,14 +25,16 @@ namespace troupe::router::redis {
 /// What a node tells all others.
 struct pubsub_info {
   node_id self;
-  interest_table interests{};
-  std::map<std::uint32_t, event_setting> settings{}; ///< By set.
+  interest_table interests{}; ///< Which nodes want which channels, patterns and keys.
+  /// `notify-keyspace-events` for each set (namespace) of databases.
+  std::map<std::uint32_t, event_setting> settings{};
   /// Grows with each change of its own interests or the settings.
   std::uint64_t change = 1;
 };
 
 class pubsub_peer {
 public:
+  /// What `received` has found in a packet.
   struct arrival {
     /// A session has begun. Forget the peer's interests, and call `changed` for all own ones.
     bool has_begun = false;
@@ -43,7 +44,7 @@ public:
     const pubsub_batch* batch = nullptr;
   };
 
-  /// Counts from the first session on.
+  /// Running totals of `add` and `ask_for_delivery`, over all sessions.
   struct progress {
     std::uint64_t messages = 0;
     std::uint64_t delivery_requests = 0;
@@ -55,6 +56,7 @@ public:
   /// Begins a session, unless there is one or an attempt has failed a short time ago.
   void connect(time_point now);
 
+  /// Handles a packet from the peer. The caller must act on the result.
   [[nodiscard]] arrival received(const pubsub_packet& x);
 
   /// Ends the session or the attempt to begin one.
@@ -73,9 +75,9 @@ public:
 
   /// Tells the peer that the subscribers of a topic may have missed a message.
   void lose(const pubsub_topic& x) { lost_.insert(x); }
-  void lose_any() { has_lost_any_ = true; }
+  void lose_any() { has_lost_any_ = true; } ///< Like `lose`, for all topics.
 
-  /// Asks the peer to report when the messages that it has queued for any node have arrived.
+  /// Asks the peer to report, by its `answer_delivered`, when all that it has queued has arrived.
   void ask_for_delivery();
   void answer_delivered(std::uint64_t delivery_request) {
     answer_ = std::max(answer_, delivery_request);
@@ -104,6 +106,7 @@ public:
   [[nodiscard]] bool is_awaited() const {
     return !is_silent_ && (phase_ == phase::connecting || phase_ == phase::open);
   }
+  /// Whether all of the peer's subscriptions have arrived in this session.
   [[nodiscard]] bool knows_interests() const { return knows_interests_; }
   /// Whether the peer's last batch said that further messages are queued.
   [[nodiscard]] bool had_more() const { return had_more_; }

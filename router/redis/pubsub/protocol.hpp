@@ -1,6 +1,5 @@
 /// The packets that nodes exchange for Redis Pub/Sub and blocking commands. A *line* is the queue
-/// of the clients that are blocked at a key.
-///
+/// of the clients that are blocked at a key. A *set* is a namespace of 16 databases.
 /// docs/internals/formats/pubsub.md describes the exchange.
 #pragma once
 
@@ -14,7 +13,7 @@
 
 namespace troupe::router::redis {
 
-/// The numbers are sent between nodes.
+/// For SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and blocking commands. The numbers are sent between nodes.
 enum class topic_kind : std::uint8_t { channel = 1, pattern, shard_channel, key };
 
 /// What clients subscribe to or wait for.
@@ -22,14 +21,14 @@ struct pubsub_topic {
   topic_kind kind = topic_kind::channel;
   std::uint32_t scope = 0; ///< The index of a set of databases. Of a key: its database.
   std::string name{};
-  /// Only for a key: a `place_in_line`, or from release 0.3 the name of a line.
+  /// Only for a key: identifies the blocked command (`place_in_line`), or in troupe 0.3 its line.
   std::string line{};
 
   [[nodiscard]] std::size_t bytes() const { return 64 + name.size() + line.size(); }
   friend auto operator<=>(const pubsub_topic&, const pubsub_topic&) = default;
 };
 
-// The texts of messages for a blocked command. With any other text, it checks its keys.
+// Wake-up texts: retry, or CLIENT UNBLOCK. With any other text, a blocked command reads its keys.
 inline constexpr auto wake_for_turn = std::string_view{"turn"};
 inline constexpr auto wake_with_timeout = std::string_view{"timeout"};
 inline constexpr auto wake_with_error = std::string_view{"error"};
@@ -40,7 +39,7 @@ inline constexpr auto wake_with_error = std::string_view{"error"};
   return {topic_kind::shard_channel, set, "\x01\x02\x03"};
 }
 
-/// The clients of one node that have a topic.
+/// How many clients of one node subscribe to a topic or wait for it.
 struct topic_interest {
   std::uint32_t count = 0;
   /// Only for a key: the wall time at which the first client began to wait.
@@ -58,7 +57,7 @@ struct interest_change {
 struct pubsub_message {
   pubsub_topic to;
   std::string text{};
-  bool is_sure = false; ///< For release 0.3: its client tries without a probe.
+  bool is_sure = false; ///< For troupe 0.3: retry without reading the key first.
 
   [[nodiscard]] std::size_t bytes() const { return to.bytes() + text.size(); }
 };
@@ -69,10 +68,10 @@ using message_ptr = std::shared_ptr<const pubsub_message>;
 struct event_setting {
   std::uint32_t set = 0;
   std::uint16_t flags = 0;   ///< See `event_flags.hpp`.
-  std::uint64_t version = 0; ///< The version of its entry in the catalog.
+  std::uint64_t version = 0; ///< Of its stored entry; the higher version wins.
 };
 
-/// The receiver applies the members in this order.
+/// The unit that is acknowledged and resent. The receiver applies the members in this order.
 struct pubsub_batch {
   std::uint64_t number = 0; ///< From 1 in each session.
   std::vector<event_setting> settings{};
@@ -88,9 +87,9 @@ struct pubsub_batch {
   std::uint64_t answer = 0;
 };
 
-/// Identifies the state that a node has about one other. Later states have greater marks.
+/// One side's id of a session between two nodes. Later sessions have greater marks.
 struct session_mark {
-  std::uint64_t incarnation = 0; ///< 0: no mark.
+  std::uint64_t incarnation = 0; ///< Counts the node's starts. 0: no mark.
   std::uint64_t number = 0;
 
   friend auto operator<=>(const session_mark&, const session_mark&) = default;
@@ -98,7 +97,7 @@ struct session_mark {
 
 struct pubsub_packet {
   session_mark from;
-  session_mark to;
+  session_mark to;         ///< The receiver's mark, as far as the sender knows it.
   std::uint64_t acked = 0; ///< The last batch that the sender has applied.
   std::shared_ptr<const pubsub_batch> batch{}; ///< May be null.
 };

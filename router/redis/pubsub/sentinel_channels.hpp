@@ -1,8 +1,7 @@
 /// The channels on which a node tells its own clients of Redis Sentinel about a new master, and the
 /// directory of the other nodes' Redis ports.
-///
-/// Subscriptions to them stay in their connection. So no client can publish to them, they need no
-/// right, and the death of another node does not close them just when they are needed.
+/// Only its own connection knows such a subscription. So no client can publish to these channels,
+/// they need no permission, and the death of another node does not close them when they are needed.
 #pragma once
 
 #include "actors/base/containers.hpp"
@@ -19,7 +18,7 @@
 namespace troupe::router::redis {
 
 struct sentinel_event {
-  std::string channel;
+  std::string channel;            ///< Such as "+switch-master".
   std::vector<std::string> texts; ///< One message for each name of the master.
 
   /// Whether the pattern `*` gets it. Lettuce needs that, but it would surprise other programs.
@@ -37,18 +36,18 @@ struct sentinel_event {
 
 /// The Redis ports that the members have announced, for clients of Redis Sentinel.
 ///
-/// `pubsub_actor` passes its news about members and links on. Thread-safe.
+/// The Pub/Sub actor keeps it up to date. Thread-safe.
 class peer_ports {
 public:
   struct peer {
-    incarnation life;
-    std::map<std::string, std::string> ports; ///< As `member_meta::resp_ports`.
+    incarnation life;                         ///< Counts the node's starts.
+    std::map<std::string, std::string> ports; ///< "[host]:port" by set of databases.
     /// The node has closed its ports, but may be a master for seconds more.
     bool is_leaving = false;
   };
 
-  void member_is(const cluster::member& x);
-  void leaves(const node_id& node, incarnation life);
+  void member_is(const cluster::member& x); ///< Records a new or restarted node's ports.
+  void leaves(const node_id& node, incarnation life); ///< Sets `is_leaving`.
   void forget(const node_id& node);
 
   /// An unknown node has no ports.

@@ -7,7 +7,6 @@
 ///
 /// A client executes its own command in its turn. So this class only decides the order, and a
 /// turn that is lost or late cannot lose or double an element.
-///
 /// Does no I/O. Not thread-safe, except `awaited`. Source of the order: Redis 7.0, blocked.c.
 #pragma once
 
@@ -34,13 +33,13 @@ namespace troupe::router::redis {
 /// The first character in the names of lines whose clients get turns. They sort after all others.
 inline constexpr auto mark_of_turns = '~';
 
-/// Identifies one blocked command in the `line` of a topic. Release 0.3 takes that text for the
-/// name of a line, and so it can wake the command too.
+/// Identifies one blocked command; stored as text in `pubsub_topic::line`. A node of troupe 0.3
+/// takes that text for the name of a line, and so it can wake the command too.
 struct place_in_line {
   std::int64_t waiter = 0; ///< Identifies the command in the cluster.
   std::int64_t client = 0; ///< As CLIENT ID says it.
   std::int64_t key_count = 1;
-  std::string line{}; ///< See `line_of`. Empty: the command only writes this key.
+  std::string line{}; ///< What it awaits, such as "list". Empty: it only writes the key.
 };
 
 [[nodiscard]] std::string to_string(const place_in_line& x);
@@ -60,8 +59,8 @@ public:
   };
 
   struct output {
-    std::vector<address> turns;
-    std::size_t missed_count = 0;
+    std::vector<address> turns;   ///< The commands to wake, so that they retry.
+    std::size_t missed_count = 0; ///< Turns that exceeded `turn_deadline`.
   };
 
   explicit waiting_lines(duration turn_deadline) : turn_deadline_{turn_deadline} {}
@@ -70,16 +69,19 @@ public:
 
   /// Adds a blocked command; a count of 0 removes it. Ignores topics without a `place_in_line`.
   void set(const node_id& node, const pubsub_topic& of, topic_interest to);
-  void drop(const node_id& node);
+  void drop(const node_id& node); ///< Removes all commands of the node.
+  /// Reports a sign of life from a node, which may have missed a turn.
   void heard_from(const node_id& node) { silent_.erase(node); }
+  /// Reports what a write in the slot `in` has done to awaited keys, as encoded `note`s.
   void evaluated(slot in, std::string_view notes);
 
-  [[nodiscard]] output advance(time_point now);
-  [[nodiscard]] time_point wake_at() const;
+  [[nodiscard]] output advance(time_point now); ///< Gives the turns that are due.
+  [[nodiscard]] time_point wake_at() const;     ///< When to call `advance` again.
 
-  // Whether blocked clients go before `x`, or another waiter has the turn; see `note_reader`.
+  // Whether blocked clients go before the command `x`; whether another waiter has the key's turn.
   [[nodiscard]] bool must_wait(const upcoming_use& x) const;
   [[nodiscard]] bool must_yield(std::int64_t waiter, std::string_view key) const;
+  /// A lock-free filter of the keys that have lines.
   [[nodiscard]] const awaited_keys& awaited() const { return *awaited_; }
 
   /// Returns an address for each key of the client's command. Cost: O(blocked commands).

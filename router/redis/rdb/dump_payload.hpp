@@ -1,5 +1,5 @@
-/// Values as DUMP returns them and RESTORE takes them: `type value version:u16 crc64`.
-///
+/// Reads and writes the payload of Redis' DUMP and RESTORE: `type value version:u16 crc64`. A value
+/// is passed as *items*: its elements, fields or stream entries, one at a time.
 /// Source: Redis 7.0, cluster.c (createDumpPayload, verifyDumpPayload) and rdb.c.
 #pragma once
 
@@ -32,7 +32,7 @@ read_dump(std::string_view bytes, const rdb_limits& limits, const item_sink& eac
 /// it. Only streams need Redis 7.
 class dump_writer {
 public:
-  /// @pre the items are those of one value, in their order.
+  /// Appends an item. All items must be those of one value, in their order.
   void add(const value_item& x);
 
   /// Returns the payload. Call it once, after at least one `add`.

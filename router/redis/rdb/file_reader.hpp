@@ -1,4 +1,4 @@
-/// Reads an RDB file from its beginning to its checksum, one key after the other.
+/// Reads an RDB file (a Redis snapshot) for an import, key by key, up to its checksum.
 ///
 ///     auto file = rdb_file_reader{source, limits};
 ///     while (const auto* key = file.next_key())
@@ -30,8 +30,8 @@ struct rdb_key {
   std::uint32_t database = 0;
   std::string name;
   std::uint64_t expire_at_ms = 0; ///< 0: never.
-  std::uint64_t offset = 0;
-  /// It is no key, but a library of functions. Its value is always refused.
+  std::uint64_t offset = 0;       ///< Where the key begins in the file.
+  /// The entry is no key, but a library of Redis functions. Its value is always refused.
   bool is_library = false;
 
   /// For messages: `the key "a" of database 0`.
@@ -43,10 +43,10 @@ public:
   rdb_file_reader(byte_source from, const rdb_limits& limits)
       : in_{std::move(from), limits} {}
 
-  /// Returns null at the end, or after a failure. Skips a value that was not read.
+  /// Returns the next key; null at the end, or after a failure. Skips a value that was not read.
   [[nodiscard]] const rdb_key* next_key();
 
-  /// Reads the value of the last key, as `read_rdb_value` does.
+  /// Passes the elements of the last key's value to `each`. Check `refusal` and `failure` then.
   void read_value(const item_sink& each);
 
   /// Why troupe cannot store the value that was read last. Empty if it can.

@@ -1,5 +1,4 @@
 /// The type codes, encodings and checksum of RDB snapshots, up to Redis 8.8 and Valkey 9.1.
-///
 /// Source: rdb.h of Redis 7.4 and of Valkey, and the files in tests/data/rdb.
 #pragma once
 
@@ -22,7 +21,7 @@ enum class rdb_code : std::uint8_t {
   string = 0,
   list = 1,
   set = 2,
-  sorted_set_with_texts = 3,
+  sorted_set_with_texts = 3, ///< Scores are stored as text.
   hash = 4,
   sorted_set = 5,
   early_module = 6,
@@ -72,12 +71,12 @@ inline constexpr auto entry_has_same_fields = std::int64_t{2};
 
 // -- writing numbers and strings
 
-void put_rdb_length(std::string& out, std::uint64_t x);
-void put_rdb_text(std::string& out, std::string_view x);
+void put_rdb_length(std::string& out, std::uint64_t x);  ///< Appends RDB's varint.
+void put_rdb_text(std::string& out, std::string_view x); ///< Appends length and bytes.
 
-/// As two lengths.
+/// Appends a stream entry's id as two RDB lengths.
 void put_rdb_id(std::string& out, stream_id x);
-/// As 16 bytes.
+/// Appends a stream entry's id as 16 big-endian bytes.
 void put_raw_id(std::string& out, stream_id x);
 
 /// CRC-64 with the polynomial of Jones, reflected. To checksum data in pieces, pass the result

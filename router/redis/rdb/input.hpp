@@ -1,8 +1,6 @@
-/// Reads the numbers and strings of the RDB format from untrusted bytes.
-///
-/// Memory is allocated only for bytes that have arrived, and only up to the limits, whatever
-/// lengths the input claims. After the first error all results are 0 or empty, so a loop must
-/// test `is_good`.
+/// Reads the numbers and strings of RDB, Redis' snapshot format, from untrusted bytes.
+/// Allocates only for bytes that have arrived, and only up to the limits, whatever lengths the
+/// input claims. After the first error all results are 0 or empty, so loops must test `is_good`.
 /// Source: Redis 7.4, rdb.c and lzf_d.c.
 #pragma once
 
@@ -53,19 +51,19 @@ public:
 
   /// Reports damage at the present offset. Only the first error counts.
   void damaged(std::string_view what);
-  void stop(error why);
+  void stop(error why); ///< Fails with `why`, unless there is an earlier error.
 
   /// Why troupe cannot store the present value, although it is intact. Empty if it can. Reading
   /// goes on, so that the next value is found.
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
-  void refuse(std::string why);
+  void refuse(std::string why); ///< Sets `refusal`, unless there is one.
   void forget_refusal() { refusal_.clear(); }
 
   [[nodiscard]] bool at_end() { return !has_bytes(); }
   std::uint8_t byte();
-  std::uint64_t little_endian(unsigned size);
+  std::uint64_t little_endian(unsigned size); ///< Reads an integer of `size` bytes.
   std::uint64_t big_endian(unsigned size);
-  std::uint64_t length() { return length(byte()); }
+  std::uint64_t length() { return length(byte()); } ///< Reads RDB's varint.
 
   /// Appends `size` bytes to `out`, or skips them if it is null.
   void take(std::uint64_t size, std::string* out);

@@ -1,5 +1,4 @@
-/// Reads and writes the compact containers in which Redis keeps small collections.
-///
+/// Reads and writes Redis' compact encodings of small collections, for RDB files and DUMP payloads.
 /// Source: Redis 7.4, ziplist.c, listpack.c, intset.c and zipmap.c.
 #pragma once
 
@@ -64,7 +63,7 @@ public:
   void add(std::int64_t x);
 
   [[nodiscard]] std::size_t bytes() const { return elements_.size(); }
-  void append(const listpack_writer& other);
+  void append(const listpack_writer& other); ///< Adds all elements of `other`.
 
   /// Returns the listpack with its header and its end mark.
   [[nodiscard]] std::string finish() const;

@@ -1,8 +1,6 @@
 /// A Redis value of any type and size as a sequence of items, so that it need not fit into memory.
-///
 /// Readers of RDB and walks through stored values produce items. Writers of DUMP payloads,
 /// digests and builders of stored values take them.
-///
 /// A string is one item. A stream is its entries in ascending order, then its history, and then
 /// each group, followed by each of its consumers with the pending entries of that consumer.
 #pragma once
@@ -26,7 +24,7 @@ enum class item_kind : std::uint8_t {
   member,   ///< `name`: of a set.
   field,    ///< `name`, `value`: of a hash.
   scored,   ///< `name`, `score`: of a sorted set.
-  entry,    ///< `id`, `fields`.
+  entry,    ///< `id`, `fields`: of a stream, as are all kinds below.
   history, ///< `id`: the last one; `deleted_id`: the highest; `count`: entries ever added.
   group, ///< `name`; `id`: the last delivered; `count`: entries read, or `unknown_count`.
   consumer, ///< `name`: the group; `value`: the consumer; `time_ms`: when it was seen.
@@ -55,8 +53,8 @@ using item_sink = std::function<bool(const value_item&)>;
 
 [[nodiscard]] value_type value_type_of(item_kind x);
 
-/// Appends an item to a piece: some items in the form in which an import sends them
-/// (docs/internals/formats/import.md).
+/// Serializes an item and appends it to `piece`, a batch of items that an import of Redis data
+/// sends (docs/internals/formats/import.md).
 void put_item(std::string& piece, const value_item& x);
 
 /// Passes the items of a piece to `each`; their `name` and `value` point into the piece. Returns

@@ -1,5 +1,4 @@
 /// Reads one value of an RDB file or DUMP payload, in any encoding up to Redis 8.8 and Valkey 9.1.
-///
 /// Source: Redis 7.4, rdb.c (rdbLoadObject).
 #pragma once
 
@@ -11,9 +10,10 @@
 
 namespace troupe::router::redis {
 
-/// Passes the items of the value to `each`. Afterwards `in` has the failure or the refusal, if
-/// there is one: the items so far are then only a part. If `each` returns false, the failure is
-/// ec::cancelled. An empty collection, which old files may have, has no items.
+/// Reads a value of `type`, and passes its items (elements, fields, ...) to `each`. They are
+/// incomplete if `in` then has a failure, or a *refusal*: the value is intact, but troupe cannot
+/// store it. If `each` returns false, the failure is ec::cancelled. An empty collection, which old
+/// files may have, has no items.
 void read_rdb_value(
   rdb_input& in, rdb_dialect dialect, rdb_code type, const item_sink& each);
 
@@ -23,7 +23,7 @@ void stop_at_unknown_code(rdb_input& in, rdb_code type);
 /// Skips what a module has stored, and returns the name of the module.
 std::string skip_module_data(rdb_input& in);
 
-/// Passes an item on, unless the value is damaged or refused, or the item is too large.
+/// Calls `each(x)`, unless the value is damaged or refused. Refuses an item that is too large.
 void pass_item(rdb_input& in, const value_item& x, const item_sink& each);
 
 /// Like `read_rdb_value`, for a stream. `version` is that of its encoding, 1 to 5.

@@ -1,10 +1,8 @@
 /// Stores Redis scripts in the catalog, the cluster's replicated metadata, so that a script that
 /// one node has seen serves EVALSHA on all nodes, also after a restart.
-///
 /// A node reads a script from the catalog when a client names one that its `script_cache` lacks. It
 /// stores one script at a time, so that it cannot exceed the limits on its entries. Without the
 /// catalog, EVAL works all the same, and the cache answers other commands.
-///
 /// Not thread-safe. Each task is answered within `script_task_deadline`.
 #pragma once
 
@@ -43,16 +41,16 @@ inline constexpr auto script_entry_bytes_max = std::size_t{48} << 10;
 inline constexpr auto stored_script_bytes_max = std::size_t{400} << 10;
 inline constexpr auto stored_script_count_max = std::size_t{1'000};
 
-/// The first byte of an entry.
+/// The first byte of an entry: whether EVAL or SCRIPT LOAD has brought the script.
 enum class script_source : char { eval = 'e', load = 'l' };
 
 /// Returns the value of an entry: the source byte, and the text compressed with zlib.
 [[nodiscard]] std::string pack_script(std::string_view text, script_source from);
 
-/// Returns none if the value is damaged.
+/// Returns the script's text from an entry's value; none if the value is damaged.
 [[nodiscard]] std::optional<std::string> unpack_script(std::string_view value);
 
-[[nodiscard]] bool is_loaded_script(std::string_view value);
+[[nodiscard]] bool is_loaded_script(std::string_view value); ///< From SCRIPT LOAD.
 
 /// Returns the keys to delete, so that `added` fits: the scripts from before a flush, then the
 /// oldest of EVAL, then the oldest of SCRIPT LOAD. None if a script of EVAL needs the place of one
@@ -63,7 +61,7 @@ enum class script_source : char { eval = 'e', load = 'l' };
 
 // -- the manager
 
-/// Long enough for an election.
+/// The time limit of `script_manager::run`; long enough for a leader election in the catalog.
 inline constexpr auto script_task_deadline = duration{std::chrono::seconds{8}};
 
 struct script_manager_environment {
@@ -80,6 +78,7 @@ class script_manager : public noncopyable {
 public:
   explicit script_manager(script_manager_environment in) : in_{std::move(in)} {}
 
+  /// Does the catalog work for a client's command, then calls `done` (for SCRIPT, with the reply).
   /// @pre `task` is a SCRIPT LOAD or EVAL whose script compiles, a valid SCRIPT FLUSH, a SCRIPT
   /// EXISTS, or an EVALSHA.
   void run(port_task task, task_done done);

@@ -1,4 +1,5 @@
-/// An LRU cache of the texts of Redis scripts, by their SHA-1 digests, for EVALSHA.
+/// A thread-safe LRU cache of Redis scripts by SHA-1 digest, for EVALSHA. It fronts the *catalog*,
+/// the cluster's replicated metadata, whose entry versions order scripts and SCRIPT FLUSH.
 #pragma once
 
 #include "actors/base/lru_map.hpp"

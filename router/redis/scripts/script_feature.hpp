@@ -1,5 +1,6 @@
-/// Scripts at the RESP port: finds the text for EVAL and EVALSHA, and passes SCRIPT on to the
-/// `script_manager`. The component `redis-scripts` publishes it in the node's service locator.
+/// The Redis port's plug-in for Lua scripts: finds the text for EVAL and EVALSHA, and passes SCRIPT
+/// on to the `script_manager`, which stores scripts for all nodes. The node component
+/// `redis-scripts` publishes the plug-in in the node's service locator.
 #pragma once
 
 #include "router/redis/commands/port_feature.hpp"
@@ -30,8 +31,8 @@ public:
   [[nodiscard]] bool serves(const command_spec& spec) const override;
   void run(port_task task, task_done done) override;
 
-  /// Finds the script's text for `x`. For a new script of EVAL, the result asks for a task that
-  /// stores it, but the script runs even if that fails. A command may be prepared more than once.
+  /// Attaches the script to `x`; `texts` owns the bytes. For a new script of EVAL, the result asks
+  /// for a `run` that stores it, but the script runs even if that fails. May be called repeatedly.
   /// @pre only this function has added to `texts`, and for the same client.
   [[nodiscard]] preparation prepare(
     data_command& x, const port_client& client,

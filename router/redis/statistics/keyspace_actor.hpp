@@ -27,13 +27,13 @@ struct counts_request {
   std::shared_ptr<void> waiter;
 };
 
-/// Lets an actor wait for a function whose callback may run on any thread.
+/// Asks the actor to call `start`, and to reply once `finished` is called, on any thread.
 struct outside_work {
   std::function<void(std::function<void()> finished)> start;
 };
 
 struct outside_work_finished {
-  std::uint64_t number = 0;
+  std::uint64_t number = 0; ///< Identifies the `outside_work`.
 };
 
 using keyspace_actor = caf::typed_actor<
@@ -43,20 +43,23 @@ using keyspace_actor = caf::typed_actor<
   // Private.
   caf::reacts_to<outside_work_finished>, caf::reacts_to<caf::tick_atom>>;
 
-/// What the port, the actor and the rpcs of one node share. Thread-safe.
+/// A node's access to the statistics, for its Redis port, the actor and admin RPCs. Thread-safe.
 class cluster_keyspace final : public keyspace_source {
 public:
+  /// `locator` finds the node's other components. `run` changes when the node counts from 0 again.
   cluster_keyspace(const parts::locator& locator, std::uint64_t run)
       : locator_{locator}, run_{run} {}
 
+  /// Passes `done` the sizes and the counts (hits, misses, ...) of the client's databases.
   void
   report(const port_client& client, std::function<void(keyspace_report)> done) override;
+  /// Executes CONFIG RESETSTAT for the client's databases, as this node's INFO shows them.
   void reset_counts(const port_client& client, std::function<void()> done) override;
 
   [[nodiscard]] keyspace_totals& totals() const { return *totals_; }
   [[nodiscard]] std::uint64_t run() const { return run_; }
   [[nodiscard]] database_directory& directory() const;
-  [[nodiscard]] counts_by_database own_counts() const;
+  [[nodiscard]] counts_by_database own_counts() const; ///< Of this node only.
 
 private:
   /// Polls all nodes, and then calls `next` on any thread.

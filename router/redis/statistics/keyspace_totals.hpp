@@ -1,5 +1,4 @@
-/// Hits, misses, expired and evicted keys of the whole cluster, as one node knows them.
-///
+/// Sums the Redis hits, misses, expired and evicted keys of all nodes, for INFO and monitoring.
 /// Each node counts what its replicas evaluate. This class adds up how these counts grow. So a sum
 /// never falls when a node restarts or leaves, which monitoring would take for a reset.
 /// Thread-safe.
@@ -17,7 +16,7 @@
 
 namespace troupe::router::redis {
 
-/// By `database_terms::id`.
+/// The key is a database's cluster-wide id (`database_terms::id`).
 using counts_by_database = std::map<std::uint32_t, key_counts>;
 
 /// Returns the counts that are not all 0.
@@ -28,7 +27,7 @@ using counts_by_database = std::map<std::uint32_t, key_counts>;
 
 class keyspace_totals {
 public:
-  /// Takes all that a node has counted. Reports of one run may arrive in any order.
+  /// Merges a node's cumulative counts. Reports of one run may arrive in any order.
   /// @param run changes when the node begins at 0 again
   void take(const std::string& node, std::uint64_t run, const counts_by_database& counts);
 
@@ -50,17 +49,16 @@ private:
   counts_by_database at_reset_;
 };
 
-// The metrics of each database, with the labels `set` and `database`. A database gets them when
-// it is first used. Thread-safe.
-
+/// Exports metrics for each database from its first use on. The labels are `set` (a namespace of 16
+/// databases) and `database`. Thread-safe.
 class database_metrics {
 public:
   explicit database_metrics(metrics_registry& registry) : registry_{registry} {}
 
-  /// @param own all that this node has counted
+  /// Updates the counters from `own`, this node's cumulative counts.
   void show_counts(const database_list& list, const counts_by_database& own);
 
-  /// @param sizes of the databases of `set` that live in one slot
+  /// Updates the size gauges for those databases of `set` that live in one hash slot.
   void show_sizes(
     const database_list& list, const std::string& set, const database_sizes& sizes);
 

@@ -1,5 +1,5 @@
 /// A lock-free counting filter of the keys that blocked Redis clients wait for, as in BLPOP.
-/// Commands on other keys then need no lock.
+/// Commands on other keys then skip the lock of the wait queues. Thread-safe.
 #pragma once
 
 #include "router/redis/values/database.hpp"
@@ -13,7 +13,6 @@
 
 namespace troupe::router::redis {
 
-/// Thread-safe.
 class awaited_keys {
 public:
   /// Adds `count` to the key's counter. A negative count undoes an earlier call.
@@ -31,7 +30,7 @@ public:
     return has_any(database) && by_key_.at(index_of(database, key)) > 0;
   }
 
-  /// Whether a master of this node is serving blocked clients.
+  /// Whether a shard's master (leader) on this node is now waking blocked clients, one by one.
   [[nodiscard]] bool has_turns() const { return has_turns_; }
   void set_has_turns(bool x) { has_turns_ = x; }
 

@@ -1,4 +1,5 @@
-/// Strings as bit arrays. Bit 0 is the highest bit of the first byte; bits past the end are 0.
+/// Strings as bit arrays, for Redis' BITFIELD, BITCOUNT, BITPOS and BITOP. Offsets count bits. Bit
+/// 0 is the highest bit of the first byte; bits past the end are 0.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,6 @@
-/// The write buffer of a Redis command, transaction or script: the stored rows of a slot, with the
-/// changes so far. A *family* is the further rows that hold the elements of a large value.
-///
-/// Deleting or replacing a row also deletes the family that it owns (`storage/model/families.hpp`).
+/// The write buffer of a Redis command, transaction or script: overlays its changes on the stored
+/// *rows* (key-value records) of one hash slot. A large value keeps its elements in further rows,
+/// its *family*. Deleting or replacing the key's row deletes them (`storage/model/families.hpp`).
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -32,7 +31,7 @@ public:
   [[nodiscard]] const storage::row_view& stored() const { return *stored_; }
   [[nodiscard]] slot in() const { return in_; }
 
-  // The rows of `space::keys`.
+  // The rows of Redis keys (`space::keys`).
 
   /// Returns the current row of `key`, if any. `key` must live until the next `find`, `forget_key`
   /// or `end_command`: a change of that row then needs no second read.
@@ -63,9 +62,10 @@ public:
       [&](const std::string& key, const key_change& x) { visit(key, x.value); });
   }
 
-  // *Parts*: the rows of families. `live_rows` describes the functions of the same names.
+  // *Parts*: the rows of families. `add_part` is a put of a row known to be new; `revise_part` is a
+  // put of a row that was found, and logs only the difference.
 
-  [[nodiscard]] std::string add_family();
+  [[nodiscard]] std::string add_family(); ///< Returns the id of a new family.
   [[nodiscard]] std::optional<std::string_view> find_part(std::string_view key) const;
   [[nodiscard]] std::optional<std::string_view> original_part(std::string_view key) const;
   void put_part(std::string key, std::string bytes);
@@ -78,11 +78,11 @@ public:
   [[nodiscard]] std::int64_t
   growth_of(std::string_view family, std::size_t row_bytes) const;
 
-  /// See `storage::row_prefetcher`. Does nothing for a view that cannot prefetch.
+  /// Announces reads of the parts `prefix + suffix`. Does nothing if `stored` cannot prefetch.
   void prefetch_parts(
     std::string_view prefix, std::span<const std::string_view> suffixes) const;
 
-  // *Side rows*: those of `space::app`, such as leases.
+  // *Side rows*: auxiliary rows (`space::app`), such as cache leases. A `value` of none deletes.
 
   [[nodiscard]] std::optional<storage::row_ref> find_side(std::string_view key) const;
   void change_side(std::string key, std::optional<storage::row> value);
@@ -91,16 +91,16 @@ public:
     return first_.has_value() || !parts_.empty() || !sides_.empty();
   }
 
-  // The cost so far, in bytes, and rollback to the last `mark`. See `live_rows`.
+  // The cost so far: bytes read and written plus `add_work`; `changed_bytes` counts only writes.
   [[nodiscard]] std::size_t work() const { return work_; }
   void add_work(std::size_t bytes);
   [[nodiscard]] std::size_t changed_bytes() const { return changed_bytes_; }
-  void mark();
-  void undo();
-  void discard();
-  void end_command();
+  void mark();        ///< Sets a savepoint.
+  void undo();        ///< Rolls back to the savepoint.
+  void discard();     ///< Rolls back all changes.
+  void end_command(); ///< Call it after each command; invalidates returned rows.
 
-  /// Returns the effects. Call it once, at the end.
+  /// Returns the puts and deletes for the shard's log. Call it once, at the end.
   [[nodiscard]] storage::evaluation take_changes();
 
 private:

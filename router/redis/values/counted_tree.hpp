@@ -1,7 +1,7 @@
-/// The B+ tree in which Redis lists, sets, sorted sets and streams are stored. Its pages are the
-/// value's *family*: further rows that are deleted with the key. An object serves one command.
-///
-/// A tree has either keys, which are unique and ordered as bytes, or none, as in a list.
+/// The B+ tree, with access by index, that stores Redis lists, sets, sorted sets and streams. Its
+/// pages are the value's *family*: further *rows* (records of the store) that are deleted with the
+/// key. A tree has either keys, which are unique and ordered as bytes, or none, as in a list. An
+/// object serves one command.
 ///
 /// The root is no row. The caller stores `root()` where it likes, usually in the row of the key,
 /// and must write that row after each change. A tree of up to about 1 kB without long keys or
@@ -11,7 +11,6 @@
 /// miss entries or give empty values, and changes do nothing: a loop that waits for an effect must
 /// check `lacks_rows`. Going on with other keys is safe, and asks for their rows in the same
 /// *round*: the command runs again once the rows are loaded.
-///
 /// Source: Comer, "The Ubiquitous B-Tree", 1979; Bayer and Unterauer, "Prefix B-Trees", 1977.
 #pragma once
 
@@ -204,12 +203,13 @@ private:
 /// A value that is one tree: the row of its key has the id of the family, if any, and the root.
 class tree_value : public noncopyable {
 public:
+  /// The types tag the key's row: `small_type` without a family, `owner_type` with one.
   /// Looks the key up. `rows` and `key` must outlive this object.
   tree_value(
     live_rows& rows, std::string_view key, std::uint8_t small_type,
     std::uint8_t owner_type);
 
-  /// Whether the key holds something else. Then the tree is empty, and must not be changed.
+  /// Whether the key has another type (WRONGTYPE). Then the tree is empty, and must not be changed.
   [[nodiscard]] bool is_other() const { return is_other_; }
   [[nodiscard]] std::string_view key() const { return key_; }
   [[nodiscard]] live_rows& rows() const { return family_.rows(); }

@@ -1,4 +1,4 @@
-/// Counts the hits, misses, expiries and evictions of each Redis database on one node.
+/// Counts each Redis database's hits, misses, expiries and evictions on one node. Thread-safe.
 #pragma once
 
 #include "router/redis/values/database.hpp"
@@ -20,7 +20,7 @@ struct key_counts {
 
 class database_statistics {
 public:
-  /// @pre `database` is below `database_id_end`, here and in `of`.
+  /// Adds `x` to the counts. `database` is an id below `database_id_end`, here and in `of`.
   void add(std::uint32_t database, const key_counts& x);
   [[nodiscard]] key_counts of(std::uint32_t database) const;
   [[nodiscard]] key_counts total() const;

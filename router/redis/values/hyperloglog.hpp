@@ -1,10 +1,9 @@
-/// Estimates the number of different elements in at most 12 kB, with a standard error of 0.81 %.
+/// HyperLogLog for PFADD and PFCOUNT: counts distinct elements in 12 kB; standard error 0.81 %.
 ///
 /// The bytes, the hash and the estimator are those of Redis, so values move between both and
 /// give the same counts. A value is `"HYLL" encoding:u8 unused[3] count:u64`, and then 16384
 /// registers: 6 bits each if it is dense, or runs of equal ones if it is sparse. The highest
 /// bit of the count says that it is stale. Any client can write these bytes, so all are checked.
-///
 /// Source: Redis 7.0, hyperloglog.c; Ertl, "New cardinality estimation algorithms for
 /// HyperLogLog sketches", 2017.
 #pragma once
@@ -23,7 +22,7 @@ inline constexpr std::size_t hll_register_count = 16'384;
 /// One byte for each register.
 using hll_registers = std::array<std::uint8_t, hll_register_count>;
 
-/// What an element does: it raises one register to at least `rank`.
+/// The hash of an element: adding the element raises the register `index` to at least `rank`.
 struct hll_mark {
   std::size_t index = 0;
   std::uint8_t rank = 0;
@@ -39,7 +38,7 @@ enum class hll_change : std::uint8_t { none, raised, corrupt };
 
 [[nodiscard]] bool is_dense_hll(std::string_view bytes);
 
-/// Returns false, and changes nothing, if the value is corrupt.
+/// Converts to the dense encoding. Returns false, and changes nothing, if the value is corrupt.
 [[nodiscard]] bool make_hll_dense(std::string& bytes);
 
 /// Adds an element by its mark. A sparse value becomes dense when it outgrows 3000 bytes, or a rank
@@ -53,6 +52,6 @@ enum class hll_change : std::uint8_t { none, raised, corrupt };
 
 /// Returns the count in the header, unless it is stale.
 [[nodiscard]] std::optional<std::int64_t> stored_hll_count(std::string_view bytes);
-void drop_hll_count(std::string& bytes);
+void drop_hll_count(std::string& bytes); ///< Marks the count in the header as stale.
 
 } // namespace troupe::router::redis

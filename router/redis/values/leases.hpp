@@ -1,8 +1,8 @@
-/// The leases of GETLEASE, with which only one of the clients that miss a cached key recomputes it.
-///
-/// A lease is a row of its own. A write of its key deletes that row and wakes the waiting clients.
-/// So that no write has to look for the row, each node remembers the leases that it has seen.
-/// A new master may not know one. Such a lease is still void while the key has another version.
+/// Leases of GETLEASE, a Redis command of troupe: one client recomputes a missing key, others wait.
+/// A lease is a *row* (stored record) of its own. A write of its key deletes that row and wakes the
+/// waiting clients. So that no write has to look for the row, each node remembers the leases that
+/// it has seen. A shard's new master (leader) may not know a lease. Such a lease is still void
+/// while the key has another version than when it was granted.
 #pragma once
 
 #include <array>
@@ -14,7 +14,7 @@
 
 namespace troupe::router::redis {
 
-/// Returns the key of the lease's row in `space::app`.
+/// Returns the key of the lease's row in `space::app`, a key space apart from the Redis keys.
 [[nodiscard]] std::string lease_row_key(std::uint32_t database, std::string_view key);
 
 /// A filter of the keys that may have an unexpired lease. Thread-safe, without locks.
@@ -27,7 +27,7 @@ public:
     return latest_ms_.load(std::memory_order_relaxed) > wall_ms;
   }
 
-  /// May be true for a key without a lease.
+  /// Whether the key may have a lease at `wall_ms` (`any_at`: any key). Has false positives.
   [[nodiscard]] bool
   may_have(std::uint32_t database, std::string_view key, std::uint64_t wall_ms) const;
 

@@ -1,4 +1,5 @@
-/// The keys of a Redis database during one *evaluation*: a command, a transaction or a script.
+/// The view through which one *evaluation* (a Redis command, transaction or script) reads and
+/// writes its database. It buffers changes to *rows*, the stored records, until `take_changes`.
 ///
 /// A large value keeps its elements in further rows, its *parts*, which form a *family*
 /// (`storage/model/families.hpp`). Deleting or replacing the key's row, the *owner*, deletes the
@@ -30,15 +31,15 @@ namespace troupe::router::redis {
 class lease_hints;
 class recent_uses;
 
-/// How a command stores what it writes.
+/// The options of an evaluation: how it stores values, and whom it notifies.
 struct write_forms {
-  std::uint64_t hash_seed = 0;           ///< See `string_evaluator_config`.
+  std::uint64_t hash_seed = 0;           ///< Secret seed of stored hash tables.
   std::size_t small_hash_bytes_max = 0;  ///< 0: every hash is a family.
   bool writes_owners = false;            ///< Each change of a family writes its owner.
-  std::uint16_t noted_events = 0;        ///< See `note_reader::wanted_events`.
-  const lease_hints* leases = nullptr;   ///< Null: no key has a lease.
-  recent_uses* uses = nullptr;           ///< Null: evictions know only of writes.
-  const awaited_keys* awaited = nullptr; ///< Null: nobody waits in this database.
+  std::uint16_t noted_events = 0;        ///< The `event_class` bits to notify.
+  const lease_hints* leases = nullptr;   ///< Keys with a GETLEASE; null: none.
+  recent_uses* uses = nullptr;           ///< Use counts for LRU and LFU, or null.
+  const awaited_keys* awaited = nullptr; ///< Keys of blocked clients; null: none.
 };
 
 class live_rows : public noncopyable {
@@ -60,6 +61,7 @@ public:
   /// discarded and repeated, so a command may return at once, with any reply.
   [[nodiscard]] bool lacks_rows() const { return rows_.stored().lacks_rows(); }
 
+  /// Whether the evaluation's time limit allows a step that takes `ahead`.
   [[nodiscard]] bool has_time(duration ahead) const {
     return rows_.stored().has_time(ahead);
   }
@@ -106,7 +108,7 @@ public:
     rows_.revise_part(std::move(key), std::move(bytes));
   }
 
-  /// See `storage::row_prefetcher`. Does nothing for a view that cannot prefetch.
+  /// Announces reads of the parts `prefix + suffix`. Does nothing if `stored` cannot prefetch.
   void prefetch_parts(
     std::string_view prefix, std::span<const std::string_view> suffixes) const {
     rows_.prefetch_parts(prefix, suffixes);
@@ -115,7 +117,7 @@ public:
   /// Prefetches a row that is about to be revised, with the rows that this changes as well.
   void prefetch_for_revision(std::string_view key) const;
 
-  // The rows of `space::app`, including those that have expired. No budget counts them.
+  // Auxiliary rows (`space::app`) such as leases, even expired ones. `maxmemory` ignores them.
   [[nodiscard]] std::optional<storage::row_ref> find_side(std::string_view key) const {
     return rows_.find_side(key);
   }
@@ -135,7 +137,7 @@ public:
   /// The part of `notify` that is for blocked clients.
   void tell_waiters(event_class of, std::string_view event, std::string_view key);
 
-  /// Queues a message or wake-up. A changed list, sorted set or stream gets `ready` by itself.
+  /// Queues a *note*: a message or wake-up. Changed lists, sorted sets and streams wake by default.
   void add_note(const note& x) { put_note(notes_, x); }
   [[nodiscard]] std::size_t note_bytes() const { return notes_.size(); }
 
@@ -143,7 +145,7 @@ public:
   /// again if an absent key was created and then deleted.
   [[nodiscard]] std::uint64_t watch_version(std::string_view key);
 
-  /// Whether the database exceeds its budget, although keys were evicted as far as possible.
+  /// Whether the database exceeds `maxmemory`, although keys were evicted as far as possible.
   [[nodiscard]] bool is_full() const { return is_full_; }
   void set_full(bool x) { is_full_ = x; }
 
@@ -167,7 +169,7 @@ public:
 
   // For commands on a whole database:
 
-  /// @pre the database is not the spread one.
+  /// Returns the database's key index and counts. Not for the spread database.
   [[nodiscard]] slot_database& in_one_slot();
 
   [[nodiscard]] bool has_expired(std::uint64_t expire_at_ms) const {

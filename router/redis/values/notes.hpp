@@ -1,5 +1,5 @@
 /// *Notes* are the effects of a Redis command on other clients: published messages, keyspace
-/// notifications and wake-ups. The master's node gets them at the commit.
+/// notifications and wake-ups. The shard's master (leader) passes them to a `note_reader`.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -15,7 +15,7 @@
 
 namespace troupe::router::redis {
 
-/// The classes of keyspace notifications, as bits.
+/// The classes of keyspace notifications, as bits, with their letters in `notify-keyspace-events`.
 enum class event_class : std::uint16_t {
   generic = 1,     ///< g
   string = 2,      ///< $
@@ -43,31 +43,31 @@ enum class note_kind : std::uint8_t {
 
 struct note {
   note_kind kind{};
-  std::uint32_t database = 0; ///< See `database_terms::id`.
+  std::uint32_t database = 0; ///< The cluster-wide id, `database_terms::id`.
   std::string_view name{};
   std::string_view text{};
   event_class of{}; ///< The class of an event.
 };
 
-void put_note(std::string& notes, const note& x);
+void put_note(std::string& notes, const note& x); ///< Encodes `x` and appends it.
 
 /// Removes the first note from `notes`. The result points into them.
 /// @pre `put_note` has written them, and they are not empty.
 [[nodiscard]] note next_note(std::string_view& notes);
 
-/// The result points into `notes`.
+/// Decodes all notes. The result points into `notes`.
 /// @pre `put_note` has written them.
 [[nodiscard]] std::vector<note> read_notes(std::string_view notes);
 
 class awaited_keys;
 
-/// A command that a master is about to evaluate. See `storage::precedence`.
+/// A command that a master is about to run, and may delay so that blocked clients go first.
 struct upcoming_use {
   slot in{};
   std::uint32_t database = 0;
-  std::optional<std::string_view> key{}; ///< None: it may use any.
-  bool is_behind_others = false;
-  duration waited{};
+  std::optional<std::string_view> key{}; ///< None: the command may use any key.
+  bool is_behind_others = false;         ///< Earlier commands of the slot are delayed.
+  duration waited{};                     ///< How long this command has been delayed.
 };
 
 /// Passes notes on to the clients of all nodes. Thread-safe; no function blocks.
@@ -84,7 +84,7 @@ public:
   /// Delivers the notes of a committed write.
   virtual void take(std::string_view notes) = 0;
 
-  /// A master has stepped down with these notes. The next one may still commit their record.
+  /// Reports undelivered notes of a master that stepped down. Their write may still commit.
   virtual void dropped(std::string_view /*notes*/) {}
 
   /// Returns the keys that clients wait for; always the same object. Null: no client ever waits.
@@ -102,7 +102,7 @@ public:
     return false;
   }
 
-  [[nodiscard]] lease_hints& leases() { return leases_; }
+  [[nodiscard]] lease_hints& leases() { return leases_; } ///< Keys with a GETLEASE.
 
 private:
   lease_hints leases_;

@@ -1,4 +1,4 @@
-/// Writes and reads the varints and length-prefixed texts in the rows of Redis collections.
+/// Writes and reads the varints and length-prefixed texts in stored Redis collections.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -36,7 +36,8 @@ inline void put_ordered(std::string& out, std::uint64_t x) {
   return __builtin_bswap32(bits);
 }
 
-/// Behind the end, it reads zeros and empty texts: a row that is only on disk appears empty.
+/// Reads what `put_packed` (`number`), `put_ordered` and `put_packed_text` wrote. Past the end it
+/// returns zeros and empty texts, because a record that is not loaded from disk yet appears empty.
 class packed_reader {
 public:
   explicit packed_reader(std::string_view bytes) : rest_{bytes} {}

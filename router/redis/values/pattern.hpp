@@ -1,5 +1,4 @@
-/// Patterns of Redis, for example in HSCAN and CONFIG GET.
-///
+/// Matches the glob patterns of Redis, for example in HSCAN and CONFIG GET.
 /// Source: Redis 7.0, util.c, stringmatchlen.
 #pragma once
 
@@ -18,7 +17,7 @@ namespace troupe::router::redis {
 [[nodiscard]] bool
 matches_pattern(std::string_view pattern, std::string_view text, std::size_t& steps_left);
 
-/// The most steps that this may take.
+/// Estimates the worst-case steps of `matches_pattern`, capped at `steps_left`.
 [[nodiscard]] inline std::size_t
 pattern_steps(std::string_view pattern, std::string_view text, std::size_t steps_left) {
   return pattern == "*" ? 0 : std::min(pattern.size() * (text.size() + 1), steps_left);

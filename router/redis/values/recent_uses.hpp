@@ -1,11 +1,8 @@
 /// Remembers when and how often Redis keys were used on this node, for LRU and LFU eviction.
-///
-/// Reads write no row, so this is all that is known of them. It is a table of fixed size, in which
-/// a key displaces another with the same place. Time is the version of the last write to the
-/// database, so that it can be compared with the versions of rows.
-///
-/// Thread-safe; of two changes at the same time, one may be lost.
-/// Memory: 8 MiB, from the first use on.
+/// Reads store nothing, so this table is their only trace. It has a fixed size, and a key displaces
+/// another on a hash collision. Time is the *version* (sequence number) of the last write to the
+/// database, so that it can be compared with the versions of stored keys.
+/// Thread-safe; of two concurrent changes, one may be lost. Memory: 8 MiB, from the first use on.
 #pragma once
 
 #include "router/redis/values/database.hpp"
@@ -21,8 +18,8 @@
 namespace troupe::router::redis {
 
 struct key_use {
-  std::uint64_t version = 0; ///< At its last use; 0 if that is not known.
-  std::uint8_t count = 0;
+  std::uint64_t version = 0; ///< The time of the key's last use; 0: unknown.
+  std::uint8_t count = 0;    ///< The number of uses, up to 255.
 };
 
 class recent_uses {

@@ -1,5 +1,4 @@
-/// The types of the rows that Redis commands store.
-///
+/// The type tags of the *rows* (key-value records) in which Redis commands store their values.
 /// docs/internals/formats/store.md has their bytes, and the numbers that are reserved. Other
 /// folders may store rows of other types.
 #pragma once
@@ -28,11 +27,11 @@ inline constexpr std::uint8_t set_row = 66;
 inline constexpr std::uint8_t sorted_set_row = 67;
 inline constexpr std::uint8_t stream_row = 68;
 
-// The rows of a database that lives in one slot, besides those of its keys.
+// Bookkeeping of a database other than 0. The version of a mark tells WATCH of a created key.
 inline constexpr std::uint8_t database_mark_row = 63;
 inline constexpr std::uint8_t database_head_row = 95; ///< Owns the index of the keys.
 
-/// The first log format with lists, sets, sorted sets, streams and numbered databases.
+/// The first version of the shard log's format with lists, sets, zsets, streams and databases > 0.
 inline constexpr auto collections_format = std::uint32_t{4};
 
 enum class value_type : std::uint8_t {
@@ -73,7 +72,7 @@ enum class value_type : std::uint8_t {
   return value_type_of(row_type) > value_type::hash || row_type == database_head_row;
 }
 
-/// As TYPE says it.
+/// Returns the name that the command TYPE reports.
 [[nodiscard]] constexpr std::string_view to_string(value_type x) {
   constexpr auto names = std::to_array<std::string_view>(
     {"unknown", "string", "hash", "list", "set", "zset", "stream"});

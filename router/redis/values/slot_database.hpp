@@ -1,5 +1,6 @@
-/// A numbered Redis database, all of whose keys live in one slot: the names of its rows, the index
-/// of its keys, and its counts. An object serves one command, transaction or script.
+/// The bookkeeping of a Redis database whose keys all live in one hash slot: the names of its
+/// *rows* (stored records), its key index and its counts. An object serves one *evaluation*: a
+/// command, transaction or script.
 ///
 /// The rows of keys have a prefix with the *generation*. `flush` begins a new one, and leaves an
 /// expired row. Each attempt to expire that row deletes a batch of the old generation instead, so
@@ -35,7 +36,7 @@ struct listed_key {
 
 struct listed_keys {
   std::vector<listed_key> keys;
-  std::uint64_t next = 0; ///< The position of the next part; 0 at the end.
+  std::uint64_t next = 0; ///< The cursor at which `list` continues; 0 at the end.
 };
 
 class slot_database {
@@ -46,7 +47,7 @@ public:
   /// Returns the key of the row of a client's key. It is valid until the next call.
   [[nodiscard]] std::string_view row_of(std::string_view key);
 
-  /// Like `row_of`, before that row is changed.
+  /// Like `row_of`, but also notes the key for the index. Call it before changing the row.
   [[nodiscard]] std::string_view row_to_change(std::string_view key);
 
   /// The inverse of `row_of`. None for other rows, including those of other generations.
@@ -63,18 +64,18 @@ public:
   /// Returns how many rows of average size fit into `bytes`; at least 1.
   [[nodiscard]] std::size_t rows_in(std::size_t bytes);
 
-  void flush();
+  void flush(); ///< Deletes all keys, as FLUSHDB does.
 
   /// For WATCH: grows when the key is created, and also for one in 4096 other keys.
   [[nodiscard]] std::uint64_t creation_version(std::string_view key);
 
   // For evictions:
 
-  /// What a stored row counts against the budget.
+  /// Returns the bytes that a stored key counts against `maxmemory`.
   [[nodiscard]] std::uint64_t
   bytes_of(std::string_view key, const storage::row_ref& x) const;
 
-  /// The position of the next sample.
+  /// The eviction cursor (clock hand): the position for `list` at which the next sample begins.
   [[nodiscard]] std::uint64_t hand() { return counts().hand; }
   void move_hand(std::uint64_t to);
 

@@ -1,7 +1,7 @@
 /// Reads and changes a stored Redis hash during one command.
 ///
-/// A small hash is one row. When it outgrows that, it becomes a *family* for good: further rows
-/// that are deleted with the key.
+/// A small hash is one *row*, a record of the store. When it outgrows that, it becomes a *family*
+/// for good: further rows that are deleted with the key.
 ///
 /// In a family, each field is a row of its own, so a change of one does not touch the others. The
 /// names of the fields are in further rows, the pages, so that all fields can be found without a
@@ -32,14 +32,13 @@ namespace troupe::router::redis {
 
 // The bytes of a hash that is stored in one row: names and values in turn, each behind its
 // length, in the order of their creation.
-//
-// There is no header, not even a count. So a change of one field changes one stretch of the
-// bytes, which is what a patch logs (`storage/model/patch.hpp`).
+// There is no header, not even a count. So a change of one field changes one stretch of the bytes,
+// and only that stretch is logged (`storage/model/patch.hpp`).
 
 /// Each command walks through the fields, so their number is limited as well as their size.
 inline constexpr std::size_t small_hash_fields_max = 128;
 
-/// A length has two bytes at most.
+/// The longest name or value in a small hash, because a length has two bytes at most.
 inline constexpr std::size_t small_hash_bytes_limit = 0x7fff;
 
 struct hash_field {
@@ -116,13 +115,13 @@ inline constexpr auto versioned_hash_field = std::string_view{":times"};
   std::string_view key, const storage::row& small, std::string_view id,
   std::uint64_t hash_seed);
 
-/// Names and values that it returns are valid until its next change.
+/// The hash at one key. Returned names and values are valid until the next change.
 class stored_hash {
 public:
   /// Looks the key up. `rows` and `key` must outlive this object.
   stored_hash(live_rows& rows, std::string_view key);
 
-  /// Whether the key holds something else. Then no other function may be called.
+  /// Whether the key has another type (WRONGTYPE). Then no other function may be called.
   [[nodiscard]] bool is_other() const { return is_other_; }
 
   /// Returns the number of fields. 0 if there is no such key: a hash without fields does not exist.
@@ -146,7 +145,7 @@ public:
   [[nodiscard]] std::optional<std::string_view>
   find(std::span<const std::string_view> names, std::size_t index) const;
 
-  /// Returns whether the field is new.
+  /// Sets a field. Returns whether it is new.
   bool put(std::string_view field, std::string_view value);
 
   /// Takes names and values in turn. Returns how many fields are new.
@@ -159,7 +158,7 @@ public:
   /// @pre `is_small()`
   void become_family(std::string_view id);
 
-  /// In the order of their creation if the hash is small, or has up to 16 fields.
+  /// Returns all field names; in creation order if the hash is small, or has up to 16 fields.
   [[nodiscard]] std::vector<std::string_view> all_names() const;
 
   // The rest is for families. Page numbers start from 0.
@@ -167,8 +166,7 @@ public:
   [[nodiscard]] std::uint32_t page_count() const { return page_count_; }
   [[nodiscard]] std::vector<std::string_view> names_in(std::uint32_t page) const;
 
-  // Positions are for scans during which the hash changes. They go from 0 to 2^32, and
-  // the position of a field never changes.
+  // Positions are HSCAN cursors, from 0 to 2^32. A field keeps its position as the hash changes.
 
   [[nodiscard]] std::uint32_t position_of(std::string_view field) const;
   [[nodiscard]] std::uint32_t page_at(std::uint32_t position) const;

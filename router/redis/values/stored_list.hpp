@@ -1,5 +1,5 @@
-/// Reads and changes a stored Redis list during one command. It is a B+ tree without keys;
-/// `counted_tree.hpp` says what happens if rows are only on disk.
+/// Reads and changes a stored Redis list during one command. It is a B+ tree of *rows* (records). A
+/// row that is only on disk looks absent; the command reruns once it is loaded (`counted_tree`).
 #pragma once
 
 #include "router/redis/values/counted_tree.hpp"
@@ -22,7 +22,7 @@ public:
   stored_list(live_rows& rows, std::string_view key)
       : value_{rows, key, small_list_row, list_row} {}
 
-  /// Whether the key holds something else. Then no other function may be called.
+  /// Whether the key has another type (WRONGTYPE). Then no other function may be called.
   [[nodiscard]] bool is_other() const { return value_.is_other(); }
   [[nodiscard]] std::string_view key() const { return value_.key(); }
 
@@ -32,7 +32,7 @@ public:
   /// @pre `index < size()`
   [[nodiscard]] std::string_view at(std::uint64_t index) const;
 
-  /// See `counted_tree::visit`. The elements are the values.
+  /// Visits the indexes [from, to) while `visitor` returns true. An element is `entry.value()`.
   void visit(
     std::uint64_t from, std::uint64_t to, tree_direction direction,
     const tree_visitor& visitor) const {

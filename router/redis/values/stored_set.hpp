@@ -1,6 +1,5 @@
-/// Reads and changes a stored Redis set during one command. It is a B+ tree without values;
-/// `counted_tree.hpp` says what happens if rows are only on disk.
-///
+/// Reads and changes a stored Redis set during one command. It is a B+ tree of *rows* (records). A
+/// row that is only on disk looks absent; the command reruns once it is loaded (`counted_tree`).
 /// The key of a member is its position, which is a hash value, and then the member. So a number can
 /// say where a scan continues, however the set changes. Ranks (indexes) give fair random members.
 #pragma once
@@ -20,7 +19,7 @@ namespace troupe::router::redis {
 /// Returns whether to continue.
 using set_visitor = std::function<bool(std::string_view member)>;
 
-/// Members of all sets have the same order, so sets can be merged.
+/// A member with its hash. All sets order their members in this way, so sets can be merged.
 struct set_member {
   std::uint32_t position = 0;
   std::string_view name{};
@@ -28,7 +27,7 @@ struct set_member {
   friend auto operator<=>(const set_member&, const set_member&) = default;
 };
 
-/// To look up a member takes about as long as to visit so many.
+/// One lookup takes about as long as visiting this many members in order.
 inline constexpr std::uint64_t set_lookup_cost = 32;
 
 /// Each change writes the row of the key, and keeps its expiry. Members that it returns are valid
@@ -39,7 +38,7 @@ public:
   stored_set(live_rows& rows, std::string_view key)
       : value_{rows, key, small_set_row, set_row} {}
 
-  /// Whether the key holds something else. Then no other function may be called.
+  /// Whether the key has another type (WRONGTYPE). Then no other function may be called.
   [[nodiscard]] bool is_other() const { return value_.is_other(); }
   [[nodiscard]] std::string_view key() const { return value_.key(); }
 
@@ -58,9 +57,9 @@ public:
   /// Returns all members in ascending order.
   [[nodiscard]] std::vector<set_member> members() const;
 
-  /// Keeps those of `candidates` that are members, or else those that are not.
+  /// Keeps the `candidates` that are members, or if `keeps_members` is false those that are not.
   /// Cost: the lesser of `size()` and `set_lookup_cost` for each candidate.
-  /// @pre they ascend.
+  /// @pre `candidates` ascend.
   void filter(std::vector<set_member>& candidates, bool keeps_members) const;
 
   /// Visits the members whose positions are not less than `from`. When `visitor` has returned

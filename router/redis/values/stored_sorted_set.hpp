@@ -1,9 +1,9 @@
 /// Reads and changes a stored Redis sorted set during one command.
 ///
-/// Its order is a `counted_tree` whose keys are score and member. The tree's header says what
-/// happens if rows are only on disk. A large set has a *family* (further rows that are deleted with
-/// the key) and a `score_index`; a small one is searched linearly.
-/// docs/internals/formats/sorted-sets-and-streams.md has the rows.
+/// Its order is a B+ tree (`counted_tree`) of *rows* (stored records), keyed by score and member. A
+/// row that is only on disk looks absent; the command reruns once it is loaded. A large set has a
+/// *family* (further rows that are deleted with the key) and a `score_index`; a small one is
+/// searched linearly. docs/internals/formats/sorted-sets-and-streams.md has the rows.
 ///
 /// Scores are never NaN, and -0 is stored as 0. Ranks start from 0.
 /// Cost: O(log n) for each member that is changed or ranked, O(1) for a score.
@@ -69,9 +69,9 @@ public:
   /// Splits or merges buckets until they suit that many members.
   void fit(std::uint64_t member_count);
 
-  /// Visits the members whose positions are not less than `from`. The position of a member never
-  /// changes. When `each` has returned false, it still gets the other members of that position.
-  /// Returns the position at which to continue; 0 at the end.
+  /// For ZSCAN: visits the members whose *positions* (fixed hash values) are at least `from`. When
+  /// `each` has returned false, it still gets the other members of that position. Returns the
+  /// position at which to continue; 0 at the end.
   [[nodiscard]] std::uint32_t scan(std::uint32_t from, const scored_visitor& each) const;
 
 private:
@@ -113,7 +113,7 @@ public:
   /// Looks the key up. `rows` and `key` must outlive this object.
   stored_sorted_set(live_rows& rows, std::string_view key);
 
-  /// Whether the key holds something else. Then no other function may be called.
+  /// Whether the key has another type (WRONGTYPE). Then no other function may be called.
   [[nodiscard]] bool is_other() const { return is_other_; }
 
   /// 0 if there is no such key.
@@ -145,7 +145,7 @@ public:
   /// See `score_index::scan`. A set without a family is visited as a whole.
   [[nodiscard]] std::uint32_t scan(std::uint32_t from, const scored_visitor& each) const;
 
-  /// Returns whether the member is new.
+  /// Adds the member or changes its score. Returns whether it is new.
   bool put(std::string_view member, double score);
 
   /// Like the other `put`, for a caller that knows `score_of(member)`.
@@ -154,7 +154,7 @@ public:
   /// Returns whether there was such a member.
   bool remove(std::string_view member);
 
-  /// Takes time for the members that go, or for those that stay if these are far fewer.
+  /// Removes these ranks. Costs O(removed), or O(kept) if far fewer members stay.
   void remove(rank_range ranks);
 
   /// Returns the ranks of the members that `remove` would have to read.
