@@ -125,9 +125,10 @@ struct webhook_transfer {
       set(CURLOPT_CAINFO_BLOB, &blob);
     } else {
       set(CURLOPT_SSL_CTX_FUNCTION, &trust_default_folder);
-      if (const auto* file = ::secure_getenv("SSL_CERT_FILE");
-          file != nullptr && std::ifstream{file})
-        set(CURLOPT_CAINFO, file);
+      // As in OpenSSL, only the folder counts if the file is missing or empty.
+      const auto* named = ::secure_getenv("SSL_CERT_FILE");
+      const auto* file = named != nullptr ? named : X509_get_default_cert_file();
+      set(CURLOPT_CAINFO, std::ifstream{file}.peek() != EOF ? file : nullptr);
     }
   }
 
