@@ -424,7 +424,7 @@ void network::trace(const pair& way, const char* what, byte_view bytes) {
     trace_(now_, way.first, way.second, what, bytes);
 }
 
-// -- The part of `network` for hosts and listeners.
+// -- hosts and listeners
 
 void network::start_host(const std::string& name) {
   hosts_[name] = machine{};

@@ -428,7 +428,7 @@ bool link::idle() const { return !busy() && watches_.empty() && pins_ == 0; }
 
 bool link::unused() const { return !association_ && !lost_at_ && idle(); }
 
-// -- The part of `link` that creates and ends associations.
+// -- creating and ending associations
 
 bool link::wanted() const { return !idle() && !left_; }
 

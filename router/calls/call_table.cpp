@@ -466,7 +466,7 @@ void call_table::end(
   calls_.erase(number);
 }
 
-// What a `call_table` does about a call that has failed, by its cluster mode.
+// -- failed calls, by their cluster mode
 
 // What the mode says, without regard to whether the call may be executed twice.
 next_step call_table::step_after(const pending& x, const error& why) const {
@@ -522,7 +522,7 @@ error call_table::hide_failure(pending& x, expected<std::string>& result) const 
   return hidden;
 }
 
-// Calls of a `call_table` that go to several providers.
+// -- sending to several providers
 
 void call_table::send_to_several(
   std::uint64_t number, cluster_mode mode, choice first, time_point now, output& out) {
@@ -569,7 +569,7 @@ void call_table::end_part(
     end(whole, std::move(*of_all), now, out);
 }
 
-// What a `call_table` tells entities, so that they can trim their replies.
+// -- acknowledgements that let entities trim their replies
 //
 // A provider of 0c2b9207 does not see the replies to calls with `answered_below`, and would
 // execute such a call again. So a call carries the number only if no such provider is known, and
@@ -603,7 +603,7 @@ error call_table::entity_obstacle(const pending& x, std::size_t provider) const 
       chosen.name));
 }
 
-// The calls of a `call_table` whose provider sends a stream, or reports its progress.
+// -- streams, and reports of progress
 
 stream_kind stream_kind_of(const call_request& x) {
   return !x.each                                        ? stream_kind::none

@@ -175,7 +175,7 @@ void entity_host::clean_up() {
     with_.runtime.after(clean_period, [this] { clean_up(); });
 }
 
-// The part of an `entity_host` that begins and ends turns.
+// -- beginning and ending turns
 
 entity_method entity_timer_method() {
   return {

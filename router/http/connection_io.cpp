@@ -112,7 +112,7 @@ using namespace std::chrono_literals;
 constexpr auto farewell = 2s;
 
 // A new client has this time to send its request, even if others want its place.
-constexpr auto timeout = 1s;
+constexpr auto grace_period = 1s;
 
 constexpr auto http2_preface = std::string_view{"PRI * HTTP/2.0\r\n"};
 
@@ -137,7 +137,7 @@ std::string malformed_because(std::string_view reason) {
 }
 
 /// Returns for how long a client has been idle in the system's queue. That counts as waiting,
-/// or each of thousands of idle clients would hold up those behind it for `timeout`.
+/// or each of thousands of idle clients would hold up those behind it for `grace_period`.
 duration idle_before_accept(int descriptor, bool is_encrypted) {
   auto info = tcp_info{};
   auto size = socklen_t{sizeof(info)};
@@ -636,8 +636,8 @@ void http_connections::http2_is(http_connection& x, bool busy) {
 bool http_connections::full() {
   const auto* idle = longest_idle();
   was_full_ = (count() >= limits_.connections_max || lacks_descriptors())
-              && (idle == nullptr || now() < idle->waits_since + timeout);
-  // Patience ends and other ports free descriptors without telling this one.
+              && (idle == nullptr || now() < idle->waits_since + grace_period);
+  // Grace periods end and other ports free descriptors without telling this one.
   if (was_full_ && !closed_ && !std::exchange(awaits_room_, true)) {
     room_timer_.expires_after(room_interval);
     room_timer_.async_wait([this](boost::system::error_code cancelled) {

@@ -52,7 +52,7 @@ std::optional<std::string> damage_in(const recovered& found, const replica_state
     return "neither the log nor the store has a CONFIG";
   if (end.at > found.hard.at)
     return "the log is of epoch " + to_string(end.at)
-           + ", but HARD has the earlier epoch " + to_string(found.hard.at);
+           + ", but the stored vote has the earlier epoch " + to_string(found.hard.at);
   return std::nullopt;
 }
 
