@@ -52,6 +52,7 @@ public:
 
   /// Ends recovery after the last segment. `synced` is a frame number that is known from outside
   /// the frames to have been on disk. Returns true if the log ends earlier, and so has lost data.
+  /// The file SYNCED has such a number (`synced_mark.hpp`).
   [[nodiscard]] bool finish(std::uint64_t synced);
 
   // The results, after `finish`. A `log_key` is a shard and a replica.

@@ -61,7 +61,7 @@ replica_directory(const std::string& shards_directory, const identity& who);
 [[nodiscard]] error
 check_identity(disk& files, const std::string& directory, const identity& who);
 
-/// Writes IDENT again, and lists the replica in REPLICAS as `created`.
+/// Rewrites IDENT and lists the replica as `created`, when an operator accepts a loss of data.
 [[nodiscard]] error
 restore_identity(disk& files, const std::string& shards_directory, const identity& who);
 
@@ -109,7 +109,7 @@ public:
   [[nodiscard]] error
   install(store_number store, const position& at, lsn common, wall_point now = {});
 
-  /// Copies the records from `first` on to `lost+found`.
+  /// Copies the records from `first` on to `lost+found`, dated `now`. They stay in the log.
   [[nodiscard]] error save_lost(lsn first, wall_point now);
 
   /// Copies the records behind `common` to `lost+found`. If only the store has some of them,

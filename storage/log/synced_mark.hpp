@@ -24,10 +24,10 @@ public:
 
   [[nodiscard]] std::uint64_t number() const { return number_; }
 
-  /// Raises the number, with one small write and no sync.
+  /// Raises the number, with one small write and no sync. Ignores a `to` that is not higher.
   [[nodiscard]] error raise(std::uint64_t to);
 
-  /// Raises the number, and syncs the file.
+  /// Raises the number if `to` is higher, and in any case rewrites the file durably.
   [[nodiscard]] error raise_durably(std::uint64_t to);
 
 private:

@@ -96,8 +96,9 @@ public:
   }
   [[nodiscard]] std::string_view text() { return as_text(take(number<std::uint32_t>())); }
 
-  /// Reads how many items follow. Fails if they would not fit, so that nobody can make the
-  /// reader allocate more than it was sent.
+  /// Reads a u32 count of items, each of at least `item_bytes_min` (not 0) bytes. Sets `failed` and
+  /// returns 0 if they would not fit, so that nobody can make the reader allocate more than it was
+  /// sent.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min) {
     const auto result = std::size_t{number<std::uint32_t>()};
     if (result <= rest_.size() / item_bytes_min)

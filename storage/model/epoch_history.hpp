@@ -80,7 +80,7 @@ private:
 };
 
 /// Returns the last record that a slave's log and `master` have in common; {0, 0} if they
-/// share no epoch.
+/// share no epoch. `slave` is the result of the slave's `tail_from`, and `slave_end` its `end`.
 [[nodiscard]] position common(
   std::span<const epoch_start> slave, position slave_end, const epoch_history& master);
 

@@ -61,7 +61,7 @@ public:
   /// Encodes a write.
   [[nodiscard]] record_ptr add(const position& at, const write_record& x);
 
-  /// Copies an encoded write. `rest_bytes` is the size of the records that will follow.
+  /// Copies an encoded write. `rest_bytes`, the size of the records to follow, sizes a new block.
   /// @pre `encoded` is a valid record of a write at `at`.
   [[nodiscard]] record_ptr
   add(const position& at, byte_view encoded, std::size_t rest_bytes);

@@ -34,6 +34,8 @@ struct s3_access {
   random_source jitter{0}; ///< Randomizes the pauses.
 };
 
+/// Returns a store that sends its requests through `client`. `credentials`, `pause` and `now` (a
+/// monotonic clock) must be set. `open_object_store` builds `access` from the settings.
 [[nodiscard]] std::unique_ptr<object_store>
 make_s3_store(s3_access access, std::unique_ptr<actors::web_client> client);
 

@@ -46,7 +46,8 @@ void master_tick(turn& t);
 
 /// Starts a handover of the mastership to `to`, or to the best slave when `to` is none.
 /// If the chosen slave is late, the next best one is tried. Until it is over, writes are
-/// answered with Busy: for one `election_timeout` per slave at most.
+/// answered with Busy: for one `election_timeout` per slave at most. Does nothing unless this
+/// replica is the master and the successor is another voter.
 void start_transfer(turn& t, std::optional<replica_id> to);
 
 /// Sends `transfer_now` (Raft's TimeoutNow) once the successor has the whole log.

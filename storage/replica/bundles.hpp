@@ -32,6 +32,7 @@ struct beat_bundle {
   friend bool operator==(const beat_bundle&, const beat_bundle&) = default;
 };
 
+/// Whether `x` is a `beat` or a `beat_ack`.
 [[nodiscard]] bool is_beat(const message& x);
 
 /// Whether `x` may wait to be bundled. A Beat that a read waits for may not.

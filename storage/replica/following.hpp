@@ -12,7 +12,8 @@
 
 namespace troupe::storage {
 
-/// Notes that the master of this epoch is alive.
+/// Notes that the master of this epoch is alive: ends any candidacy, restarts the election timer,
+/// and withholds votes for `shard_timing::stick`. @pre this replica is not the master.
 void follow(turn& t, replica_id master);
 
 /// Asks the master to stream its log, unless a request of the last 3 heartbeats is still pending.

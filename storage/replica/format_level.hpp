@@ -23,7 +23,8 @@ void raise_format(turn& t);
 void raise_first_format(turn& t);
 
 /// Raises the level without waiting for `format_after`, because somebody needs a feature of it.
-/// Returns false if not all members are known to support the level.
+/// Returns false if not all members are known to support the level. True does not mean that it is
+/// raised, as another CONFIG may be pending: call again until the committed CONFIG has the level.
 /// @pre this replica is the master.
 [[nodiscard]] bool demand_format(turn& t, std::uint32_t level);
 

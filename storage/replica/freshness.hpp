@@ -27,7 +27,9 @@ namespace troupe::storage {
 
 class freshness {
 public:
-  /// Notes that this slave acknowledges `m` now. `at` is the master's Raft term.
+  /// Notes that this slave acknowledges `m` now. `at` is the master's Raft term. Ignores late and
+  /// repeated Beats, and remembers at most four rounds per `beat_interval`, the shard's heartbeat
+  /// interval.
   void acknowledges(epoch at, const beat& m, time_point now, duration beat_interval);
 
   /// Notes that the store has applied the log up to `applied`, which may advance `as_of`.

@@ -19,7 +19,8 @@ namespace troupe::storage {
 [[nodiscard]] bool only_deletes(const std::vector<effect>& changes);
 
 /// Appends `removal_mark()`, by which slaves with full disks accept the write, if the command only
-/// removes data or the rows get smaller. Both pointers may be null.
+/// removes data or the rows get smaller. `commands` judges the command `what`; either may be null.
+/// `rows` are those before the write, and `in` is its hash slot.
 void mark_if_removal(
   std::vector<effect>& changes, const evaluator* commands, const command* what, slot in,
   const row_view& rows);

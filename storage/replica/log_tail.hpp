@@ -42,6 +42,7 @@ public:
   /// The CONFIG that applied when `last` was the end. @pre `last` is committed.
   [[nodiscard]] const shard_config& config_at(lsn last) const;
 
+  /// @pre `next` directly follows `end()`, and is not of an earlier epoch.
   void append(const record_ptr& next);
 
   /// @pre the log has the record `last`.

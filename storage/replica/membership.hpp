@@ -38,7 +38,7 @@ void advance_members(turn& t);
 /// @pre this replica is the master, and its last CONFIG is committed.
 void change_config(turn& t, shard_config next);
 
-/// Whether the master may append a CONFIG now.
+/// Whether the epoch's first record and the last CONFIG are committed, and no handover runs.
 /// @pre this replica is the master.
 [[nodiscard]] bool may_change_config(const turn& t);
 

@@ -34,7 +34,7 @@ public:
   void watch_time(stopwatch x) { state_.time_since = std::move(x); }
 
   /// Starts the replica from the state that was `found` on disk.
-  /// @pre nothing else was called before.
+  /// @pre no other event was passed in before. `watch_time` may come first.
   [[nodiscard]] replica_output start(recovered found, time_point now);
 
   [[nodiscard]] replica_output received(const message& m, time_point now);
@@ -45,6 +45,7 @@ public:
   /// Brings the election forward: the master's node is disconnected, or suspected to be dead.
   [[nodiscard]] replica_output master_suspected(time_point now);
 
+  /// The answer has the request's ticket, and is in `answers` of this output or of a later one.
   [[nodiscard]] replica_output write(write_request request, time_point now);
   [[nodiscard]] replica_output read(read_request request, time_point now);
 
@@ -59,6 +60,7 @@ public:
   [[nodiscard]] replica_output sessions_closed(dedup_trim_record closed, time_point now);
 
   /// Appends a no-op record as the point of a backup, even while writes must wait for the store.
+  /// Does nothing unless this is a master that serves clients and is not handing over.
   [[nodiscard]] replica_output mark_cut(time_point now);
 
   /// Handles a request of a hash-slot migration between shards. The answer holds a `slot_reply`.
@@ -128,6 +130,7 @@ public:
     const log_read& asked, const std::vector<record_ptr>& records, time_point now);
 
   /// Returns the `evaluation::notes` of records that were uncommitted when the master stepped down.
+  /// Call it after each `became_slave`, and pass them to `evaluator::dropped`.
   [[nodiscard]] std::vector<std::string> take_dropped_notes() {
     return std::exchange(state_.dropped_notes, {});
   }

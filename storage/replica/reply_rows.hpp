@@ -30,15 +30,16 @@ inline constexpr auto reply_row_lifetime
 /// Returns the key of the row with the reply to `of`, in the key space `space::app`.
 [[nodiscard]] std::string reply_row_key(const request_id& of);
 
-/// Returns the limits beyond which replicas drop replies. They leave room for those that cannot
-/// become rows, and for those that arrive with slots.
+/// Returns the limits, logged by a new master, beyond which replicas drop replies: none per client,
+/// and four times the configured total. They leave room for those that cannot become rows, and for
+/// those that arrive with slots.
 [[nodiscard]] reply_limits limits_for_log(const reply_limits& configured);
 
 /// Moves the reply in `done`, the result of `request`, into a row if the table has no room for it.
 /// @pre `done` becomes the next record, and its reply is not short.
 void place_reply(turn& t, const write_request& request, evaluation& done);
 
-/// Returns the reply for the client, wherever the record has it.
+/// Returns `x.reply`, or if that is `reply_row_mark`, the reply row among the effects of `x`.
 [[nodiscard]] std::string_view reply_in(const write_view& x);
 
 /// Returns the records that delete rows which nobody will ask for, without request ids.

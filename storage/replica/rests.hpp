@@ -17,7 +17,7 @@ namespace troupe::storage {
   return m.rests_until != time_point::max();
 }
 
-/// Begins a rest if the event has taken `replica_state::turn_budget`.
+/// Begins a rest if the event has taken `replica_state::turn_budget`. Call it after each request.
 /// @pre this replica is the master.
 void rest_if_late(turn& t);
 
@@ -25,7 +25,7 @@ void rest_if_late(turn& t);
 /// because later writes would overtake that read.
 [[nodiscard]] bool may_take_older(turn& t);
 
-/// Lets a request wait for the end of the rest.
+/// Queues a request that arrives while `is_resting`, until `replica::tick` calls `end_rest`.
 void defer(mastership& m, client_request&& request);
 
 /// Puts `requests` at the front of `queue`, so that later requests do not overtake them.

@@ -25,7 +25,8 @@ void on_checkpoint_failed(turn& t);
 /// Continues from the copy's state `x`, after the actor has replaced log and store.
 void on_checkpoint_installed(turn& t, applied_state&& x);
 
-/// Asks the actor to install the accepted copy, unless the store is still applying records.
+/// Asks the actor to install the accepted copy, unless the store is still applying records. So call
+/// it again after each applied batch. Does nothing without such a copy.
 void install_if_idle(turn& t);
 
 } // namespace troupe::storage

@@ -28,6 +28,8 @@ class rows_at_hand final : public row_view, public row_prefetcher {
 public:
   /// Creates a view without a time limit.
   explicit rows_at_hand(row_table& table) : table_{&table}, budget_{nullptr} {}
+  /// Creates a view with a time limit, for one attempt at a request. If it `lacks_rows` afterwards,
+  /// discard the result and pass the view to `load_rows_for`.
   explicit rows_at_hand(replica_state& master)
       : table_{&master.master->rows}, of_{&master}, budget_{&master.time_since} {}
 

@@ -69,7 +69,7 @@ public:
   /// Drops the rows of hash slots that the store has deleted. @pre the store has all their changes.
   void forget(const slot_range& slots);
 
-  /// Drops the rows for which there is no room, and frees blocks.
+  /// Drops the rows for which there is no room, and frees blocks. Call it at the end of each event.
   void settle();
 
   /// Whether a reader on another thread has stalled, so that too much cannot be freed. The
@@ -81,7 +81,8 @@ public:
   /// Returns the cached block of a row, or null.
   [[nodiscard]] const row_block* find(slot_space in, std::string_view key) const;
 
-  /// Caches and returns a row if the store has it in memory; else null. @pre it is not cached.
+  /// Caches and returns a row if the store has it in memory; else null. After many misses, it may
+  /// return null without asking the store. @pre the row is not cached.
   [[nodiscard]] const row_block* fetch(slot_space in, std::string_view key);
 
   /// Caches a row that was read from the store; an empty `value` caches its absence.

@@ -18,7 +18,8 @@
 
 namespace troupe::storage {
 
-/// Returns why the master (leader) cannot meet a read's consistency requirements `terms`, or `ok`.
+/// Checks at the master (leader) the record that a client has seen. Returns `behind` if it is from
+/// a later master, `record_lost` if a failover has lost it, and else `ok`. Level `any` is `ok`.
 /// @pre this replica is the master, and the first record of its epoch (Raft term) is applied.
 [[nodiscard]] answer_status
 refusal_by_master(const replica_state& s, const read_terms& terms);

@@ -25,7 +25,7 @@ namespace troupe::storage {
   return !m.locks.empty() && m.locks.contains(in);
 }
 
-/// Whether a worker can evaluate the request.
+/// Whether a worker can evaluate the request: it must hold a `command` that is not a scan.
 [[nodiscard]] bool suits_worker(const client_request& request);
 
 /// Locks the request's slot and begins stage 1. @pre `suits_worker`, and the slot is not locked.
@@ -38,7 +38,7 @@ void wait_for_lock(turn& t, client_request&& request);
 /// its lock and is offered again, so that no later request overtakes it.
 void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result);
 
-/// Takes the next step of each lock. Returns when that is due again without another event.
+/// Advances each lock. Call it at the end of each event, and at the latest at the returned time.
 /// @pre this replica is the master.
 time_point advance_locks(turn& t);
 

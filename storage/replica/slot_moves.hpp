@@ -20,7 +20,7 @@ void on_move_request(turn& t, move_request&& request);
 /// Whether the shard serves the slot.
 [[nodiscard]] bool owns(const replica_state& s, slot x);
 
-/// Answers the coordinator if the step that it waits for is applied now.
+/// Answers the coordinator if the step that it waits for is applied now. Call it after each batch.
 /// @pre this replica is the master.
 void step_may_end(turn& t);
 

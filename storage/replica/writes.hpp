@@ -13,7 +13,7 @@ namespace troupe::storage {
 class rows_at_hand;
 struct job_result;
 
-/// Handles a write or a read.
+/// The entry point for writes and reads. A follower refuses all but the reads that allow it.
 void on_request(turn& t, client_request&& request);
 
 /// Executes a request. Returns false, and changes nothing, if `rows` lack one that it needs.
@@ -34,7 +34,7 @@ void refuse(turn& t, ticket to, answer_status why);
 
 /// Logs which connections of a node are closed. Does nothing unless this replica is the master.
 void on_sessions_closed(turn& t, dedup_trim_record closed);
-/// Appends a no-op record as the point of a backup.
+/// Appends a no-op record as the point of a backup. Only a serving master without a handover acts.
 void on_cut(turn& t);
 
 /// Appends a record of this epoch. It is shipped at the end of the event.

@@ -28,7 +28,8 @@ public:
   /// sealed. Returns whether the key is new.
   bool use(const secret& authority);
 
-  /// Encrypt and decrypt. `place` is the catalog entry's key; elsewhere `open` returns none.
+  /// Encrypt and decrypt. `place` is the key of the catalog entry that holds the text. `open`
+  /// returns none if `place` differs, the text was altered, or its key is unknown to this sealer.
   [[nodiscard]] sealed_text seal(std::string_view place, const secret& x) const;
   [[nodiscard]] std::optional<secret>
   open(std::string_view place, const sealed_text& x) const;

@@ -31,6 +31,7 @@ struct backup_name {
   }
 };
 
+/// Makes a name like "000007-20270131T060000Z-5f3a9c1e". The last part is `unique`, a random value.
 [[nodiscard]] backup_name
 make_backup_name(std::uint64_t number, wall_point now, std::uint32_t unique);
 [[nodiscard]] std::optional<backup_name> parse_backup_name(std::string_view text);
@@ -91,6 +92,7 @@ public:
   /// Downloads and decrypts an object. Fails with ec::corrupt if it is missing or damaged in
   /// several attempts, or is unreadable although the store answers other requests.
   [[nodiscard]] expected<std::string> read(const std::string& name) const;
+  /// Like `read`, but also fails with ec::corrupt unless the content has the checksum `sha256`.
   [[nodiscard]] expected<std::string>
   read_piece(const std::string& backup, shard_id shard, const std::string& sha256) const;
   [[nodiscard]] expected<backup_list> read_list(const std::string& backup) const;

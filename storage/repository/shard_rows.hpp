@@ -19,6 +19,7 @@ using raw_row_visitor
 /// Visits all rows in the order of their keys. It may be called twice.
 using raw_row_source = std::function<error(const raw_row_visitor&)>;
 
+/// When a parent has this many layers, the next backup merges the newer ones into its own.
 inline constexpr auto row_layers_max = std::size_t{16};
 
 /// Returns how many layers of `parent` the next backup keeps. Its own layer replaces the others.

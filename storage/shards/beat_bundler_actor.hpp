@@ -52,6 +52,7 @@ public:
   void on(const replica_opened& x);
   void on(const forget_replica& x) { replicas_.erase(x.shard); }
   void flush(); ///< Sends the collected Beats.
+  /// Moves the messages of a received `ship_bundle` or `ack_bundle` to their local replicas.
   void take_streams(const cluster::peer_identity& from, std::vector<message>& messages);
   void flush_streams();
 

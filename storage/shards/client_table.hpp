@@ -26,6 +26,7 @@ struct waiting_client {
 
 class client_table {
 public:
+  /// Registers a client, and returns the ticket to put into its request to the state machine.
   ticket add(waiting_client x);
 
   /// Removes and returns the client of a ticket; none if it was answered already.
@@ -71,7 +72,8 @@ public:
 
   void add(ticket who, const wait& x) { waits_.emplace(who, x); }
 
-  /// Removes and returns the waits that have ended. O(waits * replicas).
+  /// Removes and returns the waits that are met or overdue, or all if this replica is not the
+  /// master (leader). Call it after each event, and at `next_deadline`. O(waits * replicas).
   [[nodiscard]] std::vector<ended> take_ended(const replica_state& s, time_point now);
 
   [[nodiscard]] time_point next_deadline() const;

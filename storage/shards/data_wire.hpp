@@ -1,5 +1,6 @@
 /// Converts the client requests that a node forwards to a shard on another node, and their answers,
-/// to Protobuf and back. docs/internals/formats/shard.md describes the format.
+/// to Protobuf and back. With `is_flat`, `encode` uses the form of `data_bytes.hpp` instead where
+/// it can. Decoding accepts both. docs/internals/formats/shard.md describes the format.
 #pragma once
 
 #include "storage/model/data.hpp"

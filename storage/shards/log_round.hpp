@@ -41,7 +41,7 @@ struct log_round {
   /// Whether a job may discard records, which are then saved in the folder `lost+found`.
   [[nodiscard]] bool may_lose_records() const;
 
-  /// Whether `change` waits for no disk, and is short enough for a loop.
+  /// Whether `change` waits for no disk, and is short enough for a loop. If not, a worker runs it.
   [[nodiscard]] bool is_quick(const node_log& log) const;
 
   /// Performs the jobs and cleans the log. The caller must sync the log afterwards.

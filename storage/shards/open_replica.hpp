@@ -31,7 +31,8 @@ struct opened_replica {
   disk& files, const node_log_ptr& log, const std::string& shards_directory,
   const node_id& node, const identity& who, const std::optional<founding>& with);
 
-/// Opens the store of a replica from `create_without_rows`. Changes nothing if it is damaged.
+/// Opens the store of a replica from `create_without_rows`. `directory` is the replica's own
+/// (`replica_directory`). Returns `created` unchanged if that is already damaged.
 [[nodiscard]] expected<opened_replica> add_rows(
   opened_replica created, const std::string& directory, const store_opener& open_store);
 

@@ -46,7 +46,7 @@ public:
   /// Starts over with a new store. `closed_by` is the result of `restore_in` for that store.
   void reset(std::optional<std::uint64_t> closed_by);
 
-  /// Call it for each record that is appended to the log.
+  /// Call it for each record that is appended to the log. `applied` is as in `replica_info`.
   void appended(const record& x, lsn applied);
 
   /// Call it when the log's records after `last` are removed.

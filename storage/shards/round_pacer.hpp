@@ -13,11 +13,13 @@ namespace troupe::storage {
 
 class round_pacer {
 public:
+  /// A wait ends `wait_max` after the previous round, or after twice that round's time if sooner.
   explicit round_pacer(duration wait_max) : wait_max_{wait_max} {}
 
   /// Reports a replica's job for the next round. One without records (a vote) ends the wait.
   void arrived(std::size_t record_count);
 
+  /// Call these when a round takes all jobs that have arrived, and when it is on disk.
   void round_began(time_point now);
   void round_ended(time_point now);
 

@@ -81,7 +81,8 @@ struct storage_config {
   /// Limits the unapplied records of all shards. Not configurable: `following()` uses the plan.
   std::size_t backlog_bytes = automatic_bytes;
 
-  /// Returns the limit of unapplied bytes for one replica, if `share_count` share the backlog.
+  /// Returns one replica's limit of unapplied bytes: `unapplied_bytes_max`, or if that is
+  /// automatic, a share of `backlog_bytes` among `share_count` (not 0) replicas, at least 2 MiB.
   [[nodiscard]] std::size_t unapplied_share(std::size_t share_count) const;
 
   /// Returns the upper bound of `unapplied_share`.

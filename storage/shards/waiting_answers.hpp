@@ -58,7 +58,7 @@ public:
   /// @pre not empty.
   [[nodiscard]] std::vector<data_answer> take();
 
-  /// Halves the size of later messages, because the link refuses such large ones.
+  /// Halves later messages. Call it if the link refuses one as too large, then `add` that again.
   void halve_messages() { config_.message_bytes_max /= 2; }
 
   /// Answers dropped or replaced by Busy so far.

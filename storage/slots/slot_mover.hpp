@@ -85,6 +85,7 @@ public:
   [[nodiscard]] output entries_changed();
 
   [[nodiscard]] output entries_read(slot_entries x);
+  /// Reports that `output::write` has succeeded. `version` is the catalog entry's new version.
   [[nodiscard]] output written(std::uint64_t version, time_point now);
 
   /// Reports the reply to `output::ask`. `at` is the log position in the shard's answer.

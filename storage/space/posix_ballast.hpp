@@ -38,7 +38,7 @@ public:
   [[nodiscard]] bool
   make_room(std::uint64_t bytes, write_purpose purpose = write_purpose::usual);
 
-  /// Regrows the file to half of its size, as far as the disk has free space.
+  /// Regrows the file to half its size, as space allows. Call it after deleting an SST file.
   void take_back();
 
   /// Grows the file to its full size. Call it while the disk has room.

@@ -22,7 +22,7 @@ using space_set = std::bitset<256>; ///< A set of key spaces, by `index_of`.
 
 [[nodiscard]] inline std::size_t index_of(space x) { return static_cast<std::size_t>(x); }
 
-/// Returns the key of the index entry for the row `of_row`, which expires at `at_ms`.
+/// Returns the index key for a row that expires at `at_ms`. `of_row` must be its full `row_key`.
 [[nodiscard]] std::string expiry_key(std::uint64_t at_ms, std::string_view of_row);
 
 [[nodiscard]] bool is_expiry_key(std::string_view key);

@@ -26,7 +26,8 @@ struct merged_pieces {
   bool lacked_room = false; ///< Some pieces were skipped for lack of disk space.
 };
 
-/// Compacts the keys after `from` for about a second, in the calling thread.
+/// Compacts the keys after `from` (empty at first) in the calling thread, until about 64 MiB are
+/// read. `free_bytes`, the disk's free space, sizes the pieces. RocksDB's own merges pause.
 /// @pre no other thread does so for this database.
 [[nodiscard]] merged_pieces
 merge_pieces(rocksdb::DB& files, const std::string& from, std::uint64_t free_bytes);

@@ -16,7 +16,7 @@ namespace troupe::storage {
 /// A scope guard: RocksDB reads on this thread fail where they need the disk for a table file.
 ///
 /// RocksDB also makes a reader wait while another thread opens the file. So use it only on a
-/// database whose files are all open.
+/// database whose files are all open. It needs `make_page_cache_env`. Guards must not be nested.
 class page_cache_only : public noncopyable {
 public:
   page_cache_only();

@@ -74,6 +74,7 @@ public:
   ~merged_iterator() = default;
 
   /// Move to the first key from `from` on, or to the next key. False: none is left before `end`.
+  /// `end` is exclusive and required: an empty one matches nothing.
   [[nodiscard]] bool seek(std::string_view from, std::string end);
   [[nodiscard]] bool next();
 
@@ -111,7 +112,8 @@ private:
 /// The rows as of one moment.
 class rocksdb_snapshot final : public row_view {
 public:
-  /// Discard the snapshot if a flush of the open buffer of `rows` began during construction.
+  /// Adds a snapshot of the files to `rows`. If a flush of their open buffer has begun meanwhile,
+  /// the files may be too new: the caller must check that, and then start over with fresh `rows`.
   explicit rocksdb_snapshot(rocksdb_rows rows);
 
   [[nodiscard]] std::optional<row>

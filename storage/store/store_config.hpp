@@ -27,7 +27,8 @@ struct memory_plan {
 /// The memory that a node needs besides its clients, caches and log records.
 inline constexpr auto program_bytes = std::uint64_t{128} << 20;
 
-/// Divides a node's memory budget, of which clients may take `client_bytes`.
+/// Divides a node's memory budget, of which clients may take `client_bytes`. Each size has a
+/// minimum, so the plan may exceed a small budget.
 [[nodiscard]] memory_plan
 plan_memory(std::uint64_t budget_bytes, std::uint64_t client_bytes);
 
