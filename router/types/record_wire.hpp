@@ -23,7 +23,8 @@ namespace troupe::router {
 /// Whether `reader` reads each value that `writer` can write, without loss.
 [[nodiscard]] bool reads_all(const v1::FieldForm& reader, const v1::FieldForm& writer);
 
-/// Formats a field as in a .proto file, without the number: "repeated shop.Item parts".
+/// Formats a field as in a .proto file, without the number: "repeated shop.Item parts". `form` is
+/// one of the forms of the field `of`, which belongs to the record `in`.
 [[nodiscard]] std::string declaration_of(
   const v1::FieldForm& form, const v1::StoredField& of, const v1::TypeRecord& in);
 

@@ -57,7 +57,7 @@ struct type_verdict {
 };
 
 /// Checks a program's record against the `stored` one, which is empty if there is none yet.
-/// @pre `declared` is a result of `declare_types`.
+/// @pre `declared` is a result of `declare_types`. A malformed `stored` counts as a problem.
 [[nodiscard]] type_verdict
 compare_types(const std::string& stored, const std::string& declared);
 

@@ -98,8 +98,8 @@ struct shard_role_entry {
 };
 
 /// Whether a replica was removed from its shard for good, so that its node may delete it.
-/// `end` is the end of its log. If it is not below that of `entry`, the replica may have
-/// become a member later.
+/// `end` is the end of its log. If it is beyond `{entry.at, entry.as_of}`, the replica may have
+/// become a member later, so the result is false.
 [[nodiscard]] bool
 was_removed(replica_id replica, const position& end, const shard_role_entry& entry);
 

@@ -65,7 +65,7 @@ public:
   /// Reports the result of `output::puts`: each new version in order, or nullopt for a conflict.
   [[nodiscard]] output
   written(const std::vector<std::optional<std::uint64_t>>& versions, time_point now);
-  [[nodiscard]] output failed(time_point now);
+  [[nodiscard]] output failed(time_point now); ///< Plans again after a back-off.
 
   /// The master has handed over, or could not.
   [[nodiscard]] output handed_over(time_point now);

@@ -123,7 +123,7 @@ private:
   actors::wake_timer alarm_;
 };
 
-/// Returns the actor's behavior; pass it to `spawn`.
+/// Returns the actor's behavior; pass it to `spawn`. `random` provides the ids of copies.
 copy_fetcher_actor::behavior_type make_copy_fetcher(
   copy_fetcher_actor::stateful_pointer<copy_fetcher_state> self,
   copy_fetcher_environment environment, random_source random);

@@ -98,7 +98,7 @@ read_frame_header(byte_view bytes, segment_number in);
 [[nodiscard]] std::optional<byte_view>
 read_payload(byte_view bytes, const frame_header& x);
 
-/// These encode and decode the payload of a frame of the kind `state`.
+/// These encode and decode the payload of a frame of the kind `state`. None: its size is wrong.
 void append_state(byte_buffer& out, const log_state& x);
 [[nodiscard]] std::optional<log_state> read_log_state(byte_view payload);
 

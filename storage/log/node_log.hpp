@@ -104,8 +104,8 @@ public:
   /// Allows the log to delete the records up to `last`. It does so when their segment
   /// contains nothing else that is needed.
   void release(const log_key& of, lsn last);
-  /// Releases records only as far as the replica has more than `keep_bytes`, or its records are
-  /// damaged. @pre the store has them on disk.
+  /// Like `release`, but only as far as the replica has more than `keep_bytes`, or its records are
+  /// damaged. @pre the store has the records up to `last` on disk.
   void release_if_full(const log_key& of, lsn last);
   /// Removes all records, and continues behind `base` with another store: a copy of another
   /// replica has replaced both. After a crash, the replica has either all of the old or all
@@ -215,7 +215,7 @@ public:
   /// @pre `synced()`.
   [[nodiscard]] std::optional<segment_job> next_job();
 
-  /// Reports that the caller has performed `job`, a result of `next_job`.
+  /// Reports that the caller has run `job`, a result of `next_job`, with `perform` in any thread.
   [[nodiscard]] error finish(const segment_job& job);
 
   /// Performs all jobs in this thread.

@@ -39,10 +39,12 @@ public:
   void settle(step then);
   /// Gives a branch the client's settings and database, and makes it the leader.
   void enter(branch& x, step then);
-  void ask(branch& x, std::string_view text, result_step done); ///< Runs one query.
+  /// Enters `x`, and runs one query. The client does not get its answer.
+  void ask(branch& x, std::string_view text, result_step done);
   /// Lets a server check a statement without executing it.
   void ask_to_prepare(branch& x, std::string_view text, outcome_step done);
-  void run(batch x, outcome_step done); ///< Runs several queries.
+  /// Runs several queries. Enters their branches, unless the batch is parallel.
+  void run(batch x, outcome_step done);
   void run_or_fail(batch x, step then) { run(std::move(x), or_fail(std::move(then))); }
   /// Saves the warnings of a piece (a statement's query for one shard) before the next clears them.
   void gather_warnings(branch& at, step then);

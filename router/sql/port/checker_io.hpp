@@ -42,10 +42,11 @@ public:
   /// Runs `query` on the checker's connection. `done` gets nullopt if the server does not answer.
   void ask(std::string_view query, rows_callback done);
 
-  /// Like `ask`, but `done` gets the raw answer, which is empty if the server does not answer.
+  /// Like `ask`, but `done` gets the raw answer, which is empty if the server does not answer. Both
+  /// fail at once while the checker is not logged in, or 10,000 queries wait.
   void send(std::string_view query, answer_callback done);
 
-  void close();
+  void close(); ///< Disconnects, and fails the waiting queries.
 
   /// The server's address when it was looked up last.
   [[nodiscard]] const boost::asio::ip::tcp::endpoint& where() const { return where_; }

@@ -47,7 +47,7 @@ public:
   void rest(slot& x);    ///< Lets other clients take the connection, unless `keeps(x)`.
   void release(slot& x); ///< Returns the connection to the pool.
   void discard(slot& x); ///< Closes the connection.
-  void release_all();
+  void release_all();    ///< Releases both, but closes one that is in use or kept.
   [[nodiscard]] slot& slot_of(const server_connection& x) {
     return &x == writer.connection.get() ? writer : reader;
   }

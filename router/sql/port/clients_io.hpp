@@ -94,7 +94,7 @@ public:
     = std::function<std::shared_ptr<const actors::tls_certificates>()>;
 
   /// @pre everything that is passed outlives it.
-  /// @param tls may be empty: no TLS.
+  /// @param tls may be empty: no TLS. `seed` seeds login challenges and the first connection id.
   clients(
     port_groups& groups, metrics_registry& metrics, std::uint64_t seed,
     certificates_source tls, sql::directory::asker ask_all)

@@ -83,6 +83,7 @@ public:
   /// @param is_required whether the login fails if the server offers no TLS.
   void secure(std::shared_ptr<const server_tls> tls, std::string host, bool is_required);
 
+  /// Connects and logs in. Call `check` regularly, because only that enforces `deadline`.
   void connect(
     const boost::asio::ip::tcp::endpoint& where, sql::credentials credentials,
     time_point deadline, connect_callback done);
@@ -115,7 +116,7 @@ public:
   void pause() { paused_ = true; }
   void go_on();
 
-  void close();
+  void close(); ///< Calls `closed`, but neither the user nor any pending `done`.
 
   /// Sets a deadline at which `check` fails the connection with the reason `why`.
   void end_by(time_point deadline, std::string why);

@@ -26,7 +26,7 @@ public:
   [[nodiscard]] bool allows_several() const {
     return write_scope_.value_or(groups_.config().transactions) == transactions::several;
   }
-  void reset();
+  void reset(); ///< Forgets all state, for COM_RESET_CONNECTION. Sends nothing.
 
   // These functions execute and answer a statement of the client.
   void begin_transaction();
@@ -48,14 +48,14 @@ public:
   /// the answer to the statement would hide that.
   /// @param executed_at the branch whose statement may have ended it on purpose. Null: none.
   void review(bool has_failed, const branch* executed_at, outcome_step done);
-  void commit_all(outcome_step done);
-  void roll_back_all(step then);
+  void commit_all(outcome_step done); ///< After an error, rolls back what is left.
+  void roll_back_all(step then);      ///< If that fails, disconnects the client instead.
   /// Commits before a statement that troupe has read completely, as a server would.
   void commit_first(step then);
   /// Commits before DDL and the like, but as a server does only if the statement parses.
   void commit_implicitly(branch& parser, step then);
   void unlock_all(step then); ///< If tables are locked, commits and sends UNLOCK TABLES.
-  void statement_ended();
+  void statement_ended();     ///< The dispatcher calls it after each statement.
 
   /// A commit in several groups keeps the dispatcher alive, even if the client leaves.
   [[nodiscard]] bool is_committing() const { return committing_ != nullptr; }

@@ -24,6 +24,7 @@ public:
   void show_databases();  ///< Merges SHOW DATABASES of all groups.
   void change_accounts(); ///< Runs CREATE USER, GRANT or the like in all groups.
   /// Starts jobs that resync the global tables (copied to each shard) that the transaction wrote.
+  /// Call it when the copies may differ, as after a partial commit. It does not answer the client.
   void repair_copies();
 
 private:

@@ -59,6 +59,7 @@ public:
   }
   [[nodiscard]] bool in_transaction() const;
   [[nodiscard]] std::uint16_t status() const; ///< The MySQL server status flags.
+  /// Whether a session has state such as a lock, or has called a routine that may have taken one.
   [[nodiscard]] bool may_have_lock() const;
   /// Whether the statement or transaction uses a schema that is blocked for a move between groups.
   [[nodiscard]] bool uses_held() const { return coordinator_.uses_held(); }
@@ -70,7 +71,7 @@ public:
   /// Plans and runs the first statement in `text`. `is_payload`: the command can be forwarded as
   /// is.
   void begin_statement(std::string_view text, bool is_payload);
-  [[nodiscard]] plan_context context() const;
+  [[nodiscard]] plan_context context() const; ///< What the planner must know.
   /// Whether planning or merging would block the loop for some milliseconds.
   [[nodiscard]] bool is_long_work() const;
   /// Runs `work` on a worker thread. @pre `work` owns its data, as the client may leave meanwhile.
@@ -83,7 +84,7 @@ public:
   void with_room(step then);
   void passed();                  ///< Ends a statement that a server has answered.
   void conclude(bool has_failed); ///< Starts the next statement, or ends the command.
-  /// Ends the client's connection.
+  /// Ends the client's connection. It gets `why`, unless that is null or the answer has begun.
   /// @param is_unanswered a branch will never answer what it was asked.
   void end(const sql_error* why, bool is_unanswered = false);
 

@@ -130,9 +130,10 @@ public:
   // For `connection_pair` and `server_chooser`:
   void work(); ///< Takes the next step towards executing the command.
   void answer_moved(server_connection& from) override; ///< Relays new answer bytes.
-  void drop_answer(bool keeps_reader); ///< Retries a slave's read. False: disconnects.
-  void refuse(const sql_error& why);   ///< Answers the command with an error.
-  void end(const sql_error& why);      ///< Disconnects the client.
+  /// Discards a slave's answer, and retries. Closes the slave's connection unless `keeps_reader`.
+  void drop_answer(bool keeps_reader);
+  void refuse(const sql_error& why); ///< Answers the command with an error.
+  void end(const sql_error& why);    ///< Disconnects the client.
   [[nodiscard]] bool has_sent() const { return progress_.sent; }
   [[nodiscard]] std::uint64_t command_number() const { return commands_; }
   /// Whether the command with this `command_number` is still running. For late callbacks.

@@ -32,7 +32,7 @@ public:
   using reply_callback = std::function<void(const keeper_reply&)>;
 
   /// @pre `config` outlives it.
-  /// @param ask_keeper calls back on the loop.
+  /// @param ask_keeper calls back on the loop. `make` creates a group; `seed` seeds `draw_ticket`.
   port_groups(
     boost::asio::io_context& context, const sql::config& config, servers_maker make,
     keeper_caller ask_keeper, std::uint64_t seed);
@@ -71,7 +71,7 @@ public:
   /// Repeats the query until the keeper answers, or `deadline` has passed.
   void ask_keeper(const keeper_query& x, time_point deadline, reply_callback done);
 
-  /// Reserves AUTO_INCREMENT ids, from this node's block if possible.
+  /// Reserves AUTO_INCREMENT ids, from this node's block if possible. `done` may run at once.
   /// @param claim records the ids that the statement is about to write. Created if null.
   /// @pre `x` has either a count or given ids.
   void take_ids(

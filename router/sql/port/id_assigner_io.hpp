@@ -23,7 +23,7 @@ public:
     has_set_insert_id_ = false;
     insert_id_ = insert_id_stamp_ = 0;
   }
-  void next_statement() { ++stamp_; }
+  void next_statement() { ++stamp_; } ///< Call it when a statement begins.
 
   /// Whether the plan has its ids. If not, gets them and calls `again`, or fails the statement.
   [[nodiscard]] bool has_values(const plan& x, const step& again);

@@ -20,7 +20,7 @@ public:
 
   /// Counts the values that the merge has received since `restart`.
   [[nodiscard]] std::size_t merged_values() const { return merged_values_; }
-  void restart() { merged_values_ = 0; }
+  void restart() { merged_values_ = 0; } ///< Call it for each attempt at a statement.
   void drop_results() { results_ = {}; } ///< Frees the shards' answers to a write.
 
 private:

@@ -42,7 +42,7 @@ struct environment {
 
   /// Gives the certificates for a new connection. Empty: no TLS.
   std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
-  std::uint64_t seed = 0;
+  std::uint64_t seed = 0; ///< Seeds login challenges, connection ids and request ids.
   actors::port_account* account = nullptr; ///< Shared resource limits. Null: none.
 
   /// Asks the ports of all nodes. Calls its second argument once, on any thread; with none if

@@ -22,7 +22,7 @@ public:
   /// Checks that all targets are usable. False: the statement waits for a move, or has failed.
   /// @pre each target has a branch, which is the client's session in the target's group.
   [[nodiscard]] bool admits_targets();
-  [[nodiscard]] std::vector<branch*> branches_of_targets() const;
+  [[nodiscard]] std::vector<branch*> branches_of_targets() const; ///< Each only once.
   /// Retries the statement later, or fails it with `otherwise` after `sql.wait_max`.
   void wait(const sql_error& otherwise);
   /// Repeats the statement if a move has caused the error.

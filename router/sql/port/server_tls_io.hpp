@@ -16,7 +16,8 @@ public:
   [[nodiscard]] static expected<std::shared_ptr<const server_tls>>
   load(const std::string& authorities);
 
-  /// Returns the state for a new connection, which the caller owns.
+  /// Returns the state for a new connection, which the caller owns. `host` is the name or IP
+  /// address that a verified certificate must have.
   [[nodiscard]] SSL* begin(const std::string& host) const;
 
   [[nodiscard]] static bool is_established(const SSL* x); ///< The handshake is done.

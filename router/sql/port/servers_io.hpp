@@ -146,6 +146,7 @@ public:
   }
 
   /// Sends `KILL` for `target` with `log_in_once`. No client waits for it, so a failure is logged.
+  /// It is KILL CONNECTION if `with_connection`, and otherwise KILL QUERY.
   void kill(
     const server_connection& target, const sql::credentials& credentials,
     bool with_connection, const std::function<bool()>& is_needed = {});

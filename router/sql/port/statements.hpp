@@ -64,7 +64,8 @@ struct bulk_write {
   std::size_t bytes = 0; ///< The memory of the queries in `plan`.
   std::optional<std::uint64_t> first_id{};
 
-  /// Adds the plan of one row. `id` is the first AUTO_INCREMENT id generated for the row.
+  /// Adds the plan of one row. `id` is the first AUTO_INCREMENT id generated for the row. Fails if
+  /// the plan is refused or unfit for bulk execution, or if the queries grow too large.
   [[nodiscard]] std::optional<sql_error>
   add(sql::plan row, std::optional<std::uint64_t> id);
 };

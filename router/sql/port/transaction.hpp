@@ -77,10 +77,11 @@ public:
   /// Records the client's BEGIN or START TRANSACTION, which each group executes when it joins.
   void begin(std::string text, bool is_read_only);
 
-  /// Records a SET TRANSACTION for the next transaction. Fails if too long, or if there are many.
+  /// Records a SET TRANSACTION for the next transaction. Fails beyond 1 KiB, or 100 distinct ones.
   [[nodiscard]] std::optional<sql_error> set_next(std::string text);
 
-  /// These record SAVEPOINT, RELEASE and ROLLBACK TO. Names must be in lower case.
+  /// These record SAVEPOINT, RELEASE and ROLLBACK TO. Names must be in lower case. `save` fails
+  /// beyond 10,000 savepoints or 1 KiB of name. The other two ignore unknown names.
   [[nodiscard]] std::optional<sql_error> save(const std::string& name);
   void release(std::string_view name);
   void roll_back_to(std::string_view name);

@@ -95,7 +95,7 @@ public:
     std::uint16_t status = status_autocommit, sql_dialect dialect = sql_dialect::mariadb);
 
   /// Handles a login packet. Returns a reply if the client must send another packet. Otherwise test
-  /// `is_malformed`, and then call `check`.
+  /// `is_malformed`, and then call `check`. `number` is the packet's sequence id.
   [[nodiscard]] std::optional<std::string>
   received(std::string_view payload, std::uint8_t number);
 

@@ -37,7 +37,7 @@ public:
     std::string_view user, const table_name& x,
     const std::optional<std::vector<sql_row>>& rows, bool is_mysql = false);
 
-  /// Whether one of these routines may take a lock and not release it.
+  /// Whether one of these routines may take a lock and not release it. Needs `learn_locking` first.
   /// @param routines the hashes (`sql_id`) of their names.
   [[nodiscard]] bool may_lock(const std::vector<std::uint64_t>& routines) const;
 

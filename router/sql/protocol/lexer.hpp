@@ -131,10 +131,10 @@ private:
 
 [[nodiscard]] bool is_ascii(std::string_view text);
 
-/// Whether two names of columns are equal.
+/// Whether two names of columns are equal, ignoring the case of ASCII letters.
 [[nodiscard]] bool is_same_sql_column(std::string_view a, std::string_view b);
 
-/// Matches `name` against a LIKE pattern.
+/// Matches `name` against a LIKE pattern, bytewise and case-sensitively. A backslash escapes.
 [[nodiscard]] bool pattern_matches(std::string_view pattern, std::string_view name);
 
 } // namespace troupe::sql

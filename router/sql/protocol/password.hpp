@@ -61,7 +61,7 @@ public:
   /// Returns the key in PEM.
   [[nodiscard]] const std::string& public_key() const { return public_key_; }
 
-  /// Undoes `encrypted_password`, which takes about 1 ms.
+  /// Undoes `encrypted_password`, which takes about 1 ms. None if the input is malformed.
   [[nodiscard]] std::optional<std::string>
   password_in(std::string_view encrypted, std::string_view challenge) const;
 

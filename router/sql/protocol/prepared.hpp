@@ -46,7 +46,7 @@ public:
   [[nodiscard]] const prepared* find(std::uint32_t number) const {
     return find_or_null(all_, number);
   }
-  void put(std::uint32_t number, prepared x);
+  void put(std::uint32_t number, prepared x); ///< @pre `number` is not in use.
   void erase(std::uint32_t number);
   [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
 

@@ -17,12 +17,13 @@
 
 namespace troupe::sql {
 
-/// The first query of a check. Its result has one row.
+/// The first query of a check. Its result has one row. `version` is from the server's greeting.
 [[nodiscard]] std::string_view info_query(sql_dialect x);
 [[nodiscard]] server_info
 read_server_info(const sql_row& row, sql_dialect dialect, std::string version);
 
 /// The second query of a check. There is one row for each master that the server follows.
+/// `read_replication` completes `to`, which must be a fresh result of `read_server_info`.
 [[nodiscard]] std::string_view replication_query(sql_dialect x);
 void read_replication(const std::vector<sql_row>& rows, server_info& to);
 

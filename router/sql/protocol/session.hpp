@@ -212,7 +212,8 @@ public:
   /// The reports that the client gets with the answer.
   [[nodiscard]] reports reports_for(const connection_state& there) const;
 
-  /// Whether the client may get this outcome from a slave.
+  /// Whether the client may get this outcome from a slave. Errors qualify only for KILL and
+  /// timeouts, because the master may have tables, rights and limits that a slave lacks.
   [[nodiscard]] static bool is_final(const answer_end& x);
 
   /// Updates the session from a server's answer. `is_small`: troupe could buffer the whole answer.
@@ -223,7 +224,7 @@ public:
   void answered_itself(); ///< Records that troupe itself has answered with an OK.
 
   void refused(const request& x); ///< Records that troupe has answered with an error.
-  void closed_statement(std::uint32_t number);
+  void closed_statement(std::uint32_t number); ///< Forgets that prepared statement.
 
   /// Forgets everything but the database, a role and its own writes.
   void reset();

@@ -24,7 +24,7 @@ enum class function : std::uint8_t {
 };
 
 [[nodiscard]] function function_of(std::uint64_t id);
-[[nodiscard]] bool is_aggregate(std::uint64_t id);
+[[nodiscard]] bool is_aggregate(std::uint64_t id); ///< Ordered ones count, too.
 
 /// Whether a word before `(` is a type, keyword or built-in function that a slave may also execute.
 [[nodiscard]] bool is_plain_call(std::uint64_t id, bool is_mysql);

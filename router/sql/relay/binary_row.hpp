@@ -43,7 +43,8 @@ enum class wire_type : std::uint8_t {
 /// The bytes of an integer of this type in a packet. 0 for all other types.
 [[nodiscard]] std::size_t integer_bytes(wire_type x);
 
-/// Appends the payload of the binary row. False if a value does not fit its type.
+/// Appends the payload of the binary row. False if a value does not fit its type. `to` then has a
+/// partial row. `text_row` is a payload without its packet header; `types` has each column.
 [[nodiscard]] bool put_binary_row(
   std::string& to, std::string_view text_row, std::span<const wire_type> types);
 

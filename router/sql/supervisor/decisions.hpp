@@ -56,7 +56,7 @@ void replace_master(const observed_group& in, record& next, time_point now);
 /// Returns what a lost master has to do before it follows the next one.
 [[nodiscard]] member_task task_of_lost_master(const observed_group& in, const record& x);
 
-/// Deposes the master, and begins a new epoch.
+/// Deposes the master, and begins a new epoch. `of_former` becomes the old master's task.
 void begin_switch(const observed_group& in, record& next, member_task of_former);
 
 /// Whether a planned switch must still make the old master read-only and disconnect its clients. A
@@ -85,6 +85,7 @@ void finish_switch(const observed_group& in, record& next, time_point now);
 void find_master(const observed_group& in, record& next, time_point now);
 
 /// Makes `id` the master, and resets all roles in `next`. Orders no copy, so nothing is erased.
+/// Servers of unknown state become holders unless `accepts_loss`. @pre `in.info_of(id)` is set.
 void take_master(const observed_group& in, record& next, member_id id, bool accepts_loss);
 
 // -- next_commands.cpp: the steps that bring each server to its role

@@ -119,7 +119,7 @@ public:
   void forget_servers(time_point now);
 
   void note_record_read(sql::record x, time_point now);
-  void note_record_written(time_point now);
+  void note_record_written(time_point now); ///< `pending` becomes `record`.
   void note_connected(member_id id, time_point now);
   void note_lost(member_id id, bool is_refused, std::string why, time_point now);
   void note_check(member_id id, member_info info, time_point now);
@@ -143,6 +143,7 @@ public:
   /// Returns the result of the server's last check, or null if it may be stale.
   [[nodiscard]] const member_info* info_of(member_id id) const;
 
+  /// Whether it is disconnected, and refuses connections or has been silent for `rules.silent_max`.
   [[nodiscard]] bool is_down(member_id id, time_point now) const;
   [[nodiscard]] bool is_short_of_disk(member_id id) const;
 

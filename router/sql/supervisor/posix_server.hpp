@@ -50,7 +50,8 @@ struct instance {
 /// Starts the server, and waits until it answers. Does nothing if it is running.
 [[nodiscard]] error start_server(const process& x);
 
-/// These only wait, with a timeout: until the pid `process` has exited, or the server answers.
+/// These only wait, with a timeout: until the pid `process` has exited, or the server answers. The
+/// first fails after about 10 minutes; the second after 30, or 30 s without a running server.
 [[nodiscard]] error await_exit(const sql::process& x, int process);
 [[nodiscard]] error await_server(const sql::process& x);
 

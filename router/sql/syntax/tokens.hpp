@@ -98,7 +98,7 @@ public:
     return i < size() ? all_[i].partner + std::size_t{1} : i + 1;
   }
 
-  /// Like `after`, but also passes `CASE ... END` and `INTERVAL ... DAY`.
+  /// Like `after`, but also passes `CASE ... END` and `INTERVAL ... DAY`. Returns at most `end`.
   [[nodiscard]] std::size_t after_operand(std::size_t i, std::size_t end) const;
 
   /// Returns the index of the first of the keywords `any` outside of brackets, or `x.end`.
@@ -111,6 +111,7 @@ public:
   [[nodiscard]] range inside(std::size_t open) const {
     return {open + 1, (*this)[open].partner};
   }
+  /// Strips all brackets that enclose the whole of `x`, except those of a subquery.
   [[nodiscard]] range without_brackets(range x) const;
 
   /// The alias at the end of an item of a select list, or `no_index`.

@@ -73,7 +73,7 @@ public:
 
   /// Executes as many requests as possible. `bytes` may be empty. Ignores unknown ids.
   void receive(std::int64_t id, std::string_view bytes, time_point now);
-  void close(std::int64_t id);
+  void close(std::int64_t id); ///< Also closes its outlet. Ignores unknown ids.
 
   /// Continues requests held by backpressure. Call it after the follower has received a packet.
   void resume(time_point now);

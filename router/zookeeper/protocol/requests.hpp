@@ -126,6 +126,7 @@ struct request {
 [[nodiscard]] std::string encode(const request& x);
 
 /// These encode messages to clients, with the size prefix. A timeout of 0 means "session expired".
+/// After a `reply_head`, the caller sends the body, whose `body_bytes` the prefix includes.
 [[nodiscard]] std::string greeting_reply(const greeting& x);
 [[nodiscard]] std::string
 reply_head(std::int32_t xid, std::int64_t zxid, status result, std::size_t body_bytes);

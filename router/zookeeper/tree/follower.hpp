@@ -36,9 +36,10 @@ public:
   /// Adds an observer. @pre `x` lives as long as the follower gets events.
   void observe(tree_observer& x) { observers_.push_back(&x); }
 
-  /// Sets the leader's node. Pass nullopt if there is none, or if this node needs no tree.
+  /// Sets the leader's node. Pass nullopt if there is none, or if this node needs no tree. A change
+  /// drops the tree, which is then fetched from the new leader.
   void follow(const std::optional<node_id>& master);
-  void receive(const packet& x, time_point now);
+  void receive(const packet& x, time_point now); ///< Takes a packet of the leader.
 
   /// Returns the packets to send. Call it after events, and every `tick_interval` while following.
   [[nodiscard]] std::vector<addressed_packet> flush(time_point now);

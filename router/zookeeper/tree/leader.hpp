@@ -48,10 +48,11 @@ public:
   void set_master(bool is_master); ///< Whether this node is the shard's master.
   void receive(const node_id& from, const packet& x, time_point now);
 
-  /// Takes the shard's reply. After an error, a write may still be executed.
+  /// Takes the shard's reply. After an error, a write may still be executed. Ignores an old `term`.
   void stored(std::uint64_t term, const expected<std::string>& reply, time_point now);
 
   /// Returns what the caller must do. Call it after events, and each `tick_interval` if active.
+  /// `wall_ms` is the time in ms since 1970, for the timestamps of znodes.
   [[nodiscard]] output flush(time_point now, std::int64_t wall_ms);
 
   [[nodiscard]] bool is_active() const { return term_.has_value(); }

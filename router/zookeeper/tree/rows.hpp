@@ -22,7 +22,8 @@ row_of(const znode_tree& tree, std::string_view key);
 [[nodiscard]] std::string head_of(const znode_tree& tree, std::uint64_t term);
 
 /// Visits the keys and bytes of the znodes from the path `from` on, until `visit` returns false.
-/// The other rows follow the last znode. Returns where to continue; empty at the end.
+/// The other rows follow the last znode. Returns where to continue; empty at the end. Begin with an
+/// empty `from`. Only the result for the second of a znode's two rows can stop the visit.
 [[nodiscard]] std::string visit_rows(
   const znode_tree& tree, std::string_view from,
   const std::function<bool(std::string_view, std::string_view)>& visit);
