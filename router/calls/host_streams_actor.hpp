@@ -112,6 +112,7 @@ public:
 
   /// Starts the stream of `running[number]` by running its method, which may throw.
   void open(std::uint64_t number, const invocation& x);
+  /// Credit for an unknown stream is answered with ec::link_lost. A refused part stops its stream.
   void on(const stream_credit& x, const caf::strong_actor_ptr& from);
   void on(const upload_part& x);
   /// Resumes the streams whose link was full.

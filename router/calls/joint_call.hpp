@@ -19,6 +19,8 @@ public:
   joint_call(cluster_mode mode, std::vector<std::uint64_t> parts);
 
   /// Records a sub-call's Protobuf reply or error. Returns the overall result once it is certain.
+  /// Call it no more after that. `broadcast` awaits all, and gives the first error or the last
+  /// reply.
   [[nodiscard]] std::optional<expected<std::string>>
   ended(std::uint64_t part, expected<std::string> x);
 

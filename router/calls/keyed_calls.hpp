@@ -77,12 +77,13 @@ public:
   /// Looks up a call. If the first call had another request, the result is `key_reused`.
   [[nodiscard]] known_call find(const invocation& x) const;
 
-  /// Whether no further call can be remembered.
+  /// Whether no further call can be remembered. Refuse new calls then: `started` does not check.
   [[nodiscard]] bool full() const { return calls_.size() >= size_max_; }
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
 
   /// Records that a call is running. @pre the call is unknown.
   void started(const call_id& x);
+  /// Also records the request if `has_client_key(x)`, so that `find` can detect a reused key.
   void started(const invocation& x);
 
   /// Stores the result for repeats. @pre the call is running.

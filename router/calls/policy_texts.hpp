@@ -1,7 +1,7 @@
 /// This node's copy of the call policy: three *documents* (versioned texts) with RPC routing rules
 /// and settings. They come from the node's own file, from the catalog (the cluster's configuration
 /// store), or from the registry, which pushes catalog changes. The registry may be behind the file
-/// after a restart, and cannot say that a text does not exist. So only the file or a catalog read
+/// after a restart, and cannot say that a text does not exist. So the registry alone never
 /// makes the texts known. Not thread-safe.
 #pragma once
 
@@ -47,6 +47,7 @@ public:
 
   /// Whether the node has had all texts at some time, and so may make and execute calls.
   [[nodiscard]] bool are_known() const { return are_known_; }
+  /// Call it after a catalog read, once its texts are `put`, or after founding a new cluster.
   void set_known() { are_known_ = true; }
 
   /// The content of the file: a line with the CRC-32C of the rest, and for each document a line

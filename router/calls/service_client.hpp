@@ -55,7 +55,7 @@ inline constexpr auto dispatcher_name = std::string_view{"courier"};
 
 class service_client : public noncopyable {
 public:
-  /// Services that one client may call at a time.
+  /// Services that one client may call at a time. Calls to further ones fail with ec::busy.
   static constexpr std::size_t services_max = 1'000;
 
   /// @param service Name of the calling service. Empty if the caller is no service.

@@ -19,6 +19,7 @@ service_request_of(http_request&& x, const std::string& body_limit);
 
 /// Calls `what` through the actor `calls` as the client `who`, and responds with the result. A
 /// non-empty `sender` and the body are appended to any idempotency key, to keep clients apart.
+/// An error in `what` becomes the response, and a null `calls` gives ec::stopping.
 void answer_with_call(
   const external_calls_actor& calls, service_request x,
   const expected<called_method>& what, actors::client_identity who,

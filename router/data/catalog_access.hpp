@@ -78,7 +78,7 @@ public:
     declared_entry kind, const storage::catalog_command& x, write_callback done) const;
 
   /// Gets an entry, and puts `edit(entry)` by compare-and-swap. After a conflict it begins again,
-  /// for at most `attempts` in all.
+  /// for at most `attempts` in all. Then `done` gets the conflict. A missing entry is as in `get`.
   void update(
     declared_entry kind, const std::string& key, int attempts, const change& edit,
     const write_callback& done) const;

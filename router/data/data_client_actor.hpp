@@ -45,6 +45,7 @@ public:
   using callback = std::function<void(data_outcome)>;
 
   /// Limit for the sessions of one client. Each has up to `session_writes_max` writes under way.
+  /// When all are full, further writes end at once as `busy`.
   static constexpr std::size_t sessions_max = 32;
 
   /// @pre `owner` is the actor whose state this is in.

@@ -35,6 +35,7 @@ public:
                                                            : found->at;
   }
 
+  /// Call it after a failover has lost the record seen, so that later reads do not demand it.
   void forget(shard_id shard) {
     std::erase_if(newest_, [shard](const seen_record& x) { return x.shard == shard; });
   }

@@ -25,7 +25,8 @@ struct catalog_document {   ///< Describes one document to the commands.
   std::optional<std::string> (*own_text)(const parts::rpc_context&) = nullptr;
 };
 
-/// Fails with ec::too_large. `is_only_read`: the text will not be stored, so it may be larger.
+/// Fails with ec::too_large above 48 KiB. The limit is 1 MiB if the document `name` may be split
+/// (pieces.hpp), or if the text will not be stored (`is_only_read`).
 [[nodiscard]] error
 check_document_size(std::string_view name, std::string_view text, bool is_only_read);
 
@@ -44,7 +45,7 @@ warning_of(const std::vector<std::string>& warnings, parts::shown x);
 /// Returns the changed text, or why it cannot be changed.
 using text_change = std::function<expected<std::string>(const std::string& text)>;
 
-/// Reads the document, applies `change` and stores the result. Retries after a concurrent write.
+/// Reads the document, applies `change` and stores the result. Tries up to 5 times on conflicts.
 void edit_document(
   const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const text_change& change, const parts::receiver<parts::shown>& to);

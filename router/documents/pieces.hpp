@@ -31,6 +31,7 @@ struct cut_document {
 
 /// Splits the result of `packed_document`. Uses the lowest keys that are not `present`, because the
 /// catalog keeps a history for each key. `stamp` tells apart two writes of the same text.
+/// Pass the wall time. Write the pieces first, then the head, and then delete the former pieces.
 [[nodiscard]] cut_document cut_into_pieces(
   std::string_view document, std::string_view packed, std::int64_t stamp,
   const std::vector<storage::catalog_entry>& present);

@@ -106,7 +106,8 @@ public:
 
   [[nodiscard]] const entity_name& name() const { return name_; }
 
-  /// Queues a call. Ignores one that is under way already: there will be one answer.
+  /// Queues a call. Ignores one that is under way already: there will be one answer. Answers
+  /// ec::busy beyond `waiting_max` or `exceptions_max`, and ec::wrong_state if `from_itself`.
   [[nodiscard]] output call(entity_call x, time_point now);
 
   [[nodiscard]] output ended(entity_result x, time_point now);
@@ -119,6 +120,7 @@ public:
     stored_state state, std::vector<std::optional<std::string>> replies, time_point now);
   [[nodiscard]] output fetch_failed(const error& why, time_point now);
 
+  /// Completes a `confirm`. @pre `states` has one element for each of `asked.calls`, in order.
   [[nodiscard]] output confirmed(
     const confirm& asked, const std::vector<sender_state>& states, time_point now);
 
@@ -130,6 +132,7 @@ public:
   [[nodiscard]] output written(std::optional<std::uint64_t> version, time_point now);
   /// A condition of the write did not hold, so it has changed nothing.
   [[nodiscard]] output refused(time_point now);
+  /// Completes a `check`. `version` is none if the state has no row.
   [[nodiscard]] output checked(std::optional<std::uint64_t> version, time_point now);
   /// A write, check or scan has failed. A write may still have taken effect.
   [[nodiscard]] output failed(const error& why, time_point now);

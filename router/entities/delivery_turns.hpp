@@ -52,7 +52,7 @@ public:
   /// Dequeues the ticket that may send next; none if all must wait.
   [[nodiscard]] std::optional<turn> next(time_point now);
 
-  /// Report the start and the end of each delivery. `probes` is `turn::probes`.
+  /// Report the start and the end of each message, with equal `bytes`. `probes` is `turn::probes`.
   void began(const receiver_name& to, std::size_t bytes, bool probes);
   void ended(
     const receiver_name& to, std::size_t bytes, bool probes, bool answered,

@@ -94,6 +94,8 @@ public:
   take(const invocation& arrived, entity_request&& request, const responder& respond);
 
   /// Each ends a turn, with effect when `entity_code::run` returns, or else at the next `go_on`.
+  /// `failed` is for a returned error. `threw` answers ec::internal, and counts for
+  /// `exceptions_max`.
   void replied(
     const entity_turn& turn, const google::protobuf::Message& reply,
     entity_changes&& changes);

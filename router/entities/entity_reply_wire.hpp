@@ -15,6 +15,7 @@
 namespace troupe::router {
 
 [[nodiscard]] std::string encode_reply(const google::protobuf::Message& reply);
+/// `code` is the name of an `ec` or an app's own code, as `code_name_of` returns it.
 [[nodiscard]] std::string encode_failure(std::string_view code, std::string_view why);
 
 /// Decodes `stored` into its error, or its reply in Protobuf or JSON. `type` is a reply prototype.

@@ -23,6 +23,7 @@ predecessor_in(const attachments& x, const call_id& of);
 void mark_sender(attachments& to, const call_id& which, const sender_row& x);
 
 /// Returns the outbox row that retries `x`; none if a client has chosen the idempotency key.
+/// Otherwise, a missing or malformed mark gives a row without a key.
 /// @pre `x.keyed`: the call's id is derived from an idempotency key.
 [[nodiscard]] std::optional<sender_row> sender_of(const invocation& x, wall_point now);
 

@@ -94,10 +94,10 @@ public:
 
   /// Adds a message and returns its lane; null if the message is known, or stays on disk.
   lane* add(stored_message x, time_point now);
-  /// Evicts messages if the memory limits are exceeded. They stay on disk.
+  /// Evicts messages if the memory limits are exceeded. They stay on disk. Call it after `add`.
   [[nodiscard]] changed make_room(time_point now);
 
-  /// Both remove `x` from its lane. `forget` also destroys it.
+  /// Both remove `x` from its lane. `forget` also destroys it. Until then its memory counts.
   void leave_lane(entry& x);
   void forget(entry& x);
   /// Removes a lane. @pre it has no messages.

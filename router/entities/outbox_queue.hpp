@@ -92,6 +92,7 @@ public:
   [[nodiscard]] output added(std::vector<stored_message> xs, time_point now);
 
   /// Adds a page from disk, which must reflect all earlier `added`. The next one begins at `next`.
+  /// `next` is none if no rows follow in the slots that were asked for.
   [[nodiscard]] output
   page_read(std::vector<stored_message> xs, std::optional<place> next, time_point now);
   [[nodiscard]] output page_failed(time_point now);

@@ -93,6 +93,7 @@ order_of(const outgoing_message& x, std::uint64_t row_version) {
 inline constexpr auto entity_mark = std::string_view{"entity "};
 
 /// Adds the attachments of the call that is being answered, unless `to` has their names.
+/// Skips those that begin with `entity_mark`.
 void inherit_attachments(outgoing_message& to, const attachments& from);
 
 /// Sets `to.on_failure` to `call`. Fails with ec::too_large if both cannot be stored together.

@@ -32,6 +32,7 @@ public:
   explicit receipt_sweep(tools with) : with_{std::move(with)} {}
 
   /// Starts a pass over the receipts due by `wall_ms` (Unix time), unless a pass is under way.
+  /// The callbacks given to `read` and `write` must not run after this object is destroyed.
   void begin(std::vector<storage::slot_range> slots, std::uint64_t wall_ms);
 
 private:

@@ -47,11 +47,14 @@ public:
   timer_plan(const timer_terms& with, std::string key)
       : with_{with}, key_{std::move(key)} {}
 
-  /// Sets an application timer that delivers `what`. Fails if the request lacks a needed key.
+  /// Sets an application timer that delivers `what`. It replaces a timer of the same `name`;
+  /// unnamed ones add up. Fails with ec::invalid_argument if a request to this service has no
+  /// entity key.
   [[nodiscard]] error set(
     const std::optional<std::string>& name, std::uint64_t due_ms, outgoing_message what);
 
-  /// Set or cancel a timer of any kind. `name` is a result of `timer_name`.
+  /// Set or cancel a timer of any kind. `name` is a result of `timer_name`. `trace` is as in
+  /// `outgoing_message`. The caller adds any payload, such as a job, to the result's `what`.
   planned& plan(const std::string& name, std::uint64_t due_ms, std::string trace);
   void cancel(const std::string& name) { changed_[name].reset(); }
 

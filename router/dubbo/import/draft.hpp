@@ -58,7 +58,9 @@ public:
   /// Reads `group/interface:version` and `interface:version:group`.
   [[nodiscard]] std::string service_of(const yaml_value& x);
 
-  /// Adds a rule for each service of `head`. @param body Lines of TOML.
+  /// Adds a rule for each service of `head`. `body` has lines of TOML; if they are invalid, it
+  /// calls `omit`. The rule gets `force`, whatever `head.force` is. `at` gives the line for
+  /// messages.
   void add_rule(
     const yaml_value& at, const document_head& head, const std::string& body, bool force);
 

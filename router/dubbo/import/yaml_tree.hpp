@@ -29,7 +29,8 @@ struct yaml_value {
 };
 
 /// Returns the documents that are not empty, with their aliases expanded.
-/// Fails with ec::invalid_argument: "PATH:LINE: ...".
+/// Fails with ec::invalid_argument: "PATH:LINE: ...". It does so, too, beyond `yaml_bytes_max`, 16
+/// levels of nesting, 16 KiB in one scalar, or 8 MiB after expansion.
 [[nodiscard]] expected<std::vector<yaml_value>>
 read_yaml(std::string_view text, const std::string& path);
 

@@ -76,10 +76,11 @@ public:
   [[nodiscard]] flight_ptr
   awaited(const std::string& key, std::size_t count_max, time_point late) const;
 
+  /// Registers a fetch, so that `awaited` finds it. Call `end` for it exactly once.
   void begin(const flight_ptr& flight);
 
   /// Removes `flight`, and returns the calls that notify its waiters. If the page was purged during
-  /// the fetch, `clean_count` is the number of purges before that one.
+  /// the fetch, `clean_count` is the number of purges before that one. Otherwise it is UINT64_MAX.
   [[nodiscard]] calls
   end(const flight_ptr& flight, const fetch_result& x, std::uint64_t clean_count);
 

@@ -65,6 +65,7 @@ struct page_part { ///< The status and the bytes to send of a cached response.
 };
 
 /// Applies the conditions and the range of `x`. Appends the fields of the answer to `fields`.
+/// `wanted` is the result of `cache_request_of` for `x`. The status is the page's, 206, 304 or 416.
 [[nodiscard]] page_part part_for(
   const front::route& route, const cached_page& page, const request_head& x,
   const cache_request& wanted, std::string& fields);

@@ -29,6 +29,7 @@ struct condition {
 class choices {
 public:
   /// Whether `subject` matches on this way. Forks, unless earlier answers imply the result.
+  /// `values` is as in `condition`; it lets this answer imply those of other tests of `subject`.
   [[nodiscard]] bool decide(
     const std::string& subject, const expression& test,
     const std::vector<std::string>& values = {});
@@ -78,7 +79,8 @@ struct branch_list {
 };
 
 /// Runs `follow` for each *way* (combination of answers), and returns the routes; none if there are
-/// too many ways. `follow` returns none if the request needs no route.
+/// more ways than 1,000 plus the items tried by `first_of`, or than 20,000. `follow` returns none
+/// if the request needs no route.
 [[nodiscard]] std::optional<branch_list>
 explore(const std::function<std::optional<route_draft>(choices&)>& follow);
 

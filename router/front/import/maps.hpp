@@ -51,6 +51,7 @@ public:
   [[nodiscard]] std::vector<std::string> values_of(const std::string& pattern) const;
 
   /// If `pattern` is a map of URLs, fills `urls` and returns the placeholder of a map to indexes.
+  /// These index `urls`. For any other pattern, it returns an empty text.
   [[nodiscard]] std::string number_urls(
     const directive& origin, const std::string& pattern, std::vector<std::string>& urls);
 

@@ -66,6 +66,7 @@ public:
   void assign(const directive& x);
 
   /// Whether the condition of the `if` was true at the point where `assign` recorded it.
+  /// @pre `assign(x)` was called.
   [[nodiscard]] bool has_held(const directive& x);
 
   /// Applies a `rewrite`. `new_query` comes before the old query, which stays if `keeps_query`.
@@ -87,6 +88,7 @@ public:
   /// Whether only another location can lead to this one.
   [[nodiscard]] bool follows_other_location() const;
 
+  /// Whether the request came by HTTPS. Forks if the server has both HTTP and HTTPS.
   [[nodiscard]] bool may_have_tls(const directive& by);
 
   /// The expression for the path whose groups were read.

@@ -1,5 +1,5 @@
 /// Static analysis for the import of nginx: what the *steps* of a block (`set`, `if` and `rewrite`)
-/// can do, whatever the request is.
+/// can do, whatever the request is. A variable's `name` is in lower case and has no `$`.
 #pragma once
 
 #include "router/front/import/syntax.hpp"
@@ -17,6 +17,7 @@ everywhere(const directive& block, std::string_view names);
 /// Whether nginx takes this target of `rewrite` or `return` for a redirect.
 [[nodiscard]] bool is_url(std::string_view text);
 
+/// Whether `x`, or a directive at any depth below it, is a `set` of the variable.
 [[nodiscard]] bool sets_variable(const directive& x, const std::string& name);
 
 /// Whether an argument of `x` may read $name. A longer variable name with this prefix counts too.

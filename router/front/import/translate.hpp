@@ -16,6 +16,7 @@ struct import_options {
 
   std::string prefix = "/usr/share/nginx"; ///< Where nginx's relative folders begin.
 
+  /// Required. Tells whether this machine has a document root or a password file.
   std::function<bool(const std::string& path)> exists;
 };
 

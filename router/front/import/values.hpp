@@ -22,6 +22,7 @@ namespace troupe::router::front::nginx {
 /// `path` if it is absolute, otherwise below `folder`.
 [[nodiscard]] std::string path_in(const std::string& folder, const std::string& path);
 
+/// Parses a whole number. None if it is malformed or needs more than 32 bits.
 [[nodiscard]] std::optional<std::uint64_t> number_of(std::string_view text);
 
 /// Parses a size such as "10m".

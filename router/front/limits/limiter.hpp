@@ -120,12 +120,14 @@ public:
     ticket waits_as = 0; ///< A later output has its verdict, within `wait_max`.
   };
 
+  /// @pre a `rule` with both a rate and `active_max` has `is_per_node`.
   limiter(std::string name, const limit_rule& rule);
 
   /// Sets the live nodes that have this limit. `self` counts as one of them in any case.
   void fronts_are(const node_id& self, const std::set<node_id>& fronts);
 
-  /// Refuses a request if that needs no question. Otherwise changes nothing.
+  /// Refuses a request if that needs no question. Otherwise changes nothing. If a request has
+  /// several limits, try it on all before `request`, so that a refusal wastes no tokens.
   [[nodiscard]] std::optional<limit_verdict> refuse_early(limit_key key, time_point now);
 
   /// Admits or refuses a request, or makes it wait for tokens. Appends only questions to `out`.

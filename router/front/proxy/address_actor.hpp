@@ -88,6 +88,7 @@ address_actor::behavior_type make_address_holder(
 class open_front;
 
 /// Gives up the address, drains the load balancer `front`, and calls `done`. `holder` may be null.
+/// `within` is the time for clients to finish. @pre `front` lives, with an open port, until `done`.
 void drain_front(
   const open_front& front, const address_actor& holder, duration within,
   std::function<void()> done);

@@ -44,7 +44,7 @@ using service_caller = std::function<void(call, http_responder)>;
 
 class call_exchange final : public http_exchange {
 public:
-  /// `all_held_bytes` counts the buffered request bodies of all exchanges.
+  /// `all_held_bytes` counts all exchanges' buffered bodies. Above 256 MiB, requests get 503.
   /// @pre the references outlive the exchange, and the route of `client` has a service.
   call_exchange(
     const service_caller& caller, std::atomic<std::size_t>& all_held_bytes,
@@ -52,7 +52,9 @@ public:
       : caller_{caller}, all_held_bytes_{all_held_bytes}, loop_{loop}, client_{client} {}
   ~call_exchange() override;
 
-  /// Call it first. `path` names the method, unless the route does.
+  /// Call it first. `path` names the method, unless the route does. `is_from_proxy`: the client is
+  /// a trusted proxy. If `head` announces too large a body, it makes the call at once, with
+  /// `is_too_large`.
   void prepare(
     const request_head& head, std::string_view path, const request_info& info,
     bool is_from_proxy);

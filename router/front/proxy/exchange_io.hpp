@@ -52,6 +52,7 @@ public:
   ~exchange() override;
 
   /// Builds the server's request; call it first. `from_proxy`: the client is a trusted proxy.
+  /// `target` is the path and query to send, and `fields` are the route's changes to the headers.
   void prepare(
     const request_head& head, std::string_view target, bool from_proxy,
     const std::vector<field_rule>& fields);

@@ -51,6 +51,7 @@ public:
   ~served_file();
 
   // Both block. `search` fills in the results above; `read` puts a range into `piece`.
+  // After a read error `piece` is empty, and at the end of the file it is shorter than `count`.
   void search();
   void read(std::uint64_t first, std::size_t count);
 
@@ -73,7 +74,8 @@ public:
     front::worker& worker, downstream& client, std::shared_ptr<served_file> file)
       : worker_{worker}, client_{client}, file_{std::move(file)} {}
 
-  /// Begins the response. May end the exchange, so call it last. `route` may be null.
+  /// Begins the response. May end the exchange, so call it last. `route`, if not null, may override
+  /// the Content-Type.
   void start(const request_head& head, const front::route* route);
 
   void receive(std::string_view, bool) override {}

@@ -72,7 +72,8 @@ class server_pool : public std::enable_shared_from_this<server_pool> {
 public:
   using endpoint = boost::asio::generic::stream_protocol::endpoint;
 
-  /// `former` is the same group in the previous configuration, or null. This pool replaces it.
+  /// `former` is the same group in the previous configuration, or null. This pool retires it.
+  /// `seed` is for random choices of servers. Create the pool with `std::make_shared`.
   /// @pre `config` comes from `server_names::resolved`. `tls` is null only if the group has no
   /// TLS or no usable server.
   server_pool(
@@ -139,6 +140,7 @@ public:
   join(boost::asio::io_context& context, std::weak_ptr<pool_member> member);
 
   /// Queues a request, tied to server `bound` if set. Returns its ticket; 0 if the queue is full.
+  /// In `take_turn`, `pick` with `has_turn`. The ticket stays queued until `stop_waiting`.
   [[nodiscard]] std::uint64_t wait(std::size_t thread, std::optional<std::size_t> bound);
   void stop_waiting(std::uint64_t ticket);
 

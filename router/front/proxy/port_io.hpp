@@ -87,6 +87,7 @@ public:
   virtual void vacate(duration within, std::function<void()> done) = 0;
 
   /// Refuses new connections, closes the others after their responses, and then calls `done`.
+  /// Connections that remain after `within` are cut. Call it once. `done` runs on one of the loops.
   virtual void drain(duration within, std::function<void()> done) = 0;
 
   /// Returns the listening address with this index, with the real port if 0 was asked for. The
