@@ -13,8 +13,8 @@ namespace troupe::router {
 
 class body_reader {
 public:
-  body_reader() = default; ///< Reads a message without a body.
-  body_reader(body_kind kind, std::uint64_t bytes);
+  body_reader() = default;                          ///< Reads a message without a body.
+  body_reader(body_kind kind, std::uint64_t bytes); ///< `bytes`: for `length`, else 0.
   explicit body_reader(const http_head& head) : body_reader{head.body, head.body_bytes} {}
 
   struct piece {

@@ -189,8 +189,8 @@ public:
 
   // For connections:
   void remove(http_connection& x);
-  void request_begins(http_connection& x);
-  void request_ends(http_connection& x);
+  void request_begins(http_connection& x); ///< Lists `x` as busy.
+  void request_ends(http_connection& x);   ///< Lists `x` as idle from now on.
   /// Closes an idle connection if that is needed. Returns false if there is no room.
   [[nodiscard]] bool make_room_for_http2();
   void http2_is(http_connection& x, bool busy); ///< Lists `x` as busy or idle.

@@ -12,11 +12,11 @@ namespace troupe::router {
 /// host, so the proxy removes it before a request reaches a backend server.
 inline constexpr auto login_cookie = std::string_view{"troupe-key"};
 
-/// Returns the value of `name` in "a=1; b=2", or in "a=1&b=2".
+/// Returns the first value of `name` in "a=1; b=2" or "a=1&b=2", undecoded. Empty if there is none.
 [[nodiscard]] std::string_view
 value_in(std::string_view list, std::string_view name, char separator);
 
-/// Returns the value of a cookie, or nothing.
+/// Returns the value of a cookie as a view into `x`, or an empty one. `name` is case-sensitive.
 [[nodiscard]] std::string_view cookie_of(const request_head& x, std::string_view name);
 
 /// Returns the value of a field `Cookie` without `login_cookie`.

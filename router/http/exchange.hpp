@@ -87,7 +87,7 @@ public:
   /// Whether the first `receive` is known to have all of the body.
   [[nodiscard]] virtual bool has_whole_request() const { return false; }
 
-  /// Reports how much of the request the exchange keeps in memory.
+  /// Reports how much of the request the exchange keeps in memory now: the total, not a change.
   virtual void holds(std::size_t /*bytes*/) {}
 
   /// Nobody will read the rest of the request. Call it before the head is sent.

@@ -62,6 +62,7 @@ using http_handler = std::function<void(http_request, http_responder)>;
   std::size_t body_bytes_max, http_handler handler);
 
 /// Sends `x` and finishes, without reading the request's body. `fields` are header lines with CRLF.
+/// Call it in `http_service::begin`, and return the result from there.
 [[nodiscard]] std::unique_ptr<http_exchange> answer_at_once(
   const request_head& head, http_client& client, const http_response& x,
   std::string_view fields = "Cache-Control: no-store\r\n");

@@ -28,7 +28,7 @@ public:
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
   /// Writes the head as HTTP/1.1 to `text`, and parses it. `result` points into `text`. Never
-  /// partial.
+  /// partial. `has_body`: the stream goes on after the headers. A body without a length is chunked.
   [[nodiscard]] head_result parse(
     bool has_body, const head_limits& limits, std::string& text,
     request_head& result) const;

@@ -16,7 +16,7 @@ namespace troupe::router {
   return status >= 200 && status != 204 && status != 304;
 }
 
-/// Appends "HTTP/1.1 404 Not Found" and the end of the line.
+/// Appends "HTTP/1.1 404 Not Found" and the end of the line. An empty `reason` means `reason_of`.
 void append_status_line(
   unsigned status, std::string& result, std::string_view reason = {});
 

@@ -11,7 +11,7 @@
 
 namespace troupe::router {
 
-inline constexpr auto key_set_bytes_max = std::size_t{1} << 20;
+inline constexpr auto key_set_bytes_max = std::size_t{1} << 20; ///< Per download.
 
 struct key_source {
   std::string name;   ///< Name of the issuer in the cluster.

@@ -44,7 +44,8 @@ struct changed_job {
 /// Computes the new job from the stored one, if any. Called again after each conflict.
 using job_change = std::function<expected<changed_job>(std::optional<job> present)>;
 
-/// Reads the job, applies `change` and writes the result. `done` gets the new job, or the error.
+/// Reads the job, applies `change` and writes the result. `done` gets the new job, or the error. A
+/// removed job counts as absent, and an unchanged one is not written. 20 conflicts give ec::busy.
 void change_row(
   const row_tools& by, const std::string& name, const job_change& change,
   const std::function<void(expected<job>)>& done);
@@ -54,11 +55,13 @@ void change_row(
 /// Accepts a job name of up to 64 KiB of UTF-8, so that it can contain a persistent actor's key.
 [[nodiscard]] error check_name(const std::string& x);
 
-/// Fails with ec::invalid_argument if the job could never run.
+/// Checks name, target and limits, but not the schedule. Fails with ec::invalid_argument.
 [[nodiscard]] error check(const std::string& name, const job_spec& x);
 
 /// Creates a job, or replaces `present`, whose active runs continue. An identical repeating job
-/// stays unchanged. Fails with ec::already_exists unless `may_replace`, and as `schedule_of`.
+/// stays unchanged. Call `check` first. Fails with ec::already_exists if `present` is unfinished
+/// and not `may_replace`, with ec::invalid_argument for a past time or an interval out of range
+/// (such as below 1 s), and as `schedule_of`.
 [[nodiscard]] expected<changed_job> order_job(
   const job_spec& what, std::optional<job> present, bool may_replace, wall_point now,
   time_zones& zones);
@@ -68,7 +71,7 @@ void change_row(
 [[nodiscard]] expected<changed_job> order_job_late(
   const job_spec& what, std::optional<job> present, wall_point now, time_zones& zones);
 
-/// Requests one extra run at once, even if the job is paused.
+/// Requests one extra run at once, even if the job is paused. Fails with ec::busy if 100 wait.
 [[nodiscard]] expected<changed_job> run_now(std::optional<job> x, wall_point now);
 
 [[nodiscard]] expected<changed_job> pause(std::optional<job> x);

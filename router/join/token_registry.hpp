@@ -50,7 +50,8 @@ public:
   [[nodiscard]] std::string text() const;
 
   /// Adds an unused token, and drops those that have expired. Fails with ec::too_large if the
-  /// registry is full, and with ec::already_exists.
+  /// registry is full, and with ec::already_exists. Here and in `use`, `token` is the token's name,
+  /// not its secret. The caller must verify the secret, and enforce `token_life_max`.
   [[nodiscard]] error
   add(const std::string& token, std::int64_t expires, std::int64_t now);
 

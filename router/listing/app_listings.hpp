@@ -29,9 +29,11 @@ struct app_listing {
 [[nodiscard]] app_listing states_listing(const std::string& service);
 
 /// Lists an entity's rows whose names begin with `family` + `prefix`. `key_of` strips `family`.
+/// That is "NAME/" for the rows of the entity's table NAME, or empty for all its rows.
 [[nodiscard]] app_listing
 rows_listing(const entity_name& of, std::string_view family, std::string_view prefix);
 
+/// Lists the rows of a key-value table whose keys begin with `prefix`, which `key_of` keeps.
 [[nodiscard]] app_listing table_listing(std::string_view table, std::string_view prefix);
 
 /// The name of the built-in method that lists the keys of a service's entities. It is an ordinary

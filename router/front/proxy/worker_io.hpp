@@ -22,9 +22,10 @@ public:
 
   /// The thread, called `name`, starts with the first task. @pre both arguments outlive the worker.
   worker(actors::event_loop& loop, const char* name) : loop_{loop}, name_{name} {}
-  ~worker();
+  ~worker(); ///< Waits for the running task, and drops the queued ones.
 
   /// Runs `work` on the thread, and then `after` on the loop, each only if `owner` still exists.
+  /// Not thread-safe. It refuses nothing, and does not keep `owner` alive during `work`.
   void run(std::weak_ptr<void> owner, task work, task after);
 
   /// Whether so many tasks wait that a new request should be refused.

@@ -41,7 +41,8 @@ public:
   [[nodiscard]] const std::string& name() const { return name_; }
   void rule_is(const room_rule& x); ///< Applies a new configuration.
 
-  /// Decides about a request. Returns nothing if the request is held, to be answered later.
+  /// Decides about a request. Returns nothing if the request is held, to be answered later. Without
+  /// `can_hold`, or if too many are held, a request that needs storage gets `unavailable`.
   [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x, bool can_hold);
 
   /// Runs `x` on the machine and answers held requests. Returns the I/O that the actor must do.

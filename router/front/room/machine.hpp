@@ -81,7 +81,7 @@ public:
   void rule_is(const room_rule& x); ///< Applies a new configuration.
   [[nodiscard]] const room_rule& rule() const { return rule_; }
 
-  /// Sets the cluster's secret, from which `room_key` derives the key that signs cookies.
+  /// Sets the cluster's secret, from which `room_key` derives the cookies' key. Call before `seen`.
   void cluster_key_is(const sip_key& x);
 
   /// Decides about a request from memory. Returns nothing if storage is needed; then call `hold`.

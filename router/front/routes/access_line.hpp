@@ -56,6 +56,7 @@ private:
   std::string text_;
 };
 
+/// Appends one line, with its line feed. `client` is an IP address; `time` is from `access_clock`.
 void append_access_line(
   std::string_view client, std::string_view time, const access_subject& subject,
   const access_result& result, std::string& log);

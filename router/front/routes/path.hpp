@@ -29,7 +29,8 @@ without_parameters(std::string_view path, std::string& space);
 
 /// Returns all paths that servers may take the raw path `sent` for, Tomcat's first: with and
 /// without parameters, and with a backslash as a slash. Empty if one is invalid. `normal` is from
-/// `normal_path`. %3B begins a parameter only if the server gets it decoded or the path has others.
+/// `normal_path`. %3B begins a parameter only if the path has others, or if the server gets it
+/// decoded (`is_decoded`), as on a route that changes the path.
 [[nodiscard]] std::vector<std::string>
 readings_of(std::string_view sent, const std::string& normal, bool is_decoded);
 

@@ -30,7 +30,8 @@ public:
   /// Compiles `expression`. Fails with ec::invalid_config and PCRE2's message, without context.
   [[nodiscard]] static expected<pcre2_pattern> compile(std::string_view expression);
 
-  /// Returns whether a part of `text` matches. Then sets `groups`, unless that is null.
+  /// Returns whether a part of `text` matches. Then sets `groups`, unless that is null, to the
+  /// match and its first nine capture groups. A group that took no part is empty.
   [[nodiscard]] bool match(
     std::string_view text, std::vector<std::string>* groups, match_budget& budget) const;
 

@@ -62,7 +62,8 @@ private:
 };
 
 /// A scope guard that collects the patterns that its thread compiles, and limits them to `size_max`
-/// instructions. An RE2 expression that still exists anywhere is not compiled again.
+/// instructions. An RE2 expression that still exists anywhere is not compiled again. Beyond the
+/// limit, `compile` fails for each new pattern of more than 1,000 instructions. Guards do not nest.
 struct pattern_budget : noncopyable {
   explicit pattern_budget(std::size_t most);
   ~pattern_budget();

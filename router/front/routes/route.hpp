@@ -204,6 +204,7 @@ struct route {
   bool replace_errors = false; ///< `error_pages` also replace the errors of servers.
   std::optional<cache_rule> cache{};
 
+  /// The limit on a request's body: `body_max`, or if that is 0, 1 MiB for a service, else none.
   [[nodiscard]] std::uint64_t body_bytes_max() const;
   [[nodiscard]] bool has_files() const { return !root.empty() || !directory.empty(); }
 

@@ -46,7 +46,7 @@ public:
   }
 
   // Call `begin` first. Each `go_to` function is an internal redirect to another route. After a
-  // refusal, the walk stays at the last route that was found.
+  // refusal, the walk stays at the last route that was found. The eleventh redirect gives 500.
   [[nodiscard]] route_refusal begin();
   [[nodiscard]] route_refusal go_to(const route_template& where);
 
@@ -61,7 +61,8 @@ public:
 
   // The functions below require that a route was found.
 
-  /// Checks the size of the body and the client's address.
+  /// Checks the body's size (not for a service) and the client's address. Call it for each route
+  /// that the walk enters, and then `needs_password`: `begin` and `go_to` leave both to the caller.
   [[nodiscard]] route_refusal screen() const;
   [[nodiscard]] bool needs_password() const;
 
@@ -94,7 +95,7 @@ public:
   [[nodiscard]] const std::vector<std::string>& carried_limits() const {
     return carried_limits_;
   }
-  static constexpr std::size_t carried_limits_max = 24;
+  static constexpr std::size_t carried_limits_max = 24; ///< More give status 400.
 
   /// Whether regular expressions have exhausted their step budget, which gives status 500.
   [[nodiscard]] bool has_given_up() const { return search_.budget.is_spent(); }

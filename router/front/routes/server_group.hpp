@@ -88,7 +88,7 @@ struct server_request {
 class server_group {
 public:
   /// `former` is the same group in the previous configuration, or null. Servers that it
-  /// has too keep their health and their load.
+  /// has too keep their health and their load. `seed` is for the strategies that choose at random.
   server_group(
     const group_config& config, std::uint64_t seed, const server_group* former,
     time_point now);

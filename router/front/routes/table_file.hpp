@@ -1,5 +1,6 @@
 /// Readers for the TOML tables of the load balancer's routes file. `parse_front_rules` calls them.
-/// Each rejects a mistake through `toml_entry::reject`, which throws.
+/// Each rejects a mistake through `toml_entry::reject`, which throws. Read maps, limits and rooms
+/// before calling `check_named_limits`, then `link_maps`, and `check_room` for each route.
 #pragma once
 
 #include "actors/base/config_key.hpp"

@@ -21,7 +21,8 @@ inline constexpr auto offered_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
 [[nodiscard]] bool are_curves(const std::string& list); ///< Whether OpenSSL accepts it.
 
-/// Restricts the ciphers, curves and session tickets of `x`. An empty list changes nothing.
+/// Restricts the ciphers and curves of `x`. An empty list changes nothing. Unless `has_tickets`,
+/// also turns session tickets off.
 /// @pre no connection uses `x` yet. The lists are valid, and `ciphers` outlives all handshakes.
 void narrow_offer(
   const actors::tls_certificates& x, const std::string& ciphers,

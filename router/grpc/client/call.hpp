@@ -88,10 +88,10 @@ public:
   void answered(); ///< The server has ended its response.
   /// Fails the call after a transport error. `is_refused`: the server has not begun the call.
   void broken(std::string_view why, bool is_refused);
-  void expire(); ///< Fails the call at its deadline.
-  void close(grpc_result x);
+  void expire();             ///< Fails the call at its deadline.
+  void close(grpc_result x); ///< Ends the call with `x`, and resets its stream.
   [[nodiscard]] bool is_open() const { return carrier_ != nullptr; }
-  void tell(); ///< Calls `changed`.
+  void tell(); ///< Calls `changed`, which the functions above never do.
 
 private:
   void refuse_response(const error& why);

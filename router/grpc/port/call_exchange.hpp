@@ -105,7 +105,7 @@ public:
   virtual void credit(content_form form, rpc_credit x) = 0;
   virtual void upload(rpc_upload&& x) = 0;
   virtual void ended(grpc_code how) = 0; ///< Counts a finished call in the metrics.
-  [[nodiscard]] virtual bool is_ready() const = 0;
+  [[nodiscard]] virtual bool is_ready() const = 0; ///< The node's readiness.
   [[nodiscard]] virtual time_point now() const = 0;
 
   std::size_t message_bytes_max = 0;

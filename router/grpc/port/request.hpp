@@ -58,7 +58,7 @@ struct rpc_request {
 /// Fills `result`. Returns `ok`, or why the call is refused. @pre `result.dialect` is from `head`.
 [[nodiscard]] status read_rpc_request(const request_head& head, rpc_request& result);
 
-/// Whether `text` can be a part of the name of a service or a method.
+/// Whether `text` fits in a service or method name: 0 to 255 visible ASCII bytes, no `/` or `:`.
 [[nodiscard]] bool is_rpc_name(std::string_view text);
 
 } // namespace troupe::router::grpc

@@ -27,6 +27,7 @@ namespace troupe::router::grpc {
 /// each failure, which is just when clients repeat their calls. Not thread-safe.
 class kept_calls {
 public:
+  /// Finds or creates the record of `provider`: the server's name, a blank, and the service's name.
   [[nodiscard]] std::shared_ptr<keyed_calls>
   of(const std::string& provider, const service_host_config& config) {
     auto& result = all_[provider];
@@ -35,6 +36,7 @@ public:
     return result;
   }
 
+  /// Expires calls, and drops the empty records that no host holds. Call it regularly.
   void tick(time_point now) {
     std::erase_if(all_, [now](const auto& x) {
       x.second->tick(now);

@@ -23,7 +23,8 @@ using service_descriptions = std::vector<std::shared_ptr<const service_descripti
 [[nodiscard]] expected<service_descriptions>
 services_in_descriptors(const server_spec& x);
 
-/// Checks a FileDescriptorSet, and stores it in `to` without comments and Protobuf's own files.
+/// Checks a FileDescriptorSet, and stores it in `to` without comments and Protobuf's own files. Set
+/// the other members of `to` first, because they are checked too. A failure may change `to`.
 [[nodiscard]] error take_descriptors(const std::string& content, server_spec& to);
 
 /// Whether a pattern of `server_spec::idempotent` matches the method.
@@ -47,6 +48,8 @@ public:
 
   /// Returns the next serialized request, or nothing once the result is complete.
   [[nodiscard]] std::optional<std::string> request() const;
+  /// Takes the reply to `request`. Fails if it does not parse, if there are too many files, or if
+  /// the server lists too many services or none to provide. @pre `request` has returned one.
   [[nodiscard]] error take(const std::string& reply);
   [[nodiscard]] found_services result() const;
 

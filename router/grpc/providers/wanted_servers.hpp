@@ -75,11 +75,13 @@ struct trusted_names {
 
 class wanted_servers {
 public:
+  /// `node` is this node's name. @pre all servers, also those of `share`, have passed `check_spec`.
   wanted_servers(
     std::string node, provider_config config, const std::vector<server_spec>& of_file);
 
   /// Begins, renews or ends a lease, and returns the server's name. Fails with
-  /// ec::invalid_argument, ec::unauthorized, ec::already_exists or ec::busy.
+  /// ec::invalid_argument, ec::unauthorized, ec::already_exists (the file or another key has the
+  /// server) or ec::busy (`leases_max`). The name is the address, or for localhost "NODE:PORT".
   [[nodiscard]] expected<std::string> lease(const lease_request& x, time_point now);
   void tick(time_point now); ///< Removes expired leases.
 

@@ -94,12 +94,13 @@ struct multi_pop_options {
 /// Reads `[MATCH pattern] [COUNT count]`.
 [[nodiscard]] std::string read_scan_options(request_arguments words, scan_options& out);
 
-/// Reads `numkeys key [key ...] front|back [COUNT count]`.
+/// Reads `numkeys key [key ...] front|back [COUNT count]`. `front` and `back` are the command's
+/// words for the two ends, such as "left" and "right". @pre `words` is not empty.
 [[nodiscard]] std::string read_multi_pop(
   request_arguments words, std::string_view front, std::string_view back,
   multi_pop_options& out);
 
-/// Checks `name key [count [option]]`, the request of HRANDFIELD and ZRANDMEMBER.
+/// Checks `name key [count [option]]` for HRANDFIELD and ZRANDMEMBER. `option`: "withscores" etc.
 [[nodiscard]] std::string
 check_random_count(request_arguments request, std::string_view option);
 

@@ -94,7 +94,7 @@ parse_data_command(const command_spec& spec, request_arguments request);
 [[nodiscard]] std::string parse_data_command(
   const command_spec& spec, request_arguments request, data_command& out);
 
-/// Returns the slot that all keys are in. None if they are in several.
+/// Returns the slot that all keys are in. None if they are in several, or if there are no keys.
 [[nodiscard]] std::optional<slot> common_slot(const data_command& x);
 
 [[nodiscard]] storage::command encode(const data_command& x);

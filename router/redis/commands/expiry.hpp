@@ -18,7 +18,8 @@ inline constexpr auto in_seconds = time_unit::seconds;
 inline constexpr auto in_milliseconds = time_unit::milliseconds;
 
 /// Reads `text` as the expiry of `out`. Returns Redis's error, or "" if there is none.
-/// Unless it `may_be_past`, a time of 0 or less is an error.
+/// Unless it `may_be_past`, a time of 0 or less is an error. Sets `number` and
+/// `data_flag::expires`; for a relative time, the caller must add `data_flag::from_now`.
 [[nodiscard]] std::string
 read_expiry(std::string_view text, time_unit in, bool may_be_past, data_command& out);
 

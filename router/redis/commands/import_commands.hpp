@@ -33,7 +33,7 @@ struct import_step {
 
 /// Builds a batch. Its reply is the number of steps done, at least 1; the caller resends the rest.
 /// After an error nothing is done. If a step has failed, the error is "STEP index text". If a later
-/// run has written to the slot, the error begins with "FENCED".
+/// run has written to the slot, the error begins with "FENCED". Later runs need a higher `run`.
 [[nodiscard]] storage::command batch_command(
   const database_terms& database, slot in, std::uint64_t run,
   std::span<const import_step> steps);

@@ -109,7 +109,8 @@ public:
   void committed(std::string_view notes) const override;
   void dropped(std::string_view notes) const override;
   void appended(slot in, std::string_view notes) const override;
-  /// Whether the command must wait so that blocked clients (BLPOP) get its keys first.
+  /// Whether the command must wait so that blocked clients (BLPOP) get its keys first. It has been
+  /// held for `waited`. `is_behind_others`: other lanes of the slot are held, and came earlier.
   [[nodiscard]] bool must_wait(
     const storage::command& what, slot in, bool is_behind_others,
     duration waited) const override;

@@ -64,10 +64,13 @@ public:
   /// Does nothing if the set exists. Fails for a wrong name, and if there are too many sets.
   [[nodiscard]] error add_set(std::string_view name);
 
-  /// Makes the clients with this access key use `set`; if that is empty, the common set.
+  /// Makes the clients with this access key use `set`; if that is empty, the common set. Fails with
+  /// ec::not_found before `add_set`, and with ec::invalid_argument for a malformed `key_name`.
   [[nodiscard]] error bind(std::string_view key_name, std::string_view set);
 
-  /// Changes a setting of one database. `name` is "max_bytes", "policy", "ack" or "followed".
+  /// Changes a setting of one database. `name` is "max_bytes" (such as 100mb; 0: no limit),
+  /// "policy" (such as allkeys-lru), "ack" (async, semi, quorum or default) or "followed" (yes or
+  /// no). A database without a `home` refuses a size limit and a policy.
   [[nodiscard]] error change(
     std::string_view set, std::uint32_t number, std::string_view name,
     std::string_view value);

@@ -45,9 +45,9 @@ struct databases_environment {
   const actors::actor_context* context = nullptr;
   database_directory* directory = nullptr;
   const snapshot_cell* locator = nullptr; ///< Has the current map of shards.
-  disk* files = nullptr;    ///< The data directory. Null: the list is not stored.
-  data_client_actor client; ///< Sends requests to shards.
-  std::size_t reply_bytes_max = 0;
+  disk* files = nullptr;           ///< The data directory. Null: the list is not stored.
+  data_client_actor client;        ///< Sends requests to shards.
+  std::size_t reply_bytes_max = 0; ///< A larger reply to KEYS becomes an error.
 };
 
 /// Loads the list that an earlier start has stored, if any, into `to`.

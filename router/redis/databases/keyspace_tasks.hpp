@@ -21,8 +21,8 @@ struct task_environment {
   /// The hash slots to cover, ascending: all, or those of the node's own shards.
   std::vector<storage::slot_range> slots;
   spread_cursors* cursors = nullptr; ///< Cache of SCAN cursors; outlives the task.
-  std::size_t reply_bytes_max = 0;
-  std::uint64_t seed = 0; ///< For RANDOMKEY.
+  std::size_t reply_bytes_max = 0;   ///< A larger reply to KEYS becomes an error.
+  std::uint64_t seed = 0;            ///< For RANDOMKEY.
 };
 
 /// Starts the client's command `task`. Calls `done` once, now or later, with the RESP reply.

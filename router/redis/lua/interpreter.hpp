@@ -58,8 +58,8 @@ struct script_request {
   script_words arguments{};
   resp_version protocol = resp_version::two; ///< The protocol of the client.
   std::uint64_t seed = 0;                    ///< For `math.random`.
-  std::size_t reply_bytes_max = 0;
-  bool limits_work = true; ///< Stop after `script_work_max`.
+  std::size_t reply_bytes_max = 0;           ///< Must be set: a larger reply aborts.
+  bool limits_work = true;                   ///< Stop after `script_work_max`.
   time_check has_time{};
 };
 

@@ -70,7 +70,7 @@ void* allocate(void* to_heap, void* block, std::size_t old_size, std::size_t new
 /// Counts the instructions of this thread of Lua, and of the coroutines that it creates.
 void count_instructions(lua_State* in);
 
-/// Stops the script if a step that costs `work` would exceed its time.
+/// Stops the script if a step that costs `work` would exceed its time. Adds nothing to the run.
 void announce(lua_State* in, std::uint64_t work);
 
 /// Adds `work` to the run, and stops the script at its work or time limit. Call before a long step.

@@ -16,7 +16,7 @@ struct resp_call_options {
   router::attachments attachments; ///< Names and values, like gRPC's metadata.
 };
 
-[[nodiscard]] bool is_call_option(std::string_view word);
+[[nodiscard]] bool is_call_option(std::string_view word); ///< DEADLINE or ATTACH.
 
 /// Parses the words after CALL's JSON argument. Fails with ec::invalid_argument or ec::too_large.
 [[nodiscard]] expected<resp_call_options>

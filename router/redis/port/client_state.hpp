@@ -144,10 +144,11 @@ void find_database(client_state& client, const port_environment& in);
   const actors::client_identity& who, const client_state& client,
   const port_environment& in);
 
-/// Checks the client's key again if it may have become invalid.
+/// Checks the client's key again if it may have become invalid. A refused key logs the client out.
 void check_key_again(client_state& client, const port_environment& in);
 
-/// Returns the error for a client whose key does not permit the command; else nothing.
+/// Returns a RESP error unless the client's login and role permit the command; else "". Calls
+/// `check_key_again`. Does not check the rights to the command's data keys (command_rights.hpp).
 [[nodiscard]] std::string
 refusal_of(const command_spec& spec, client_state& client, const port_environment& in);
 

@@ -90,6 +90,7 @@ struct resp_call {
 /// Owns the connections of one loop. `shared` has the settings and state common to all loops.
 class resp_clients final : public actors::port_protocol {
 public:
+  /// `seed` is for the random choices in calls to shards. @pre `shared` and `loop` outlive it.
   resp_clients(resp_shared& shared, actors::event_loop& loop, std::uint64_t seed);
 
   /// @pre `close` was called, and the loop has since run its pending handlers.

@@ -14,7 +14,7 @@ namespace troupe::router::redis {
 [[nodiscard]] std::string
 command_info_reply(request_arguments names, resp_version in = resp_version::two);
 
-/// COMMAND DOCS. Leaves unknown names out.
+/// COMMAND DOCS. Leaves unknown names out. Here and above, no names means all; over 1,024 fail.
 [[nodiscard]] std::string
 command_docs_reply(request_arguments names, resp_version in = resp_version::two);
 

@@ -26,6 +26,7 @@ namespace troupe::router::redis {
 
 class command_runner {
 public:
+  /// `id` is the connection's CLIENT ID, and `peer` the client's "host:port".
   command_runner(
     const resp_pipeline_config& config, std::uint64_t id, std::string peer,
     connection_terms terms);
