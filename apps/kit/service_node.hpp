@@ -72,6 +72,9 @@ public:
   void log(
     detail::log_severity how, std::string_view text,
     const detail::log_pairs& pairs) const;
+  /// Updates the metric `troupe_app_<name>`; times are in seconds. Throws std::invalid_argument
+  /// unless `name` has only a-z, 0-9 and _, and ends in `_total` for counts (and only for those) or
+  /// `_seconds` for times. Also throws if the process has used `name` for another kind.
   void measure(detail::measurement what, const std::string& name, double value);
 
 private:

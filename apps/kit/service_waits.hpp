@@ -26,6 +26,7 @@ public:
     std::function<void(outcome<void>)> done;
   };
 
+  /// If `simulated`, the simulation stops for up to 2 s of real time to await a thread's result.
   service_waits(router::service_runtime& runtime, bool simulated);
   ~service_waits();
 

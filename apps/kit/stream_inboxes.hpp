@@ -29,7 +29,7 @@ public:
   explicit stream_inboxes(detail::host* host = nullptr) : host_{host} {}
   ~stream_inboxes();
 
-  /// Returns the number of a new stream, and the stream.
+  /// Returns the number of a new stream, and the stream. Destroying an open stream cancels it.
   [[nodiscard]] std::pair<std::uint64_t, stream<std::string>> add();
 
   // After `add`, these set the way back, buffer a message, and end a stream, unless it has ended.

@@ -18,8 +18,8 @@ struct call_counts {
 /// Extracts from a node's metrics `x` the calls that its services have received since it started.
 [[nodiscard]] call_counts counts_of(const monitor::v1::StatsQuery::Reply& x);
 
-/// Whether more calls fail than before, by more than 1 percentage point.
-/// @param is_last `now` is the final sample, so judge it even if it has only a few calls.
+/// Whether more calls fail than before, by more than 1 percentage point. One fault never suffices.
+/// @param is_last `now` is the final sample, so judge it even if it has fewer than 200 calls.
 [[nodiscard]] bool
 is_worse(const call_counts& now, const call_counts& before, bool is_last);
 

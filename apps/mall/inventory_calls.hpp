@@ -21,6 +21,7 @@ public:
   // `stock` reads an item's stock (none: not on sale); `initial` first puts that many on sale.
   // `reserve` places the order with the id `name`; `find_order` reads it. Each calls `done` once.
 
+  // Retries are safe: an item on sale ignores `initial`, and an order counts once.
   void stock(
     const std::string& item, std::optional<std::uint64_t> initial,
     std::function<void(expected<std::optional<mall::stock>>)> done);

@@ -44,6 +44,7 @@ public:
   [[nodiscard]] std::vector<ask> next_asks(time_point now);
 
   /// Records the answer for the buyer `who`. After an error, `next_asks` repeats the order.
+  /// Call it at most once for each `ask`.
   void answered(std::size_t who, const expected<reservation>& result, time_point now);
 
   /// Ends the sale, and returns the record of all orders. Unanswered ones are marked unknown.

@@ -26,7 +26,8 @@ struct old_log {
 using old_records_visitor
   = std::function<error(const storage::position& before, std::vector<old_record>)>;
 
-/// Visits the records from `base` to `end`. `directory` is that of the replica.
+/// Visits the records from `base` to `end`. `directory` is that of the replica. A damaged log can
+/// still give a result, so check its `damage`.
 [[nodiscard]] expected<old_log>
 read_old_log(disk& files, const std::string& directory, const old_records_visitor& visit);
 

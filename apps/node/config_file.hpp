@@ -17,7 +17,7 @@ namespace troupe::apps {
 [[nodiscard]] expected<config_settings>
 parse_config(std::string_view text, const std::string& path);
 
-/// Formats the value of a setting as TOML.
+/// Formats the value of a setting as TOML. For a list, `value` has commas between the items.
 [[nodiscard]] std::string toml_value(const std::string& value, key_kind kind);
 
 /// Formats `settings` as a config file. `parse_config` returns the same values from it.

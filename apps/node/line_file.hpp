@@ -19,7 +19,7 @@ public:
   /// Never blocks. `line` has no newline.
   void append(const std::string& line);
 
-  /// Waits until all lines are written, but not longer than two seconds.
+  /// Waits until all lines are written, but not longer than two seconds. The destructor does, too.
   void flush();
 
 private:

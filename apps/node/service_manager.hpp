@@ -35,7 +35,8 @@ public:
   /// Like `show`. The first call also says that the process ends `within` this time.
   [[nodiscard]] error stopping(std::string_view status, duration within);
 
-  /// Feeds the watchdog, if the manager has one.
+  /// Feeds the watchdog, if the manager has one. Call it more often than WATCHDOG_USEC demands.
+  /// Only an object from `of_environment` knows of the watchdog.
   [[nodiscard]] error alive();
 
 private:

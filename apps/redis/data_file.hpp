@@ -21,9 +21,9 @@ public:
   /// disappears with the process.
   [[nodiscard]] error create_spool(const std::string& directory);
 
-  /// Creates a file that only its owner can read.
+  /// Creates a file that only its owner can read. Fails if `path` exists.
   [[nodiscard]] error create(const std::string& path);
-  /// Syncs the file made by `create`, and renames it within its file system.
+  /// Syncs the file made by `create`, and renames it within its file system. Replaces `path`.
   [[nodiscard]] error save_as(const std::string& path);
 
   void close();

@@ -47,14 +47,16 @@ public:
   /// Heartbeat: calls `save`, which also rereads the record, at most once a second.
   [[nodiscard]] error pulse(const std::function<void(ImportRecord&)>& apply = {});
 
-  /// Makes this process the owner of the run.
+  /// Makes this process the owner of the run, even if the former owner is alive. Fails with
+  /// ec::cancelled if another run has begun since the record was read.
   [[nodiscard]] error take_over();
 
   /// Begins a run, and empties the databases of an unfinished follower. `identity` is the
   /// fingerprint of the file, or, if the run `follows` a Redis, the text of the database map.
   [[nodiscard]] error begin(bool follows, const std::string& identity);
 
-  /// Fails with ec::already_exists unless the import may write to the target of this database.
+  /// Fails with ec::already_exists unless the import may write to the target of this database. It
+  /// must not follow another Redis, and must be empty without --replace or --merge.
   [[nodiscard]] error check_free(std::uint32_t source);
 
   /// From now on, a database that the run has not claimed must be empty, even with --replace.

@@ -41,6 +41,7 @@ public:
   receive_copy(data_file& into, const std::function<error()>& waiting);
 
   /// Spools what the Redis has sent, and acknowledges the confirmed offset. Call it every second.
+  /// Blocks up to `wait` for the first bytes. Failures show in `end()`.
   void pump(duration wait = {});
 
   /// Reports that the cluster has stored all commands up to `offset`. Redis's WAIT relies on that.

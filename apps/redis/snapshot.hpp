@@ -31,6 +31,7 @@ public:
 
   /// Validates the whole file; call it before the methods below. Fails if the file is damaged, a
   /// database has no target, or troupe cannot store a key and the options do not skip such keys.
+  /// `value_bytes_max` is the cluster's limit, from `target::value_bytes_max`.
   [[nodiscard]] error check(std::size_t value_bytes_max);
 
   /// The number of keys by database number, without the databases that the options skip.

@@ -40,7 +40,7 @@ public:
   /// Reads a line that begins with `mark`, such as ":5" or "$-1", and returns its number.
   [[nodiscard]] expected<std::int64_t> read_number(char mark);
 
-  /// Reads a bulk string of moderate size.
+  /// Reads a bulk string of up to 64 MiB. A longer one, or a null, is an error.
   [[nodiscard]] expected<std::string> read_text();
 
   /// Sends a command, and returns the first line of its reply.

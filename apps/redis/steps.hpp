@@ -39,13 +39,13 @@ struct slot_command {
 using command_sink = std::function<error(slot_command)>;
 
 /// Returns the expiry plus a huge offset: while a database follows (replicates) a Redis, only that
-/// Redis may expire keys.
+/// Redis may expire keys. Do not pass 0 for "never": it would become a time in 1970.
 [[nodiscard]] std::uint64_t held(std::int64_t expire_at_ms);
 
 /// Splits one value into steps. Call `add` for each element, then `finish`.
 class value_cutter {
 public:
-  /// `key` and `to` must outlive this object.
+  /// `key` and `to` must outlive this object. `expire_at_ms` is a Unix time or `held`; 0: never.
   value_cutter(
     slot in, std::string_view key, std::uint64_t expire_at_ms, const command_sink& to)
       : in_{in}, piece_{.key = key, .expire_at_ms = expire_at_ms}, to_{&to} {}
@@ -53,7 +53,8 @@ public:
   /// Returns false after an error of the sink.
   bool add(const router::redis::value_item& x);
 
-  /// Passes the last piece on, if the value had items. Returns the error of the sink.
+  /// Passes the last piece on, if the value had items. Returns the error of the sink. If the value
+  /// could not be read to its end, call `failure` instead.
   [[nodiscard]] error finish();
 
   [[nodiscard]] const error& failure() const { return failure_; }

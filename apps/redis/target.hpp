@@ -62,7 +62,7 @@ public:
   }
 
   /// Compare-and-swap of the import's progress record, from `present` to `next` (none: only read).
-  /// Returns the record as stored afterwards.
+  /// Returns the record as stored afterwards. `database` is the `terms.id` that `open` returns.
   [[nodiscard]] expected<std::string> exchange_record(
     std::uint32_t database, const std::string& present,
     const std::optional<std::string>& next);

@@ -20,7 +20,8 @@ void put_setting(
 /// Returns a valid node name: `host_name` up to its first dot, or else "node".
 [[nodiscard]] std::string name_for_host(std::string_view host_name);
 
-/// Fails with ec::invalid_config if `given` has a setting that these commands must choose.
+/// Fails with ec::invalid_config if `given` has a setting that these commands must choose:
+/// cluster.founders, cluster.join, cluster.key_file or join.seeds_dir.
 [[nodiscard]] error check_given(const config_settings& given);
 
 /// Returns the host that `given` advertises for links, or nothing.

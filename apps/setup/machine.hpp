@@ -50,10 +50,10 @@ struct machine {
 /// Loads the cluster keys (the secrets that all nodes share) that the node uses, or will use.
 [[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>> keys_of(const machine& x);
 
-/// Saves the text `keys` as the node's cluster key file.
+/// Saves the text `keys` as the node's cluster key file. Fails if that file exists.
 [[nodiscard]] error write_cluster_key(const machine& x, const std::string& keys);
 
-/// Validates `x.settings`, and writes them to the config file.
+/// Validates `x.settings`, and writes them to the config file. Also creates the data directory.
 [[nodiscard]] error write_config(machine& x);
 
 /// Writes the administrator's login key unless there is one, and the root CA certificate.

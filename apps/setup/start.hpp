@@ -18,7 +18,7 @@ inline constexpr auto setup_answer_deadline = duration{std::chrono::seconds{10}}
 [[nodiscard]] bool may_pass(const error& why);
 
 /// Calls `step` until it succeeds, fails for good, or `deadline` has passed. Says on stderr what
-/// it waits for, if that takes long.
+/// it waits for, if that takes long. Retries the errors that `may_pass`; returns the last one.
 [[nodiscard]] error keep_trying(duration deadline, const std::function<error()>& step);
 
 /// Writes the admin key and the root certificate for clients, and starts the node unless it runs.

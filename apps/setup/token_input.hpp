@@ -12,7 +12,8 @@ namespace troupe::apps {
 
 inline constexpr auto token_variable = "TROUPE_TOKEN";
 
-/// Returns $TROUPE_TOKEN, or else reads the standard input. Prompts on a terminal.
+/// Returns $TROUPE_TOKEN, or else reads the standard input. Prompts on a terminal, without a time
+/// limit. Other input must arrive within `deadline`, or this fails with ec::invalid_argument.
 /// @param is_needed If false, does not prompt, waits at most a second, and may return "".
 [[nodiscard]] expected<std::string> read_token_text(bool is_needed, duration deadline);
 

@@ -43,7 +43,8 @@ public:
   [[nodiscard]] admin_client& client() { return *client_; }
   [[nodiscard]] duration deadline() const { return deadline_; }
 
-  /// The commands of the node; without a connection, the commands of this program.
+  /// The commands of the node. May block to connect and ask; if that fails, returns the last known
+  /// commands, or else those of this program.
   [[nodiscard]] const command_list& commands();
 
 private:

@@ -45,6 +45,7 @@ public:
   ~own_certificate();
 
   /// Returns the certificate for a new connection. A renewal, if due, costs about two handshakes.
+  /// Never null: a failed renewal is logged, and the old certificate stays.
   [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current();
 
 private:

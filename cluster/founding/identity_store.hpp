@@ -38,7 +38,7 @@ check_owner(disk& disk, const node_name& name, const std::string& cluster_name);
 /// with ec::corrupt if the file is damaged, and with ec::system.
 [[nodiscard]] expected<std::optional<charter>> read_charter(disk& disk);
 
-/// Returns the name of the node's cluster, and changes nothing.
+/// Returns the name of the node's cluster, and changes nothing. Fails without a valid identity.
 [[nodiscard]] expected<std::string> read_cluster_name(disk& disk);
 
 /// Stores the charter durably. A node can never change its charter: if another one is

@@ -54,7 +54,8 @@ public:
   };
 
   /// Returns a key with the same rights that is valid for `life` at most, and is revoked with the
-  /// original. So a browser does not have to keep the original. Fails as `admit` does.
+  /// original. So a browser does not have to keep the original. Fails as `admit` does, and with
+  /// ec::unauthorized for a token. The nodes' own cluster key yields only an operator's key.
   [[nodiscard]] expected<login> log_in(
     std::string_view text, bool is_private, std::string_view peer,
     std::chrono::seconds life);

@@ -49,7 +49,7 @@ public:
   [[nodiscard]] virtual error copy_data(std::size_t node) = 0;
 
   /// Kills the node, and replaces its data directory by the copy. Returns when the other
-  /// nodes have had time to elect masters.
+  /// nodes have had time to elect masters. Uses the copy up, and does not start the node.
   [[nodiscard]] virtual error roll_back(std::size_t node) = 0;
 
   /// Makes the node fake a network, disk or clock fault. Like `heal`, waits for a starting node.

@@ -29,7 +29,7 @@ public:
   history_file& operator=(history_file&&) = delete;
   ~history_file();
 
-  /// Creates the file `path`. Fails with ec::system.
+  /// Creates the file `path`, which must not exist. Fails with ec::system.
   [[nodiscard]] static expected<history_file> create(const std::string& path);
 
   /// Writes the first line of `x`. Call it before the request is sent. The line

@@ -24,7 +24,7 @@ struct register_operation {
   register_call call{};
   std::string argument; ///< Written, swapped in or appended.
   std::string expected; ///< The old value that compare_and_set needs.
-  /// The answer of a read, a swap (the old value) or an append.
+  /// The answer of a read, a swap (the old value) or an append (the new value). None: not checked.
   std::optional<std::string> read;
   bool succeeded = true;    ///< The answer of compare_and_set.
   std::int64_t invoked = 0; ///< When it was sent, in the same unit as `returned`.
@@ -40,6 +40,7 @@ struct linearizability {
   std::string report;
 };
 
+/// Searches for a valid order, from an unset register. Gives `undecided` after `steps_max` steps.
 [[nodiscard]] linearizability check_linearizable(
   std::vector<register_operation> history, std::size_t steps_max = 2'000'000);
 

@@ -51,7 +51,8 @@ public:
   /// A replica has handled an event, with the output `out`.
   void handled(const storage::replica& core, const storage::replica_output& out);
 
-  /// A replica sends a message. `durable` is the hard state on its disk at this time.
+  /// A replica sends a message. Its disk now has the hard state (epoch and vote) `durable`, and the
+  /// log up to `log_durable`. The message must not promise more than that.
   void sent(
     const storage::message& m, const storage::hard_state& durable, lsn log_durable,
     bool quarantined);

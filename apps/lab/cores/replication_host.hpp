@@ -51,8 +51,9 @@ public:
   /// Creates and syncs the replica's files from a new shard's initial state. If `with` is none, the
   /// replica joins an existing shard.
   void create(std::optional<storage::founding> with);
-  void start();
+  void start(); ///< Recovers from the disk. @pre neither `up()` nor `gone()`.
 
+  /// These do nothing while the host is down. After a crash, it stays down until `start`.
   void crash(crash_kind how);
   void pause(duration length);
   /// Makes each sync take `latency` until `until`.
@@ -74,7 +75,8 @@ public:
   /// Flips a bit of durable data. Returns false when there is none.
   /// @pre it is not up.
   [[nodiscard]] bool flip_a_bit(random_source& random);
-  /// Removes the files of the replica, or the log. The node still knows that they existed.
+  /// Removes the files of the replica, or the log. The node still knows that they existed. Like
+  /// `wipe`, but unlike `retire`, requires that the host is down.
   void lose_files();
   void wipe();   ///< Erases the disk. The replica is `gone`, and never returns.
   void retire(); ///< Deletes the replica, because it is no longer a member.

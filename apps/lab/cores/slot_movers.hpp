@@ -70,7 +70,7 @@ public:
 
   explicit slot_movers(environment in);
 
-  /// Requests a move of the clients' slots to the other shard.
+  /// Requests a move of the clients' slots to the other shard. `random` times a change of movers.
   void change(random_source& random);
 
   /// The catalog no longer fails.

@@ -48,7 +48,8 @@ struct fault_mix {
 /// Source: Groce et al., "Swarm testing" (2012).
 [[nodiscard]] fault_kinds draw_subset(const fault_kinds& kinds, random_source& random);
 
-/// Faults of the kinds of `mix`, one after the other; none when there are no kinds.
+/// Faults of the kinds of `mix`, one after the other; none when there are no kinds. Their targets
+/// and lengths are left open. @pre `mix.between_max` is above zero.
 [[nodiscard]] fault_plan draw_plan(const fault_mix& mix, random_source& random);
 
 /// Returns the faults whose numbers are in `kept`, in order and without renumbering.

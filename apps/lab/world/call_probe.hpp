@@ -43,7 +43,7 @@ public:
   void stop() { stopped_ = true; }
   [[nodiscard]] bool idle() const { return under_way_.empty(); }
 
-  /// Lets each node call each service some times. The first attempt must succeed.
+  /// Lets each node call each service some times. The first attempt must succeed. Poll `idle`.
   /// @pre the cluster is idle, and no fault is left.
   void check();
 

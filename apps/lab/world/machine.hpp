@@ -77,7 +77,7 @@ public:
 
   /// Ends the node, and never starts it again.
   void stop();
-  [[nodiscard]] bool stopped() const;
+  [[nodiscard]] bool stopped() const; ///< Whether all past lives have shut down.
 
   // These damage the disk. @pre the node is not running.
 

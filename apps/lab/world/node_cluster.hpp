@@ -27,7 +27,7 @@ struct node_cluster_options {
     services{};
   std::function<void(config_set&)> configure{}; ///< Adjusts each node's settings.
   /// Called to fail the test: a node has exited by itself, or is not ready in time, or replicas
-  /// contradict each other.
+  /// contradict each other. Must be set. `start_again` allows one minute, and `leave` two.
   std::function<void(const std::string& what)> failed{};
 };
 
@@ -50,7 +50,7 @@ public:
   /// Lets the node leave, and waits until its process has ended. Returns how long it took.
   duration leave(std::size_t index);
 
-  /// Starts the node again, and waits until it is ready.
+  /// Starts the node again, and waits until it is ready. @pre it does not run.
   void start_again(std::size_t index);
 
   [[nodiscard]] machine& at(std::size_t index) { return *machines_[index]; }

@@ -57,7 +57,7 @@ public:
   /// Whether all operations have ended.
   [[nodiscard]] bool idle() const { return under_way_ == 0; }
 
-  /// Writes to each shard through each node. All writes must succeed.
+  /// Writes to each shard through each node. All writes must succeed. Poll `idle` for their end.
   /// @pre the cluster is idle, and no fault is left.
   void check();
 

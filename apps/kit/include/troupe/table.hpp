@@ -119,7 +119,8 @@ public:
     return result<found>{to};
   }
 
-  /// Returns an unordered page of the rows with the key `prefix`. `cursor`: the last page's `next`.
+  /// Returns an unordered page of the rows whose keys begin with `prefix`. `cursor` is the previous
+  /// page's `next`. A page may have fewer than `count_max` rows although more follow.
   [[nodiscard]] result<page<listed<Row>>> list(
     std::string_view prefix = {}, std::string_view cursor = {},
     std::size_t count_max = usual_page_size) const {
@@ -131,6 +132,7 @@ public:
   result<bool> put(const std::string& key, const Row& row, write_condition when = {}) {
     return write(key, detail::as_message(row).SerializeAsString(), when);
   }
+  /// Deletes the row if `when` holds. Returns whether `when` held, not whether there was a row.
   result<bool> erase(const std::string& key, write_condition when = {}) {
     return write(key, std::nullopt, when);
   }

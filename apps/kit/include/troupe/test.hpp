@@ -10,9 +10,9 @@
 ///
 /// Each node provides the services that the app's `main` serves; CMake's
 /// `troupe_app(... TESTS ...)` links the app to the test. Nodes run the code of real ones, in one
-/// thread. Time is virtual: it passes in `wait` and `run_for` only, as fast as the machine can
-/// compute. So a test needs no pauses, and has the same result each time. A service must take time
-/// and random numbers from `now` and `random`, and results of other threads from a
+/// thread. Time is virtual: it passes only in `run_for` and in functions that wait, as fast as the
+/// machine can compute. So a test needs no pauses, and has the same result each time. A service
+/// must take time and random numbers from `now` and `random`, and results of other threads from a
 /// `troupe::future`. Tests use doctest.
 #pragma once
 
@@ -32,7 +32,7 @@ int troupe_app_main(int argc, char** argv);
 namespace troupe {
 
 /// Nodes are numbered from 1. The functions throw std::runtime_error if a node does not become
-/// ready, or ends by itself.
+/// ready, or ends by itself. They throw std::out_of_range if there is no such node.
 class test_cluster {
 public:
   /// Starts the nodes, and waits until they are ready. Another seed changes the order of
@@ -53,7 +53,7 @@ public:
   /// What clients call through: `hello::Greeter::client greeter{cluster.node(1)};`
   [[nodiscard]] detail::caller& node(int number);
 
-  /// Lets time pass until the outcome is known.
+  /// Lets time pass until the outcome is known. Gives up after ten minutes of virtual time.
   template <class T>
   [[nodiscard]] outcome<T> wait(result<T> x) {
     if (!run_until([&] { return x.now() != nullptr; }))
