@@ -59,14 +59,15 @@ public:
   enum class step {
     ask,    ///< Ask the authorizer now, and then call `answered`.
     wait,   ///< It was asked already.
-    refuse, ///< Too many calls wait. `then` is not kept.
+    refuse, ///< `held_bytes_max` would be exceeded. `then` is not kept.
   };
 
   /// Queues `then` until there is an answer. `bytes` is the size of the waiting call.
   /// @pre `find` returns none.
   [[nodiscard]] step hold(const query& x, std::size_t bytes, continuation then);
 
-  /// Records the answer, and returns the waiting continuations for the caller to run.
+  /// Records the answer, and returns the waiting continuations for the caller to run. There is no
+  /// timer here: the caller must also call it when `deadline` has passed.
   /// @param admits None: the authorizer is silent.
   [[nodiscard]] std::vector<continuation>
   answered(const query& x, std::optional<bool> admits, time_point now);

@@ -161,7 +161,7 @@ enum class rule_syntax : std::uint8_t {
 };
 
 /// Parses `when => then`. Fails with ec::invalid_argument, whose message begins with line and
-/// column of the mistake: "3:14: ...".
+/// column of the mistake: "3:14: ...". They count from `at`, the text's place in its file.
 [[nodiscard]] expected<condition> parse_condition(
   std::string_view text, text_place at = {}, rule_syntax syntax = rule_syntax::second);
 

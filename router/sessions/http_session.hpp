@@ -81,7 +81,7 @@ operation_of(const session_request& x);
 
 [[nodiscard]] session_response response_with(const session_attribute& x);
 
-/// Returns the response for an attribute that has been written.
+/// Returns the response for an attribute that has been written: 201 if `is_new`, otherwise 200.
 [[nodiscard]] session_response response_with_version(std::uint64_t version, bool is_new);
 
 /// Returns an error response. `why` is a sentence for the client.

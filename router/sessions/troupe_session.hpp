@@ -42,7 +42,7 @@ struct times {
   }
 };
 
-/// Reads the value of `times_field`.
+/// Reads the value of `times_field`, "created_ms idle_s". None if it is absent or malformed.
 [[nodiscard]] std::optional<times> parse_times(const std::optional<std::string>& text);
 [[nodiscard]] std::string to_text(const times& x);
 

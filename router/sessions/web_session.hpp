@@ -78,7 +78,8 @@ public:
   /// @pre `config.validate()` is none.
   session_search(const web_sessions_config& config, session_filter wanted);
 
-  /// Appends the wanted sessions in hash slot `in` to `out`. Returns how many keys it has read.
+  /// Appends the wanted sessions in hash slot `in` to `out`. Returns how many keys it has read. The
+  /// caller applies `kept_max`. `wall_ms`, the Unix time, decides which keys have expired.
   std::size_t visit(
     const storage::row_view& rows, slot in, std::uint64_t wall_ms,
     std::vector<web_session>& out) const;

@@ -19,7 +19,8 @@
 
 namespace troupe::router::redis {
 
-/// The steps that a job can start. Each leads to one `port_job::answered`, in the same order.
+/// The steps that a job can start. Each leads to one `port_job::answered`, in the same order. The
+/// connection implements this interface; the object is valid only during `port_job::advance`.
 class job_steps : public noncopyable {
 public:
   job_steps() = default;
@@ -27,8 +28,10 @@ public:
   /// Whether the limits of the connection allow another `send`.
   [[nodiscard]] virtual bool has_room() const = 0;
 
-  /// Sends a read or write to the shard of the hash slot `in`, without checks.
+  /// Sends a read or write to the shard of the hash slot `in`. It does not check rights, the keys'
+  /// slot or `has_room`, never redirects, and does not wait for earlier steps.
   virtual void send(data_command&& x, slot in) = 0;
+  /// Like `send`, for a write that is encoded already, such as that of a transaction.
   virtual void send_write(storage::command&& what, slot in) = 0;
 
   /// `run` executes a command that needs no shard, and `start` any asynchronous task. Both require
@@ -48,7 +51,8 @@ class port_job : public noncopyable {
 public:
   virtual ~port_job() = default;
 
-  /// Takes the next steps. Returns the reply to the command once no step is under way.
+  /// Takes the next steps. Returns the reply to the command once no step is under way; the job is
+  /// then destroyed. None: not finished. May be called again without a new `answered`.
   [[nodiscard]] virtual std::optional<std::string> advance(job_steps& steps) = 0;
 
   /// Receives the reply to the oldest unanswered step.
@@ -73,7 +77,8 @@ views_of_words(const std::vector<std::string>& words) {
 /// Whether `x` is MGET, MSET, DEL, UNLINK, EXISTS or TOUCH, whose keys may be in several slots.
 [[nodiscard]] bool can_split(const command_spec& x);
 
-/// Returns a job that sends one command to each slot, concurrently. The whole is not atomic.
+/// Returns a job that sends one command to each slot, concurrently. The whole is not atomic. An
+/// MGET whose replies together exceed `reply_bytes_max` gets an error instead.
 /// @pre `can_split(*x.spec)`, and the client has the rights for it.
 [[nodiscard]] std::unique_ptr<port_job>
 make_split_job(const data_command& x, std::size_t reply_bytes_max);
@@ -82,7 +87,9 @@ make_split_job(const data_command& x, std::size_t reply_bytes_max);
 /// @pre `queued_transaction::begin_watch` has succeeded.
 [[nodiscard]] std::unique_ptr<port_job> make_watch_job(request_arguments keys);
 
-/// Returns a job for an EXEC whose reply the shard's master (leader) cannot make alone.
+/// Returns a job for an EXEC whose reply the shard's master (leader) cannot make alone. `seed` is
+/// for commands with random results. Once the replies exceed `reply_bytes_max`, further commands
+/// that need no shard get an error instead of being executed.
 /// @param plan the result of `x.plan()`; its `refusal` must be empty
 [[nodiscard]] std::unique_ptr<port_job> make_exec_job(
   queued_transaction x, const transaction_plan& plan, std::uint64_t seed,

@@ -15,6 +15,7 @@ namespace troupe::router::redis {
 
 class pubsub_session : public noncopyable {
 public:
+  /// Messages are held back while `queue` has `output_bytes_max` of unsent replies, or more.
   /// @pre `client` and `queue` outlive this object.
   pubsub_session(client_state& client, reply_queue& queue, std::size_t output_bytes_max)
       : client_{client}, queue_{queue}, output_bytes_max_{output_bytes_max} {}
@@ -25,7 +26,8 @@ public:
   /// Begins a blocking command.
   void block(const parsed_command& x, const port_environment& in, pipeline_output& out);
 
-  /// Continues the current command and delivers messages, after `woken` or `stop_blocking`.
+  /// Continues the current command and delivers messages, after `woken` or `stop_blocking`, and
+  /// after a reply to a blocked command's request has reached the queue.
   /// @pre `is_open()`
   void serve(const port_environment& in, pipeline_output& out);
   void woken() { is_woken_ = true; }           ///< Reports that the hub has news.

@@ -80,7 +80,8 @@ public:
   void mute(bool x) { client_route_ = x ? reply_route::nobody : reply_route::client; }
   [[nodiscard]] bool is_muted() const { return client_route_ == reply_route::nobody; }
 
-  /// Reserves a place for the reply, and adds `x` with its ticket to `out`. `what` is its kind.
+  /// Reserves a place for the reply, and adds `x` with its ticket to `out`. `what` is its kind. It
+  /// enforces no order of execution: ask `must_wait` first.
   void send(pipeline_request&& x, order_class what, reply_route to, pipeline_output& out);
 
   /// Reserves a place for the reply to WAIT, CALL or a plug-in's task. Returns its ticket.
@@ -121,7 +122,7 @@ public:
     return written_;
   }
 
-  /// The replies that can be sent.
+  /// The replies that can be sent. `take_ready` and `drop_ready` remove them from the queue.
   [[nodiscard]] std::string_view ready() const { return ready_; }
   [[nodiscard]] std::string take_ready() { return std::exchange(ready_, {}); }
   void drop_ready();
@@ -201,6 +202,7 @@ inline constexpr auto inquiry_time_max = std::chrono::minutes{5};
 
 /// Returns an *inquiry*: an empty write with the id of a write whose outcome is unknown. A shard
 /// executes only the first of the two, so it returns the lost reply or never executes the command.
+/// `answered_below` tells the shard that all lower request numbers were answered.
 [[nodiscard]] storage::data_write
 inquiry_about(const storage::request_id& write, std::uint64_t answered_below);
 

@@ -41,6 +41,7 @@ public:
   /// The events to publish after `map_is` has reported a new shard map, by set of databases.
   using output = std::multimap<std::string, sentinel_event>;
 
+  /// Covers the sets for which the node `self` has a port. A set's first master causes no event.
   [[nodiscard]] output
   map_is(const data_map& map, const node_id& self, const sentinel_info& info);
 

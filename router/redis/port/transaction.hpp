@@ -45,7 +45,8 @@ public:
   /// Makes EXEC fail, because a command was refused. Does nothing outside MULTI.
   void spoil();
 
-  /// Queues a command. Returns the error if it cannot be queued, otherwise an empty string.
+  /// Queues a command. Returns the error if it cannot be queued, otherwise an empty string. After
+  /// an error, the caller calls `spoil`. Later commands are then checked, but not kept.
   [[nodiscard]] std::string add(
     const command_spec& spec, request_arguments request, const client_state& client,
     const port_environment& in, const resp_limits& limits);

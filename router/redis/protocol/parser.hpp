@@ -64,7 +64,8 @@ public:
 
   explicit resp_parser(resp_limits limits = {}) : limits_{limits} {}
 
-  /// Whether to accept only small requests, because the client has not logged in yet.
+  /// Whether to accept only small requests, because the client has not logged in yet. An array of
+  /// more than 10 arguments, or with one above 16 KiB, is then a protocol error.
   void restrict_size(bool x) { restricted_ = x; }
 
   /// Returns a buffer for up to `bytes` of input. Invalidates the arguments of earlier requests.
@@ -89,7 +90,7 @@ public:
   [[nodiscard]] peeked
   peek(std::size_t offset, std::span<std::string_view> arguments) const;
 
-  /// Takes the request that `peek` has found at offset 0.
+  /// Takes the request that `peek` has found at offset 0. `bytes` is its `peeked::bytes`.
   void skip(std::size_t bytes) {
     begin_ += bytes;
     scanned_ = 0;

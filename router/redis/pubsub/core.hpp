@@ -30,7 +30,7 @@ using listener_id = strong<struct pubsub_listener_tag, std::uint64_t>;
 
 /// What a client is told, as bits.
 enum class pubsub_signal : std::uint8_t {
-  confirmed = 1, ///< Its `confirm` or `await_room` has ended.
+  confirmed = 1, ///< Its `confirm`, `await_delivery` or `await_room` has ended.
   woken = 2,     ///< It has got a turn; call `take_turns`.
   look = 4,      ///< A blocked client must check its keys again.
   alarm = 8,     ///< The time of `remind` has come.
@@ -91,7 +91,8 @@ public:
   /// so that they displace no messages.
   void show(std::uint32_t set, std::string line, output& out);
 
-  /// Queues `who` in `lines` until `end_wait`, within the limits. A lower `since_us` wakes earlier.
+  /// Queues `who` in `lines` until `end_wait`. A lower `since_us` wakes earlier. It silently skips
+  /// lines beyond `topic_name_bytes_max`, `subscriptions_max` or `names_max`.
   void wait(listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us);
   void end_wait(listener_id who, output& out);
 
@@ -104,6 +105,7 @@ public:
   /// Signals `alarm` at `at`, replacing the client's previous alarm. `time_point::max()`: never.
   void remind(listener_id who, time_point at);
 
+  /// Forgets a client, with its subscriptions, lines and alarm.
   void close(listener_id who, output& out);
 
   // -- this node

@@ -99,6 +99,7 @@ public:
 
   /// Creates a client's inbox. `wake` is called for new messages or signals, with the lock held.
   [[nodiscard]] listener_id open(std::function<void()> wake);
+  /// Call it once for each `open`. Ends the client's subscriptions, waits and calls of `wake`.
   void close(listener_id who);
   /// Takes all signals from the inbox, and messages until their size reaches `room_bytes`.
   [[nodiscard]] pubsub_mail take_mail(listener_id who, std::size_t room_bytes);

@@ -36,7 +36,8 @@ public:
   void close(listener_id who) { inboxes_.erase(who); }
 
   /// Queues each message for its receiver. An inbox that overflows loses all its messages, and gets
-  /// `pubsub_signal::lost`. Returns the number of inboxes that have overflowed.
+  /// `pubsub_signal::lost`. Returns the number of inboxes that have overflowed. Each is limited by
+  /// `subscriber_buffer_max`; above `buffers_max` in total, the largest ones overflow.
   [[nodiscard]] std::size_t add(std::span<pubsub_core::delivery> all);
 
   /// Raises a signal. Returns false if the inbox is missing or has lost messages before.

@@ -44,6 +44,7 @@ public:
       : in_{std::move(from), limits} {}
 
   /// Returns the next key; null at the end, or after a failure. Skips a value that was not read.
+  /// The next call overwrites the returned key.
   [[nodiscard]] const rdb_key* next_key();
 
   /// Passes the elements of the last key's value to `each`. Check `refusal` and `failure` then.

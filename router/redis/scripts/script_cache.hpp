@@ -28,6 +28,7 @@ public:
   [[nodiscard]] text_ptr find(std::string_view digest);
 
   /// Adds a script with the `version` of its catalog entry. None: the next new flush removes it.
+  /// Ignores a version from before the last flush. Beyond either limit, it evicts in LRU order.
   void
   add(const std::string& digest, std::string text, std::optional<std::uint64_t> version);
 

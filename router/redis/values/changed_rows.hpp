@@ -95,8 +95,8 @@ public:
   [[nodiscard]] std::size_t work() const { return work_; }
   void add_work(std::size_t bytes);
   [[nodiscard]] std::size_t changed_bytes() const { return changed_bytes_; }
-  void mark();        ///< Sets a savepoint.
-  void undo();        ///< Rolls back to the savepoint.
+  void mark();        ///< Sets the only savepoint, replacing the previous one.
+  void undo();        ///< Rolls back to the savepoint; without one, to the start.
   void discard();     ///< Rolls back all changes.
   void end_command(); ///< Call it after each command; invalidates returned rows.
 

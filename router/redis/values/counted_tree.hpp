@@ -214,7 +214,7 @@ public:
   [[nodiscard]] std::string_view key() const { return key_; }
   [[nodiscard]] live_rows& rows() const { return family_.rows(); }
 
-  /// Its rows have the prefix "t".
+  /// Its rows have the prefix "t". Call `save` after changing the tree.
   [[nodiscard]] counted_tree& tree() { return tree_; }
   [[nodiscard]] const counted_tree& tree() const { return tree_; }
   [[nodiscard]] tree_family& family() { return family_; }

@@ -57,7 +57,7 @@ public:
   [[nodiscard]] database_size size();
 
   /// Returns about `count` keys from a position on, including those that have expired. It may
-  /// return fewer, or none, although more follow.
+  /// return fewer, or none, although more follow. `from` is 0 at first, and then `next`.
   [[nodiscard]] listed_keys
   list(std::uint64_t from, std::size_t count, bool only_expiring);
 
@@ -93,7 +93,8 @@ public:
   [[nodiscard]] std::optional<database_terms>
   take_expired(std::string_view row, const storage::row_ref& found);
 
-  /// Brings the index and the numbers of keys up to date, and puts them among the changes.
+  /// Brings the index and the numbers of keys up to date, and puts them among the changes. Call it
+  /// before `changed_rows::mark`. After an `undo`, make a new object.
   void save();
 
   /// Like `save`, but with the count of bytes. Call it once, at the end.

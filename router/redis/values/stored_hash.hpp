@@ -145,7 +145,7 @@ public:
   [[nodiscard]] std::optional<std::string_view>
   find(std::span<const std::string_view> names, std::size_t index) const;
 
-  /// Sets a field. Returns whether it is new.
+  /// Sets a field. Returns whether it is new. The caller must enforce `field_name_bytes_max`.
   bool put(std::string_view field, std::string_view value);
 
   /// Takes names and values in turn. Returns how many fields are new.
@@ -154,7 +154,7 @@ public:
   /// Returns whether there was such a field. Without its last field, the hash is deleted.
   bool remove(std::string_view field);
 
-  /// Moves the fields to the new family `id`.
+  /// Moves the fields to the new family `id`. `put` does so by itself when it is needed.
   /// @pre `is_small()`
   void become_family(std::string_view id);
 

@@ -55,7 +55,8 @@ public:
   void drop(list_end at, std::uint64_t count);
 
   /// Keeps the elements from `from` to before `to`. Takes time for those that go, or for those
-  /// that stay if these are far fewer. Returns false, and changes nothing, if both take too long.
+  /// that stay if these are far fewer. Returns false, and changes nothing, if both take too long,
+  /// which happens only if about 100,000 rows or more would have to be deleted.
   /// @pre `from <= to <= size()`
   [[nodiscard]] bool trim(std::uint64_t from, std::uint64_t to);
 

@@ -66,7 +66,7 @@ public:
   void put(std::string_view member, double score);
   void remove(std::string_view member);
 
-  /// Splits or merges buckets until they suit that many members.
+  /// Splits or merges buckets until they suit that many members. Call it when that number changes.
   void fit(std::uint64_t member_count);
 
   /// For ZSCAN: visits the members whose *positions* (fixed hash values) are at least `from`. When

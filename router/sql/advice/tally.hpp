@@ -29,6 +29,7 @@ struct form_count {
 
 class tally {
 public:
+  /// Beyond these, the rarer half of the forms, or the connection with the lowest id, is dropped.
   static constexpr std::size_t forms_max = 10'000;    ///< The limit for each verdict.
   static constexpr std::size_t clients_max = 100'000; ///< Tracked connections.
 

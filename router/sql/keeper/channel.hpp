@@ -31,6 +31,7 @@ public:
 
   /// Waits up to `timeout`, and returns whether the answer is complete. `receive` returns it.
   [[nodiscard]] virtual bool has_answered(duration timeout) = 0;
+  /// An error of the server is in the result. After `deadline`, closes and throws ec::link_lost.
   [[nodiscard]] virtual query_result receive(duration deadline) = 0;
 
   /// Like `receive`, but an error of the server throws.
@@ -46,6 +47,7 @@ public:
   void reset_settings();
 
   /// Takes a named server lock (GET_LOCK), and first kills the connection that holds it.
+  /// `take_over` alone would wait a second before it kills.
   void seize(std::string_view lock);
 };
 

@@ -23,7 +23,8 @@ struct check_finding {
 [[nodiscard]] std::vector<check_finding>
 check_database(sql::world& world, const std::string& database);
 
-/// Stores the text of the alert `sql_check_failed`, so that it survives a failover.
+/// Stores the text of the alert `sql_check_failed`, so that it survives a failover. Pass the result
+/// of `check_database`. The alert ends if that has no kinds but "counter" and "hidden".
 void note_findings(
   sql::world& world, const std::string& database, std::vector<check_finding> all);
 

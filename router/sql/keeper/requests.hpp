@@ -13,14 +13,16 @@ namespace troupe::sql {
 
 inline constexpr auto default_slots = std::uint32_t{32};
 
-/// Returns the one server group that has this unsharded database. Empty if no group has it.
+/// Returns the one server group that has this unsharded database. Empty if no group has it. Throws
+/// if several have it, if any group does not answer, or if there are no groups.
 [[nodiscard]] std::string owning_group(sql::world& world, const std::string& database);
 
 /// Chooses the group (a master with its slaves) in which a database will be created.
 std::string
 place_database(sql::world& world, const std::string& database, const std::string& group);
 
-/// Splits a database into `slots` shards on `groups`. 0 and an empty list select the defaults.
+/// Splits a database into `slots` shards on `groups`. 0 and an empty list select the defaults:
+/// `default_slots`, and all groups. The number is at most `slots_max`, and cannot change later.
 std::string shard_database(
   sql::world& world, job_scheduler& jobs, const std::string& database,
   std::uint32_t slots, std::vector<std::string> groups);

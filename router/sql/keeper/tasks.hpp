@@ -32,6 +32,7 @@ public:
   [[nodiscard]] std::uint64_t current() const { return current_; }
 
   /// Ends the `wait` of a task, which resumes in `run`. Has no effect if the task has ended.
+  /// `number` is what `current` returns in that task. A wake-up is not kept for a later `wait`.
   void wake(std::uint64_t number);
   void wake_all();
 

@@ -61,13 +61,14 @@ public:
   /// Writes `job`. Throws ec::cancelled if another keeper has taken it over.
   void save();
 
-  /// Changes the map, if it still names this job.
+  /// Changes the map and `database`. Throws ec::cancelled unless the map still names this job.
   void change_map(const std::function<void(sharding_map&, sharded_database&)>& change);
 
   /// Connects to the group's master, once the statements of former keepers there have ended.
   [[nodiscard]] std::unique_ptr<server_link> control(const std::string& group);
 
-  /// Calls `each` with the groups of `schemas` concurrently, and throws the first failure.
+  /// Calls `each` with the groups of `schemas` concurrently, and throws the first failure. Each
+  /// call gets a `control` link to one group, and those of `schemas` that the group has.
   void in_groups(
     const std::vector<std::string>& schemas,
     const std::function<void(server_link&, const std::vector<std::string>&)>& each);
@@ -131,7 +132,7 @@ compare_copies(sql::world& world, const spread& x, const std::string& table, boo
 // -- ids.cpp
 
 /// Raises the table's AUTO_INCREMENT counter to `above`, reserves `count` ids, and returns the
-/// first. `former` receives the counter's old value.
+/// first. `former` receives the counter's old value. Throws ec::too_large if the ids are used up.
 std::uint64_t reserve_ids(
   sql::world& world, const std::string& database, const std::string& table,
   std::uint64_t count, std::uint64_t above, std::uint64_t* former = nullptr);

@@ -70,7 +70,7 @@ public:
 
   /// Takes the server's lock `name`. Ends the connection that has it, and waits until the
   /// last statement of that connection has ended. To exclude a former keeper, call this, and
-  /// then check in the catalog that the work is still yours.
+  /// then check in the catalog that the work is still yours. Throws ec::busy if it gets no lock.
   void take_over(std::string_view name);
 
   /// Throws an error of the server as ec::wrong_state.

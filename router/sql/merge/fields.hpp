@@ -89,6 +89,7 @@ struct field {
 write_rows(std::vector<field>& fields, const std::vector<sql_values>& rows);
 
 /// The table for FROM. Its column `n` numbers the rows from 1. None if no DECIMAL is wide enough.
+/// `rows` is the result of `write_rows` for the same `fields`.
 [[nodiscard]] std::optional<std::string>
 json_table(const std::vector<field>& fields, std::string_view rows, bool is_mysql);
 

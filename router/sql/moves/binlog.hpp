@@ -40,6 +40,7 @@ public:
   binlog_replayer(std::string schema, log_place from, bool has_checksums);
 
   /// Translates the next event. Fails if the statements cannot keep the copy equal, as after DDL.
+  /// @param event one whole event with its header, without the leading 0 byte of its packet.
   /// @param seconds the Unix time to stamp on it; the source's would look like lag at the target.
   [[nodiscard]] error take(std::string_view event, std::uint32_t seconds);
 

@@ -20,7 +20,7 @@ namespace troupe::sql {
 [[nodiscard]] std::string fence_statement(
   const std::string& schema, const std::vector<moved_table>& tables, bool lifts = false);
 
-/// Creates `mysql.troupe_fences` if it is missing.
+/// Creates `mysql.troupe_fences` if it is missing. Call it before the functions below.
 void prepare_fences(server_link& link);
 
 /// Records the tables' real names in `mysql.troupe_fences`. Call it before the fence.

@@ -19,13 +19,13 @@ namespace troupe::sql {
 /// Creates the schema at `to` if it is missing, and gives it the options that it has at `from`.
 void copy_schema(channel& from, channel& to, const std::string& schema);
 
-/// Creates the tables at `to`, without their rows.
+/// Creates the tables at `to`, without their rows. The schema must exist there.
 void copy_tables(
   channel& from, channel& to, const std::string& schema,
   const std::vector<moved_table>& tables);
 
 /// MariaDB's SHOW CREATE TABLE has `?` for a character of four bytes in a default. This gives
-/// such columns their real defaults.
+/// such columns their real defaults. Call it after `copy_tables`.
 void copy_defaults(server_link& from, server_link& to, const std::string& schema);
 
 /// Copies routines, views, triggers and events, with their definers and settings. The events

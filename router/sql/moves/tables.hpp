@@ -35,12 +35,13 @@ read_moved_tables(server_link& link, const std::string& schema);
 /// Returns a query that counts the rows and adds up their hashes, so their order does not matter.
 [[nodiscard]] std::string checksum_query(const moved_table& x, std::string_view from);
 
-/// Makes INSERT statements of the rows of `copy_query`.
+/// Makes INSERT statements of the rows of `copy_query`. `into` is the target table's name, quoted.
 class insert_builder {
 public:
   insert_builder(const moved_table& x, std::string_view into);
 
-  /// Appends a row packet to the statement. Returns false if the packet is malformed.
+  /// Appends a row packet to the statement. Returns false if the packet is malformed. `row` is the
+  /// payload only. There is no size limit: call `take` when `bytes` is large enough.
   [[nodiscard]] bool add(std::string_view row);
   [[nodiscard]] std::size_t bytes() const { return text_.size(); }
 

@@ -37,6 +37,7 @@ class columns {
 public:
   columns(const plan_input& in, const planning::query& query);
 
+  /// The first also searches the enclosing blocks; the second only `scope`. `table` may be empty.
   [[nodiscard]] std::optional<column_use> find(range words, planning::scope scope);
   [[nodiscard]] std::optional<column_use>
   find(std::string_view table, std::string_view name, const planning::scope& scope);

@@ -24,6 +24,8 @@ struct plan_input {
   }
 
   [[nodiscard]] table_names names() const { return {words, map, context.database}; }
+  /// Reads the table name at token `i`, as `table_names::at` does. An unqualified name belongs to
+  /// `database`, or without that argument to the current one.
   [[nodiscard]] std::optional<named_table>
   table_at(std::size_t i, std::string_view database) const {
     return table_names{words, map, database}.at(i);

@@ -25,6 +25,7 @@ struct login_info {
   session_start start;      ///< The connection id, initial database and options.
 };
 
+/// Runs one command at a time: begin the next only after `done`, or after `client.executed()`.
 class branch final : public executor_owner {
 public:
   /// Receives the raw answer; none if the answer exceeded `bytes_max`.
@@ -36,13 +37,15 @@ public:
     std::string group, const login_info& login);
 
   /// Executes a command of `size` bytes, of which `payload` may be only the beginning. The answer
-  /// goes to the client unchanged, and bypasses the dispatcher.
+  /// goes to the client unchanged, and bypasses the dispatcher. Send any rest with
+  /// `executor().upload`.
   void pass_directly(std::string_view payload, std::size_t size);
 
   /// Like `pass_directly`, but the answer goes to `dispatcher::take_answer`.
   void pass(std::string_view payload, std::size_t size, std::function<void()> done);
 
-  /// Executes a command, and passes an answer of up to `bytes_max` to `done`, not to the client.
+  /// Executes a command, and passes an answer of up to `bytes_max` to `done`, not to the client. A
+  /// longer answer interrupts the command.
   /// @param is_of_client whether KILL may end the command. KILL must not end a ROLLBACK.
   void ask(
     std::string_view payload, std::size_t bytes_max, answer_callback done,
