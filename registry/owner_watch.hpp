@@ -78,12 +78,14 @@ public:
     time_point now);
   [[nodiscard]] std::vector<node_id>
   left(const node_id& node, troupe::incarnation incarnation, time_point now);
-  /// The result of a probe. Ignored unless the incarnation is disputed.
+  /// The result of a probe. Ignored unless the incarnation is disputed. It becomes `vouched` if it
+  /// has `answered`, and otherwise `down`.
   [[nodiscard]] std::vector<node_id> probed(
     const node_id& node, troupe::incarnation incarnation, bool answered, time_point now);
 
   /// The disputed incarnations to probe now; each one is returned once per `probe_interval`.
   [[nodiscard]] std::vector<probe> due_probes(time_point now);
+  /// When to call `due_probes`. None if no owner is disputed.
   [[nodiscard]] std::optional<time_point> next_probe() const;
 
   [[nodiscard]] const std::map<node_id, owner>& owners() const { return owners_; }

@@ -49,7 +49,7 @@ public:
   [[nodiscard]] provider_control
   of(const std::string& node, const std::string& service) const;
 
-  /// Replaces what is set for a provider.
+  /// Replaces what is set for a provider. Defaults remove its line. Does not check `weight_max`.
   void set(const std::string& node, const std::string& service, provider_control x);
 
 private:

@@ -129,7 +129,8 @@ public:
   [[nodiscard]] expected<known_peer> find(std::string_view identity) const;
 
   /// Derives a key for the owner `x`, and returns its text. Fails with ec::invalid_argument if
-  /// `is_key_name` rejects the name, or if this process has no cluster key.
+  /// `is_key_name` rejects the name, or if this process has no cluster key. Uses the cluster key
+  /// `x.cluster_key` if the ring has it, and otherwise the one in use.
   [[nodiscard]] expected<std::string> make(const key_owner& x) const;
 
 private:

@@ -15,13 +15,14 @@ using EVP_PKEY = struct evp_pkey_st;
 
 namespace troupe::cluster {
 
-/// Thread-safe. The factory functions fail with ec::invalid_argument.
+/// Thread-safe. The factory functions fail with ec::invalid_argument. RSA needs 2048 bits or more.
 class public_key {
 public:
   /// Parses a SubjectPublicKeyInfo, an RSAPublicKey or an X.509 certificate (ignoring its dates).
   [[nodiscard]] static expected<public_key> from_der(std::string_view bytes);
 
-  /// From the members of a JSON Web Key (RFC 7518, 6). Numbers are big-endian bytes.
+  /// From the members of a JSON Web Key (RFC 7518, 6). Numbers are big-endian bytes. `curve` is
+  /// "P-256", "P-384", "P-521" or "Ed25519". The last takes the raw key as `x`, and ignores `y`.
   [[nodiscard]] static expected<public_key>
   from_rsa(std::string_view modulus, std::string_view exponent);
   [[nodiscard]] static expected<public_key>

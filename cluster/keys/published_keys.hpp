@@ -11,7 +11,7 @@
 
 namespace troupe::cluster {
 
-/// A token without `kid` is tried with each key of its issuer, so their number has a limit.
+/// A token without `kid` is tried with each key of its issuer, so larger key sets are rejected.
 inline constexpr auto issuer_keys_max = std::size_t{100};
 
 /// Parses a JSON Web Key or key set, or public keys or a certificate in PEM or bare base64. Returns

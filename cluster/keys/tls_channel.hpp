@@ -89,7 +89,7 @@ public:
 
   void send(byte_view content); ///< Encrypts `content` for `take_output`.
 
-  /// Returns bytes for the peer. Call it after each of the functions above.
+  /// Returns bytes for the peer. Call it after the constructor, and after each `receive` or `send`.
   [[nodiscard]] byte_buffer take_output();
 
 private:

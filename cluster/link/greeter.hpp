@@ -74,14 +74,14 @@ public:
   greeter(link_config config, local_identity self)
       : config_{std::move(config)}, self_{std::move(self)} {}
 
-  /// Reports a connection that was accepted.
+  /// Reports an accepted connection. Beyond `greeting_count_max` of them, the oldest is closed.
   [[nodiscard]] output accepted(connection_id connection, time_point now);
 
   /// Reports a connection that this process dialled.
   [[nodiscard]] output
   dialled(connection_id connection, const greeting_dial& dial, time_point now);
 
-  /// Reports that a dial with `probes` has failed.
+  /// Reports that a dial with `probes` has failed. Report other failed dials to their requesters.
   [[nodiscard]] output not_reached(const greeting_dial& dial);
 
   /// Whether the connection's hello waits for a probe. It is offered or closed later.

@@ -17,7 +17,7 @@ CAF_ADD_ATOM(cluster, troupe::cluster::atom, depart, "depart")
 
 namespace troupe::cluster {
 
-/// A subscriber. It first gets `joined` for each known member, and then every change.
+/// A subscriber. It first gets `joined` for each known member, even a dead one, then every change.
 using member_listener = caf::typed_actor<caf::reacts_to<member_news>>;
 
 struct subscribe_members {

@@ -64,11 +64,12 @@ public:
 
   /// Sends `owner` one message: the next bytes, or the disconnection. One read at a time.
   void read(actors::connection_owner owner);
-  void write(byte_buffer bytes);
+  void write(byte_buffer bytes); ///< Queues without a limit. Ignored once closed.
   [[nodiscard]] std::size_t unsent_bytes();
   /// Marks the peer as a client. Charges `held_bytes` and unsent output to the client memory limit.
+  /// `held_bytes` is all that the owner now buffers for this peer; call again to update it.
   void serves_client(std::size_t held_bytes);
-  void close();
+  void close(); ///< Drops a pending `read`. Queued bytes get `linger` to be sent.
 
   // For the listener's limit on file descriptors (`account`), on the loop's thread:
   void charge_to(actors::port_account& account);

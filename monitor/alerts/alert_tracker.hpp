@@ -26,7 +26,7 @@ public:
   explicit alert_tracker(alerts_config config) : config_{std::move(config)} {}
 
   /// Raises and ends alerts, given the conditions that are `met` now, and returns the new state.
-  /// `wall` is the time of day.
+  /// `wall` is the time of day. Appends to the state's `notices`, which the caller must post.
   [[nodiscard]] alert_state checked(
     alert_state before, const std::vector<finding>& met, time_point now, wall_point wall);
 

@@ -49,7 +49,8 @@ struct probe_status {
   std::optional<capacity_estimate> found; ///< Running until this or `failed` is set.
 };
 
-/// Asks for the result of a probe. Answered when it has ended, or after `timeout`.
+/// Asks for the result of a probe. Answered when it has ended, or after `timeout`. Ask the node
+/// that got `probe_capacity`; a node that has not probed the service fails with ec::not_found.
 struct await_probe {
   std::string service;
   duration timeout{};
@@ -60,7 +61,8 @@ struct probe_list {
   std::vector<probe_status> probes;
 };
 
-/// How long does the provider take to answer this node's calls?
+/// How long does the provider take to answer this node's calls? The first query for a service only
+/// subscribes to its routes, and gets no `average`; ask again.
 struct response_time_query {
   std::string service;
   std::string provider; ///< The name of its node.

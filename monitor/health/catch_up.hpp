@@ -28,10 +28,11 @@ struct seen_shard {
 class catch_up {
 public:
   /// A shard without a master for `election_max` needs no catching up. The wait keeps the election
-  /// after this node's own crash from exempting a shard.
+  /// after this node's own crash from exempting a shard. With a silent replica it is >= 1 minute.
   explicit catch_up(duration election_max) : election_max_{election_max} {}
 
-  /// Records a poll of all shards, and returns the shards that this node still waits for.
+  /// Records a poll of all shards, and returns the shards that this node still waits for. It also
+  /// waits for the metadata shard, and returns only that if the poll lacks it.
   [[nodiscard]] std::vector<std::uint32_t>
   saw(const std::vector<seen_shard>& shards, time_point now);
 

@@ -41,7 +41,7 @@ struct api_answer {
 /// Answers with `status` instead of the usual one for this error.
 [[nodiscard]] api_answer answer_of(const error& why, unsigned status);
 
-/// Returns the body of the response.
+/// Returns the body of the response: `x.json`, wrapped in {"error":...} unless the status is 200.
 [[nodiscard]] std::string body_of(const api_answer& x);
 
 } // namespace troupe::monitor

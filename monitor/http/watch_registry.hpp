@@ -44,7 +44,7 @@ public:
   /// Returns the commands to run now. Pass each result to `answered`.
   [[nodiscard]] std::vector<watch> due(time_point now);
 
-  /// Returns the time at which to call `due` next.
+  /// Returns the time at which to call `due` next. `time_point::max()` if no watch waits to run.
   [[nodiscard]] time_point next_due() const;
 
   /// An event in the form of server-sent events, and who must get it.
@@ -58,7 +58,8 @@ public:
   /// Records that an event about `what` could not be sent, so that `who` gets a snapshot next.
   void missed(listener who, const watch& what);
 
-  /// Returns the snapshots that `who` lacks, as far as the values are known.
+  /// Returns the snapshots that `who` lacks, as far as the values are known. They count as sent.
+  /// Call it after `add`, and when the listener's connection has drained.
   [[nodiscard]] std::string catch_up(listener who);
 
 private:

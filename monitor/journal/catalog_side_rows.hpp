@@ -31,7 +31,8 @@ read_side_rows(std::vector<std::string> keys, duration time_left);
 [[nodiscard]] expected<std::vector<std::optional<storage::row>>>
 side_rows_of(const expected<router::data_reply>& x);
 
-/// Builds a compare-and-set: writes all rows if the first has `version` (0: does not exist).
+/// Builds a compare-and-set: writes all rows if the first has `version` (0: does not exist). `rows`
+/// must not be empty. Pass the reply to `failure_of_write`.
 [[nodiscard]] router::data_write_request
 write_side_rows(std::vector<side_row> rows, std::uint64_t version, duration time_left);
 

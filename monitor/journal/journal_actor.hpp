@@ -48,7 +48,7 @@ struct journal_environment {
   const actors::actor_context* context = nullptr;
   router::data_client_actor data; ///< Reads and writes the catalog.
   journal_config config;
-  std::string ids; ///< The prefix of the ids generated for events that have none.
+  std::string ids; ///< Prefix of generated event ids. Unique per node and actor start.
 };
 
 class journal_state {

@@ -1,6 +1,6 @@
 /// Buffers the events that a node has yet to write to the journal, the cluster's event log. Merges
 /// bursts of one kind: if 100 nodes die at once, the journal has one event that names them.
-/// Does no I/O. Not thread-safe. Its memory is bounded: further events are only counted.
+/// Does no I/O. Not thread-safe. Events beyond `waiting_max` are dropped; merged events count them.
 #pragma once
 
 #include "monitor/journal/event.hpp"

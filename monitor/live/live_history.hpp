@@ -42,6 +42,7 @@ public:
   };
 
   /// Returns what to send to the backup node now. Pass that node's name or the error to `copied`.
+  /// None until that call, and if there is nothing to send.
   [[nodiscard]] std::optional<copy> next_copy();
   void copied(const expected<std::string>& keeper);
 

@@ -48,6 +48,7 @@ public:
 
   /// Returns the next read, or none when all have been handed out.
   [[nodiscard]] std::optional<request> next();
+  /// `rows` follow the order of `x.keys`. Missing rows, and values that do not decode, add nothing.
   void rows_read(const request& x, const std::vector<std::optional<storage::row>>& rows);
 
   [[nodiscard]] const series_table& table() const { return table_; }

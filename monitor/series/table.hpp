@@ -32,13 +32,14 @@ public:
   using column = std::vector<series_row>; ///< The keys of its figures have no subject.
 
   series_table() = default;
-  /// @param cell The length of a cell.
+  /// Each column has `cell_count` cells of the length `cell`. Indexes must be below that count.
   series_table(series_selection what, series_step cell, std::size_t cell_count);
 
   /// Notes that the node process `by` has a row for `cell`. `last`: it shut down cleanly then.
   void reported(const series_run& by, std::size_t cell, bool last);
 
-  /// Adds the selected metrics of `x`, a row of `node`, to the cell with this index.
+  /// Adds the selected metrics of `x`, a row of `node`, to the cell with this index. Also call
+  /// `reported`, on which `empty`, `known_cells` and `incomplete` rely.
   void add(const std::string& node, std::size_t cell, const series_row& x);
 
   [[nodiscard]] const std::map<std::string, column>& columns() const { return columns_; }

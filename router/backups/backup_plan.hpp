@@ -31,10 +31,12 @@ struct backup_plan {
   duration timeout = std::chrono::hours{12}; ///< For a whole backup.
 
   /// Returns when the next backup is due, maybe in the past. One backup covers all missed times.
+  /// None if no time is scheduled and no failed run waits for a retry.
   [[nodiscard]] std::optional<wall_point>
   next_run(const schedule_state& x, wall_point now) const;
 
-  /// Returns the time from which the next backup counts as overdue; none if it never does.
+  /// Returns the time from which the next backup counts as overdue; none if it never does. Without
+  /// `old_after`, that is one period of `times` (10 minutes to 6 hours) after it was due.
   [[nodiscard]] std::optional<wall_point> old_from(const schedule_state& x) const;
 
   /// Returns the alerts that apply now. `master` names the node that should coordinate, if any.

@@ -9,7 +9,8 @@
 /// (storage/repository): a committed backup is complete, and pruning spares a running backup.
 ///
 /// Does no I/O: the caller performs the output, and reports the result of each step with its
-/// `ticket`. Steps that use the catalog or other nodes must end by their own deadlines.
+/// `ticket`. Steps that use the catalog or other nodes must end by their own deadlines. Results
+/// with an outdated ticket are ignored. Nothing runs before `lead(true)`.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -58,7 +59,8 @@ struct pruned_store {
 class backup_coordinator {
 public:
   // The steps for the caller to perform. Each comment names the method that takes the result.
-  struct read_entry {};                       ///< `was_read`
+  struct read_entry {}; ///< `was_read`
+  /// Writes `state` if the entry still has `version`. A majority must store it.
   struct write_entry : versioned_schedule {}; ///< `was_written`
   struct check_cluster { ///< `was_checked`. Compares nodes' settings.
     std::uint64_t run = 0;
@@ -117,7 +119,7 @@ public:
   [[nodiscard]] output wanted(backup_request x, backup_moment at);
   [[nodiscard]] error obstacle() const;
 
-  /// The catalog's entry has reached this version.
+  /// Reports a new version of the catalog's entry. If another node wrote it, the run is given up.
   [[nodiscard]] output entry_changed(std::uint64_t version, backup_moment at);
 
   [[nodiscard]] output

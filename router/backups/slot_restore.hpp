@@ -42,7 +42,7 @@ struct slot_restore {
   std::size_t write_bytes_max = std::size_t{256} << 10; ///< A single row may be larger.
 
   std::uint32_t format = storage::newest_format; ///< The shard has at least this level.
-  std::uint64_t hash_seed = 0; ///< For small hashes that become families.
+  std::uint64_t hash_seed = 0; ///< For small hashes that `format` makes into families.
 };
 
 /// Fails with ec::version_mismatch if a shard of this format level must not have the row.

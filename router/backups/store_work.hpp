@@ -37,7 +37,7 @@ struct store_work { ///< Order of calls: begin, upload, verify, commit, prune.
     const std::string& cluster, const backup_coordinator::begin_run& x, wall_point now,
     std::uint32_t unique) const;
 
-  /// Uploads the first shard of `order`, whose copy is in `path`.
+  /// Uploads the first shard of `order`, whose copy is in `path`. Errors are in the report.
   [[nodiscard]] upload_report
   upload(const upload_order& order, const std::string& path) const;
 

@@ -24,7 +24,7 @@ struct target_info {
 };
 
 /// Returns the index in `from` of the target for one request. An index out of range means a random
-/// target. Called from several threads at once.
+/// target. Called from several threads at once. `from` has only usable targets, and is never empty.
 /// @param key The hash of the request's key; a random number if it has none.
 using app_balancer
   = std::function<std::size_t(const std::vector<target_info>& from, std::uint64_t key)>;

@@ -18,7 +18,7 @@
 
 namespace troupe::router {
 
-/// What a caller remembers about one set of targets.
+/// What a caller remembers about one set of targets. Pass the same object to each pick.
 struct balance_memory {
   std::uint64_t turn = 0;  ///< The round-robin position; 0: begin anywhere.
   time_point next_trial{}; ///< Do not look for ejected targets before this.
@@ -75,7 +75,8 @@ struct picked_target {
 /// Picks a target in any case, if there is one. It prefers targets that were not tried to those
 /// that were, and uses ejected ones last. Among equally good ones, it prefers `from` to
 /// `otherwise`, and ordinary targets to backups. But a backup that was tried comes after an
-/// ejected target. It changes the fields of `x` from `allow_tried` on.
+/// ejected target. It changes the fields of `x` from `allow_tried` on. `how` chooses within each of
+/// these groups. Pass the result's `which->load` and `trial` to an `active_request`.
 [[nodiscard]] std::optional<picked_target> pick_target(
   balancer how, const target_list& from, pick_request& x, const target_list& otherwise);
 

@@ -93,7 +93,8 @@ public:
   /// Ends the wait of `x` and returns its place. If the place is empty, get one from `count`.
   [[nodiscard]] place take(std::size_t method, const invocation& x, time_point now);
 
-  /// Counts a call that has no place. Fails as `arrive` does.
+  /// Counts a call that has no place. Keep `result` until the call ends. Fails with
+  /// ec::busy at the total limit, and with ec::provider_limit at that of the method.
   [[nodiscard]] error count(std::size_t method, place& result);
 
   /// Whether a call with this time left would end too late, while others wait for the thread.
@@ -133,7 +134,8 @@ class consumer_nodes {
 public:
   static constexpr auto remembered = duration{std::chrono::minutes{1}};
 
-  /// Notes a call of `node`. Returns false if `max` other nodes use the method already.
+  /// Notes a call of `node`. Returns false if `max` other nodes use the method already. `max` = 0
+  /// refuses all, so skip this call if there is no limit.
   [[nodiscard]] bool admit(std::string_view node, std::uint32_t max, time_point now);
 
 private:

@@ -42,7 +42,8 @@ public:
   /// Sends or buffers a result. Its call must have had `takes_batches` set.
   void send(const caf::strong_actor_ptr& to, invocation_result&& x);
 
-  /// Sends all buffered items. Call it before sending a message that must not overtake them.
+  /// Sends all buffered items. Call it before sending a message that must not overtake them. `send`
+  /// flushes by itself at `batch_count_max` items or `batch_bytes_max` bytes.
   void flush();
 
   /// Flushes. Call it on the message `send_held`.

@@ -14,7 +14,8 @@
 namespace troupe::router {
 
 /// As an error's metadata, marks that a non-idempotent method ran and returned the error. The code
-/// may still say "not executed", if the method passed on the error of a nested call.
+/// may still say "not executed", if the method passed on the error of a nested call. gRPC clients
+/// then get UNKNOWN instead of UNAVAILABLE.
 inline constexpr auto executed_mark = std::string_view{"\r\n"};
 
 /// Converts a failed result into an error. Moves the strings out of `x`.

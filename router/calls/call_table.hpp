@@ -110,7 +110,8 @@ public:
     call_config config, caller_id self, std::string service, call_side who,
     random_source random);
 
-  /// Returns the node that stores the entity (virtual actor) with this key.
+  /// Names the node that stores the entity (virtual actor) `key`, whose provider is then preferred.
+  /// Empty: no preference, as when the service's `provider_count` exceeds the number of shards.
   using entity_finder
     = std::function<std::string(std::string_view key, std::size_t provider_count)>;
   void find_entities_with(entity_finder x) { find_entity_ = std::move(x); }
@@ -124,7 +125,7 @@ public:
   /// Ends a call, if it is under way, with ec::cancelled.
   void cancel(std::uint64_t number, time_point now, output& out);
 
-  /// The reader of a stream has consumed this many messages. Ignored if it is not open.
+  /// The reader of a stream has consumed this many messages in total. Ignored if it is not open.
   void credit(std::uint64_t number, std::uint64_t consumed, output& out);
 
   /// Returns the provider that serves this attempt's stream, or null if no stream is open.

@@ -31,7 +31,7 @@ inline constexpr auto describe_method = std::string_view{"troupe.describe"};
 class service_description : public noncopyable {
 public:
   /// Reads what `describe_method` of the service `name` has returned. Fails with
-  /// ec::malformed.
+  /// ec::malformed. `name` is its full name in the .proto file, without group and version.
   [[nodiscard]] static expected<std::shared_ptr<const service_description>>
   read(const std::string& name, const std::string& files);
 

@@ -96,7 +96,7 @@ struct cancel_external_call {
   uuid ticket;
 };
 
-/// The reader of a stream has consumed this many messages. Ignored if it is not open.
+/// The reader of a stream has consumed this many messages in total. Ignored if it is not open.
 struct credit_external_stream {
   uuid ticket;
   std::uint64_t consumed = 0;

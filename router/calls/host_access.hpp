@@ -16,7 +16,7 @@ public:
     const service_definition& service;
     const std::string& node; ///< This node's name.
     const authorizer_config& authorizers;
-    bool awaits_rules = false; ///< No call is admitted until the rules are known.
+    bool awaits_rules = false; ///< Calls fail with ec::busy until the rules are known.
     /// Returns a function that delivers the present call to the host again.
     std::function<authorizations::continuation(const invocation&)> defer;
   };
@@ -26,10 +26,10 @@ public:
   /// The policy has the rules and settings of the service. It is null until they arrive.
   [[nodiscard]] const choice_table* policy() const { return policy_.get(); }
   void set_policy(choice_table_ptr x) { policy_ = std::move(x); }
-  [[nodiscard]] bool knows_rules() const;
+  [[nodiscard]] bool knows_rules() const; ///< Always true without `awaits_rules`.
 
   /// Returns why `x` is refused, or an empty error if it is admitted. Returns nothing if `x` is
-  /// deferred until an authorizer has answered.
+  /// deferred until an authorizer has answered. Then the result of `defer` runs; check `x` again.
   [[nodiscard]] std::optional<error> check(const invocation& x);
 
 private:

@@ -47,7 +47,7 @@ public:
   /// Starts admitting up to `calls_max` waiting or running calls. Call it once, after `open`.
   void serve(const std::vector<method_definition>& methods, std::size_t calls_max);
 
-  /// Call it when the host terminates.
+  /// Call it when the host terminates. Ends the alert. As before `serve`, all calls then pass.
   void close();
 
   /// Returns true if `x` may enter the mailbox, and false if this function has answered it.
@@ -60,11 +60,11 @@ public:
   [[nodiscard]] std::vector<call_batch>
   arrives(call_batch& x, const caf::strong_actor_ptr& from);
 
-  /// Logs that `x` is refused, and returns its result.
+  /// Logs that `x` is refused, and returns a result with the outcome `how` for the caller to send.
   [[nodiscard]] invocation_result
   refusal_of(const invocation& x, outcome how, const error& why);
 
-  /// Counts a call that was refused for overload, and raises the alert if there are many.
+  /// Counts a call that was refused for overload, and raises the alert at five within 15 seconds.
   void shed(const error& why);
 
   /// Return the load shedder, and the metrics of `methods[method]`. Call `serve` first.
