@@ -110,7 +110,8 @@ constexpr key_kind key_kind_of() {
     return key_kind::text;
 }
 
-/// Makes the keys of one section whose values are members of `Config`.
+/// Makes the keys of one section whose values are members of `Config`. Keys keep only views of
+/// their names and of the help text `about`, so pass string literals.
 template <class Config>
 struct config_section {
   std::string_view name;

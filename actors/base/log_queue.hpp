@@ -22,7 +22,7 @@ public:
   /// Writes to `out`, and flushes it after each line.
   log_queue(spdlog::sink_ptr out, std::size_t lines_max);
 
-  /// Whether `lines_max` lines are queued. A reserve remains for warnings and errors.
+  /// Whether `lines_max` lines are queued. A reserve of 256 remains for warnings and errors.
   [[nodiscard]] bool is_full() const;
 
   /// Whether the reserve is used up too, so that `push` might block.

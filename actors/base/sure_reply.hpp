@@ -16,6 +16,7 @@ struct is_only_reply {
 
 /// Wraps the callback `reply`. If all copies of the wrapper are destroyed before the final reply,
 /// `lost(reply)` runs and can send an error. `is_last` recognises the final reply by its arguments.
+/// `lost` runs on the thread that destroys the last copy, and must not throw.
 template <class Reply, class Lost, class IsLast = is_only_reply>
 [[nodiscard]] auto sure_reply(Reply reply, Lost lost, IsLast is_last = {}) {
   struct shared : noncopyable {

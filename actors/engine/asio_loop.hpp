@@ -81,7 +81,7 @@ public:
   [[nodiscard]] activity running() const { return {run_number_, running_actor_}; }
 
   /// Returns and clears the last finished run that took at least `length`. Such runs are recorded
-  /// only after the first call. Any thread may call this.
+  /// only after the first call. If there is none, `actor` is null. Any thread may call this.
   [[nodiscard]] activity take_long_run(std::chrono::steady_clock::duration length);
 
   // For the scheduler (`asio_scheduler.cpp`):

@@ -52,6 +52,7 @@ private:
 inline constexpr auto probe_interval = std::chrono::seconds{1};
 
 /// Registers `x` for probing. With `may_hang`, only `has_hanging_loop` reports a hang of `x`.
+/// `event_loops` adds its own loops (app loops with `may_hang`), and removes them before they end.
 void add_probed_loop(event_loop& x, bool may_hang);
 void remove_probed_loop(const event_loop& x);
 
@@ -59,7 +60,7 @@ void remove_probed_loop(const event_loop& x);
 /// which a loop without `may_hang` has not answered.
 [[nodiscard]] std::chrono::seconds probe_loops();
 
-/// Whether any loop has not answered for some seconds. Any thread may call this.
+/// Whether any loop has not answered for about 5 seconds. Any thread may call this.
 [[nodiscard]] bool has_hanging_loop();
 
 } // namespace troupe::actors

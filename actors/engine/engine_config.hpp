@@ -22,10 +22,11 @@ struct engine_config {
   [[nodiscard]] std::size_t
   cores_for(std::size_t machine_count, std::size_t usable_count) const;
 
-  /// Returns the total number of loops: `loop_count` if set, else `core_count`, but at least 2.
+  /// Returns the total number of loops: `loop_count` if set, else the larger of `core_count` and 2.
   [[nodiscard]] std::size_t loops_for(std::size_t core_count) const;
 
   /// Returns how many loops are data loops. The default is half: at most 8, or 4 with `loop_count`.
+  /// The result is at least 1, and leaves one loop for the app if there are several.
   [[nodiscard]] std::size_t data_loops_for(std::size_t core_count) const;
 
   /// The settings with their descriptions and ranges.

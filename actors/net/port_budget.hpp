@@ -2,7 +2,9 @@
 ///
 /// Clients get the descriptors that storage and links (connections between nodes) do not need. Each
 /// open port is guaranteed a sixteenth of them, so that the clients of one port cannot lock out
-/// those of another. The rest is first come, first served. Thread-safe.
+/// those of another. The rest is first come, first served. Thread-safe. A port gets its account
+/// from `port_budget::open`. For each client it asks `has_room`, and then holds a
+/// `descriptor_lease` or calls `note_refusal`.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -49,7 +51,7 @@ public:
   /// Whether the port may take one more client.
   [[nodiscard]] bool has_room() const;
 
-  /// Whether a proxy port may open one more backend connection. Counts a refusal if not.
+  /// Whether a proxy port may open one more backend connection or file. Counts a refusal if not.
   [[nodiscard]] bool admits_server();
 
   /// Whether the port would be within its share after closing `count` of its descriptors.

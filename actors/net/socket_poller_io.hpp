@@ -51,7 +51,8 @@ public:
   [[nodiscard]] port_account* account() const { return account_; }
   [[nodiscard]] auto executor() { return events_.get_executor(); }
 
-  /// Reports events of `descriptor` until `remove`. Returns false if the system refuses.
+  /// Reports events of `descriptor` until `remove`. Returns false if the system refuses. `owner`
+  /// must live until `remove`. Reports only new input: use `report_soon` if some is left unread.
   [[nodiscard]] bool add(int descriptor, socket_owner& owner);
 
   /// Schedules another `input_arrived` for the socket. It runs after this call has returned.

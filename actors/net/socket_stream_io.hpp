@@ -63,7 +63,7 @@ public:
 
   /// Takes over a connected socket. Returns false if the connection is broken.
   [[nodiscard]] bool open(boost::asio::ip::tcp::socket socket);
-  /// Takes a non-blocking socket of any family. Sets no options.
+  /// Takes a non-blocking socket of any family. Sets no options. Owns it even after a failure.
   [[nodiscard]] bool open(int descriptor);
   [[nodiscard]] bool is_open() const { return descriptor_ >= 0; }
 
@@ -96,10 +96,11 @@ public:
   /// Returns up to 1 KiB of the input without consuming it. Does not work with TLS.
   [[nodiscard]] input peek();
 
-  /// Drops input that `peek` has returned.
+  /// Drops input that `peek` has returned. `count` must not exceed its size.
   void skip(std::size_t count);
 
-  /// Sends both texts, one after the other. Returns false if the connection is broken.
+  /// Sends both texts, one after the other. Returns false if the connection is broken. Buffers any
+  /// amount, so pause while `unsent_bytes` is large, and continue on `output_moved`.
   [[nodiscard]] bool send(std::string_view first, std::string_view second);
 
   /// Bytes that the socket has not accepted yet.
@@ -123,7 +124,7 @@ public:
   /// Closes the socket at once. Output that the peer has not received is lost.
   void close();
 
-  /// Whether the peer has not closed the connection, as far as the socket knows.
+  /// Checks an idle connection: false if it is closed or broken, and also if it has unread input.
   [[nodiscard]] bool is_alive() const;
 
 private:

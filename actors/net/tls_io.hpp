@@ -92,7 +92,7 @@ public:
     bool broken = false;   ///< The connection cannot be used any more.
   };
 
-  /// Reads until `size` bytes are there or the socket is empty.
+  /// Performs the handshake if needed, then reads until it has `size` bytes or the socket is empty.
   [[nodiscard]] result read(char* to, std::size_t size);
 
   /// Sends what the socket accepts. After a partial write, the next call must begin with the rest.

@@ -29,10 +29,13 @@ struct program_start {
 };
 
 /// Starts a program. Returns its process id, or 0 if it is independent. Fails with ec::system.
+/// Searches PATH; a missing program is reported only by `await_program`, which also reaps the
+/// child.
 [[nodiscard]] expected<int> launch(const program_start& x);
 
 /// Waits until the child `process` exits, and kills it at the deadline. Fails unless the exit code
-/// is 0. The error text is read from the descriptor `errors`, the child's stderr.
+/// is 0. The error text is read from the descriptor `errors`, the child's stderr. It must be a
+/// file, such as a `memory_descriptor`, or -1. The codes are ec::deadline_exceeded and ec::system.
 [[nodiscard]] error await_program(int process, int errors, duration deadline);
 
 /// Runs a program with `input` as stdin, and returns its stdout. Fails as `await_program` does.

@@ -38,7 +38,8 @@ public:
   /// Returns a descriptor for edge-triggered epoll. When it fires, call `take_result`.
   [[nodiscard]] int descriptor() const;
 
-  /// Submits a write. Returns false, and does nothing, if the ring cannot perform it.
+  /// Submits a copy of the bytes. Returns false, and does nothing, if they exceed 2 MiB, the file
+  /// has no `direct_descriptor`, or the kernel has refused a request. Use a blocking write then.
   /// @pre the result of the last write was taken.
   [[nodiscard]] bool start(const block_write& x);
 

@@ -59,7 +59,7 @@ private:
 struct process_spec {
   std::string program;                  ///< Absolute path.
   std::vector<std::string> arguments;   ///< Without the program.
-  std::vector<std::string> environment; ///< NAME=value
+  std::vector<std::string> environment; ///< NAME=value. No variable is inherited.
   std::string directory;                ///< Working directory.
   std::string output;                   ///< File to which stdout and stderr are appended.
 };

@@ -9,11 +9,11 @@
 namespace troupe::actors {
 
 /// Reads the file `path`. `what` describes the file in error messages ("the scenario").
-/// Fails with ec::not_found, or with ec::system when the file cannot be read.
+/// Fails with ec::not_found, ec::too_large above 1 GiB, or ec::system when the file cannot be read.
 [[nodiscard]] expected<std::string>
 read_text(const std::string& what, const std::string& path);
 
-/// Like `read_text`, but refuses pipes and devices, which could block a node. Reads 64 MiB at most.
+/// Like `read_text`, but refuses pipes and devices, which could block a node. The limit is 64 MiB.
 [[nodiscard]] expected<std::string>
 read_regular_file(const std::string& what, const std::string& path);
 

@@ -17,7 +17,7 @@ namespace troupe::parts {
 struct admin_request {
   std::string method;  ///< The full name of the Protobuf method.
   std::string body;    ///< The serialized Protobuf request.
-  duration deadline{}; ///< How long the caller waits for the reply.
+  duration deadline{}; ///< How long the caller waits. Clamped to 10 ms to 10 min.
   /// The authenticated caller; none for a node. Not sent: the receiving connection sets it.
   std::optional<actors::peer_proof> who{};
 };

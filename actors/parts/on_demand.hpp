@@ -23,7 +23,8 @@ inline void start_on_demand(locator& of, const std::string& part) {
   of.put(all);
 }
 
-/// Starts the deferred actors of `part`, if the node is ready. Their handles are then in `of`.
+/// Starts the deferred actors of `part`, if the node is ready. Their handles are then in `of`. Call
+/// it in each rpc handler that needs them. It does nothing once they have started.
 inline void demand(locator& of, const std::string& part) {
   auto all = of.get<unused_parts>();
   if (const auto found = all.starts.extract(part); found && of.get<health>().ready) {

@@ -4,7 +4,7 @@
 /// request has a nested message `Reply`. The part provides a handler for each request:
 ///
 ///     void members(
-///       const rpc_context& in, const v1::MembersQuery& x, answer<v1::MembersQuery> to);
+///       const rpc_context& in, const v1::MembersQuery& x, const answer<v1::MembersQuery>& to);
 ///     part.rpcs = {answering(members)};
 ///
 /// Handlers run in the node's admin actor and must not block. They can send requests to
@@ -139,7 +139,7 @@ struct rpc {
   /// The request as text, for the log.
   std::function<std::string(const std::string& body)> print{};
 
-  // Nodes and operators may call all rpcs, with the exception of those for nodes only.
+  // Nodes and operators may call all rpcs, except as `for_nodes_only` and `for_tokens` say.
   bool for_viewers = false; ///< Read-only users may call it.
   bool for_apps = false;    ///< Programs with the role `app` may call it.
   bool for_nodes_only = false;
@@ -165,7 +165,7 @@ struct rpc {
   return x;
 }
 
-/// Makes an rpc from its handler.
+/// Makes an rpc from its handler, for nodes and operators. The wrappers above change who may call.
 template <class Query>
 [[nodiscard]] rpc answering(
   std::function<void(const rpc_context&, const Query&, const answer<Query>&)> handler) {
@@ -204,7 +204,7 @@ read_only(void (*handler)(const rpc_context&, const Query&, const answer<Query>&
   return for_viewers(answering(handler));
 }
 
-/// Collects several answers. Calls `done` with the state after the last one.
+/// Collects `count` answers, at least one. Calls `done` with the state after the last one.
 ///
 ///     auto all = gathering<info>::make(2, [](info& x) { ... });
 ///     in.request<links_actor>(to, list_links{}, into(all, &info::links));

@@ -57,7 +57,7 @@ struct text_table {
   /// Appends a row. The first row defines the columns.
   void add(std::initializer_list<table_field> fields);
 
-  /// Appends a cell to the last row, for a column that a table has only sometimes.
+  /// Appends a cell to the last row, for an optional column. Call it after every `add`, or never.
   void extend(const table_field& field);
 
   bool operator==(const text_table&) const = default;

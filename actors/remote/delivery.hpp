@@ -25,7 +25,8 @@ public:
 };
 
 /// Puts `content` into the mailbox of `to`. Calls `book->consumed(bytes)` when the
-/// message has been handled, or immediately if `to` has ended.
+/// message has been handled, or immediately if `to` has ended. `mid` matches a response to its
+/// request. `to` and `book` must not be null.
 void deliver(
   const caf::strong_actor_ptr& to, caf::strong_actor_ptr from, caf::message_id mid,
   caf::message content, std::shared_ptr<consumption> book, std::uint64_t bytes);

@@ -33,6 +33,7 @@ private:
 class reference_table {
 public:
   /// Returns the existing reference to `target`, or creates one that sends through `carrier`.
+  /// @pre `codecs` outlives the reference.
   [[nodiscard]] caf::strong_actor_ptr get(
     caf::actor_system& system, const std::shared_ptr<remote_carrier>& carrier,
     const message_codecs& codecs, const remote_target& target);

@@ -89,7 +89,7 @@ public:
   /// Returns true if a change has failed since `fail_after`.
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
-  /// Flips one bit in the durable content of a file.
+  /// Flips bit `bit` (0 to 7) of the byte at `offset` in the durable content of a file.
   /// @pre the file exists and is longer than `offset`.
   void flip_bit(const std::string& path, std::uint64_t offset, unsigned bit);
 

@@ -109,6 +109,7 @@ public:
     time_point now, const std::string& from, const std::string& to, const char* kind,
     byte_view bytes)>;
 
+  /// `seed` determines the random delays. Call `start_host` for each host before using it.
   network(network_config config, std::uint64_t seed);
 
   void set_trace(trace_hook hook) { trace_ = std::move(hook); }
@@ -122,17 +123,21 @@ public:
   [[nodiscard]] output stop_host(const std::string& name, time_point now);
 
   /// Lets `host` listen on `where`. Returns the listener and its address; port 0 picks a free port.
+  /// Fails with ec::system unless `where.host` is `host`, and with ec::in_use if the port is taken.
   [[nodiscard]] expected<std::pair<listener_id, actors::address>>
   listen(const std::string& host, actors::address where);
   void stop_listening(listener_id id);
 
-  /// Connects `host` to `where`. Returns the id of the dialler's end.
+  /// Connects `host` to `where`. Returns the id of the dialler's end. This or a later call returns
+  /// `connected` for it, or `dial_failed` if it fails or takes longer than `deadline`.
   [[nodiscard]] std::pair<end_id, output> dial(
     const std::string& host, const actors::address& where, duration deadline,
     time_point now);
 
   /// Requests the next bytes. This or a later call returns a `received` or a `disconnected`.
+  /// @pre no read of `end` is pending.
   [[nodiscard]] output read(end_id end, time_point now);
+  /// Queues `bytes` without a limit. Drops them if the connection is closed or has ended.
   [[nodiscard]] output write(end_id end, byte_buffer bytes, time_point now);
   [[nodiscard]] output close(end_id end, time_point now);
   [[nodiscard]] std::size_t unsent_bytes(end_id end) const;

@@ -36,7 +36,8 @@ sha256_of_file(const std::string& path, progress& shown);
 [[nodiscard]] std::string full_path(const std::string& path);
 
 /// Completes the backup in `directory`: records its files and their checksums in `x`, restricts the
-/// files to their owner and syncs them. Then writes `x` as the manifest, `backup.json`.
+/// files to their owner and syncs them. Then writes `x` as the manifest, `backup.json`. `x.shards`
+/// must list the shards already.
 [[nodiscard]] error seal(const std::string& directory, manifest& x);
 
 } // namespace troupe::apps::backup

@@ -20,7 +20,9 @@ namespace troupe::apps::backup {
 [[nodiscard]] expected<storage::repository> repository_of(const order& x);
 
 /// Returns the backups that `x.name` and `x.cluster` select: with `x.all` each of them, else the
-/// newest. Refuses to choose between clusters, and takes a partial backup only by its name.
+/// newest. Refuses to choose between clusters, and takes a partial backup only by its name. `found`
+/// is the listing of the repository; `location` names it in errors. Fails with ec::not_found if
+/// none matches.
 [[nodiscard]] expected<std::vector<storage::found_backup>> choose_backups(
   std::vector<storage::found_backup> found, const repository_options& x,
   const std::string& location);
@@ -40,7 +42,8 @@ struct finished_backup {
 };
 
 /// The last step of each backup, whose shards are in `x.directory`: writes the manifest, or uploads
-/// them to `x.upload_to`. Tells the user.
+/// them to `x.upload_to`. Tells the user. `made` must describe the cluster and list the shards.
+/// `time_ms` is the time of the snapshot since 1970, and is used only for an upload.
 [[nodiscard]] expected<finished_backup>
 finish_backup(const order& x, manifest& made, std::uint64_t time_ms);
 

@@ -45,7 +45,8 @@ namespace troupe::apps::backup {
 [[nodiscard]] bool is_passing(const error& why);
 
 /// Calls `attempt` until it succeeds, its error is not transient, or `timeout` is over. The pauses
-/// have jitter, so that two programs do not keep colliding.
+/// have jitter, so that two programs do not keep colliding. `timeout` counts from the first
+/// failure.
 [[nodiscard]] error keep_trying(duration timeout, const std::function<error()>& attempt);
 
 /// Calls an rpc, and retries after transient errors. @pre the rpc is idempotent.
@@ -73,7 +74,7 @@ struct remote_copy {
 /// Takes and downloads snapshots ("copies"). Blocks. The destructor releases them on the nodes.
 class shard_copies : public noncopyable {
 public:
-  /// @pre `client` outlives the object.
+  /// `deadline` is the timeout of each request to a node. @pre `client` outlives the object.
   shard_copies(admin_client& client, duration deadline)
       : client_{&client}, deadline_{deadline} {}
   ~shard_copies() { give_back(); }
@@ -91,7 +92,8 @@ public:
   [[nodiscard]] const std::vector<remote_copy>& made() const { return made_; }
 
   /// Downloads a copy to the directory `path`, reusing matching files of an earlier copy. Calls
-  /// `meanwhile` with the size of each chunk; an error from it aborts the transfer.
+  /// `meanwhile` with the size of each chunk; an error from it aborts the transfer. Removes other
+  /// files in `path`. After a success the node releases the copy, so it cannot be fetched again.
   [[nodiscard]] error fetch(
     const remote_copy& what, const std::string& path,
     const std::function<error(std::uint64_t)>& meanwhile);

@@ -5,7 +5,7 @@
 
 namespace troupe::apps {
 
-/// Returns the command, with the sub-commands `init`, `make` and `others`.
+/// Returns the command, with the sub-commands `init` and `make`, followed by those in `others`.
 [[nodiscard]] app_command key_command(std::vector<app_command> others);
 
 /// Returns the flag `--key-file`, which selects the keys of this process and of nodes it starts.

@@ -48,10 +48,10 @@ public:
   /// Ends all faults, and returns them.
   std::vector<standing_fault> heal(time_point now);
 
-  /// Ends the faults whose time is over, and returns them.
+  /// Ends and returns the faults whose time is over. Call it at `next_end`, or they stay in effect.
   std::vector<standing_fault> tick(time_point now);
 
-  /// When the next fault ends.
+  /// When the next fault ends. None if no fault is active.
   [[nodiscard]] std::optional<time_point> next_end() const;
 
   /// Return the combined effect of the active faults on the link to `peer`, and on the disk.

@@ -25,7 +25,7 @@ struct node_fault {
   injected_fault what;
 };
 
-/// Reads the arguments of `inject`. Fails with ec::invalid_argument.
+/// Reads the arguments of `inject`, with `--for` and `--jitter`. Fails with ec::invalid_argument.
 [[nodiscard]] expected<inject_request> read_inject_request(const parts::invocation& call);
 
 /// Returns the faults to inject into each node of a cluster with these `members`. Fails

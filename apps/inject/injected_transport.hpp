@@ -10,7 +10,8 @@
 
 namespace troupe::apps {
 
-/// Thread-safe. Before `attach` and after `detach`, `dial` and `listen` fail.
+/// Thread-safe. Before `attach` and after `detach`, `dial` and `listen` fail with ec::stopping.
+/// Supports one listener: all accepted connections go to the `owner` of the last `listen`.
 class injected_transport final : public actors::transport {
 public:
   /// @pre `below` outlives this object.

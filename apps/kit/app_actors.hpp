@@ -52,6 +52,7 @@ public:
   // For the actor.
 
   /// Registers `wake`, which is called under a lock when a message arrives for the idle actor.
+  /// `wake` must only schedule the actor. It is not called again until `take` has returned none.
   void attach(std::function<void()> wake);
   void detach();
 
@@ -88,11 +89,13 @@ public:
 
   app_actors(const service_environment& node, service_place place);
 
-  /// Starts the actor, unless one with its address exists.
+  /// Starts the actor, unless one with its address exists. Fails with `code::busy` at `count_max`
+  /// actors, and with `code::invalid_argument` for a bad name or a mailbox size of 0.
   [[nodiscard]] outcome<void> spawn(const detail::actor_plan& what);
   [[nodiscard]] outcome<void>
   send(const detail::actor_address& to, mailbox::message what);
-  /// Frees the address at once, and ends the actor after its queued messages.
+  /// Frees the address at once, and ends the actor after its queued messages. Like `send`, fails
+  /// with `code::not_found` if there is no such actor.
   [[nodiscard]] outcome<void> stop(const detail::actor_address& which);
 
   /// Drops the actor handles, which must not outlive the actor system.

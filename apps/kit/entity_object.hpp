@@ -41,7 +41,7 @@ public:
   /// Call it after a method. Returns an error text if a non-idempotent call was left unstored.
   [[nodiscard]] std::optional<std::string> forgotten() const;
 
-  /// Sends the calls. Call it when the app's code has returned.
+  /// Sends the idempotent calls, and fails the others. Call it when the app's code has returned.
   void send();
 
   /// Returns a callback that continues the app's code with `done`, and then sends the calls
@@ -112,7 +112,7 @@ public:
   /// or if the method has made a non-idempotent call without `later`.
   [[nodiscard]] expected<router::entity_changes> take_changes(const router::call_id& by);
 
-  // The interfaces that the app's object calls.
+  // The interfaces that the app's object calls. `after` throws: entities use timers.
   void keep(detail::entity_state& x) override; ///< Registers the state member.
   void get(
     const std::string& row,

@@ -29,7 +29,7 @@ public:
   /// Returns the timers as earlier calls have left them.
   using table_reader = std::function<const router::timer_table&()>;
 
-  /// @pre `with` and `host` outlive this object.
+  /// `key` is the entity's key, and `host` its actor. @pre `with` and `host` outlive this object.
   entity_timers(
     timer_tools& with, detail::host& host, std::string key, table_reader stored)
       : with_{with}, host_{host}, plan_{with, std::move(key)}, stored_{
@@ -44,6 +44,8 @@ public:
   void cancel(const std::string& name);
 
   /// Set or remove a job, like `troupe::schedule` and `troupe::unschedule`, even if not awaited.
+  /// `done` receives whether the job changes (`schedule`) or existed (`unschedule`), perhaps at
+  /// once.
   void schedule(
     const std::string& name, const detail::job_time& when, detail::outgoing_call what,
     answered done);

@@ -173,7 +173,8 @@ plan_of(std::string name, actor_options options, Arguments&&... arguments) {
 } // namespace detail
 
 /// Addresses the actor of this node that has the class `Actor` and a name, across its restarts.
-/// Only `owner` may use it, so it cannot be part of a message: send the name.
+/// Only `owner` may use it, so it cannot be part of a message: send the name. An entity may only
+/// `ask` const methods; other requests throw std::logic_error, because its methods can run twice.
 template <class Actor>
 class actor_ref {
 public:
@@ -186,7 +187,8 @@ public:
   [[nodiscard]] const std::string& name() const { return name_; }
 
   /// Starts the actor with these arguments for its constructor, unless it exists. It takes
-  /// messages at once, and lives until `stop` or the end of the node.
+  /// messages at once, and lives until `stop` or the end of the node. Fails with `code::busy` if
+  /// the node has 1,000 actors. A name has at most 256 bytes, and no control characters.
   template <class... Arguments>
   outcome<void> spawn(actor_options options = {}, Arguments&&... arguments) const {
     const auto actors = detail::actors_for(from_, false);
@@ -208,7 +210,8 @@ public:
   }
 
   /// Queues a call of a method, with copies of the arguments, and does not wait. Fails if the
-  /// mailbox rejects the message. The node logs and counts rejected messages.
+  /// mailbox rejects the message (`code::busy` if full), or with `code::not_found` if the actor
+  /// does not exist. The node logs and counts rejected messages.
   template <class Method, class... Arguments>
   outcome<void> tell(Method what, Arguments&&... arguments) const {
     if constexpr (fits<Method, Arguments...>())

@@ -106,7 +106,8 @@ public:
     return *this;
   }
 
-  /// Registers a load balancer, which the service setting `balancer` selects by name. At most 16.
+  /// Registers a load balancer, which the service setting `balancer` selects by name. More than 16
+  /// abort the program. troupe/extension.hpp describes this hook and the next three.
   app& balancer(std::string name, pick_provider pick) {
     balancers_.emplace_back(std::move(name), std::move(pick));
     return *this;

@@ -90,6 +90,7 @@ private:
 template <class Row>
 class rows {
 public:
+  /// Declare it as a member. `name` is part of the stored keys, so keep it unique and unchanged.
   rows(service& owner, std::string name)
       : entity_{detail::entity_of(owner)}, name_{std::move(name)} {
     detail::declare_stored<Row>(detail::stored_in::rows, name_);

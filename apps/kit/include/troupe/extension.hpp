@@ -21,15 +21,16 @@ namespace troupe {
 
 /// A provider (a node that offers the service) that can get a call.
 struct provider_facts {
-  std::string name;         ///< The name of its node.
-  std::uint32_t weight = 0; ///< Its relative share of the calls.
-  std::uint32_t calls = 0;  ///< In progress, of all callers on this node.
-  std::chrono::nanoseconds response_time{};
-  double failure_ratio = 0; ///< From 0 to 1.
+  std::string name;                         ///< The name of its node.
+  std::uint32_t weight = 0;                 ///< Its relative share of the calls.
+  std::uint32_t calls = 0;                  ///< In progress, of all callers on this node.
+  std::chrono::nanoseconds response_time{}; ///< The average, or else an estimate.
+  double failure_ratio = 0;                 ///< From 0 to 1.
 };
 
 /// A balancer: returns the index of the provider that gets the call. With an index that is too
-/// large, the provider is drawn at random. Called from several threads at once, for each call.
+/// large, or an exception, the provider is drawn at random. `from` is never empty. Called from
+/// several threads at once, for each call.
 /// @param key The same for requests whose fields marked as routable are equal; else random.
 using pick_provider = std::function<std::size_t(
   const std::vector<provider_facts>& from, std::uint64_t key)>;
