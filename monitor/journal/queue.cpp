@@ -39,7 +39,8 @@ journal_event combined(const std::vector<const journal_event*>& all, std::size_t
 } // namespace
 
 void journal_queue::add(journal_event x) {
-  if (waiting_.size() < waiting_max)
+  // Beyond the limit, one event of each kind stays to carry the count of the others.
+  if (waiting_.size() < waiting_max || uncounted_.try_emplace(x.kind, 0).second)
     waiting_.push_back(std::move(x));
   else
     ++uncounted_[x.kind];
@@ -54,7 +55,7 @@ const std::vector<journal_event>& journal_queue::batch() {
   for (const auto& x : waiting_) {
     const auto& alike = by_kind[x.kind];
     const auto more = uncounted_.contains(x.kind) ? uncounted_[x.kind] : 0;
-    if (alike.size() + more <= alike_max)
+    if (more == 0 && alike.size() <= alike_max)
       batch_.push_back(x);
     else if (alike.front() == &x)
       batch_.push_back(combined(alike, more));

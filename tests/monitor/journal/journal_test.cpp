@@ -61,6 +61,13 @@ TEST_CASE("journal_queue: one event tells that 100 nodes have died at once") {
 TEST_CASE("journal_queue: events beyond its limit are counted") {
   const auto limit = static_cast<int>(journal_queue::waiting_max);
   CHECK(queue_of(deaths(limit + 5)).batch()[0].subject == "1005 nodes");
+
+  auto queue = queue_of(deaths(limit));
+  auto other = death(0);
+  other.kind = event_kind::left;
+  queue.add(other);
+  queue.add(other);
+  CHECK(queue.batch().back().subject == "2 nodes");
 }
 
 TEST_CASE("journal_queue: repeats a batch until it is stored") {
