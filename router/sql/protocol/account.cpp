@@ -160,11 +160,11 @@ login_denied(std::string_view user, std::string_view address, bool has_password)
 }
 
 // Whoever has seen a challenge and its answer must not meet the same challenge again.
-// Zero bytes would end it early.
+// Every client sees one, so a hash hides the generator's state. Zero bytes would end it early.
 std::string draw_challenge(random_source& random) {
-  auto result = std::string{};
-  while (result.size() < challenge_bytes)
-    result += static_cast<char>(random.between(1, 127));
+  auto result = password_key(to_string(random.draw_uuid()));
+  for (auto& x : result)
+    x = static_cast<char>(1 + static_cast<unsigned char>(x) % 127);
   return result;
 }
 
