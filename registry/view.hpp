@@ -19,7 +19,7 @@ struct view_entry {
   owner_id owner;
   version written;
   byte_buffer value;
-  /// Membership reports the owner as dead, and the registry still verifies that. Use the
+  /// Membership reports the owner as dead, and the registry is still checking that. Use the
   /// entry only when there is no other.
   bool unconfirmed = false;
 

@@ -31,7 +31,7 @@ public:
   /// @pre `what` has a server, and outlives this object.
   explicit replication_feed(const options& what) : options_{&what}, link_{what} {}
 
-  /// Connects, and asks for the commands behind `offset`; with an empty `id`, for a copy.
+  /// Connects, and asks for the commands after `offset`; with an empty `id`, for a copy.
   /// `waiting` is called while the Redis is not ready. Fails as `source_link` does.
   [[nodiscard]] expected<sync_answer> start(
     const std::string& id, std::uint64_t offset, const std::function<error()>& waiting);
@@ -92,7 +92,7 @@ private:
 
   clock::time_point heard_at_{};
   clock::time_point acknowledged_at_{};
-  /// When the bytes behind an offset began to arrive; about one for each second of lag.
+  /// When the bytes after an offset began to arrive; about one for each second of lag.
   std::deque<std::pair<std::uint64_t, clock::time_point>> arrivals_;
 };
 

@@ -63,7 +63,8 @@ public:
   }
 
   // *Parts*: the rows of families. `add_part` is a put of a row known to be new; `revise_part` is a
-  // put of a row that was found, and logs only the difference.
+  // put of a row that was found, and logs only the difference. A part's key is its family's id plus
+  // a suffix. A key's row owns the family if it has an owner's type and begins with that id.
 
   [[nodiscard]] std::string add_family(); ///< Returns the id of a new family.
   [[nodiscard]] std::optional<std::string_view> find_part(std::string_view key) const;
@@ -73,7 +74,7 @@ public:
   void revise_part(std::string key, std::string bytes);
   void remove_part(std::string key);
 
-  /// Returns by how much the changes let the rows of a family grow, with `row_bytes` for each row.
+  /// Returns the bytes that the changes add to a family; each row has an overhead of `row_bytes`.
   /// Only deleted rows are loaded from disk; other rows that are only on disk count as new.
   [[nodiscard]] std::int64_t
   growth_of(std::string_view family, std::size_t row_bytes) const;
