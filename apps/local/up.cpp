@@ -127,7 +127,11 @@ void tell(
   // Scripts rely on the nodes in the first lines, and on the summary in the last one.
   const auto is_for_person = ::isatty(STDOUT_FILENO) != 0;
   if (is_for_person)
-    out << url_line;
+    out << url_line
+        << (url_line.empty() ? ""
+                             : "Its keys are separate from those of the resp ports.\n")
+        << "For shell, backup and other commands: --connect "
+        << cluster.nodes.front().link << '\n';
   for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
     const auto& x = cluster.nodes[i];
     out << x.name << "  pid " << cluster.processes[i] << "  link " << x.link << "  resp "

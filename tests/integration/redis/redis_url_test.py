@@ -75,7 +75,8 @@ class RedisUrl(LocalClusterTest):
         self.addCleanup(os.close, terminal)
         self.assertRegex(self.first_up(1).stdout, r"\An1  pid .*\nRedis URL: .*\n1 node is .*\n\Z")
         troupe("up", "--dir", self.directory, stdout=terminal, check=True, stderr=None)
-        self.assertRegex(os.read(screen, 4096).decode(), f"^Redis URL: {self.url_at(156)}")
+        self.assertRegex(os.read(screen, 4096).decode(),
+                         f"(?s)^Redis URL: {self.url_at(156)}.*--connect {self.nodes()[0]['link']}")
 
     def test_a_taken_port_is_reported_and_never_recommended(self) -> None:
         with socket.create_server(("127.0.0.1", self.base + 156)):
