@@ -21,6 +21,8 @@ theme:
       primary: teal
       toggle: {icon: material/weather-sunny, name: Light theme}
 
+extra_css: [manual_site.css]
+
 extra:
   generator: false
 

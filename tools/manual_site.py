@@ -155,6 +155,11 @@ def improve_search(out: Path, navigation: Navigation, pages: list[str]) -> None:
     for entry, following in zip(entries, entries[1:]):
         if "#" not in entry["location"] and "#" in following["location"]:
             entry["title"] = following["title"]
+    # Short titles rank first, so a release's section "Reverse proxy" would precede its guide.
+    for entry in entries:
+        if release := re.match(r"docs/releases/([\d.]+)\.html#(?!release)", entry["location"]):
+            entry["text"] = f"{entry['title']}: {entry['text']}"
+            entry["title"] = f"Changes in {release[1]}"
     file.write_text(json.dumps(index | {"docs": entries}), encoding="utf-8")
 
 
@@ -164,6 +169,7 @@ def build_site(tree: Tree, out: Path) -> list[str]:
     with tempfile.TemporaryDirectory() as folder:
         if problems := index_problems(tree, pages) + stage(tree, pages, Path(folder)):
             return problems
+        shutil.copy(PROJECT / "tools/manual_site.css", folder)
         try:
             config = load_config(str(PROJECT / "mkdocs.yml"), docs_dir=folder, site_dir=str(out),
                                  nav=navigation)
