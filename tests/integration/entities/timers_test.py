@@ -9,7 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.backups.backed_up import BackedUpTest
-from integration.lib import LONG, PROGRAMS, TIMEOUT, main, wait_until
+from integration.lib import LONG, PROGRAMS, TIMEOUT, environment, main, wait_until
 
 TILL = PROGRAMS / "till_app"
 COUNT = 100_000 if LONG else 100
@@ -46,6 +46,11 @@ class Client:
 
 
 class TimersTest(BackedUpTest):
+    def up(self, *arguments):
+        """With LONG, repeats can come after the default retention of ten minutes."""
+        settings = {"TROUPE_ENTITY_RETENTION": "1 h"} if LONG else {}
+        return super().up(*arguments, env=environment(**settings))
+
     def client(self, nodes):
         result = Client(nodes)
         self.addCleanup(result.close)
