@@ -219,7 +219,9 @@ void id_assigner::note_ids(const command_ending& x) {
     insert_id_ = *current_.first_id;
     insert_id_stamp_ = stamp_;
   } else if (x.insert_id != 0 && plan_.what == kind::one) {
-    branches_.leader()->ids.add(x.insert_id, stamp_);
+    // Where troupe manages the ids, a server generates none, whatever its stale value equals.
+    if (plan_.assigns_insert_id || (plan_.id_count == 0 && plan_.highest_id == 0))
+      branches_.leader()->ids.add(x.insert_id, stamp_);
   } else if (has_rows && plan_.writes) { // A table apart has the server's own ids.
     branches_.leader()->ids.add_unknown(stamp_);
   }

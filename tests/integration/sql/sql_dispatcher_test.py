@@ -99,6 +99,15 @@ class SqlDispatcher(unittest.TestCase):
         cursor.execute("call add_note()")
         self.assertEqual(self.value(cursor, "select last_insert_id()"), 900001)
 
+    def test_a_given_id_does_not_revive_an_earlier_last_insert_id(self):
+        cursor = self.connect()
+        cursor.execute("insert into orders (id, user_id) values (777, 1)")
+        cursor.execute("update orders set note = last_insert_id(776) where user_id = 1")
+        cursor.execute("insert into orders (user_id) values (1)")
+        generated = cursor.lastrowid
+        cursor.execute("insert into orders (id, user_id) values (776, 1)")
+        self.assertEqual(self.value(cursor, "select last_insert_id()"), generated)
+
     def test_an_update_may_assign_the_key_that_a_row_has(self):
         cursor = self.connect()
         cursor.execute("set @troupe_transactions = 'one'")
