@@ -6,6 +6,7 @@ differences after which it ends. Each round fills the tables anew; SQL_ROUND run
 """
 
 import collections
+import dataclasses
 import os
 import random
 import re
@@ -94,10 +95,13 @@ class SqlTablesComparison(LocalClusterTest):
         def rows(answer):
             return reduced(answer[0], step, self.port.features).get("values")
 
-        if step.parts or step.parameters is not None or not step.text.startswith("select"):
+        if step.parts or not step.text.startswith("select"):
             return False
         for other in in_other_words(step.data):
-            if rows(port) is not None and rows(self.single.text(other)) == rows(port):
+            if step.parameters is not None:
+                self.single.prepare_bytes(other)
+            answer = self.send(self.single, dataclasses.replace(step, data=other))
+            if rows(port) is not None and rows(answer) == rows(port):
                 tell(f"\nThe single server contradicts itself in round {self.round}:", step.text)
                 self.contradictions += 1
                 return True
@@ -154,7 +158,15 @@ class SqlTablesComparison(LocalClusterTest):
         self.answered["(prepared)"] += step.parameters is not None
         return port[-1][0] != "error"
 
+    def end_at_conflicting_locks(self, port):
+        """After a locking read, the port refuses what no order of commits would protect."""
+        if (is_refusal(port[-1]) and "which was read under them" in port[-1][2]
+                and any(re.search("for update|lock in share mode", x.text) for x in self.history)):
+            self.refused["statement that no order of commits protects"] += 1
+            raise Diverged
+
     def note_refusal(self, step, port):
+        self.end_at_conflicting_locks(port)
         *before, (_, _, text, *rows) = port
         self.refused[step.kind] += 1
         refused = step.parts[len(before)] if step.parts else step
@@ -177,7 +189,9 @@ class SqlTablesComparison(LocalClusterTest):
         """As the session sees it, also within its transaction."""
         step = Step("the table", f"select * from shop.{name}")
         known = len(self.differences)
-        self.compare(step, self.single.query(step.text), self.port.query(step.text))
+        port = self.port.query(step.text)
+        self.end_at_conflicting_locks(port)
+        self.compare(step, self.single.query(step.text), port)
         if len(self.differences) > known:
             raise Diverged
 

@@ -118,6 +118,8 @@ def in_other_words(data):
     # With an index, an integer column finds 10 for '9.5'. RAND() rules the index out.
     if (numbers := re.sub(rb"'(\d\.5)'", rb"(\1 + 0 * rand())", data)) != data:
         yield numbers
+    if (numbers := re.sub(rb" in \((\d\.[45])\)", rb" in (\1 + 0 * rand())", data)) != data:
+        yield numbers
 
 
 def column_in(packet, may_be_copied, has_outer_join=False):
