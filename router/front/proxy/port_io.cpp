@@ -25,7 +25,6 @@
 namespace troupe::router::front {
 
 /// The plan that all threads follow. Thread-safe.
-/// The current routes, which the proxy's threads pick up when the version changes.
 class published_plan {
 public:
   void set(std::shared_ptr<const shared_plan> next) {

@@ -166,12 +166,14 @@ class InventoryTest(LocalClusterTest):
         self_signed(certificate, "chat", "IP:127.0.0.1", key)
         run_program("openssl", "rehash", self.folder, check=True)
         chat = self.enterContext(Origin(Chat, 0, certificate, key, posts=[], status=200))
-        self.first_up(1, env=environment(
-            TROUPE_ALERTS_WEBHOOK=f"https://127.0.0.1:{chat.server_port}/",
-            SSL_CERT_DIR=str(self.folder), SSL_CERT_FILE="/dev/null"))
-        for _ in range(2):  # The second post uses libcurl's cache of authorities.
-            self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"],
-                                 "-c", "alerts test"))
+        for file in self.folder / "missing", "/dev/null":
+            self.first_up(1, env=environment(
+                TROUPE_ALERTS_WEBHOOK=f"https://127.0.0.1:{chat.server_port}/",
+                SSL_CERT_DIR=str(self.folder), SSL_CERT_FILE=str(file)))
+            for _ in range(2):  # The second post uses libcurl's cache of authorities.
+                self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"],
+                                     "-c", "alerts test"))
+            self.succeeds(self.down())
 
 
 if __name__ == "__main__":

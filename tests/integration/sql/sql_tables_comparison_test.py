@@ -7,6 +7,7 @@ differences after which it ends. Each round fills the tables anew; SQL_ROUND run
 
 import collections
 import dataclasses
+import itertools
 import os
 import random
 import re
@@ -160,8 +161,11 @@ class SqlTablesComparison(LocalClusterTest):
 
     def end_at_conflicting_locks(self, port):
         """After a locking read, the port refuses what no order of commits would protect."""
+        transaction = itertools.takewhile(
+            lambda x: not re.match("begin|start transaction|commit|rollback(?!.* to )", x.text),
+            reversed(self.history))
         if (is_refusal(port[-1]) and "which was read under them" in port[-1][2]
-                and any(re.search("for update|lock in share mode", x.text) for x in self.history)):
+                and any(re.search("for update|lock in share mode", x.text) for x in transaction)):
             self.refused["statement that no order of commits protects"] += 1
             raise Diverged
 
