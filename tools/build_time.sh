@@ -5,7 +5,7 @@
 set -euo pipefail
 
 # The CPU time of the programs' build (docs/performance.md), divided by its number of objects.
-seconds_per_object=22
+seconds_per_object=27
 jobs=${JOBS:-$(nproc)}
 cores=$(nproc)
 ((jobs >= cores)) || cores=$jobs

@@ -39,6 +39,7 @@ public:
   [[nodiscard]] bool admits_accesses(std::span<sql_access> all);
   /// Adds branches to the transaction; `needs_begin` forces one. The first becomes the current one.
   void join(std::vector<branch*> all, bool needs_begin, outcome_step done);
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): `all` is moved.
   void join_or_fail(std::vector<branch*> all, bool needs_begin, auto then) {
     join(std::move(all), needs_begin, or_fail(std::move(then)));
   }
