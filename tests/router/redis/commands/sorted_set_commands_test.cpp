@@ -37,8 +37,8 @@ struct sorted_set_fixture : shown_reply_fixture {
     auto text = ask(line);
     std::ranges::replace_if(
       text, [](char c) { return c == '*' || c == '[' || c == ']'; }, ' ');
-    auto in = std::istringstream{text};
-    return {std::istream_iterator<std::string>{in}, std::istream_iterator<std::string>{}};
+    auto stream = std::istringstream{text};
+    return {std::istream_iterator<std::string>{stream}, std::istream_iterator<std::string>{}};
   }
 };
 
