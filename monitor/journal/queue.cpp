@@ -25,7 +25,9 @@ journal_event combined(const std::vector<const journal_event*>& all, std::size_t
   for (std::size_t i = 0; i < all.size() && i < texts_max; ++i)
     result.text += all[i]->text + "; ";
   result.text
-    += "and " + std::to_string(count - std::min(all.size(), texts_max)) + " more:";
+    += "and " + std::to_string(count - std::min(all.size(), texts_max)) + " more";
+  if (all.size() > texts_max)
+    result.text += ':';
   for (auto i = texts_max; i < all.size(); ++i) {
     if (result.text.size() > text_bytes_max) {
       result.text += " ...";

@@ -68,6 +68,7 @@ TEST_CASE("journal_queue: events beyond its limit are counted") {
   queue.add(other);
   queue.add(other);
   CHECK(queue.batch().back().subject == "2 nodes");
+  CHECK(queue.batch().back().text.ends_with("; and 1 more"));
 }
 
 TEST_CASE("journal_queue: repeats a batch until it is stored") {
