@@ -21,4 +21,4 @@ troupe_library(NAME router_http
     webhook_url.cpp
   COLD client_tls.proto client_tls_part.cpp
   DEPS troupe::actors_fetch troupe::actors_net troupe::actors_parts troupe::cluster_authority
-    Nghttp2::nghttp2 ZLIB::ZLIB)
+    ISAL::isal Nghttp2::nghttp2 ZLIB::ZLIB)

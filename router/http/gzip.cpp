@@ -3,77 +3,116 @@
 #include "actors/base/assert.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
-#define ZLIB_CONST
+#include <isa-l/igzip_lib.h>
 #include <zlib.h>
 
 namespace troupe::router {
 
 namespace {
 
-constexpr auto gzip_window_bits = MAX_WBITS + 16; // 16 selects gzip's header.
+constexpr auto gzip_header = 16; // zlib takes it as an addition to the window's bits.
 
-z_stream reading(std::string_view text) {
-  auto result = z_stream{};
-  result.next_in = reinterpret_cast<const Bytef*>(text.data());
-  result.avail_in = static_cast<uInt>(text.size());
-  return result;
+// The streams of both libraries have the same names for their buffers.
+template <class Stream>
+void read_from(std::string_view text, Stream& stream) {
+  // ISA-L's field lacks const, but it only reads.
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
+  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(text.data()));
+  stream.avail_in = static_cast<uInt>(text.size());
 }
 
-void write_into(std::string& text, std::size_t from, z_stream& stream) {
+template <class Stream>
+void write_into(std::string& text, std::size_t from, Stream& stream) {
   stream.next_out = reinterpret_cast<Bytef*>(text.data() + from);
   stream.avail_out = static_cast<uInt>(text.size() - from);
 }
 
+/// Calls `step` until it leaves room in the output, which means that it has written everything.
+template <class Stream, class Step>
+void drain(std::string_view part, Stream& stream, std::string& result, Step step) {
+  read_from(part, stream);
+  do {
+    const auto used = result.size();
+    result.resize(used + stream.avail_in / 2 + 4'096);
+    write_into(result, used, stream);
+    const auto is_ok = step();
+    TROUPE_ASSERT(is_ok);
+    result.resize(result.size() - stream.avail_out);
+  } while (stream.avail_out == 0);
+}
+
+class zlib_stream final : public gzip_stream {
+public:
+  zlib_stream(unsigned level, std::optional<std::uint64_t> text_bytes) {
+    // zlib clears its tables for each stream. For a small text, that takes longer than the rest.
+    auto window_bits = MAX_WBITS;
+    while (window_bits > 10 && text_bytes
+           && *text_bytes < std::uint64_t{1} << (window_bits - 1))
+      --window_bits;
+    const auto begun = deflateInit2(
+      &stream_, static_cast<int>(level), Z_DEFLATED, window_bits + gzip_header,
+      window_bits - 7, Z_DEFAULT_STRATEGY);
+    TROUPE_ASSERT(begun == Z_OK);
+  }
+
+  ~zlib_stream() override { deflateEnd(&stream_); }
+
+private:
+  void compress(std::string_view part, bool last, std::string& result) override {
+    drain(part, stream_, result, [&] {
+      return deflate(&stream_, last ? Z_FINISH : Z_SYNC_FLUSH) != Z_STREAM_ERROR;
+    });
+  }
+
+  z_stream stream_{};
+};
+
+class isal_stream final : public gzip_stream {
+public:
+  explicit isal_stream(unsigned level) {
+    isal_deflate_init(&stream_);
+    stream_.level = level;
+    stream_.level_buf = tables_.data();
+    stream_.level_buf_size = sizeof tables_;
+    stream_.gzip_flag = IGZIP_GZIP;
+  }
+
+private:
+  void compress(std::string_view part, bool last, std::string& result) override {
+    stream_.end_of_stream = last ? 1 : 0;
+    stream_.flush = last ? NO_FLUSH : SYNC_FLUSH;
+    drain(part, stream_, result, [&] { return isal_deflate(&stream_) == COMP_OK; });
+  }
+
+  // ISA-L clears those parts of both that it needs.
+  isal_zstream stream_;
+  std::array<std::uint8_t, std::size_t{ISAL_DEF_LVL3_SMALL}> tables_;
+};
+
 } // namespace
 
 std::string to_gzip(std::string_view text) {
-  auto stream = reading(text);
-  const auto begun = deflateInit2(
-    &stream, Z_BEST_SPEED, Z_DEFLATED, gzip_window_bits, 8, Z_DEFAULT_STRATEGY);
-  TROUPE_ASSERT(begun == Z_OK);
-  auto result = std::string(deflateBound(&stream, text.size()), '\0');
-  write_into(result, 0, stream);
-  const auto ended = deflate(&stream, Z_FINISH);
-  TROUPE_ASSERT(ended == Z_STREAM_END);
-  result.resize(stream.total_out);
-  deflateEnd(&stream);
+  // The catalog stores such results, and those of ISA-L depend on the processor.
+  auto result = std::string{};
+  zlib_stream{Z_BEST_SPEED, std::nullopt}.append(text, true, result);
   return result;
 }
 
-gzip_stream::gzip_stream(unsigned level, std::optional<std::uint64_t> text_bytes)
-    : stream_{std::make_unique<z_stream>()} {
-  // zlib clears its tables for each stream. For a small text, that takes longer than the rest.
-  auto window_bits = MAX_WBITS;
-  while (window_bits > 10 && text_bytes
-         && *text_bytes < std::uint64_t{1} << (window_bits - 1))
-    --window_bits;
-  const auto begun = deflateInit2(
-    stream_.get(), static_cast<int>(level), Z_DEFLATED, window_bits + 16, window_bits - 7,
-    Z_DEFAULT_STRATEGY);
-  TROUPE_ASSERT(begun == Z_OK);
-}
-
-gzip_stream::~gzip_stream() { deflateEnd(stream_.get()); }
-
-void gzip_stream::append(std::string_view part, bool last, std::string& result) {
-  if (part.empty() && !last)
-    return;
-  stream_->next_in = reinterpret_cast<const Bytef*>(part.data());
-  stream_->avail_in = static_cast<uInt>(part.size());
-  do {
-    const auto used = result.size();
-    result.resize(used + stream_->avail_in / 2 + 4'096);
-    write_into(result, used, *stream_);
-    const auto outcome = deflate(stream_.get(), last ? Z_FINISH : Z_SYNC_FLUSH);
-    TROUPE_ASSERT(outcome != Z_STREAM_ERROR);
-    result.resize(result.size() - stream_->avail_out);
-  } while (stream_->avail_out == 0);
+std::unique_ptr<gzip_stream>
+gzip_stream::make(unsigned level, std::optional<std::uint64_t> text_bytes) {
+  if (level > 4)
+    return std::make_unique<zlib_stream>(level, text_bytes);
+  // For HTML, CSS, scripts and JSON, ISA-L's level 2 gives the sizes of zlib's level 1. Its highest
+  // level gives on average less than a tenth more than zlib's level 4.
+  return std::make_unique<isal_stream>(level == 4 ? 3 : 2);
 }
 
 expected<std::string> from_gzip(std::string_view packed, std::size_t bytes_max) {
-  auto stream = reading(packed);
+  auto stream = z_stream{};
+  read_from(packed, stream);
   const auto begun = inflateInit2(&stream, MAX_WBITS + 32); // 32 accepts both headers.
   TROUPE_ASSERT(begun == Z_OK);
   const auto guard = std::unique_ptr<z_stream, int (*)(z_stream*)>{&stream, inflateEnd};

@@ -1,4 +1,4 @@
-/// Compresses and decompresses HTTP and gRPC bodies with zlib. Source: RFC 1952.
+/// Compresses and decompresses HTTP and gRPC bodies with zlib and ISA-L. Source: RFC 1952.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -10,8 +10,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-
-struct z_stream_s;
 
 namespace troupe::router {
 
@@ -30,15 +28,20 @@ class gzip_stream : public noncopyable {
 public:
   /// `level` is from 1 to 9. `text_bytes` is the total size, if known: it makes small texts
   /// cheaper.
-  gzip_stream(unsigned level, std::optional<std::uint64_t> text_bytes);
-  ~gzip_stream();
+  [[nodiscard]] static std::unique_ptr<gzip_stream>
+  make(unsigned level, std::optional<std::uint64_t> text_bytes);
+
+  virtual ~gzip_stream() = default;
 
   /// Compresses `part`, and appends to `result` enough for a reader to decode all parts so far.
   /// @pre `part` has less than 2 GiB, and no former one was the last.
-  void append(std::string_view part, bool last, std::string& result);
+  void append(std::string_view part, bool last, std::string& result) {
+    if (!part.empty() || last)
+      compress(part, last, result);
+  }
 
 private:
-  std::unique_ptr<z_stream_s> stream_;
+  virtual void compress(std::string_view part, bool last, std::string& result) = 0;
 };
 
 } // namespace troupe::router

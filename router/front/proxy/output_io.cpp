@@ -95,7 +95,7 @@ bool response_output::begin_compression(
   if (shared_.compressor_count >= compressors_max)
     return false;
   ++shared_.compressor_count;
-  compressor_.emplace(level, bytes);
+  compressor_ = gzip_stream::make(level, bytes);
   return true;
 }
 

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -116,7 +117,7 @@ private:
 
   http_client& client_;
   resources& shared_;
-  std::optional<gzip_stream> compressor_;
+  std::unique_ptr<gzip_stream> compressor_;
   spool kept_;
   std::uint64_t body_bytes_ = 0;
   bool keeps_ = false;
