@@ -137,8 +137,10 @@ expected<verified_backup> verify(const std::string& directory) {
     return fail(
       ec::invalid_argument,
       fmt::format(
-        "{} is a file; name the directory of the backup, which has backup.json",
-        directory));
+        "{} is a file; name the directory of the backup, which has backup.json{}",
+        directory,
+        directory.ends_with(".rdb") ? ". A dump of Redis needs 'troupe redis import'"
+                                    : ""));
   const auto path = manifest_path(directory);
   const auto text = actors::read_text("the manifest of the backup", path);
   if (!text)
