@@ -4,7 +4,7 @@
 #   build_time.sh BUILD_DIR TARGET
 set -euo pipefail
 
-# The CPU time of the programs' build (docs/performance.md), divided by its number of objects.
+# The CPU time of the programs' build (docs/reference/measurements.md), for each object.
 seconds_per_object=27
 jobs=${JOBS:-$(nproc)}
 cores=$(nproc)

@@ -66,3 +66,8 @@ set_tests_properties("bench: choices are measured" PROPERTIES
   PASS_REGULAR_EXPRESSION "1000 providers, p2c: [0-9]+")
 troupe_label_test("bench: choices are measured" RING unit LONG 10
   FOLDERS router/rules NEEDS choice_bench)
+
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_test(NAME "bench: only a whole run replaces the table"
+  COMMAND ${Python3_EXECUTABLE} -B "${CMAKE_CURRENT_SOURCE_DIR}/run_test.py")
+troupe_label_test("bench: only a whole run replaces the table" RING unit FOLDERS actors/engine)

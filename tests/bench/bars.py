@@ -1,99 +1,104 @@
-"""A table of CPU time per operation, troupe divided by a peer, with the limit of each ratio."""
+"""The table of CPU time per operation, troupe divided by a peer, with the limit of each ratio."""
 
 import contextlib
-import os
+import traceback
+from collections.abc import Iterator
 from dataclasses import dataclass, field
-from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from measure import Comparison, Others, Side, cpu_seconds, tell
+from measure import ROUND_SECONDS, Others, Round, Side, alternate, mean_cpu_us, tell
+from yardsticks import Missing
 
-KTHREADD = "2"
-DISK_THREADS = ("kworker", "jbd2", "xfs", "btrfs")
-HEAD = ("| work | CPU us | per second | peer | CPU us | per second | ratio | lowest to highest "
-        "| at most | goal |\n|---|---:|---:|---|---:|---:|---:|---:|---:|---:|")
+HEAD = ("| work | CPU us | peer | CPU us | ratio | lowest to highest | at most | goal |\n"
+        "|---|---:|---|---:|---:|---:|---:|---:|")
+RATES_HEAD = ("| work | per second | p50 us | peer | per second | p50 us |\n"
+              "|---|---:|---:|---|---:|---:|")
 
 
 class Bar(NamedTuple):
     at_most: float
-    goal: float
+    goal: float | None = None
 
 
-class Round(NamedTuple):
-    cpu_us: float
-    rate: float
-
-
-def kernel_threads() -> dict[str, float]:
-    """The CPU time of each thread of the kernel. They do a part of each write to a disk."""
-    result = {}
-    for process in Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(OSError):  # It has ended.
-            name, rest = (process / "stat").read_text().rsplit(")", 1)
-            if rest.split()[1] == KTHREADD and any(x in name for x in DISK_THREADS):
-                result[process.name] = int((process / "schedstat").read_text().split()[0]) / 1e9
-    return result
-
-
-def seconds_of(side: Side) -> float:
-    """With the children that have ended, in which Redis and Valkey rewrite their logs."""
-    ticks = sum(int(x) for process in side.processes for pid in process.pids()
-                for x in Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[13:15])
-    return cpu_seconds(side.processes) + ticks / os.sysconf("SC_CLK_TCK")
-
-
-def alternate(sides: list[Side], rounds: int) -> list[list[Round]]:
-    """The rounds of each side. Work that a server does after its round, such as writing its
-    files, counts for its next round, unless another side uses the same processes."""
-    counts = [Comparison(rounds).count_for(side) for side in sides]
-    result: list[list[Round]] = [[] for _ in sides]
-    is_shared = sides[0].processes == sides[-1].processes
-    used = []
-    for side, count in zip(sides, counts):
-        side.run(count)  # So the first round, too, inherits from one.
-        used.append(seconds_of(side))
-    for _ in range(rounds):
-        for i, (side, count) in enumerate(zip(sides, counts)):
-            before = seconds_of(side) if is_shared else used[i]
-            kernel = kernel_threads()
-            seconds, _ = side.run(count)
-            used[i] = seconds_of(side)
-            in_kernel = sum(x - kernel.get(pid, 0) for pid, x in kernel_threads().items())
-            result[i].append(Round(1e6 * (used[i] - before + in_kernel) / count, count / seconds))
-    return result
-
-
-def mean_cpu_us(rounds: list[Round]) -> float:
-    """Not the median, which would leave out work that only some rounds have."""
-    return sum(x.cpu_us for x in rounds) / len(rounds)
+class Pair(NamedTuple):
+    what: str
+    ours: Side
+    theirs: Side  # Without processes, the pair has only rates.
+    bar: Bar | None = None
 
 
 def judged(figure: str, holds: bool) -> str:
     return figure if holds else f"**{figure}, missed**"
 
 
+def verdict(ratio: float, of_rounds: list[float], bar: Bar | None) -> str:
+    """The last four cells of a row."""
+    at_most, goal = bar or (None, None)
+    return (f"{judged(f'{ratio:.2f}', at_most is None or round(ratio, 2) <= at_most)} "
+            f"| {min(of_rounds):.2f} to {max(of_rounds):.2f} | {at_most or ''} | {goal or ''}")
+
+
+def rate_cells(rounds: list[Round]) -> str:
+    _, rate, p50 = map(median, zip(*rounds))
+    return f"{rate:,.0f} | {f'{p50:,.0f}' if p50 else ''}"
+
+
 @dataclass
 class Bars:
     rounds: int
+    seconds: float = ROUND_SECONDS
+    word: str = ""  # Only rows with this in their names are measured.
     rows: list[str] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)  # Paragraphs below the table.
+    ratios: dict[tuple[str, str], float] = field(default_factory=dict)  # By work and peer.
+    rates: list[str] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)  # Paragraphs below the rates.
+    gaps: list[str] = field(default_factory=list)  # Paragraphs that say what is not measured.
+    has_failed: bool = False
     busy: float = 0  # The highest share of other programs in any row.
 
-    def compare(self, what: str, ours: Side, theirs: Side, bar: Bar) -> None:
-        tell(f"{what}, against {theirs.name}")
-        others = Others(ours, theirs)
-        a, b = alternate([ours, theirs], self.rounds)
-        self.busy = max(self.busy, others.share())
-        own, other = (f"{mean_cpu_us(x):,.2f} | {median(y.rate for y in x):,.0f}" for x in (a, b))
-        self.add(f"{what} | {own} | {theirs.name} | {other}", mean_cpu_us(a) / mean_cpu_us(b),
-                 [x.cpu_us / y.cpu_us for x, y in zip(a, b)], bar)
+    def compare(self, what: str, ours: Side, theirs: Side, bar: Bar | None = None) -> None:
+        self.compare_all(Pair(what, ours, theirs, bar))
 
-    def add(self, cells: str, ratio: float, of_rounds: list[float], bar: Bar) -> None:
-        text = judged(f"{ratio:.2f}", round(ratio, 2) <= bar.at_most)
-        self.rows.append(f"| {cells} | {text} | {min(of_rounds):.2f} to {max(of_rounds):.2f} "
-                         f"| {bar.at_most} | {bar.goal} |")
-        tell(self.rows[-1])
+    def compare_all(self, *pairs: Pair) -> None:
+        """All sides take turns, so a side of several pairs is measured once."""
+        if chosen := [x for x in pairs if self.word in x.what]:
+            with self.attempt("; ".join(dict.fromkeys(x.what for x in chosen))):
+                self.measure(chosen)
+
+    def measure(self, pairs: list[Pair]) -> None:
+        sides = list(dict.fromkeys(side for x in pairs for side in (x.ours, x.theirs)))
+        others = Others(*(x for side in sides for x in (*side.processes, *side.clients)))
+        taken = alternate(sides, self.rounds, self.seconds)
+        busy = others.share()
+        self.busy = max(self.busy, busy)
+        for what, ours, theirs, bar in pairs:
+            a, b = taken[ours], taken[theirs]
+            self.rates.append(f"| {what} | {rate_cells(a)} | {theirs.name} | {rate_cells(b)} |")
+            if theirs.processes:
+                own, other = mean_cpu_us(a), mean_cpu_us(b)
+                self.ratios[what, theirs.name] = own / other
+                cells = verdict(own / other, [x.cpu_us / y.cpu_us for x, y in zip(a, b)], bar)
+                self.rows.append(f"| {what}{ours.remark} | {own:,.2f} "
+                                 f"| {theirs.name}{theirs.remark} | {other:,.2f} | {cells} |")
+                tell(f"{self.rows[-1]} others used {busy:.0%}")
+
+    @contextlib.contextmanager
+    def attempt(self, what: str) -> Iterator[None]:
+        """Notes a failure, so that the run goes on."""
+        try:
+            yield
+        except Missing as why:
+            self.gaps.append(f"**Not measured: {what}**, because {why}.")
+            tell(self.gaps[-1])
+        except (Exception, SystemExit):
+            traceback.print_exc()
+            self.has_failed = True
+            self.gaps.append(f"**Failed: {what}.**")
+            tell(self.gaps[-1])
 
     def table(self) -> str:
-        return "\n\n".join(["\n".join([HEAD, *self.rows]), *self.notes])
+        return "\n\n".join(["\n".join([HEAD, *self.rows]), *self.gaps])
+
+    def rates_table(self) -> str:
+        return "\n\n".join(["\n".join([RATES_HEAD, *self.rates]), *self.notes])

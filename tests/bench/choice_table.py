@@ -3,7 +3,7 @@ within a node in the same run."""
 
 from statistics import median
 
-from measure import Others, Side
+from measure import Others
 from processes import Cluster, run
 from tables import PATIENT, calls_from
 
@@ -23,7 +23,7 @@ def bench_choices(build, rounds):
     programs = build / "tests-bin"
     costs, calls = [], []
     with Cluster(programs / "service_bench", 1, env=PATIENT) as cluster:
-        others = Others(Side("troupe", None, [cluster]))
+        others = Others(cluster)
         call = calls_from(cluster, 1)
         for _ in range(rounds):
             calls.append(call(CALLS)[0] / CALLS * 1e9)

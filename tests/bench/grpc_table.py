@@ -1,5 +1,5 @@
-"""The table `grpc` of `make bench`: h2load calls a service in C++ and gRPC's own server, and then
-that server through a node and through nginx."""
+"""h2load calls a service in C++ and gRPC's own server, and then that server through a node and
+through nginx."""
 
 import contextlib
 import re
@@ -10,7 +10,7 @@ from pathlib import Path
 
 from bars import Bar, Bars
 from http_table import COMMON, Nginx
-from measure import Side
+from measure import Running, Side, cpu_seconds
 from processes import Cluster, Program, fail, free_base_port, run
 
 MESSAGE = struct.pack(">BI", 0, 66) + b"\x0a\x40" + b"x" * 64
@@ -53,8 +53,13 @@ def adopt(node: Cluster, port: int, folder: Path) -> None:
     fail("the node does not adopt gRPC's server")
 
 
-def bench_grpc(build: Path, rounds: int) -> tuple[str, float]:
-    bars = Bars(rounds)
+def cost_of(side: Side) -> float:
+    before = cpu_seconds(side.processes)
+    side.run(10_000)
+    return cpu_seconds(side.processes) - before
+
+
+def bench_grpc(build: Path, bars: Bars) -> None:
     with contextlib.ExitStack() as stack:
         enter = stack.enter_context
         body = Path(enter(tempfile.TemporaryDirectory(prefix="troupe-bench-")), "body")
@@ -67,19 +72,18 @@ def bench_grpc(build: Path, rounds: int) -> tuple[str, float]:
         nginx = enter(Nginx(PROXY, base, proxy=base + 3, server=ports["callback"]))
         adopt(node, ports["callback"], body.parent)
 
-        def side(name: str, process: object, port: int, path: str, load: tuple[int, int]) -> Side:
+        def side(name: str, process: Running, port: int, path: str, load: tuple[int, int]) -> Side:
             return Side(name, lambda n: h2load(f"http://127.0.0.1:{port}/{path}", body, load, n),
                         [process])
         for what, load in LOADS.items():
             cheaper = min((side(f"gRPC C++, {api}", servers[api], port, STOCK_PATH, load)
-                           for api, port in ports.items()), key=lambda x: x.measure(10_000)[2])
-            bars.compare(f"a service in C++, {what}",
+                           for api, port in ports.items()), key=cost_of)
+            bars.compare(f"gRPC to a service in C++, {what}",
                          side("troupe", node, node.base + 201, "bench.Echo/Echo", load), cheaper,
                          Bar(1.0, 0.5))
         for what, load in LOADS.items():
             ours = side("troupe", node, node.base + 201, STOCK_PATH, load)
             ours.clients = (servers["callback"],)
-            bars.compare(f"through to a server, {what}", ours,
+            bars.compare(f"gRPC through to a server, {what}", ours,
                          side("nginx `grpc_pass`", nginx, base + 3, STOCK_PATH, load),
                          Bar(1.2, 0.8))
-    return bars.table(), bars.busy

@@ -1,5 +1,5 @@
-"""The table `http` of `make bench`: our load balancer against nginx and HAProxy, before the same
-two servers. Each has one thread, writes an access log, and keeps its connections to the servers."""
+"""Our load balancer against nginx and HAProxy, before the same two servers. Each has one thread,
+writes an access log, and keeps its connections to the servers."""
 
 import contextlib
 import random
@@ -10,19 +10,20 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
-from statistics import mean, median
+from statistics import mean
 from typing import NamedTuple
 
-from bars import Bar, Round, judged, mean_cpu_us
-from measure import Others, Side, cpu_seconds, tell
+from bars import Bar, Bars, Pair, judged, verdict
+from measure import Others, Round, TimedSide, becomes_idle, cpu_seconds, tell
 from processes import Cluster, Program, fail, free_base_port, run
 from resp_loads import GET, SET, fill, resp_load
 
 CONNECTIONS = 64
 STREAMS = 8  # Of each connection of HTTP/2, which has as many fewer connections.
-ROUND_SECONDS = 2
-CPU_BAR = Bar(1.0, 0.7)
+GZIP_GROWTH_MAX = 1.1  # Our output, divided by that of nginx with zlib's level 4.
+FLOOD_SECONDS = 2
 HANDSHAKES_A_SECOND = 1_000
 GETS_A_SECOND = 5_000
 KEYS = 1_000
@@ -137,9 +138,6 @@ group = "app"
 cache = {{for = "1 h"}}
 """
 
-HEAD = ("| requests | troupe CPU us | per second | nginx CPU us | per second | HAProxy CPU us "
-        "| per second | ratio to nginx | lowest to highest | at most | goal |\n|---|"
-        + "---:|" * 10)
 FLOOD_HEAD = ("| p99 of `GET` in us | no flood | flood at troupe | flood at nginx | ratio "
               "| lowest to highest | at most | goal |\n|---|" + "---:|" * 7)
 
@@ -151,15 +149,16 @@ class Load(NamedTuple):
     has_gzip: bool = False
     is_http2: bool = False
     is_cached: bool = False
+    bar: Bar = Bar(1.0, 0.7)
 
     def fields(self) -> list[str]:
         return ["-H", "Accept-Encoding: gzip"] if self.has_gzip else []
 
 
-LOADS = (Load("plain, 1 KiB"), Load("TLS, 1 KiB", has_tls=True),
-         Load("gzip, 16 KiB", "/page", has_gzip=True),
+LOADS = (Load("HTTP, 1 KiB"), Load("HTTP with TLS, 1 KiB", has_tls=True),
+         Load("HTTP with gzip, 16 KiB", "/page", has_gzip=True, bar=Bar(0.6, 0.35)),
          Load("HTTP/2 with TLS, 1 KiB", has_tls=True, is_http2=True),
-         Load("cache hit, 1 KiB", "/cached", is_cached=True))
+         Load("HTTP cache hit, 1 KiB", "/cached", is_cached=True))
 
 
 class Daemon:
@@ -245,6 +244,7 @@ def write_files(folder: Path) -> None:
 @contextlib.contextmanager
 def started(build: Path, folder: Path) -> Iterator[tuple[Daemon, Cluster, list[Proxy]]]:
     """The servers, the node, and the proxies in the order of the table."""
+    write_files(folder)
     base = free_base_port()
     ours, of_nginx, of_haproxy = base + 2, base + 102, base + 202
     values = {"folder": folder, "one": base, "two": base + 1}
@@ -260,12 +260,16 @@ def started(build: Path, folder: Path) -> Iterator[tuple[Daemon, Cluster, list[P
           Nginx(PROXY, of_nginx, True, tls=of_nginx + 1, **values) as nginx,
           Haproxy(HAPROXY, of_haproxy, True, tls=of_haproxy + 1, **values) as haproxy,
           Cluster(build / "bin" / "troupe", 1, env=settings) as node):
+        if not becomes_idle([node], 1, tries=30, share=0.02):  # It prepares its log files.
+            tell("the node does not become idle")
         yield servers, node, [Proxy("troupe", node, ours), Proxy("nginx", nginx, of_nginx),
                               Proxy("HAProxy", haproxy, of_haproxy)]
 
 
-def check(proxy: Proxy, load: Load, folder: Path) -> None:
-    """Fails unless the proxy does the work that the row names."""
+def check(proxy: Proxy, load: Load, folder: Path) -> int:
+    """Fails unless the proxy does the work that the row names. Returns the size of the body."""
+    if load.is_cached:
+        run("curl", "-sS", "--noproxy", "*", proxy.url(load))
     head = run("curl", "-sS", "--noproxy", "*", "--cacert", folder / "site.crt", "-D", "-",
                "-o", folder / "body", "--http2" if load.is_http2 else "--http1.1",
                *load.fields(), proxy.url(load)).lower()
@@ -273,17 +277,7 @@ def check(proxy: Proxy, load: Load, folder: Path) -> None:
             or ("content-encoding: gzip" in head) != load.has_gzip
             or bool(re.search(r"cache-status: .*hit", head)) != load.is_cached):
         fail(f"{proxy.name}, {load.name}: {head}")
-
-
-def wait_until_idle(node: Cluster) -> None:
-    """A new node prepares its log files for a while."""
-    deadline = time.monotonic() + 30
-    while time.monotonic() < deadline:
-        before = cpu_seconds([node])
-        time.sleep(1)
-        if cpu_seconds([node]) - before < 0.02:
-            return
-    tell("the node does not become idle")
+    return (folder / "body").stat().st_size
 
 
 def number_in(text: str, pattern: str) -> int:
@@ -312,35 +306,34 @@ def send(proxy: Proxy, load: Load, seconds: int) -> int:
     return number_in(text, r"(\d+) requests in")
 
 
-def measure(proxy: Proxy, load: Load) -> Round:
+def measure(proxy: Proxy, load: Load, length: float) -> Round:
+    seconds = max(1, round(length))  # wrk takes no fractions.
     before = cpu_seconds([proxy.process])
-    requests = send(proxy, load, ROUND_SECONDS)
-    return Round(1e6 * (cpu_seconds([proxy.process]) - before) / requests, requests / ROUND_SECONDS)
+    requests = send(proxy, load, seconds)
+    return Round(1e6 * (cpu_seconds([proxy.process]) - before) / requests, requests / seconds)
 
 
-def verdict(ratio: float, of_rounds: list[float], bar: Bar) -> str:
-    return (f"{judged(f'{ratio:.2f}', round(ratio, 2) <= bar.at_most)} "
-            f"| {min(of_rounds):.2f} to {max(of_rounds):.2f} | {bar.at_most} | {bar.goal}")
-
-
-def cpu_row(proxies: list[Proxy], load: Load, rounds: int) -> str:
-    for proxy in proxies:
-        send(proxy, load, 1)
-    taken = [[measure(proxy, load) for proxy in proxies] for _ in range(rounds)]
-    sides = [list(x) for x in zip(*taken)]
-    cells = " | ".join(f"{mean_cpu_us(x):.1f} | {median(y.rate for y in x):,.0f}" for x in sides)
-    ratios = [ours.cpu_us / nginx.cpu_us for ours, nginx, _ in taken]
-    return (f"| {load.name} | {cells} "
-            f"| {verdict(mean_cpu_us(sides[0]) / mean_cpu_us(sides[1]), ratios, CPU_BAR)} |")
+def bench_http(build: Path, bars: Bars) -> None:
+    with (tempfile.TemporaryDirectory(prefix="troupe-bench-http-") as folder,
+          started(build, Path(folder)) as (servers, _, proxies)):
+        for load in LOADS:
+            sizes = [check(x, load, Path(folder)) for x in proxies]
+            ours, nginx, haproxy = sides = [
+                TimedSide(x.name, partial(measure, x, load), [x.process], [servers])
+                for x in proxies]
+            for side, size in zip(sides, sizes) if load.has_gzip else ():
+                holds = side is not ours or size <= GZIP_GROWTH_MAX * sizes[1]
+                side.remark = f", to {judged(f'{size:,} bytes', holds)}"
+            bars.compare_all(Pair(load.name, ours, nginx, load.bar), Pair(load.name, ours, haproxy))
 
 
 def p99_of(gets: Program) -> float:
-    return float(gets.times(GETS_A_SECOND * ROUND_SECONDS, 8)[2])
+    return float(gets.times(GETS_A_SECOND * FLOOD_SECONDS, 8)[2])
 
 
 def p99_during_flood(gets: Program, proxy: Proxy) -> float:
     """The flood has a fixed rate, so both proxies get the same one. No session is resumed."""
-    count = HANDSHAKES_A_SECOND * (ROUND_SECONDS + 1)
+    count = HANDSHAKES_A_SECOND * (FLOOD_SECONDS + 1)
     with subprocess.Popen(
             ["h2load", "--h1", "-c", str(count), "-n", str(count), "-T", "60",
              "-r", str(HANDSHAKES_A_SECOND // 100), "--rate-period", "10ms",
@@ -359,33 +352,10 @@ def flood_row(gets: Program, proxies: list[Proxy], rounds: int) -> str:
             f"| {theirs:,.0f} | {verdict(ours / theirs, [a / b for a, b in taken], FLOOD_BAR)} |")
 
 
-def bench_http(build: Path, rounds: int, word: str = "") -> tuple[str, float]:
-    """Returns the tables, and the highest share of the machine that other programs have used.
-    With `word`, only the rows of the first table whose names have it."""
-    loads = [x for x in LOADS if word in x.name]
-    if not loads:
-        fail(f"no row of the table http has '{word}' in its name")
-    rows, busy = [HEAD], 0.0
-    with tempfile.TemporaryDirectory(prefix="troupe-bench-http-") as name:
-        folder = Path(name)
-        write_files(folder)
-        with (started(build, folder) as (servers, node, proxies),
-              resp_load(build, node, GET, 1, "--keys", KEYS, "--rate", GETS_A_SECOND) as gets):
-            fill(build, node, SET, KEYS)
-            wait_until_idle(node)
-            for proxy in proxies:
-                for load in loads:
-                    if load.is_cached:
-                        run("curl", "-sS", "--noproxy", "*", proxy.url(load))
-                    check(proxy, load, folder)
-            known = Side("all", lambda _: None, [servers, gets, *(x.process for x in proxies)])
-            for load in loads:
-                others = Others(known)
-                rows.append(cpu_row(proxies, load, rounds))
-                busy = max(busy, others.share())
-                tell(rows[-1])
-            if not word:
-                others = Others(known)
-                rows += ["", FLOOD_HEAD, flood_row(gets, proxies[:2], rounds)]
-                busy = max(busy, others.share())
-    return "\n".join(rows), busy
+def bench_flood(build: Path, rounds: int) -> tuple[str, float]:
+    with (tempfile.TemporaryDirectory(prefix="troupe-bench-http-") as folder,
+          started(build, Path(folder)) as (servers, node, proxies),
+          resp_load(build, node, GET, 1, "--keys", KEYS, "--rate", GETS_A_SECOND) as gets):
+        fill(build, node, SET, KEYS)
+        others = Others(servers, gets, *(x.process for x in proxies))
+        return f"{FLOOD_HEAD}\n{flood_row(gets, proxies[:2], rounds)}", others.share()

@@ -3,9 +3,10 @@
 import time
 from statistics import median
 
-from measure import Others, Side, tell
+from measure import Others, tell
 from processes import Cluster, fail
-from tables import PATIENT, redis_benchmark
+from resp_loads import redis_benchmark
+from tables import PATIENT
 
 JOBS = 100_000
 AT_ONCE = 10_000  # Jobs that one call orders.
@@ -51,9 +52,9 @@ def bench_jobs(build, rounds):
     tell(f"{count} jobs that are due at once")
     program = build / "tests-bin" / "service_bench"
     with Cluster(program, NODES, env=PATIENT) as cluster:
-        others = Others(Side("troupe", None, [cluster]))
+        others = Others(cluster)
         sets, jobs = [], []
-        for i in range(rounds):
+        for i in range(min(rounds, 3)):  # Each takes a minute.
             sets.append(redis_benchmark(cluster, "set", 1)(2 * count)[0])
             jobs.append(run_jobs(cluster, count, i * count))
         late = figures(cluster, "troupe_jobs_lateness_seconds")

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from bars import Bar, Bars, judged
-from measure import cpu_seconds, tell
+from measure import becomes_idle, cpu_seconds, tell
 from processes import Cluster, Redis, fail
 from resp_loads import GET, SET, Server, fill, resp_load, resp_side
 from yardsticks import from_conda_forge
@@ -34,15 +34,11 @@ def key_counts(rounds: int) -> tuple[int, ...]:
 
 def await_rest(server: Server) -> None:
     """Until it has merged the files that it has written."""
-    for _ in range(300):
-        before = cpu_seconds([server])
-        time.sleep(2)
-        if cpu_seconds([server]) - before < 0.1:
-            return
-    fail("a server still computes ten minutes after the last write")
+    if not becomes_idle([server], 2, tries=300, share=0.05):
+        fail("a server still computes ten minutes after the last write")
 
 
-def compare_large_reads(build: Path, table: Bars) -> None:
+def bench_large_reads(build: Path, table: Bars) -> None:
     program = from_conda_forge(build, "kvrocks")
     caches = {"TROUPE_STORAGE_ROW_TABLE_BYTES": f"{ROW_TABLE_MIB} MiB",
               "TROUPE_STORAGE_BLOCK_CACHE_BYTES": f"{BLOCK_CACHE_MIB} MiB"}
@@ -206,11 +202,11 @@ def large_hash(build: Path) -> Iterator[str]:
                f"| {cost:.1f} and {small[command]:.1f} us, ratio {ratio} | 2")
 
 
-def bench_large(build: Path, rounds: int) -> str:
+def bench_large(build: Path, rounds: int) -> tuple[str, None]:
     lines = ["| what | measured | limit |", "|---|---|---|"]
     for rows in (many_keys(build, key_counts(rounds)[-1]), bulk_load(build), expiring_keys(build),
                  large_hash(build)):
         for row in rows:
             lines.append(f"| {row} |")
             tell(lines[-1])
-    return "\n".join(lines)
+    return "\n".join(lines), None

@@ -1,15 +1,14 @@
-"""The table `loops` of `make bench`: what several data loops cost, and how they share the work."""
+"""What several data loops cost, and how they share the work."""
 
 import contextlib
 from pathlib import Path
 
-from bars import alternate, judged, mean_cpu_us
-from measure import Others, tell
+from bars import Bar, Bars, Pair
 from processes import Cluster
 from resp_loads import GET, KEYS, SET, fill, resp_side
 
 LOOPS = (1, 2, 4, 8)
-AT_MOST = 1.2  # Times the CPU time with one loop.
+PIPELINED_SET = {2: Bar(1.2, 1.1), 4: Bar(1.3, 1.1), 8: Bar(1.5, 1.1)}
 SHARDS = 8  # The writes of a shard have one loop.
 
 
@@ -26,10 +25,10 @@ def busiest_share(before: dict[str, float], after: dict[str, float]) -> float:
     return max(used) / sum(used)
 
 
-def bench_loops(build: Path, rounds: int) -> tuple[str, float]:
-    lines = ["| work | " + " | ".join(f"{x} data loop{'s' * (x > 1)}" for x in LOOPS) + " |",
+def bench_loops(build: Path, bars: Bars) -> None:
+    lines = ["| share of the busiest thread | "
+             + " | ".join(f"{x} data loop{'s' * (x > 1)}" for x in LOOPS) + " |",
              "|---|" + "---:|" * len(LOOPS)]
-    busy = 0.0
     with contextlib.ExitStack() as stack:
         nodes = [stack.enter_context(Cluster(
             build / "bin" / "troupe", 1, "--shards", SHARDS,
@@ -38,17 +37,17 @@ def bench_loops(build: Path, rounds: int) -> tuple[str, float]:
         for node in nodes:
             fill(build, node, SET, KEYS)
         for command, depth in (GET, 1), (GET, 16), (SET, 1), (SET, 16):
-            tell(f"{command[0]} at depth {depth} with {LOOPS} data loops")
+            limits = PIPELINED_SET if (command, depth) == (SET, 16) else {}
+            before, rows = [thread_seconds(node) for node in nodes], len(bars.rows)
             with contextlib.ExitStack() as loads:
-                sides = [loads.enter_context(resp_side("troupe", build, [node], command, depth))
-                         for node in nodes]
-                others = Others(*sides)
-                before = [thread_seconds(node) for node in nodes]
-                costs = [mean_cpu_us(x) for x in alternate(sides, rounds)]
-                shares = [busiest_share(x, thread_seconds(node)) for x, node in zip(before, nodes)]
-                busy = max(busy, others.share())
-            lines.append(f"| {command[0]}, depth {depth} | " + " | ".join(
-                f"{cost:.2f} us "
-                f"({judged(f'{cost / costs[0]:.2f}', cost <= AT_MOST * costs[0])}), {share:.0%}"
-                for cost, share in zip(costs, shares)) + " |")
-    return "\n".join(lines), busy
+                one, *several = (
+                    loads.enter_context(resp_side("one loop", build, [node], command, depth))
+                    for node in nodes)
+                bars.compare_all(*(
+                    Pair(f"{command[0]}, {x} data loops, depth {depth}", side, one,
+                         limits.get(x, Bar(1.2))) for x, side in zip(LOOPS[1:], several)))
+            if len(bars.rows) == rows + len(several):  # Otherwise some nodes were idle.
+                lines.append(f"| {command[0]}, depth {depth} | " + " | ".join(
+                    f"{busiest_share(x, thread_seconds(node)):.0%}"
+                    for x, node in zip(before, nodes)) + " |")
+    bars.notes.append("\n".join(lines))

@@ -1,46 +1,137 @@
-"""Compares two sides in alternating rounds, and watches whether the machine is busy."""
+"""Measures CPU time in alternating rounds, and watches whether the machine is busy."""
 
+import contextlib
 import os
 import resource
 import sys
 import time
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from statistics import median
-from typing import Callable
+from typing import Any, NamedTuple, Protocol
 
-ROUND_SECONDS = 2
-BUSY = 0.05  # Share of the machine's CPU time that others may use before we warn.
-HEAD = ("| what | per second | p50 us | CPU us | yardstick | per second | p50 us | CPU us "
-        "| ratio | lowest to highest |\n|---|---:|---:|---:|---|---:|---:|---:|---:|---:|")
+ROUND_SECONDS = 1.5
+COUNT_MIN = 250  # Some clients refuse fewer operations than connections.
+KTHREADD = "2"
+DISK_THREADS = ("kworker", "jbd2", "xfs", "btrfs")
 
 
-def tell(text):
+def tell(text: str) -> None:
     print(f"bench: {text}", file=sys.stderr, flush=True)
 
 
-@dataclass
+class Running(Protocol):
+    def pids(self) -> list[int]: ...
+
+
+class Round(NamedTuple):
+    cpu_us: float
+    rate: float
+    p50_us: float = 0  # If the client tells it.
+
+
+@dataclass(eq=False)
 class Side:
     name: str
-    run: Callable  # Takes a number of operations; returns their seconds and p50 in us.
-    processes: list  # Their CPU time counts.
-    clients: tuple = ()  # Other programs of the benchmark that run all the time: theirs does not.
+    run: Callable[..., Any]  # Takes a number of operations; returns their seconds and p50 in us.
+    processes: Sequence[Running]  # Their CPU time counts.
+    clients: Sequence[Running] = ()  # Other programs that run all the time: theirs does not.
+    remark: str = ""  # For its row.
+    has_disk: bool = True  # False for a proxy, since the writes are those of its servers.
 
-    def measure(self, count):
-        """Operations per second, p50 in us, and CPU time per operation in us."""
-        before = cpu_seconds(self.processes)
-        seconds, p50 = self.run(count)
-        return count / seconds, p50, 1e6 * (cpu_seconds(self.processes) - before) / count
+    def warm_up(self, seconds: float) -> None:
+        """Finds the count that fills a round. Ends with a round, whose late work the next gets."""
+        count = COUNT_MIN
+        # Short runs mislead: with a cluster, redis-benchmark takes 250 ms for any small count.
+        while (took := self.run(count)[0]) < seconds / 3:
+            count *= 4 if took < seconds / 5 else 2
+        count = max(COUNT_MIN, int(count * seconds / took))
+        self.count = max(COUNT_MIN, int(count * seconds / self.run(count)[0]))
+        self.used = seconds_with_children(self.processes)
+
+    def take_round(self, is_shared: bool) -> Round:
+        """Work that a server does after a round, such as writing its files, counts for its next
+        round, unless another side uses the same processes."""
+        before = seconds_with_children(self.processes) if is_shared else self.used
+        kernel = disk_threads()
+        seconds, p50 = self.run(self.count)
+        self.used = seconds_with_children(self.processes)
+        cpu = self.used - before + (disk_seconds_since(kernel) if self.has_disk else 0)
+        return Round(1e6 * cpu / self.count, self.count / seconds, p50)
 
 
-def cpu_seconds(processes):
+class TimedSide(Side):
+    """Its `run` takes seconds and returns a Round. For clients that take no count, and for work
+    of which only a part counts."""
+
+    def warm_up(self, seconds: float) -> None:
+        self.seconds = seconds
+        self.run(seconds / 2)
+
+    def take_round(self, is_shared: bool) -> Round:
+        return self.run(self.seconds)
+
+
+def alternate(sides: Sequence[Side], rounds: int, seconds: float) -> dict[Side, list[Round]]:
+    processes = [x for side in sides for x in side.processes]
+    # A new node prepares its log files, and a used one may still merge those of the last load.
+    becomes_idle(processes, seconds / 6, tries=20, share=0.15)
+    for side in sides:
+        side.warm_up(seconds)
+    result: dict[Side, list[Round]] = {side: [] for side in sides}
+    for side in list(sides) * rounds:
+        result[side].append(side.take_round(any(processes.count(x) > 1 for x in side.processes)))
+    return result
+
+
+def mean_cpu_us(rounds: list[Round]) -> float:
+    """Not the median, which would leave out work that only some rounds have."""
+    return sum(x.cpu_us for x in rounds) / len(rounds)
+
+
+def becomes_idle(processes: Sequence[Running], seconds: float, tries: int, share: float) -> bool:
+    """Waits until they have used less than this share of a core for these seconds."""
+    for _ in range(tries):
+        before = cpu_seconds(processes)
+        time.sleep(seconds)
+        if cpu_seconds(processes) - before < share * seconds:
+            return True
+    return False
+
+
+def pids_of(processes: Iterable[Running]) -> set[int]:
+    return {pid for process in processes for pid in process.pids()}
+
+
+def cpu_seconds(processes: Iterable[Running]) -> float:
     """What these have used so far, in user and kernel mode."""
     # The number of the clock that clock_getcpuclockid(3) returns.
-    return sum(time.clock_gettime(~pid << 3 | 2)
-               for process in processes for pid in process.pids())
+    return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids_of(processes))
 
 
-def context_switches(process):
+def seconds_with_children(processes: Sequence[Running]) -> float:
+    """With the children that have ended, in which Redis and Valkey rewrite their logs."""
+    ticks = sum(int(x) for pid in pids_of(processes)
+                for x in Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[13:15])
+    return cpu_seconds(processes) + ticks / os.sysconf("SC_CLK_TCK")
+
+
+def disk_threads() -> dict[str, float]:
+    """The CPU time of each thread of the kernel that does a part of the writes to a disk."""
+    result = {}
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # It has ended.
+            name, rest = (process / "stat").read_text().rsplit(")", 1)
+            if rest.split()[1] == KTHREADD and any(x in name for x in DISK_THREADS):
+                result[process.name] = int((process / "schedstat").read_text().split()[0]) / 1e9
+    return result
+
+
+def disk_seconds_since(before: dict[str, float]) -> float:
+    return sum(x - before.get(pid, 0) for pid, x in disk_threads().items())
+
+
+def context_switches(process: Running) -> int:
     """How often its threads have left a processor so far, willingly or not."""
     return sum(int(line.split()[1]) for pid in process.pids()
                for status in Path(f"/proc/{pid}/task").glob("*/status")
@@ -48,7 +139,7 @@ def context_switches(process):
                if "ctxt_switches" in line)
 
 
-def machine_seconds():
+def machine_seconds() -> float:
     """CPU time of the whole machine so far, with what its host took away."""
     user, nice, system, _, _, irq, softirq, steal = map(
         int, Path("/proc/stat").read_text(encoding="utf-8").split()[1:9])
@@ -56,60 +147,17 @@ def machine_seconds():
 
 
 class Others:
-    """CPU time that other programs use, as a share of the machine's."""
+    """CPU time that other programs than the known ones use, as a share of the machine's."""
 
-    def __init__(self, *sides):
-        self.known = [x for side in sides for x in (*side.processes, *side.clients)]
-        self.since = time.monotonic()
-        self.used = self.seconds()
+    def __init__(self, *known: Running) -> None:
+        self.known = known
+        self.since, self.used, self.kernel = time.monotonic(), self.seconds(), disk_threads()
 
-    def seconds(self):
-        own = (resource.getrusage(who) for who in
-               (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
-        return (machine_seconds() - cpu_seconds(self.known)
+    def seconds(self) -> float:
+        own = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+        return (machine_seconds() - seconds_with_children(self.known)
                 - sum(x.ru_utime + x.ru_stime for x in own))
 
-    def share(self):
-        available = (time.monotonic() - self.since) * os.cpu_count()
-        return max(0, (self.seconds() - self.used) / available)
-
-
-class Comparison:
-    """The rows of one table."""
-
-    def __init__(self, rounds):
-        self.rounds = rounds
-        self.rows = []
-        self.notes = []  # Paragraphs below the table.
-        self.busy = 0  # The highest share of others in any row.
-
-    def count_for(self, side):
-        """As many operations as fill a round. Warms up, too."""
-        count = 1_000
-        while True:
-            seconds, _ = side.run(count)
-            if seconds > ROUND_SECONDS / 4:
-                return int(count * ROUND_SECONDS / seconds)
-            count *= 4
-
-    def add(self, what, ours, theirs):
-        """Returns the CPU time of an operation of both sides, in each round."""
-        tell(f"{what}, against {theirs.name}")
-        sides = ours, theirs
-        counts = [self.count_for(side) for side in sides]
-        others = Others(ours, theirs)
-        rounds = [[side.measure(count) for side, count in zip(sides, counts)]
-                  for _ in range(self.rounds)]
-        busy = others.share()
-        if busy > BUSY:
-            tell(f"the machine is busy: others used {busy:.0%} of its CPU time")
-        self.busy = max(self.busy, busy)
-        a, b = ("{:,.0f} | {:,.0f} | {:,.1f}".format(*map(median, zip(*taken)))
-                for taken in zip(*rounds))
-        ratios = [x[0] / y[0] for x, y in rounds]
-        self.rows.append(f"| {what} | {a} | {theirs.name} | {b} | {median(ratios):.2f} "
-                         f"| {min(ratios):.2f} to {max(ratios):.2f} |")
-        return [(x[2], y[2]) for x, y in rounds]
-
-    def table(self):
-        return "\n\n".join(["\n".join([HEAD, *self.rows]), *self.notes])
+    def share(self) -> float:
+        available = (time.monotonic() - self.since) * (os.cpu_count() or 1)
+        return max(0, (self.seconds() - self.used - disk_seconds_since(self.kernel)) / available)

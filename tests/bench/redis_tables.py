@@ -1,17 +1,15 @@
-"""The tables `redis` and `collections` of `make bench`."""
+"""Lists, sorted sets and scripts next to Redis, and large collections next to small ones."""
 
-import os
 import time
-from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
-from statistics import median
 from typing import NamedTuple
 
-from bars import judged
-from measure import Comparison, Others, Side, cpu_seconds, tell
+from bars import Bar, Bars
+from data_table import DURABLE, compare_command
+from measure import Round, TimedSide, cpu_seconds
 from processes import Cluster, Redis, fail, run
-from resp_loads import GET, KEYS, SET, Server, fill, resp_load, resp_side
-from tables import DURABLE
+from resp_loads import Server, fill, resp_load
 
 HOT_KEYS = 1_000
 STOCK_SCRIPT = ("if tonumber(redis.call('get', KEYS[1])) < 1 then return 0 end "
@@ -20,17 +18,8 @@ LOADS = {"LPUSH": ("LPUSH", "KEY", "VALUE"), "ZADD": ("ZADD", "KEY", "NUMBER", "
          "stock script": ("EVALSHA", "DIGEST", "1", "KEY")}
 
 SMALL, LARGE = 1_000, 1_000_000
-TIMES_MAX = 3
 DEPTH, CONNECTIONS = 25, 8
 BATCHES = 40  # Of an order that changes the size; then that is undone.
-ROUND_SECONDS = 1
-
-
-class ShortComparison(Comparison):
-    """Rounds of a second, so that twelve rows take less than three minutes."""
-
-    def count_for(self, side: Side) -> int:
-        return int(super().count_for(side)) // 2
 
 
 def ask(server: Server, *words: object) -> str:
@@ -45,42 +34,21 @@ def wait_for_collections(cluster: Cluster) -> None:
         time.sleep(0.2)
 
 
-def compare_load(comparison: Comparison, build: Path, what: str, command: Sequence[str],
-                 ours: Cluster, theirs: Server, name: str, *flags: object,
-                 depths: Sequence[int] = (1, 16)) -> None:
-    for depth in depths:
-        with (resp_side("troupe", build, [ours], command, depth, *flags) as a,
-              resp_side(name, build, [theirs], command, depth, *flags) as b):
-            comparison.add(f"{what}, depth {depth}", a, b)
-
-
-def bench_redis(build: Path, rounds: int) -> tuple[str, float]:
-    comparison = ShortComparison(rounds)
-    program = build / "bin" / "troupe"
-    with Redis(*DURABLE) as redis, Cluster(program, 1) as cluster:
-        name = "redis-server, appendfsync always"
+def bench_redis(build: Path, bars: Bars) -> None:
+    with Redis(*DURABLE) as redis, Cluster(build / "bin" / "troupe", 1) as cluster:
         wait_for_collections(cluster)
         digest = [ask(x, "script", "load", STOCK_SCRIPT) for x in (redis, cluster)][0]
         for database, (what, command) in enumerate(LOADS.items(), 1):
             words = [digest if x == "DIGEST" else x for x in command]
             for server in (redis, cluster) if digest in words else ():
                 fill(build, server, ("SET", "KEY", str(10**12)), HOT_KEYS, "--database", database)
-            compare_load(comparison, build, what, words, cluster, redis, name,
-                         "--keys", HOT_KEYS, "--database", database)
+            compare_command(build, bars, what, words, cluster, [redis],
+                            {1: None, 16: Bar(1.7, 1.0)},
+                            "--keys", HOT_KEYS, "--database", database)
         # In database 0, a write waits for the earlier ones of its connection to other shards.
         for keys, what in (1, "one key"), (HOT_KEYS, "keys of all shards"):
-            compare_load(comparison, build, f"LPUSH in database 0, {what}", LOADS["LPUSH"],
-                         cluster, redis, name, "--keys", keys, depths=[16])
-    if earlier := os.environ.get("EARLIER_TROUPE"):
-        with Cluster(program, 1) as ours, Cluster(earlier, 1) as theirs:
-            for server in ours, theirs:
-                fill(build, server, SET, KEYS)
-            for load in GET, SET:
-                compare_load(comparison, build, f"{load[0]} in database 0", load, ours, theirs,
-                             "the earlier troupe")
-    else:
-        tell("GET and SET are left out: EARLIER_TROUPE names no program to compare with")
-    return comparison.table(), comparison.busy
+            compare_command(build, bars, f"LPUSH in database 0, {what}", LOADS["LPUSH"], cluster,
+                            [redis], {16: None}, "--keys", keys)
 
 
 class Work(NamedTuple):
@@ -114,8 +82,7 @@ def fill_collection(build: Path, cluster: Cluster, work: Work, size: int) -> Non
         load.order(size // (count * depth), CONNECTIONS)
 
 
-def collection_round(build: Path, cluster: Cluster, work: Work, size: int) -> tuple[float, float]:
-    """Returns the time and the CPU time of a command, in us."""
+def collection_round(build: Path, cluster: Cluster, work: Work, size: int, length: float) -> Round:
     keeps_size = not work.before and not work.after
     batches = 10 * BATCHES if keeps_size else BATCHES
     seconds = cpu = 0.0
@@ -123,7 +90,7 @@ def collection_round(build: Path, cluster: Cluster, work: Work, size: int) -> tu
     with (resp_load(build, cluster, words_of(work.command, work, size), DEPTH,
                     "--keys", size) as load,
           resp_load(build, cluster, words_of(work.before or "PING", work, size), DEPTH) as before):
-        until = time.monotonic() + ROUND_SECONDS
+        until = time.monotonic() + length
         while time.monotonic() < until:
             if work.before:
                 before.order(batches, CONNECTIONS)
@@ -133,34 +100,18 @@ def collection_round(build: Path, cluster: Cluster, work: Work, size: int) -> tu
             count += batches * DEPTH
             if work.after:
                 ask(cluster, *words_of(work.after, work, size))
-    return 1e6 * seconds / count, 1e6 * cpu / count
+    return Round(1e6 * cpu / count, count / seconds)
 
 
-def bench_collections(build: Path, rounds: int) -> tuple[str, float]:
-    lines = [f"| command | us with {SMALL:,} | with {LARGE:,} | ratio | lowest to highest "
-             f"| CPU us with {SMALL:,} | with {LARGE:,} | ratio |", "|---|" + "---:|" * 7]
-    busy = 0.0
+def bench_collections(build: Path, bars: Bars) -> None:
     with Cluster(build / "bin" / "troupe", 1) as cluster:
         wait_for_collections(cluster)
         filled = set()
         for work in WORKS:
-            name = work.command.split()[0]
-            tell(f"{name} with {LARGE:,} and {SMALL:,} elements")
-            for size in SMALL, LARGE:
-                if work.filling not in filled:
-                    fill_collection(build, cluster, work, size)
-                collection_round(build, cluster, work, size)  # Warms up.
+            for size in () if work.filling in filled else (SMALL, LARGE):
+                fill_collection(build, cluster, work, size)
             filled.add(work.filling)
-            others = Others(Side(name, print, [cluster]))
-            taken = [[collection_round(build, cluster, work, size) for size in (SMALL, LARGE)]
-                     for _ in range(rounds)]
-            busy = max(busy, others.share())
-            cells = [name]
-            for i in 0, 1:
-                ratios = [large[i] / small[i] for small, large in taken]
-                cells += [f"{median(x[side][i] for x in taken):.2f}" for side in (0, 1)]
-                cells.append(judged(f"{median(ratios):.2f}", median(ratios) <= TIMES_MAX))
-                if i == 0:
-                    cells.append(f"{min(ratios):.2f} to {max(ratios):.2f}")
-            lines.append(f"| {' | '.join(cells)} |")
-    return "\n".join(lines), busy
+            large, small = (
+                TimedSide(f"{x:,} elements", partial(collection_round, build, cluster, work, x),
+                          [cluster]) for x in (LARGE, SMALL))
+            bars.compare(f"{work.command.split()[0]}, {large.name}", large, small, Bar(3))

@@ -1,9 +1,10 @@
-"""Loads for servers that speak RESP, all from the same generator (resp_load.cpp)."""
+"""Loads for servers that speak RESP, from our generator (resp_load.cpp) or redis-benchmark."""
 
 import contextlib
 import json
+import re
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from measure import Side
@@ -11,6 +12,8 @@ from processes import Cluster, Program, Redis, run
 
 CONNECTIONS = 50
 KEYS = 100_000
+HASHES = 10_000
+VALUE_BYTES = 64
 SLOTS = 16_384
 SET = ("SET", "KEY", "VALUE")
 GET = ("GET", "KEY")
@@ -57,3 +60,27 @@ def fill(build: Path, server: Server, command: Sequence[str], keys: int, *flags:
     with resp_load(build, server, command, depth, "--keys", keys, "--in-order", *flags,
                    through_one=True) as load:
         return load.order(-(-keys // depth), CONNECTIONS)[0]
+
+
+def redis_benchmark(server: Server, test: str | Sequence[str],
+                    depth: int) -> Callable[[int], tuple[float, float]]:
+    """The same client for any server. It asks each node of a cluster for the node's own keys.
+
+    `test` is one of its own, or the words of a command behind the key."""
+    cluster = ["--cluster"] if isinstance(server, Cluster) and server.count > 1 else []
+    if isinstance(test, str):
+        what, keys = ["-t", test], KEYS
+    else:
+        tag = "{tag}" if cluster else ""  # The client puts the tag of a node there.
+        what, keys = [test[0], f"hash:{tag}__rand_int__", *test[1:]], HASHES
+
+    def measure(count: int) -> tuple[float, float]:
+        text = run("redis-benchmark", "-p", server.port, "-n", count, "-c", CONNECTIONS, "-P",
+                   depth, "-d", VALUE_BYTES, "-r", keys, "-q", *cluster, *what)
+        rate, p50 = map(float, re.findall(r"(\S+) requests per second, p50=(\S+)", text)[0])
+        if cluster:
+            # The client notices the end up to 250 ms late, so its last report before is better.
+            rate = max(rate, float(re.findall(r"\(overall: (\S+)\) avg", text)[-1]))
+        return count / rate, 1000 * p50
+
+    return measure

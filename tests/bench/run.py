@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""`make bench`: builds and measures troupe and its yardsticks, as ratios.
+"""`make bench`: builds and measures troupe and its peers.
 
-    run.py BUILD_DIR [--only TABLE] [--work NAME...] [--write docs/performance.md] [--quick]
-
-Prints each table and, with --write, replaces it in the page, where it stands between two marks.
+It prints the table of CPU time, and then the other figures. With --write, it replaces them in the
+docs, where each stands between two marks. Only a run of all groups replaces the table of CPU time.
 """
 
 import argparse
@@ -11,122 +10,156 @@ import os
 import platform
 import re
 import subprocess
+import sys
+from collections.abc import Callable
 from pathlib import Path
 
+import data_table
+import tables
+from bars import Bars
 from choice_table import bench_choices
-from engine_table import WORKS, bench_engine
+from earlier import NODES, AgainstEarlier, Group
 from grpc_table import bench_grpc
-from http_table import bench_http
+from http_table import bench_flood, bench_http
 from jobs_table import bench_jobs
-from large_data import bench_large
+from large_data import bench_large, bench_large_reads
 from loops_table import bench_loops
-from measure import BUSY, Comparison, tell
+from measure import ROUND_SECONDS, tell
 from messages_table import bench_messages
 from processes import run
 from redis_tables import bench_collections, bench_redis
 from sql_table import bench_sql
-from sql_tables_table import bench_sql_tables
-from stopped_node import bench_stopped_node
-from tables import (bench_calls, bench_entities, bench_get, bench_hashes, bench_keys,
-                    bench_membership, bench_remote_calls, bench_set)
+from sql_tables_table import bench_merges, bench_sql_tables
+from yardsticks import ROOT, build_release, versions
 from zookeeper_table import bench_zookeeper
 
-ROOT = Path(__file__).resolve().parents[2]
-COMPARISONS = {"get": bench_get, "set": bench_set, "hashes": bench_hashes,
-               "calls": bench_calls, "remote_calls": bench_remote_calls,
-               "entities": bench_entities, "messages": bench_messages,
-               "keys": bench_keys, "sql": bench_sql}
+TABLE_PAGE, FIGURES_PAGE = "docs/performance.md", "docs/reference/measurements.md"
+BUSY = 0.05  # Share of the machine's CPU time that others may use before we warn.
+HEADLINES = ("GET, depth 16", "SET, one node, depth 16", "SET, three nodes, depth 16")
+# The rows of the table of CPU time.
+GROUPS: dict[str, Group] = {
+    "messages": bench_messages, "entities": tables.bench_entities, "calls": tables.bench_calls,
+    "remote_calls": tables.bench_remote_calls, "release": tables.bench_release,
+    "keys": tables.bench_keys, "grpc": bench_grpc, "get": data_table.bench_get,
+    "large_reads": bench_large_reads, "set": data_table.bench_set,
+    "hashes": data_table.bench_hashes, "redis": bench_redis, "collections": bench_collections,
+    "loops": bench_loops, "http": bench_http, "sql": bench_sql, "sql_tables": bench_sql_tables,
+    "zookeeper": bench_zookeeper}
+# Each takes the rounds. It returns a text, and the share of other programs if it has watched them.
+FIGURES: dict[str, Callable[[Path, int], tuple[str, float | None]]] = {
+    "latency": data_table.bench_latency, "http": bench_flood, "choices": bench_choices,
+    "sql_tables": bench_merges, "jobs": bench_jobs, "endurance": tables.bench_endurance,
+    "large": bench_large, "membership": tables.bench_membership}
+ENGINE = ("get", "large_reads", "set", "hashes", "entities", "release", "latency", "endurance")
 
 
-def prepare(build):
+def prepare(build: Path) -> None:
     """Installs what only benchmarks need, and builds all programs."""
-    for command in ([ROOT / "tools" / "setup.sh", "bench"], ["cmake", build],
-                    ["cmake", "--build", build, "--target", "bench_programs",
-                     "-j", os.environ.get("JOBS", str(os.cpu_count()))]):
-        subprocess.run(command, check=True)
+    subprocess.run([ROOT / "tools" / "setup.sh", "bench"], check=True)
+    subprocess.run(["cmake", build], check=True)
+    subprocess.run(["cmake", "--build", build, "--target", "bench_programs",
+                    "-j", os.environ.get("JOBS", str(os.cpu_count()))], check=True)
 
 
-def machine():
+def conditions(build: Path, rounds: str, busy: float | None) -> str:
+    """The program names its commit itself, because the checkout may be at another one."""
     model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text(encoding="utf-8"))
-    commit = subprocess.run(["git", "-C", str(ROOT), "rev-parse", "--short", "HEAD"],
-                            capture_output=True, text=True, check=False).stdout.strip()
-    compiler = run("clang++-19", "--version").split("\n", 1)[0]
-    return (f"{os.cpu_count()} cores ({model[1] if model else platform.machine()}), {compiler}, "
-            f"RelWithDebInfo with assertions, commit {commit or 'none'}")
-
-
-def compare(name, build, rounds, options):
-    if name == "engine":
-        return with_conditions(*bench_engine(build, rounds, options.work), rounds)
-    if name == "loops":
-        return with_conditions(*bench_loops(build, rounds), rounds)
-    if name == "redis":
-        return with_conditions(*bench_redis(build, rounds), rounds)
-    if name == "collections":
-        return with_conditions(*bench_collections(build, rounds), rounds)
-    if name == "large":
-        return f"Taken on {machine()}.\n\n{bench_large(build, rounds)}"
-    if name == "grpc":
-        return with_conditions(*bench_grpc(build, rounds), rounds)
-    if name == "http":
-        return with_conditions(*bench_http(build, rounds, options.row), rounds)
-    if name == "jobs":
-        rounds = min(rounds, 3)  # Each takes a minute.
-        return with_conditions(*bench_jobs(build, rounds), rounds)
-    if name == "zookeeper":
-        return with_conditions(*bench_zookeeper(build, rounds), rounds)
-    if name == "sql_tables":
-        return with_conditions(*bench_sql_tables(build, rounds), rounds)
-    if name == "choices":
-        return with_conditions(*bench_choices(build, rounds), rounds)
-    comparison = Comparison(rounds)
-    COMPARISONS[name](build, comparison)
-    return with_conditions(comparison.table(), comparison.busy, rounds)
-
-
-def with_conditions(table, busy, rounds):
+    compiler, program = (run(*x).split("\n", 1)[0] for x in (
+        ("clang++-19", "--version"), (build / "bin" / "troupe", "version")))
+    text = (f"Taken on {os.cpu_count()} cores ({model[1] if model else platform.machine()}), "
+            f"{compiler}, RelWithDebInfo with assertions, {program}; rounds: {rounds}.")
+    if busy is None:
+        return text
     warning = "**The machine was busy.** " if busy > BUSY else ""
-    return (f"Taken on {machine()}; rounds: {rounds}. {warning}Other programs used up "
-            f"to {busy:.1%} of the CPU time.\n\n{table}")
+    return f"{text} {warning}Other programs used up to {busy:.1%} of the CPU time."
 
 
-def write_page(path, part, text):
+def write_part(path: Path, part: str, text: str) -> None:
     begin, end = f"<!-- {part} -->", f"<!-- end of {part} -->"
-    page = path.read_text(encoding="utf-8")
-    before, rest = page.split(begin)
-    after = rest.split(end)[1]
-    path.write_text(f"{before}{begin}\n{text}\n{end}{after}", encoding="utf-8")
+    before, rest = path.read_text(encoding="utf-8").split(begin)
+    path.write_text(f"{before}{begin}\n{text}\n\n{end}{rest.split(end)[1]}", encoding="utf-8")
 
 
-def main():
-    names = ["engine", "large", "loops", "grpc",
-             *COMPARISONS, "redis", "collections", "choices", "http",
-             "jobs", "sql_tables", "zookeeper", "membership"]
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+def headlines(ratios: dict[tuple[str, str], float]) -> str:
+    worst = max(ratios, key=lambda x: ratios[x])
+    chosen = [x for x in ratios if x[0] in HEADLINES and x != worst]
+    return "\n".join(f"- {'The worst is ' * (x == worst)}{x[0]}: **{ratios[x]:.2f}** of {x[1]}"
+                     for x in (*chosen, worst))
+
+
+def measure_table(groups: list[str], bars: Bars, options: argparse.Namespace) -> None:
+    for name in groups:
+        tell(f"the group {name}")
+        with bars.attempt(f"the group `{name}`"):
+            if isinstance(bars, AgainstEarlier):
+                bars.run(GROUPS[name], options.build, options.earlier)
+            else:
+                GROUPS[name](options.build, bars)
+    head = (f"{conditions(options.build, f'{bars.rounds} of {bars.seconds:g} s', bars.busy)} "
+            f"Peers: {versions(options.build)}.")
+    print(bars.rates_table(), head, bars.table(), sep="\n\n", flush=True)
+    is_whole = groups == list(GROUPS) and not options.row and not options.earlier
+    if options.write and is_whole and bars.rows:
+        write_part(options.write / TABLE_PAGE, "cpu", f"{head}\n\n{bars.table()}")
+        write_part(options.write / FIGURES_PAGE, "rates", f"{head}\n\n{bars.rates_table()}")
+        write_part(options.write / "README.md", "headlines", headlines(bars.ratios))
+    elif options.write:
+        tell(f"{TABLE_PAGE} stays as it is: only a run of all rows against the peers replaces it")
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
-    parser.add_argument("--only", choices=names, help="the only table to measure")
-    parser.add_argument("--work", nargs="+", choices=WORKS, default=list(WORKS),
-                        help="the only rows of the table engine to measure")
-    parser.add_argument("--row", default="", metavar="WORD",
-                        help="of the table http, measure only the rows with this in their names")
-    parser.add_argument("--write", type=Path, help="the page whose tables to replace")
-    parser.add_argument("--quick", action="store_true",
-                        help="one round instead of five, and shorter loads")
+    names = dict.fromkeys([*GROUPS, *FIGURES])
+    parser.add_argument("--only", nargs="+", choices=["cpu", "engine", *names], metavar="NAME",
+                        default=["cpu", *FIGURES], help="of %(choices)s; cpu is all groups")
+    parser.add_argument("--row", default="", metavar="TEXT",
+                        help="measure only the rows with this in their names")
+    parser.add_argument("--earlier", type=Path, metavar="BUILD",
+                        help="compare each row with this build, in place of its peer")
+    parser.add_argument("--write", type=Path, metavar="ROOT", help="the checkout with the docs")
+    parser.add_argument("--no-build", action="store_true", help="take the programs as they are")
+    parser.add_argument("--seconds", type=float, default=ROUND_SECONDS, help="of a row's round")
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--quick", dest="rounds", action="store_const", const=1,
+                        help="one round, and shorter loads")
     options = parser.parse_args()
-    load = os.getloadavg()[0]
-    if load > 0.5:
+    if options.rounds < 1 or options.seconds <= 0:
+        parser.error("--rounds and --seconds must be positive")
+    if options.earlier and not any((options.earlier / x).exists() for x in NODES):
+        parser.error(f"{options.earlier} has neither {' nor '.join(NODES)}")
+    return options
+
+
+def main() -> int:
+    options = parse_options()
+    if (load := os.getloadavg()[0]) > 0.5:
         tell(f"the machine is busy, or was a minute ago: its load average is {load:.1f}")
-    prepare(options.build)
-    rounds, scale = (1, 10) if options.quick else (5, 1)
-    for name in [options.only] if options.only else names:
-        text = (bench_membership(options.build / "tests-bin" / "membership_bench", scale)
-                + "\n\n" + bench_stopped_node(options.build, rounds)
-                if name == "membership" else compare(name, options.build, rounds, options))
-        print(text, flush=True)
-        if options.write:
-            write_page(options.write, name, text)
+    names = {*options.only, *(ENGINE if "engine" in options.only else ())}
+    bars = (AgainstEarlier if options.earlier else Bars)(options.rounds, options.seconds,
+                                                         options.row)
+    if not options.no_build:
+        prepare(options.build)
+        if "release" in options.only:
+            with bars.attempt("release 0.2"):
+                build_release(options.build)
+    if groups := [x for x in GROUPS if names & {x, "cpu"}]:
+        measure_table(groups, bars, options)
+    figures = [x for x in FIGURES if x in names and not options.row and not options.earlier]
+    for name in figures:
+        with bars.attempt(name):
+            text, busy = FIGURES[name](options.build, options.rounds)
+            text = f"{conditions(options.build, options.rounds, busy)}\n\n{text}"
+            print(f"\n{text}", flush=True)
+            if options.write:
+                write_part(options.write / FIGURES_PAGE, name, text)
+    for gap in bars.gaps:
+        tell(gap)
+    if not bars.rows and not figures:
+        tell("no row was measured")
+        return 1
+    return int(bars.has_failed)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -1,5 +1,4 @@
-"""The table `sql` of `make bench`: sysbench through the SQL port, directly at the master, and
-through HAProxy."""
+"""sysbench through the SQL port, through HAProxy, and directly at the master."""
 
 import re
 import socket
@@ -7,8 +6,8 @@ import subprocess
 import sys
 import time
 from pathlib import Path
-from statistics import median
 
+from bars import Pair
 from measure import Side
 from processes import Cluster, fail, free_base_port
 
@@ -66,7 +65,7 @@ def run_sysbench(port, test, *options):
     return measure
 
 
-def bench_sql(programs, comparison):
+def bench_sql(programs, bars):
     with MariadbGroup(free_base_port()) as group:
         port = free_base_port()
         with Cluster(programs / "bin" / "troupe", 1, env=group.settings(port)) as cluster, \
@@ -74,15 +73,10 @@ def bench_sql(programs, comparison):
             prepared = sysbench(group.ports[0], "oltp_read_write", "prepare")
             if prepared.returncode != 0:
                 fail(prepared.stdout + prepared.stderr)
-            ratios = []
             for what, (test, *options) in TESTS.items():
-                ours = Side("troupe", run_sysbench(port, test, *options), [cluster], (group,))
-                times = comparison.add(
-                    what, ours,
-                    Side("HAProxy", run_sysbench(haproxy.port, test, *options), [haproxy]))
-                ratios.append(f"{median(x / y for x, y in times):.2f} for {what}")
-                comparison.add(
-                    what, ours,
-                    Side("the master itself", run_sysbench(group.ports[0], test, *options), []))
-            comparison.notes.append(
-                f"CPU time of the node, divided by HAProxy's: {'; '.join(ratios)}.")
+                ours = Side("troupe", run_sysbench(port, test, *options), [cluster], (group,),
+                            has_disk=False)
+                peers = (Side("HAProxy", run_sysbench(haproxy.port, test, *options), [haproxy],
+                              has_disk=False),
+                         Side("no proxy", run_sysbench(group.ports[0], test, *options), []))
+                bars.compare_all(*(Pair(f"SQL, {what}", ours, x) for x in peers))

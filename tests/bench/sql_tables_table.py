@@ -1,9 +1,9 @@
-"""The table `sql_tables` of `make bench`: what a key costs the node, and how the time of a merge
-grows with its rows."""
+"""Split SQL tables: what a key costs the node, and how the time of a merge grows with its rows."""
 
 import contextlib
 import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from statistics import median
 from typing import Any, Callable
@@ -33,7 +33,10 @@ MERGES = {"GROUP BY": "select name, avg(price) from {table} group by name order 
 
 class Processes:
     def __init__(self, pids: Callable[[], list[int]]) -> None:
-        self.pids = pids
+        self.find = pids
+
+    def pids(self) -> list[int]:
+        return self.find()
 
 
 def compare_keys(bars: Bars, cluster: Any) -> None:
@@ -49,8 +52,8 @@ def compare_keys(bars: Bars, cluster: Any) -> None:
             ours, theirs = (
                 Side("a table that is not split",
                      run_sysbench(cluster.port, test, f"--mysql-db={x}", f"--db-ps-mode={mode}"),
-                     [node], (servers,)) for x in ("split", "whole"))
-            bars.compare(f"{statement} with the key, {form}", ours, theirs, KEYED)
+                     [node], (servers,), has_disk=False) for x in ("split", "whole"))
+            bars.compare(f"{statement} by key in a split table, {form}", ours, theirs, KEYED)
 
 
 def fill(session: Any, table: str) -> None:
@@ -94,15 +97,22 @@ def measure_merges(session: Any, rounds: int) -> str:
     return "\n".join(lines)
 
 
-def bench_sql_tables(build: Path, rounds: int) -> tuple[str, float]:
-    """The tables, and the share of the CPU time that other programs used."""
+@contextlib.contextmanager
+def started(build: Path) -> Iterator[Any]:
     local_cluster.TROUPE = str(build / "bin" / "troupe")
-    bars = Bars(rounds)
     with ShardedGroups(options="innodb-buffer-pool-size = 128M\n",
                        TROUPE_SQL_TRANSACTIONS="several") as cluster:
         cluster.create_database("whole")
         cluster.shard("split", *(f"{x} --key id" for x in ("sbtest1", *ROWS)), slots=SLOTS)
+        yield cluster
+
+
+def bench_sql_tables(build: Path, bars: Bars) -> None:
+    with started(build) as cluster:
         compare_keys(bars, cluster)
-        with contextlib.closing(Session(cluster.port, "app", "a", "split")) as session:
-            bars.notes.append(measure_merges(session, rounds))
-    return bars.table(), bars.busy
+
+
+def bench_merges(build: Path, rounds: int) -> tuple[str, None]:
+    with (started(build) as cluster,
+          contextlib.closing(Session(cluster.port, "app", "a", "split")) as session):
+        return measure_merges(session, rounds), None

@@ -52,14 +52,19 @@ def versions(build: Path) -> str:
 
 
 def service_bench_of_release(build: Path) -> Path:
-    """Builds it from the history of this repository, unless RELEASE_BUILD names a build."""
-    sources = build.resolve() / "yardsticks" / RELEASE
     given = os.environ.get("RELEASE_BUILD")
-    program = Path(given or sources / "build") / "tests-bin" / "service_bench"
-    if program.exists():
-        return program
-    if given:
-        raise Missing(f"RELEASE_BUILD is set, but {program} does not exist")
+    program = Path(given or build / "yardsticks" / RELEASE / "build") / "tests-bin/service_bench"
+    if not program.exists():
+        raise Missing(f"RELEASE_BUILD is set, but {program} does not exist" if given else
+                      "release 0.2 is not built; `make bench BENCH=release` builds it")
+    return program
+
+
+def build_release(build: Path) -> None:
+    """From the history of this repository, unless RELEASE_BUILD names a build."""
+    sources = build.resolve() / "yardsticks" / RELEASE
+    if os.environ.get("RELEASE_BUILD") or (sources / "build/tests-bin/service_bench").exists():
+        return
     tell(f"building commit {RELEASE} in {sources}; that takes a while, but only once")
     sources.mkdir(parents=True, exist_ok=True)
     must_succeed("git", "archive", "--output", sources / "sources.tar", RELEASE)
@@ -67,4 +72,3 @@ def service_bench_of_release(build: Path) -> Path:
     must_succeed("cmake", "--preset", "release", cwd=sources)
     must_succeed("cmake", "--build", "build", "--target", "service_bench",
                  "-j", os.environ.get("JOBS", str(os.cpu_count())), cwd=sources)
-    return program

@@ -1,14 +1,16 @@
-"""The table `zookeeper` of `make bench`: how soon 1,000 watchers have a new provider's name."""
+"""What it costs to tell 1,000 watchers a new provider's name, next to ZooKeeper."""
 
 import resource
 import select
 import sys
 import tempfile
 import time
+from functools import partial
 from pathlib import Path
-from statistics import median
+from statistics import mean, median
 
-from measure import Others, Side, cpu_seconds, tell
+from bars import Bars
+from measure import Round, TimedSide, cpu_seconds
 from processes import fail
 
 sys.path.append(str(Path(__file__).resolve().parents[1]))
@@ -21,8 +23,6 @@ WARM_UP = 45  # Pairs of changes, for the compiler of the JVM.
 FOLDER = "/providers"
 LIST = zk.jute(zk.jute((0, zk.CHILDREN2, FOLDER, True)))
 EVENT_BYTES = 32 + len(FOLDER)
-HEAD = ("| servers | providers | troupe, ms | CPU, ms | ZooKeeper, ms | CPU, ms | ratio |\n"
-        "|---:|---:|---:|---:|---:|---:|---:|")
 
 
 def name_of(number: int) -> str:
@@ -44,7 +44,7 @@ class Watchers:
             self.poller.register(x.socket, select.EPOLLIN)
 
     def change_to(self, count: int) -> float:
-        """Milliseconds until each watcher has got its event, and then the new list."""
+        """Seconds until each watcher has got its event, and then the new list."""
         added = [(zk.CREATE, False, -1, f"{FOLDER}/{name_of(x)}", b"", zk.OPEN_ACL, 1)
                  for x in range(self.count, count)]
         gone = [(zk.DELETE, False, -1, f"{FOLDER}/{name_of(x)}", -1)
@@ -63,40 +63,33 @@ class Watchers:
                     peer.send(LIST)
                 elif missing[number] == 0:
                     del missing[number]
-        result = 1e3 * (time.perf_counter() - begin)
+        result = time.perf_counter() - begin
         self.provider.reply()
         return result
 
     def add_provider(self, count: int) -> tuple[float, float]:
-        """Milliseconds, and those of the servers' CPU time."""
+        """Seconds, and those of the servers' CPU time."""
         self.change_to(count - 1)
         before = cpu_seconds([self.servers])
-        return self.change_to(count), 1e3 * (cpu_seconds([self.servers]) - before)
+        return self.change_to(count), cpu_seconds([self.servers]) - before
+
+    def take_round(self, providers: int, _seconds: float) -> Round:
+        times, costs = zip(*(self.add_provider(providers) for _ in range(CHANGES)))
+        return Round(1e6 * mean(costs), 1 / median(times), 1e6 * median(times))
 
 
-def measure_row(sides: list[Watchers], providers: int, rounds: int) -> str:
-    figures, ratios = [], []
-    for _ in range(rounds):
-        pairs = [[y for x in sides for y in x.add_provider(providers)] for _ in range(CHANGES)]
-        figures += pairs
-        ratios.append(median(x[2] for x in pairs) / median(x[0] for x in pairs))
-    cells = " | ".join(f"{median(x):.1f}" for x in zip(*figures, strict=True))
-    return f"{providers} | {cells} | {median(ratios):.2f} ({min(ratios):.2f}-{max(ratios):.2f})"
-
-
-def bench_zookeeper(build: Path, rounds: int) -> tuple[str, float]:
-    """The table, and the share of the CPU time that others have used."""
+def bench_zookeeper(build: Path, bars: Bars) -> None:
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
-    rows, busy = [HEAD], 0.0
-    for count in 1, 3:
-        tell(f"{WATCHERS} watchers at {count} servers")
+    for count, where in (1, "one node"), (3, "three nodes"):
         with (tempfile.TemporaryDirectory(prefix="troupe-bench-") as folder,
               RealZooKeeper(Path(folder), count) as real,
               RegistryNodes(Path(folder), count, program=build / "bin" / "troupe") as nodes):
             sides = [Watchers(x) for x in (nodes.serve(), real.serve())]
-            measure_row(sides, 10, WARM_UP // CHANGES)
-            others = Others(Side("all", measure_row, [nodes, real]))
-            rows += [f"| {count} | {measure_row(sides, x, rounds)} |" for x in (10, 100)]
-            busy = max(busy, others.share())
-    return "\n".join(rows), busy
+            for side in sides * WARM_UP:
+                side.add_provider(10)
+            for providers in 10, 100:
+                ours, theirs = (TimedSide(name, partial(x.take_round, providers), [x.servers])
+                                for name, x in zip(("troupe", "ZooKeeper"), sides))
+                bars.compare(f"{WATCHERS:,} watchers get {providers} providers, {where}", ours,
+                             theirs)
