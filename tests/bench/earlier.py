@@ -73,6 +73,11 @@ class AgainstEarlier(Bars):
             super().measure([Pair(what, ours, theirs, NO_WORSE)])
 
 
+def program_of(build: Path, name: str) -> Path:
+    """The program `troupe` alone may stand for its build directory."""
+    return build if build.is_file() and name == "bin/troupe" else build / name
+
+
 @contextlib.contextmanager
 def with_nodes_of(earlier: Path, build: Path) -> Iterator[Path]:
     """A build directory with the earlier nodes, and the clients and peers of `build`."""
@@ -81,5 +86,5 @@ def with_nodes_of(earlier: Path, build: Path) -> Iterator[Path]:
         for name in {*NODES, *programs, "yardsticks"}:
             link = Path(folder, name)
             link.parent.mkdir(exist_ok=True)
-            link.symlink_to((earlier if name in NODES else build).resolve() / name)
+            link.symlink_to(program_of(earlier if name in NODES else build, name).resolve())
         yield Path(folder)

@@ -18,7 +18,7 @@ import data_table
 import tables
 from bars import Bars
 from choice_table import bench_choices
-from earlier import NODES, AgainstEarlier, Group
+from earlier import NODES, AgainstEarlier, Group, program_of
 from grpc_table import bench_grpc
 from http_table import bench_flood, bench_http
 from jobs_table import bench_jobs
@@ -116,7 +116,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--row", default="", metavar="TEXT",
                         help="measure only the rows with this in their names")
     parser.add_argument("--earlier", type=Path, metavar="BUILD",
-                        help="compare each row with this build, in place of its peer")
+                        default=os.environ.get("EARLIER_TROUPE") or None,
+                        help="compare each row with this build or program, in place of its peer")
     parser.add_argument("--write", type=Path, metavar="ROOT", help="the checkout with the docs")
     parser.add_argument("--no-build", action="store_true", help="take the programs as they are")
     parser.add_argument("--seconds", type=float, default=ROUND_SECONDS, help="of a row's round")
@@ -126,7 +127,7 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.rounds < 1 or options.seconds <= 0:
         parser.error("--rounds and --seconds must be positive")
-    if options.earlier and not any((options.earlier / x).exists() for x in NODES):
+    if options.earlier and not any(program_of(options.earlier, x).exists() for x in NODES):
         parser.error(f"{options.earlier} has neither {' nor '.join(NODES)}")
     return options
 
