@@ -1,4 +1,4 @@
-"""The table `messages` of `make bench`: messages between entities, next to calls of entities."""
+"""The rows of `make bench` for messages between entities, next to calls of entities."""
 
 import itertools
 import json
@@ -6,43 +6,75 @@ import time
 from pathlib import Path
 from typing import Any, Callable
 
-from measure import Comparison, Side
+from bars import Bar, Bars
+from measure import Side
 from processes import Cluster, fail
 from tables import PATIENT, calls_from
 
-RING = 16  # Entities that pass a message on; as in service_bench.cpp.
+# As in service_bench.cpp.
+RING = 16  # Entities that pass a lone message on.
+ENTITIES = 10_000
+CHAINS = 64
+SHARDS = 4
+SAGA_MESSAGES = 3
+
 PATIENCE = 600
+POLL_SECONDS = 0.1
+DELETION_SECONDS = 0.15  # Until the last messages have left the outbox.
 RUNS = itertools.count(1)
 
+Load = Callable[[int], tuple[float, float]]
 
-def relay(cluster: Cluster, method: str, **request: Any) -> dict[str, Any]:
+
+def call(cluster: Cluster, method: str, **request: Any) -> dict[str, Any]:
     reply: dict[str, Any] = cluster.shell(
-        1, f"call counting.Relay {method} '{json.dumps(request)}'")["reply"]
+        1, f"call counting.{method} '{json.dumps(request)}'")["reply"]
     return reply
 
 
-def messages_by(cluster: Cluster, method: str) -> Callable[[int], tuple[float, float]]:
+def messages_by(cluster: Cluster, method: str, **request: Any) -> Load:
     """The last receiver takes the time itself. The second figure is the mean, in microseconds."""
+    seconds_each = 0.0
+
     def measure(count: int) -> tuple[float, float]:
+        nonlocal seconds_each
         run = next(RUNS)
-        relay(cluster, method, name="first", left=count, run=run)
+        call(cluster, method, name="first", left=count, run=run, **request)
         until = time.monotonic() + PATIENCE
-        while int((state := relay(cluster, "Read", name="0")).get("run", 0)) != run:
+        # A poll costs the nodes as much as many messages, so the first one is near the end.
+        time.sleep(0.8 * seconds_each * count)
+        while int((state := call(cluster, "Relay Read", name="0")).get("run", 0)) != run:
             if time.monotonic() > until:
                 fail(f"the last of {count} messages has not arrived")
-            time.sleep(0.5)
-        seconds = int(state["took_ns"]) / 1e9
-        return seconds, 1e6 * seconds / count
+            time.sleep(POLL_SECONDS)
+        time.sleep(DELETION_SECONDS)
+        seconds_each = int(state["took_ns"]) / 1e9 / count
+        return seconds_each * count, 1e6 * seconds_each
 
     return measure
 
 
-def bench_messages(programs: Path, comparison: Comparison) -> None:
-    with Cluster(programs / "tests-bin" / "service_bench", 3, env=PATIENT) as cluster:
-        comparison.add("message from entity to entity, one after the other",
-                       Side("troupe", messages_by(cluster, "Pass"), [cluster]),
-                       Side("call that changes an entity", calls_from(cluster, 1, RING), [cluster]))
-        comparison.add("messages of one entity to another, in order",
-                       Side("troupe", messages_by(cluster, "Flood"), [cluster]),
-                       Side("calls of 1 entity, 64 in flight", calls_from(cluster, 64, 1),
-                            [cluster]))
+def bench_messages(programs: Path, bars: Bars) -> None:
+    program = programs / "tests-bin" / "service_bench"
+    with Cluster(program, 3, "--shards", SHARDS, env=PATIENT) as cluster:
+        def side(load: Load, name: str = "troupe") -> Side:
+            return Side(name, load, [cluster])
+
+        bars.compare("a lone message from entity to entity",
+                     side(messages_by(cluster, "Relay Pass")),
+                     side(calls_from(cluster, 1, RING), "a lone call that changes an entity"),
+                     Bar(1.3, 1.1))
+        bars.compare("messages of one entity to another, in order",
+                     side(messages_by(cluster, "Relay Flood")),
+                     side(calls_from(cluster, CHAINS, 1), "calls of that entity, 64 in flight"),
+                     Bar(1.3, 1.0))
+        messages, calls = messages_by(cluster, "Crowd Start"), calls_from(cluster, CHAINS, ENTITIES)
+        for load in messages, calls:
+            load(ENTITIES)  # Creates the entities.
+        bars.compare("a message among 10,000 entities, three nodes, under load", side(messages),
+                     side(calls, "a call that changes an entity"), Bar(1.5, 1.1))
+        for where, saga in ("the same shard", "SAME_SHARD"), ("another shard", "OTHER_SHARD"):
+            bars.compare(f"a saga of three messages among 10,000 entities, receiver on {where}",
+                         side(messages_by(cluster, "Crowd Start", saga=saga)),
+                         side(lambda count: calls(SAGA_MESSAGES * count),
+                              "three calls that change entities"))

@@ -3,12 +3,15 @@
 #include "apps/entry/entry.hpp"
 #include "apps/kit/app_services.hpp"
 #include "router/calls/service_wire.hpp"
+#include "storage/model/key_slot.hpp"
+#include "storage/model/record.hpp"
 #include "tests/bench/bench.pb.h"
 #include "tests/bench/call_load.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <cstdlib>
 #include <memory>
 #include <optional>
@@ -52,15 +55,15 @@ class counter final : public counting::Counter {
   troupe::state<counting::Count> count_{*this};
 };
 
+std::int64_t machine_ns() {
+  return std::chrono::nanoseconds{std::chrono::steady_clock::now().time_since_epoch()}
+    .count();
+}
+
 /// Each call is a durable write, as for `counter`. A run ends at the entity "0".
 class relay final : public counting::Relay {
   static constexpr auto ring_size = 16;
   static constexpr auto flood_step = std::uint64_t{128};
-
-  static std::int64_t machine_ns() {
-    return std::chrono::nanoseconds{std::chrono::steady_clock::now().time_since_epoch()}
-      .count();
-  }
 
   static counting::Baton begun(counting::Baton x) {
     if (x.began_ns() == 0)
@@ -106,6 +109,89 @@ class relay final : public counting::Relay {
   }
 
   troupe::state<counting::Baton> state_{*this};
+  counting::Relay::client relays_{*this};
+};
+
+/// The steps of a run visit the entities in turn, as the calls of `driver` do.
+class crowd final : public counting::Crowd {
+  // As in messages_table.py.
+  static constexpr auto entity_count = std::uint64_t{10'000};
+  static constexpr auto chain_count = std::uint64_t{64};
+  static constexpr auto shard_count = 4;
+
+  static std::string name_at(std::uint64_t step) {
+    return std::to_string(step % entity_count);
+  }
+
+  static int shard_at(std::uint64_t step) {
+    return storage::key_slot(name_at(step)).value() * shard_count / storage::slot_count;
+  }
+
+  static counting::Chain sent_to(std::uint64_t step, counting::Chain x) {
+    x.set_name(name_at(step));
+    return x;
+  }
+
+  troupe::result<counting::Count> Start(const counting::Chain& x) override {
+    auto next = x;
+    next.set_began_ns(machine_ns());
+    for (std::uint64_t i = 0; i < chain_count; ++i) {
+      next.set_left(x.left() - i);
+      later(others_.Step(sent_to(next.left(), next)));
+    }
+    return counted();
+  }
+
+  troupe::result<counting::Count> Step(const counting::Chain& x) override {
+    if (x.saga() == counting::Chain::NONE)
+      return Confirm(x);
+    const auto home = shard_at(x.left());
+    auto partner = x.left() + entity_count / 2;
+    while ((shard_at(partner) == home) != (x.saga() == counting::Chain::SAME_SHARD))
+      ++partner;
+    later(others_.Reserve(sent_to(partner, x)), troupe::on_failure(others_.Cancel(x)));
+    return counted();
+  }
+
+  troupe::result<counting::Count> Reserve(const counting::Chain& x) override {
+    later(others_.Confirm(sent_to(x.left(), x)));
+    return counted();
+  }
+
+  troupe::result<counting::Count> Confirm(const counting::Chain& x) override {
+    auto next = x;
+    if (x.left() > chain_count) {
+      next.set_left(x.left() - chain_count);
+      later(others_.Step(sent_to(next.left(), next)));
+    } else {
+      next.set_name("end");
+      later(others_.End(next));
+    }
+    return counted();
+  }
+
+  troupe::result<counting::Count> Cancel(const counting::Chain&) override {
+    return counted();
+  }
+
+  troupe::result<counting::Count> End(const counting::Chain& x) override {
+    if (counted().count() % chain_count == 0) {
+      auto last = counting::Baton{};
+      last.set_name("0");
+      last.set_run(x.run());
+      last.set_began_ns(x.began_ns());
+      later(relays_.Take(last));
+    }
+    return *count_;
+  }
+
+  counting::Count counted() {
+    count_.change().set_count(count_->count() + 1);
+    return *count_;
+  }
+
+  troupe::state<counting::Count> count_{*this};
+  counting::Crowd::client others_{*this};
   counting::Relay::client relays_{*this};
 };
 
@@ -218,10 +304,12 @@ router::service_definition driver_service() {
 
 std::vector<router::service_definition>
 make_services(const apps::service_environment& node) {
-  auto result
-    = provides("counter") ? apps::services_of(
-        troupe::app{"bench"}.serve<counter>().serve<relay>().serve<planner>())(node)
-                          : std::vector<router::service_definition>{};
+  auto result = provides("counter") ? apps::services_of(troupe::app{"bench"}
+                                                          .serve<counter>()
+                                                          .serve<relay>()
+                                                          .serve<crowd>()
+                                                          .serve<planner>())(node)
+                                    : std::vector<router::service_definition>{};
   if (provides("driver"))
     result.push_back(driver_service());
   if (provides("echo"))
