@@ -52,6 +52,14 @@ messages_of(std::vector<storage::outbox_row>& x) {
   return result;
 }
 
+storage::conditional_write deletion_of(const std::vector<message_place>& rows) {
+  auto result = storage::conditional_write{};
+  result.effects.reserve(rows.size());
+  for (const auto& x : rows)
+    result.effects.push_back({x.key, std::nullopt, storage::space::outbox});
+  return result;
+}
+
 } // namespace
 
 void dispatcher_state::start(
@@ -78,12 +86,17 @@ void dispatcher_state::start(
 
 // -- events
 
+outbox_queue* dispatcher_state::queue_of(shard_id shard, std::uint64_t mastership) {
+  const auto* found = find_or_null(shards_, shard);
+  return found != nullptr && found->mastership == mastership ? found->queue.get()
+                                                             : nullptr;
+}
+
 std::function<void(const dispatcher_state::event&)>
 dispatcher_state::reporter(shard_id shard) {
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
-    auto* found = find_or_null(shards_, shard);
-    if (found != nullptr && found->mastership == mastership)
-      perform(shard, what(*found->queue, now()));
+    if (auto* queue = queue_of(shard, mastership))
+      perform(shard, what(*queue, now()));
   };
 }
 
@@ -207,16 +220,28 @@ void dispatcher_state::check_ages() {
 // -- output
 
 void dispatcher_state::perform(shard_id shard, outbox_queue::output out) {
+  begin(shard, std::move(out));
+  end_event();
+}
+
+void dispatcher_state::end_event() {
+  count_messages();
+  plan_tick();
+}
+
+void dispatcher_state::begin(shard_id shard, outbox_queue::output out) {
   auto previous = std::optional<call_id>{};
   for (const auto& x : out.deliveries)
     previous = deliver(shard, x, previous);
   for (auto& x : out.splits)
     split(shard, std::move(x));
-  for (const auto& x : out.removals)
-    remove(shard, x, {{}, {{x.key, std::nullopt, storage::space::outbox}}, {}, {}});
+  for (auto& rows : removal_batches(std::move(out.removals))) {
+    auto how = deletion_of(rows);
+    remove(shard, std::move(rows), std::move(how));
+  }
   for (auto& x : out.set_aside)
     remove(
-      shard, x.what,
+      shard, {x.what},
       setting_aside(
         x.what.key, x.version, std::move(x.message),
         environment_->config.failed_retention));
@@ -228,16 +253,14 @@ void dispatcher_state::perform(shard_id shard, outbox_queue::output out) {
         return queue.subscriptions_read(all ? std::optional{*all} : std::nullopt, at);
       });
     });
-  count_messages();
-  plan_tick();
 }
 
 void dispatcher_state::count_messages() {
   auto count = std::size_t{0};
   for (const auto& [shard, x] : shards_)
     count += x.queue->size();
-  if (count > 0)
-    check_ages_at_ = std::min(check_ages_at_, now() + age_check_interval);
+  if (count > 0 && check_ages_at_ == time_point::max())
+    check_ages_at_ = now() + age_check_interval;
   metrics_->waiting.set(static_cast<double>(count));
 }
 
@@ -303,13 +326,18 @@ void dispatcher_state::write(
 
 /// If a condition does not hold, another node has removed the row.
 void dispatcher_state::remove(
-  shard_id shard, const outbox_queue::place& x, storage::conditional_write how) {
+  shard_id shard, std::vector<message_place> rows, storage::conditional_write how) {
+  const auto in = rows.front().in;
   write(
-    x.in, std::move(how),
-    [report = reporter(shard), x](const expected<data_reply>& reply) {
-      report([&](outbox_queue& queue, time_point at) {
-        return queue.removed(x, static_cast<bool>(reply), at);
-      });
+    in, std::move(how),
+    [this, shard, mastership = shards_.at(shard).mastership,
+     all = std::make_shared<const std::vector<message_place>>(std::move(rows))](
+      const expected<data_reply>& reply) {
+      const auto at = now();
+      if (auto* queue = queue_of(shard, mastership))
+        for (const auto& x : *all)
+          begin(shard, queue->removed(x, static_cast<bool>(reply), at));
+      end_event();
     });
 }
 

@@ -157,7 +157,12 @@ private:
 
   /// Returns a function that passes an event to the queue, if the node is still the master.
   [[nodiscard]] std::function<void(const event&)> reporter(shard_id shard);
+  /// Returns null if that term as master has ended.
+  [[nodiscard]] outbox_queue* queue_of(shard_id shard, std::uint64_t mastership);
+  /// `begin` and `end_event`. An event with many outputs calls these two itself.
   void perform(shard_id shard, outbox_queue::output out);
+  void begin(shard_id shard, outbox_queue::output out);
+  void end_event();
   void subscribe(storage::outbox_listener& known, const storage::outbox_listener& x);
   /// Returns the id of the call, unless it is left to the caller actor.
   std::optional<call_id> deliver(
@@ -165,7 +170,7 @@ private:
     const std::optional<call_id>& previous);
   void write(slot in, storage::conditional_write what, const rows_answered& done);
   void
-  remove(shard_id shard, const outbox_queue::place& x, storage::conditional_write how);
+  remove(shard_id shard, std::vector<message_place> rows, storage::conditional_write how);
   void split(shard_id shard, outbox_queue::split x);
   void read(shard_id shard, const outbox_reading::page& what);
   void read_subscriptions(const subscriptions_receiver& done);

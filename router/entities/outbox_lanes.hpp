@@ -59,6 +59,7 @@ public:
     bool busy = false;    ///< An operation is in flight, so it cannot be evicted.
     bool leads = false;   ///< It is the first of its burst.
     bool dropped = false; ///< An operator has asked to delete it.
+    bool held = false;    ///< It has arrived, and waits to be deleted with others.
     std::uint32_t failures = 0;
     duration failing{}; ///< Total back-off after errors that may be permanent.
     duration missing{}; ///< Total back-off after its method was missing or forbidden.

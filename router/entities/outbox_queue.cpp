@@ -13,6 +13,10 @@ namespace {
 
 constexpr auto burst_bytes_max = std::size_t{256} << 10;
 
+// Deletions that begin together delay the other writes of their shard.
+constexpr auto held_count_max = std::size_t{256};
+constexpr auto removal_bytes_max = std::size_t{64} << 10; // Of the keys of one write.
+
 const std::vector<receiver>&
 subscribers_of(const outgoing_message& x, const subscriptions& all) {
   static const auto none = std::vector<receiver>{};
@@ -99,6 +103,8 @@ void outbox_queue::forget(entry& x) {
 // -- lanes
 
 outbox_queue::output outbox_queue::go_on(time_point now) {
+  if (held_until_ <= now)
+    release_removals();
   while (!removals_.empty() && removals_.begin()->first <= now)
     out_.removals.push_back(removals_.extract(removals_.begin()).value().second);
   while (!paused_.empty() && paused_.begin()->first <= now) {
@@ -120,7 +126,8 @@ time_point outbox_queue::wake_at() const {
   const auto first
     = [](const auto& x) { return x.empty() ? time_point::max() : x.begin()->first; };
   return std::min(
-    {first(paused_), first(removals_), turns_.wake_at(), reading_.wake_at()});
+    {first(paused_), first(removals_), held_until_, turns_.wake_at(),
+     reading_.wake_at()});
 }
 
 void outbox_queue::advance(const outbox_lanes::changed& names, time_point now) {
@@ -240,7 +247,10 @@ outbox_queue::output outbox_queue::acknowledged(const place& what, time_point no
   auto& x = lanes_.messages().at(what);
   auto& in = attempt_ended(x, true, now);
   in.burst = std::min(in.burst + 1, outbox_lanes::burst_max); // Doubles with each burst.
-  finish(x);
+  if (x.what.to_entity && owns(what.in))
+    hold_removal(x, now);
+  else
+    finish(x);
   advance(in, now);
   return go_on(now);
 }
@@ -295,6 +305,45 @@ void outbox_queue::set_aside(entry& x) {
 void outbox_queue::finish(entry& x) {
   lanes_.leave_lane(x);
   out_.removals.push_back(x.where);
+}
+
+// A held message cannot be evicted, so all of them get only a small part of the memory.
+void outbox_queue::hold_removal(entry& x, time_point now) {
+  lanes_.leave_lane(x);
+  x.held = true;
+  held_.push_back(&x);
+  held_bytes_ += x.bytes;
+  held_until_ = std::min(held_until_, now + hold_max);
+  if (
+    held_.size() >= std::min<std::size_t>(held_count_max, config_->messages_max / 16)
+    || held_bytes_ >= config_->bytes_max.bytes / 16)
+    release_removals();
+}
+
+void outbox_queue::release_removals() {
+  for (auto* x : held_) {
+    x->held = false;
+    out_.removals.push_back(x->where);
+  }
+  held_.clear();
+  held_bytes_ = 0;
+  held_until_ = time_point::max();
+}
+
+std::vector<std::vector<message_place>> removal_batches(std::vector<message_place> rows) {
+  std::stable_sort(
+    rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.in < b.in; });
+  auto result = std::vector<std::vector<message_place>>{};
+  auto bytes = std::size_t{0};
+  for (auto& x : rows) {
+    bytes += x.key.size();
+    if (result.empty() || result.back().front().in != x.in || bytes > removal_bytes_max) {
+      result.emplace_back();
+      bytes = x.key.size();
+    }
+    result.back().push_back(std::move(x));
+  }
+  return result;
 }
 
 outbox_queue::output outbox_queue::removed(const place& what, bool done, time_point now) {
@@ -460,7 +509,7 @@ outbox_queue::list(std::size_t count_max, time_point now) const {
   auto result = std::vector<status>{};
   for (const auto failing : {true, false})
     for (const auto& [where, x] : lanes_.messages())
-      if ((x.failures > 0) == failing && result.size() < count_max)
+      if (!x.held && (x.failures > 0) == failing && result.size() < count_max)
         result.push_back(status_of_message(x, now));
   return result;
 }

@@ -8,6 +8,9 @@
 /// but the first names its predecessor, and the entity executes it only after that one. The next
 /// burst begins when all answers are there. `delivery_turns` says which lane is next.
 ///
+/// The deletions of messages to entities are *held* for a moment, so that they share records and
+/// syncs. Other receivers would execute a repeat after a failover, so their messages are not held.
+///
 /// An event is first split into one message for each service that subscribes to its type. The
 /// method that receives it is looked up for each attempt, because a new version of the service
 /// may have another one. If the service has unsubscribed, the message is deleted.
@@ -20,6 +23,7 @@
 #include "router/entities/outbox_lanes.hpp"
 #include "router/entities/subscription.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -84,6 +88,9 @@ public:
   static constexpr std::size_t page_count = 1'000;
   static constexpr std::size_t page_bytes = std::size_t{1} << 20;
 
+  /// The longest time for which a deletion is held.
+  static constexpr auto hold_max = duration{std::chrono::milliseconds{100}};
+
   /// `midnight` is the Unix epoch on the node's clock. @pre `config` outlives the queue.
   explicit outbox_queue(const outbox_config& config, time_point midnight = {})
       : config_{&config}, midnight_{midnight} {}
@@ -124,11 +131,13 @@ public:
   /// Returns the message in memory with this `message_id`, or null.
   [[nodiscard]] const outbox_lanes::entry* find(const std::string& id) const;
 
-  /// Lists the messages in memory, those with failures first.
+  /// Lists the waiting messages in memory, those with failures first.
   [[nodiscard]] std::vector<status> list(std::size_t count_max, time_point now) const;
   /// The oldest message for each service, or for each type of event that is not split yet.
   [[nodiscard]] std::map<std::string, status> oldest(time_point now) const;
-  [[nodiscard]] std::size_t size() const { return lanes_.messages().size(); }
+  [[nodiscard]] std::size_t size() const {
+    return lanes_.messages().size() - held_.size();
+  }
 
 private:
   using entry = outbox_lanes::entry;
@@ -147,6 +156,8 @@ private:
   [[nodiscard]] bool is_hopeless(entry& x, const error& why, time_point now);
   void set_aside(entry& x);
   void finish(entry& x);
+  void hold_removal(entry& x, time_point now);
+  void release_removals();
   void forget(entry& x);
   void begin_lookup();
   void address(const std::vector<entry*>& burst, const subscriptions& all);
@@ -168,10 +179,18 @@ private:
   std::set<std::pair<time_point, place>> removals_; // Rows whose deletion has failed.
   std::set<place> gone_; // Rows that the page which is being read may still have.
 
+  std::vector<entry*> held_;
+  std::size_t held_bytes_ = 0;
+  time_point held_until_ = time_point::max();
+
   std::vector<lane*> unaddressed_; // Their events wait for the subscriptions.
   /// The lanes and events whose subscriptions are being read.
   std::vector<std::pair<lane*, std::vector<entry*>>> looked_up_;
   bool met_unsubscribed_ = false;
 };
+
+/// Groups `output::removals` into as few writes as possible. The rows of each share a hash slot.
+[[nodiscard]] std::vector<std::vector<message_place>>
+removal_batches(std::vector<message_place> rows);
 
 } // namespace troupe::router

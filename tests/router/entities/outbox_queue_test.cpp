@@ -375,3 +375,50 @@ TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: messages leave with their slot"
   out = queue.removed(letter_place(1), true, now);
   CHECK(queue.size() == 0);
 }
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: messages for entities are deleted together") {
+  const auto since = now;
+  for (auto i = 1U; i <= 3; ++i, now += 1ms) {
+    add(letter(i));
+    REQUIRE(out.deliveries.size() == 1);
+    out = queue.acknowledged(letter_place(i), now);
+    CHECK(out.removals.empty());
+  }
+  add(letter(1)); // As if a page still had it.
+  CHECK(out.deliveries.empty());
+  CHECK(queue.size() == 0);
+  CHECK(queue.list(10, now).empty());
+  CHECK(queue.wake_at() == since + outbox_queue::hold_max);
+  wait(queue.wake_at() - now);
+  CHECK(out.removals.size() == 3);
+  CHECK(queue.wake_at() == time_point::max());
+}
+
+TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: held deletions take little memory") {
+  auto count = 256U;
+  SUBCASE("by default") {}
+  SUBCASE("few messages fit") {
+    config.messages_max = 64;
+    count = 4;
+  }
+  SUBCASE("few bytes fit") {
+    config.bytes_max = kib(32);
+    count = 2;
+  }
+  for (auto i = 1U; i <= 2 * count; ++i) {
+    add(letter(i));
+    out = queue.acknowledged(letter_place(i), now);
+    CHECK(out.removals.size() == (i % count == 0 ? count : 0));
+  }
+}
+
+TEST_CASE("outbox_queue: the deletions of a slot share a write of limited size") {
+  const auto a = message_place{slot{1}, "a"};
+  const auto b = message_place{slot{2}, "b"};
+  const auto c = message_place{slot{1}, "c"};
+  const auto large = message_place{slot{2}, std::string(100'000, 'x')};
+  CHECK(
+    removal_batches({a, b, c, large})
+    == std::vector<std::vector<message_place>>{{a, c}, {b}, {large}});
+}
