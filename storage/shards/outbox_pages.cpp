@@ -125,11 +125,12 @@ std::vector<outbox_row> outbox_pages::add(const outbox_committed& x) {
   auto result = std::vector<outbox_row>{};
   for (const auto& each : x.records) {
     unapplied_.push_back(each);
-    if (const auto* write = each->get_if<write_record>())
+    if (const auto write = write_in(*each))
       for (const auto& change : write->effects)
-        if (change.space == space::outbox && change.value)
+        if (change.space == space::outbox && change.has_value)
           result.push_back(
-            {write->in, change.key, change.value->bytes, change.value->version});
+            {write->in, std::string{change.key}, std::string{change.bytes},
+             change.version});
   }
   return result;
 }
