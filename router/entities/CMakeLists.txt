@@ -2,6 +2,7 @@ troupe_library(NAME router_entities
   SOURCES
     activation.cpp
     dispatcher_actor.cpp
+    delivery_actor.cpp
     delivery_turns.cpp
     config.cpp
     active_entity.cpp

@@ -52,6 +52,28 @@ messages_of(std::vector<storage::outbox_row>& x) {
   return result;
 }
 
+delivery_call call_of_message(const outgoing_message& message, delivery_source of) {
+  auto trace = uuid{};
+  static_cast<void>(
+    cluster::uuid_from_wire(message.trace, trace)); // Else it gets another.
+  auto target = provider_of({message.service, message.method});
+  auto id = message.call;
+  if (message.to_entity) // It stays the same if another version subscribes to the event.
+    id = id_for(message.service, target.method, of.row.key);
+  else if (!id)
+    id = id_of_external_call(target.service, target.method, of.row.key);
+  auto request = call_request{
+    .method = std::move(target.method),
+    .content = message.content,
+    .form = message.form,
+    .trace = trace_id{trace},
+    .attachments = message.attachments,
+    .id = id,
+    .from_outbox = true};
+  mark_sender(request.attachments, *id, {of.row, message.time_ms});
+  return {std::move(of), std::move(target.service), std::move(request)};
+}
+
 storage::conditional_write deletion_of(const std::vector<message_place>& rows) {
   auto result = storage::conditional_write{};
   result.effects.reserve(rows.size());
@@ -137,6 +159,17 @@ void dispatcher_state::on(storage::outbox_grew& x) {
     self_->send(jobs_, std::move(of_jobs));
   if (failed_ && !set_aside.added.empty())
     self_->send(failed_, std::move(set_aside));
+}
+
+void dispatcher_state::on(const delivery_results& x) {
+  const auto at = now();
+  for (const auto& [of, why] : x.all) {
+    (why ? metrics_->failed : metrics_->delivered).add();
+    if (auto* queue = queue_of(of.shard, of.mastership))
+      begin(
+        of.shard, why ? queue->failed(of.row, why, at) : queue->acknowledged(of.row, at));
+  }
+  end_event();
 }
 
 void dispatcher_state::subscribe(
@@ -225,14 +258,17 @@ void dispatcher_state::perform(shard_id shard, outbox_queue::output out) {
 }
 
 void dispatcher_state::end_event() {
+  for (auto& [service, x] : senders_)
+    if (!x.unsent.empty())
+      self_->send(
+        x.calls, delivery_calls{
+                   std::exchange(x.unsent, {}), now() + environment_->config.deadline});
   count_messages();
   plan_tick();
 }
 
 void dispatcher_state::begin(shard_id shard, outbox_queue::output out) {
-  auto previous = std::optional<call_id>{};
-  for (const auto& x : out.deliveries)
-    previous = deliver(shard, x, previous);
+  deliver(shard, out.deliveries);
   for (auto& x : out.splits)
     split(shard, std::move(x));
   for (auto& rows : removal_batches(std::move(out.removals))) {
@@ -264,54 +300,24 @@ void dispatcher_state::count_messages() {
   metrics_->waiting.set(static_cast<double>(count));
 }
 
-external_calls_actor dispatcher_state::caller_for(const std::string& service) {
-  auto& result = callers_[service];
-  if (!result)
-    result = self_->spawn<caf::linked>(
-      make_external_calls, environment_->calls, service, random_->fork());
+dispatcher_state::sending_service&
+dispatcher_state::sender_for(const std::string& service) {
+  auto& result = senders_[service];
+  if (!result.calls)
+    result.calls = spawn_delivery(self_, environment_->calls, service, random_->fork());
   return result;
 }
 
-std::optional<call_id> dispatcher_state::deliver(
-  shard_id shard, const outbox_queue::delivery& x,
-  const std::optional<call_id>& previous) {
-  const auto& message = *x.message;
-  const auto done = [this, report = reporter(shard), what = x.what](const error& why) {
-    (why ? metrics_->failed : metrics_->delivered).add();
-    report([&](outbox_queue& queue, time_point at) {
-      return why ? queue.failed(what, why, at) : queue.acknowledged(what, at);
-    });
-  };
-  const auto limit = duration{environment_->config.deadline};
-  auto trace = uuid{};
-  static_cast<void>(
-    cluster::uuid_from_wire(message.trace, trace)); // Else it gets another.
-  auto target = provider_of({message.service, message.method});
-  // It stays the same if another version of the entity subscribes to the event.
-  const auto id = message.to_entity
-                    ? std::optional{id_for(message.service, target.method, x.what.key)}
-                    : message.call;
-  auto call = external_call{
-    .service = std::move(target.service),
-    .method = std::move(target.method),
-    .content = message.content,
-    .form = message.form,
-    .key = x.what.key,
-    .deadline = limit,
-    .attachments = message.attachments,
-    .trace = trace_id{trace},
-    .from_outbox = true,
-    .id = id};
-  mark_sender(
-    call.attachments, id ? *id : id_of_external_call(call.service, call.method, call.key),
-    {x.what, message.time_ms});
-  if (x.follows && id && previous)
-    mark_predecessor(call.attachments, *id, *previous);
-  self_->request(caller_for(message.from), limit + timeout, std::move(call))
-    .then(
-      [done](const external_answer& answer) { done(answer.why); },
-      [done](const error& why) { done(actors::ours(why)); });
-  return id;
+void dispatcher_state::deliver(shard_id shard, std::vector<outbox_queue::delivery>& all) {
+  auto previous = call_id{};
+  for (auto& x : all) {
+    auto call = call_of_message(
+      *x.message, {shard, shards_.at(shard).mastership, std::move(x.what)});
+    if (x.follows)
+      mark_predecessor(call.request.attachments, *call.request.id, previous);
+    previous = *call.request.id;
+    sender_for(x.message->from).unsent.push_back(std::move(call));
+  }
 }
 
 void dispatcher_state::write(
@@ -455,6 +461,7 @@ dispatcher_actor::behavior_type make_dispatcher(
   return {
     [state](const storage::outbox_owned& x) { state->on(x); },
     [state](storage::outbox_grew& x) { state->on(x); },
+    [state](const delivery_results& x) { state->on(x); },
     [state](invocation& x) { state->on(x); },
     [state](const list_outbox& x) { return state->on(x); },
     [state](const drop_from_outbox& x) { return state->on(x); },

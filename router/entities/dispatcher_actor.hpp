@@ -9,10 +9,10 @@
 #include "actors/base/noncopyable.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "actors/parts/alerts.hpp"
-#include "router/calls/external_calls_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/rows_answered.hpp"
 #include "router/entities/config.hpp"
+#include "router/entities/delivery_actor.hpp"
 #include "router/entities/outbox_queue.hpp"
 #include "storage/shards/messages.hpp"
 
@@ -109,8 +109,8 @@ using dispatcher_actor = caf::typed_actor<
   caf::replies_to<list_subscriptions>::with<subscription_list>,
   caf::replies_to<show_in_outbox>::with<waiting_message>, caf::reacts_to<subscribe_jobs>,
   caf::reacts_to<subscribe_failed>,
-  // Private: the actor's own timer.
-  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+  // Private: from its delivery actors, and its own timer.
+  caf::reacts_to<delivery_results>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 /// The dependencies of the dispatcher. Must outlive the dispatcher.
 struct dispatcher_environment {
@@ -131,6 +131,7 @@ public:
 
   void on(const storage::outbox_owned& x);
   void on(storage::outbox_grew& x);
+  void on(const delivery_results& x);
   void on(invocation& x);
   [[nodiscard]] outbox_list on(const list_outbox& x) const;
   caf::result<caf::ok_atom> on(const drop_from_outbox& x);
@@ -145,6 +146,10 @@ private:
     std::uint64_t mastership = 0; // Numbers this node's terms as master.
     storage::outbox_reader reader;
     std::unique_ptr<outbox_queue> queue;
+  };
+  struct sending_service {
+    delivery_actor calls;
+    std::vector<delivery_call> unsent; // Until the end of the event.
   };
   struct counters {
     counter& delivered;
@@ -164,17 +169,14 @@ private:
   void begin(shard_id shard, outbox_queue::output out);
   void end_event();
   void subscribe(storage::outbox_listener& known, const storage::outbox_listener& x);
-  /// Returns the id of the call, unless it is left to the caller actor.
-  std::optional<call_id> deliver(
-    shard_id shard, const outbox_queue::delivery& x,
-    const std::optional<call_id>& previous);
+  void deliver(shard_id shard, std::vector<outbox_queue::delivery>& all);
   void write(slot in, storage::conditional_write what, const rows_answered& done);
   void
   remove(shard_id shard, std::vector<message_place> rows, storage::conditional_write how);
   void split(shard_id shard, outbox_queue::split x);
   void read(shard_id shard, const outbox_reading::page& what);
   void read_subscriptions(const subscriptions_receiver& done);
-  [[nodiscard]] external_calls_actor caller_for(const std::string& service);
+  [[nodiscard]] sending_service& sender_for(const std::string& service);
   void count_messages();
   void check_ages();
   void plan_tick();
@@ -187,7 +189,7 @@ private:
   std::optional<random_source> random_;
   std::optional<counters> metrics_;
   std::map<shard_id, shard_outbox> shards_;
-  std::map<std::string, external_calls_actor> callers_; // By the service that calls.
+  std::map<std::string, sending_service> senders_;
   std::uint64_t masterships_ = 0;
   storage::outbox_listener jobs_;   // May be null.
   storage::outbox_listener failed_; // May be null.

@@ -4,6 +4,7 @@
 #include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/calls/command_views.hpp"
+#include "router/calls/external_calls_actor.hpp"
 #include "router/entities/admin.pb.h"
 #include "router/entities/failed_messages_actor.hpp"
 #include "router/entities/node_rows_actor.hpp"
