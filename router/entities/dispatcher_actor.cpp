@@ -45,6 +45,7 @@ bool is_for_jobs(const storage::outbox_row& x) {
 std::vector<outbox_queue::stored_message>
 messages_of(std::vector<storage::outbox_row>& x) {
   auto result = std::vector<outbox_queue::stored_message>{};
+  result.reserve(x.size());
   for (auto& each : x)
     if (!is_for_jobs(each) && !each.key.starts_with(failed_mark))
       result.push_back(

@@ -61,7 +61,7 @@ entity_result failed_result(const error& why) {
 } // namespace
 
 std::string mark_of(const entity_name& x) {
-  return fmt::format("{}{}/{}", entity_mark, x.service, x.key);
+  return std::string{entity_mark} + x.service + '/' + x.key;
 }
 
 entity_host::entity_host(tools with, entity_code& code)

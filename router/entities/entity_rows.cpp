@@ -6,6 +6,7 @@
 #include "storage/model/receipt_keys.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace troupe::router {
@@ -14,10 +15,23 @@ namespace {
 
 using storage::space;
 
+// The size keeps the rows of a key apart from those of a longer one.
+std::string entity_prefix(const entity_name& of, std::size_t room_for_part) {
+  auto result = std::string{};
+  result.reserve(of.service.size() + of.key.size() + 6 + room_for_part);
+  result += 'e';
+  result += of.service;
+  result += '/';
+  append_big_endian(result, of.key.size(), 4);
+  result += of.key;
+  return result;
+}
+
 std::string call_key(const entity_name& of, char part, const call_id& call) {
-  auto result = state_key(of) + part;
-  const auto& caller = call.caller.value().value();
-  result.append(caller.begin(), caller.end());
+  auto result
+    = entity_prefix(of, 1 + storage::reply_id_bytes + sizeof(outbox_message::number));
+  result += part;
+  result += as_text(std::as_bytes(std::span{call.caller.value().value()}));
   append_big_endian(result, call.number, 8);
   return result;
 }
@@ -82,6 +96,7 @@ void add_replies(
   if (what.horizon)
     to.when.push_back(what.horizon->is_unchanged());
   auto receipts = std::vector<receipt>{};
+  receipts.reserve(what.senders.size());
   for (auto* replies : {&what.replies, &what.overflow})
     for (auto& [call, reply] : *replies) {
       auto key = reply_key(of, call);
@@ -102,15 +117,7 @@ void add_replies(
 
 } // namespace
 
-// The size keeps the rows of a key apart from those of a longer one.
-std::string state_key(const entity_name& of) {
-  auto result = std::string{};
-  result.reserve(of.service.size() + of.key.size() + 7); // With the letter of a part.
-  result.append(1, 'e').append(of.service).append(1, '/');
-  append_big_endian(result, of.key.size(), 4);
-  result += of.key;
-  return result;
-}
+std::string state_key(const entity_name& of) { return entity_prefix(of, 1); }
 
 std::string row_key(const entity_name& of, std::string_view name) {
   return (state_key(of) + 'r').append(name);
@@ -156,7 +163,9 @@ storage::conditional_write
 to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_at_ms) {
   auto result = storage::conditional_write{
     {}, {}, std::string{write_done}, std::string{write_refused}};
-  result.effects.reserve(2 + what.rows.size() + what.messages.size());
+  result.when.reserve(1 + what.replies.size());
+  result.effects.reserve(
+    2 + what.rows.size() + what.messages.size() + what.replies.size());
   auto state = state_key(of);
   if (what.version)
     result.when.push_back({state, storage::has_version{*what.version}, space::app});
@@ -192,8 +201,11 @@ to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_
 std::vector<std::string>
 keys_of(const entity_name& of, bool state, const std::vector<call_id>& calls) {
   auto result = std::vector<std::string>{};
-  if (state)
-    result = {state_key(of), timers_key(of)};
+  result.reserve(4 + calls.size());
+  if (state) {
+    result.push_back(state_key(of));
+    result.push_back(timers_key(of));
+  }
   result.push_back(recent_replies_key(of));
   if (!calls.empty())
     result.emplace_back(receipt_horizon::key);

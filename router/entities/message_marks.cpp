@@ -11,8 +11,7 @@
 #include <chrono>
 #include <string>
 #include <string_view>
-
-#include <fmt/format.h>
+#include <utility>
 
 namespace troupe::router {
 
@@ -21,25 +20,33 @@ namespace {
 constexpr auto predecessor_name = std::string_view{"entity after"};
 constexpr auto failed_message_name = std::string_view{"entity failed"};
 
+// A mark begins with the caller of its call. A call that has inherited the mark has another one.
+constexpr auto caller_digits = std::size_t{32};
+
+/// Returns the rest of the mark `name`, if that belongs to the call `of`.
+std::optional<std::string_view>
+own_mark(const attachments& x, std::string_view name, const call_id& of) {
+  const auto* found = find_or_null(x, name);
+  if (found == nullptr || !found->starts_with(to_string(of.caller.value())))
+    return std::nullopt;
+  return std::string_view{*found}.substr(caller_digits);
+}
+
 } // namespace
 
 void mark_predecessor(attachments& to, const call_id& which, const call_id& earlier) {
+  const auto callers = storage::written_by([&](auto& out) {
+    out.id(which.caller.value());
+    out.id(earlier.caller.value());
+  });
   to.insert_or_assign(
-    std::string{predecessor_name}, fmt::format(
-                                     "{}{}{}", to_string(which.caller.value()),
-                                     to_string(earlier.caller.value()), earlier.number));
+    std::string{predecessor_name}, to_hex(callers) + std::to_string(earlier.number));
 }
 
 std::optional<call_id> predecessor_in(const attachments& x, const call_id& of) {
-  constexpr auto caller_digits = std::size_t{32};
-  const auto* found = find_or_null(x, predecessor_name);
-  if (
-    found == nullptr || found->size() <= 2 * caller_digits
-    || !found->starts_with(to_string(of.caller.value())))
-    return std::nullopt;
-  const auto text = std::string_view{*found}.substr(caller_digits);
+  const auto text = own_mark(x, predecessor_name, of).value_or("");
   auto caller = uuid{};
-  if (!parse(text.substr(0, caller_digits), caller))
+  if (text.size() <= caller_digits || !parse(text.substr(0, caller_digits), caller))
     return std::nullopt;
   auto digits = text.substr(caller_digits);
   return call_id{caller_id{caller}, take_number<std::uint64_t>(digits).value_or(0)};
@@ -47,21 +54,19 @@ std::optional<call_id> predecessor_in(const attachments& x, const call_id& of) {
 
 void mark_sender(attachments& to, const call_id& which, const sender_row& x) {
   const auto bytes = storage::written_by([&](auto& out) {
+    out.id(which.caller.value());
     out.number(x.where.in.value());
     out.text(x.where.key);
     out.number(x.time_ms);
   });
-  to.insert_or_assign(
-    std::string{sender_attachment}, to_string(which.caller.value()) + to_hex(bytes));
+  to.insert_or_assign(std::string{sender_attachment}, to_hex(bytes));
 }
 
 std::optional<sender_row> sender_of(const invocation& x, wall_point now) {
-  const auto caller = to_string(x.id.caller.value());
-  const auto* found = find_or_null(x.attachments, sender_attachment);
-  // A call that has inherited the attachment has another caller.
-  if (found == nullptr || !found->starts_with(caller))
+  const auto mark = own_mark(x.attachments, sender_attachment, x.id);
+  if (!mark)
     return has_client_key(x) ? std::nullopt : std::optional{sender_row{}};
-  const auto text = std::string_view{*found}.substr(caller.size());
+  const auto text = *mark;
   if (text.starts_with('@')) {
     auto first = sender_row{place_of_stored_call(x.id)};
     auto digits = text.substr(1);

@@ -30,7 +30,9 @@ outbox_lanes::lane lane_for(const message_place& where, const outgoing_message& 
 } // namespace
 
 outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
-  const auto* known = find_or_null(messages_, x.where);
+  const auto at = messages_.lower_bound(x.where);
+  const auto* known
+    = at != messages_.end() && at->first == x.where ? &at->second : nullptr;
   if (known != nullptr && known->version >= x.version)
     return nullptr;
   auto what = decode_message(x.bytes);
@@ -58,7 +60,7 @@ outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
     auto name = wanted.name;
     to = &lanes_.emplace(std::move(name), std::move(wanted)).first->second;
   }
-  auto& added = messages_[x.where];
+  auto& added = messages_.try_emplace(at, x.where)->second;
   added = entry{
     .where = x.where,
     .what = std::move(message),
@@ -72,7 +74,8 @@ outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
     added.failures = 1;
     added.last_error = "a newer version of troupe has written it; update this node";
   }
-  to->messages.emplace(std::pair{order, std::move(x.where.key)}, &added);
+  to->messages.emplace_hint(
+    to->messages.end(), std::pair{order, std::move(x.where.key)}, &added);
   auto& used = services_[to->service];
   ++used.count;
   used.bytes += added.bytes;
@@ -92,7 +95,8 @@ void outbox_lanes::leave_lane(entry& x) {
   auto* from = std::exchange(x.in, nullptr);
   if (from == nullptr)
     return;
-  from->messages.erase({x.order, x.where.key});
+  auto& all = from->messages;
+  all.erase(&from->first() == &x ? all.begin() : all.find({x.order, x.where.key}));
   const auto used = services_.find(from->service);
   used->second.bytes -= x.bytes;
   if (--used->second.count == 0)

@@ -4,10 +4,13 @@
 #include "router/entities/outgoing_message.hpp"
 #include "router/entities/timer.pb.h"
 
+#include <array>
 #include <cstddef>
+#include <cstdint>
 #include <utility>
 
 #include <fmt/format.h>
+#include <google/protobuf/io/coded_stream.h>
 
 namespace troupe::router {
 
@@ -48,10 +51,28 @@ std::optional<message_failure> failure_in(const v1::StoredMessage& from) {
 // The write that sets a message aside has its request three times, and must fit into a record.
 constexpr auto bytes_with_failure_call_max = std::size_t{256} << 10;
 
+/// Is reused, because a new one allocates each of its texts.
+v1::StoredMessage& empty_stored_message() {
+  thread_local auto result = v1::StoredMessage{};
+  result.Clear();
+  return result;
+}
+
+/// Of two values of a field, Protobuf takes the last. Like Protobuf, this does not write a zero.
+void append_number_field(std::string& to, std::uint32_t field, std::uint64_t value) {
+  using stream = google::protobuf::io::CodedOutputStream;
+  if (value == 0)
+    return;
+  auto bytes = std::array<std::uint8_t, 16>{};
+  auto* const end = stream::WriteVarint64ToArray(
+    value, stream::WriteTagToArray(field << 3U, bytes.data()));
+  to.append(bytes.data(), end);
+}
+
 } // namespace
 
 std::string encode(const outgoing_message& x) {
-  auto result = v1::StoredMessage{};
+  auto& result = empty_stored_message();
   result.set_service(x.service);
   result.set_method(x.method);
   result.set_content(x.content);
@@ -84,26 +105,21 @@ std::string encode(const outgoing_message& x) {
   return bytes;
 }
 
-// Of two values of a field, Protobuf takes the last.
 std::string with_order(std::string bytes, const message_order& x) {
-  auto fields = v1::StoredMessage{};
-  fields.set_version(x.version);
-  fields.set_position(x.position);
-  fields.AppendToString(&bytes);
+  append_number_field(bytes, v1::StoredMessage::kVersionFieldNumber, x.version);
+  append_number_field(bytes, v1::StoredMessage::kPositionFieldNumber, x.position);
   return bytes;
 }
 
 std::string with_time(std::string bytes, std::uint64_t time_ms) {
-  auto fields = v1::StoredMessage{};
-  fields.set_time_ms(time_ms);
-  fields.AppendToString(&bytes);
+  append_number_field(bytes, v1::StoredMessage::kTimeMsFieldNumber, time_ms);
   return bytes;
 }
 
 std::optional<outgoing_message> decode_message(std::string_view bytes) {
   if (bytes.starts_with('\0'))
     bytes.remove_prefix(1);
-  auto from = v1::StoredMessage{};
+  auto& from = empty_stored_message();
   auto call = call_id{{}, 0};
   if (
     !from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))

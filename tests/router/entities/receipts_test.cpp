@@ -263,4 +263,17 @@ TEST_CASE("receipts: the sender of a call is not that of the calls that it cause
   CHECK(sender_of(x, {})->where.key.empty());
 }
 
+TEST_CASE("receipts: the marks of a message keep their form between releases") {
+  const auto which = id_for("a.B", "C", "two");
+  const auto earlier = id_for("a.B", "C", "one");
+  const auto caller = to_string(which.caller.value());
+  auto marks = attachments{};
+  mark_predecessor(marks, which, earlier);
+  mark_sender(marks, which, {{slot{7}, "e"}, 42});
+  CHECK(marks.at("entity after") == caller + to_string(earlier.caller.value()) + "1");
+  CHECK(marks.at("entity sender") == caller + "070001000000652a00000000000000");
+  CHECK(predecessor_in(marks, which) == earlier);
+  CHECK_FALSE(predecessor_in(marks, earlier));
+}
+
 } // namespace troupe::router::test
