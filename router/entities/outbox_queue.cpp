@@ -14,7 +14,7 @@ namespace {
 constexpr auto burst_bytes_max = std::size_t{256} << 10;
 
 // Deletions that begin together delay the other writes of their shard.
-constexpr auto held_count_max = std::size_t{256};
+constexpr auto held_count_max = std::size_t{512};
 constexpr auto removal_bytes_max = std::size_t{64} << 10; // Of the keys of one write.
 
 const std::vector<receiver>&

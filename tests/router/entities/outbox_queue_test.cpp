@@ -396,7 +396,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: held deletions take little memory") {
-  auto count = 256U;
+  auto count = 512U;
   SUBCASE("by default") {}
   SUBCASE("few messages fit") {
     config.messages_max = 64;
