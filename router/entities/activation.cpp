@@ -17,6 +17,9 @@ namespace {
 constexpr auto round_calls_max = std::size_t{128};
 constexpr auto round_bytes_max = std::size_t{1} << 20;
 
+// A slower method costs more than the write that it would save.
+constexpr auto quick_run_max = duration{std::chrono::milliseconds{1}};
+
 // Longer than a failover.
 constexpr auto erase_page_time = duration{std::chrono::seconds{10}};
 
@@ -244,7 +247,26 @@ activation::output activation::scanned(
 
 // -- writing
 
+// The sender of a burst waits for all its answers, so an earlier write would gain nothing.
+bool activation::burst_goes_on() const {
+  return !running_ && !waiting_.empty() && waiting_.front().call.after && !round_is_full()
+         && !is_erasing() && run_time_.value() < quick_run_max;
+}
+
+// The method may wait for something that the messages before it cause.
+activation::output activation::returned(const call_id& which) {
+  auto out = output{};
+  if (running_ && running_->id == which)
+    send_round(out);
+  return out;
+}
+
 void activation::go_on(output& out, time_point now) {
+  if (burst_goes_on()) {
+    run_next(out, now);
+    if (running_ || fetching_)
+      return;
+  }
   send_round(out);
   if (!sent_ && is_erasing())
     continue_erasing(out, now);
@@ -340,7 +362,8 @@ void activation::run_next(output& out, time_point now) {
   running_ = waiting_.front().call;
   running_since_ = now;
   waiting_.pop_front();
-  out.run = run{running_->id, std::exchange(renewed_, false)};
+  out.run
+    = run{running_->id, std::exchange(renewed_, false), !sent_ && !ended_.calls.empty()};
 }
 
 /// Answers a call that must not run, and returns whether it has done so.
@@ -508,6 +531,7 @@ activation::output activation::fetch_failed(const error& why, time_point now) {
       x.call.repeated ? fail(ec::deadline_exceeded, sentence_of(why)) : why);
     return true;
   });
+  send_round(out);
   run_next(out, now);
   return out;
 }

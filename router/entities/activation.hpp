@@ -4,6 +4,7 @@
 /// left. What a call changes is written under the condition that nobody else has changed
 /// the state since it was read, and its reply waits for that write. Meanwhile the next calls
 /// run, and one write has the changes of all calls that ended during the previous one.
+/// The messages of a burst share one write, unless their methods are slow or wait.
 ///
 /// An *activation* is an entity's instance in memory. Two nodes may each have one, because they
 /// place entities independently. Then only one can write; the other reads the state again and
@@ -86,7 +87,8 @@ public:
   /// Execute this call. Report with `ended` or `threw`.
   struct run {
     call_id which;
-    bool renewed = false; ///< First replace the state in memory by `state()`.
+    bool renewed = false;     ///< First replace the state in memory by `state()`.
+    bool holds_write = false; ///< Earlier calls wait for it. Also report with `returned`.
   };
 
   /// What the caller must do, in this order.
@@ -113,6 +115,9 @@ public:
   [[nodiscard]] output ended(entity_result x, time_point now);
   /// The method has thrown an exception.
   [[nodiscard]] output threw(error why, time_point now);
+
+  /// The method of `which` has ended and reported that, or has begun to wait for something.
+  [[nodiscard]] output returned(const call_id& which);
 
   /// Completes a `fetch`. Without `fetch::state`, `state` has only the recent replies. `replies`
   /// are in the order of `fetch::calls`, each none if it is not stored.
@@ -211,6 +216,7 @@ private:
   [[nodiscard]] error obstacle(const entity_call& x, time_point now) const;
   [[nodiscard]] bool round_is_full() const;
   [[nodiscard]] bool first_is_too_late(time_point now) const;
+  [[nodiscard]] bool burst_goes_on() const;
   [[nodiscard]] bool is_erasing() const;
   void apply(entity_changes& x);
   void erase(entity_changes& x);

@@ -146,6 +146,10 @@ void entity_host::perform(active_entity& of, activation::output& out, time_point
   entities_.changed(of);
   if (out.run)
     run(of, *out.run);
+  if (out.run && out.run->holds_write)
+    events_.later(of, [which = out.run->which](activation& to, time_point) {
+      return to.returned(which);
+    });
 }
 
 std::string entity_host::list(const std::string& key) const {

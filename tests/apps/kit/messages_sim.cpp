@@ -6,6 +6,7 @@
 #include "storage/model/key_slot.hpp"
 #include "tests/apps/kit/post_cluster.hpp"
 
+#include <cstdint>
 #include <cstdlib>
 #include <string>
 #include <vector>
@@ -38,6 +39,17 @@ bool has_slots(post_cluster& cluster, shard_id shard) {
          && now->map->shard_of(slot{12'000}) == shard;
 }
 
+/// Appends a record to the first shard, and returns its number.
+std::uint64_t next_record(post_cluster& cluster) {
+  auto request = router::data_write_request{};
+  request.what = storage::conditional_write{{}, {{"probe", storage::row{}}}, {}, {}};
+  request.time_left = 10s;
+  const auto reply = cluster.ask<router::data_reply>(
+    cluster.any_node().find<router::data_client_actor>(), request);
+  REQUIRE(reply);
+  return reply->at.seq.value();
+}
+
 bool has_text(const nlohmann::json& x, const std::string& part) {
   return x.dump().find(part) != std::string::npos;
 }
@@ -67,6 +79,26 @@ TEST_CASE("messages: the order of one pair does not cost a round trip for each")
   cluster.write({.count = 500});
   cluster.nodes.run_for(100 * call_took);
   CHECK(cluster.numbers() == numbers_up_to(502));
+}
+
+TEST_CASE("messages: a burst is stored, executed and deleted with one record each") {
+  auto cluster = post_cluster{{.shard_count = 1}};
+  cluster.write({.count = 10});
+  cluster.nodes.run_for(5s);
+  const auto first = next_record(cluster) + 1;
+  cluster.write({.count = 50});
+  cluster.nodes.run_for(1s);
+  CHECK(next_record(cluster) - first == 3);
+  CHECK(cluster.numbers() == numbers_up_to(60));
+}
+
+TEST_CASE("messages: a method that waits does not delay the messages before it") {
+  auto cluster = post_cluster{};
+  cluster.write({.count = 2, .text = "second waits"});
+  cluster.nodes.run_for(2s);
+  CHECK(cluster.shell("outbox").size() == 1);
+  cluster.wait_until_delivered();
+  CHECK(cluster.numbers() == "1 2 ");
 }
 
 TEST_CASE("messages: they arrive once and in order, while masters die and slots move") {

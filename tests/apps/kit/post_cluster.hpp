@@ -86,7 +86,14 @@ class box final : public post::Box {
     if (x.text() == "stumble" && random(0, 9) == 0)
       return troupe::fail(code::busy, "not now");
     *state_.change().add_letters() = x;
+    if (x.text() == "second waits" && x.number() == 2)
+      return answer_slowly();
     return post::Letters{};
+  }
+
+  result<post::Letters> answer_slowly() {
+    co_await sleep(5s);
+    co_return post::Letters{};
   }
 
   result<post::Letters> Hear(const post::Notice& x) override {

@@ -403,6 +403,7 @@ TEST_CASE_FIXTURE(
   SUBCASE("it shares the fate of a write that fails") {
     append("b");
     CHECK(runs(2));
+    REQUIRE(core.returned(call_number(2)).write);
     append("c");
     out = core.failed(fail(ec::unreachable, "no"), now);
     CHECK(answers() == "1=unreachable 2=busy ");
@@ -413,6 +414,7 @@ TEST_CASE_FIXTURE(
   }
   SUBCASE("the predecessor is stored") {
     append("b");
+    REQUIRE(core.returned(call_number(2)).write);
     append("c");
     out = core.written(8, now);
     out = core.written(9, now);
@@ -421,6 +423,48 @@ TEST_CASE_FIXTURE(
     call(3, {.is_message = true, .after = call_number(2)});
     CHECK(runs(3));
   }
+}
+
+TEST_CASE_FIXTURE(
+  activation_fixture, "activation: the messages of a burst share a write") {
+  call(1, {.repeated = true, .is_message = true});
+  for (auto i = 2U; i <= 3; ++i)
+    call(i, {.repeated = true, .is_message = true, .after = call_number(i - 1)});
+  load({std::nullopt});
+  now += 1s; // One slow run does not count.
+  append("b");
+  CHECK(!out.write);
+  REQUIRE(out.fetch);
+  auto stored = std::string{"ab"};
+  SUBCASE("all run") {
+    load({std::nullopt, std::nullopt});
+    append("c");
+    CHECK(!out.write);
+    CHECK(!core.returned(call_number(2)).write);
+    append("d");
+    stored = "abcd";
+  }
+  SUBCASE("a method waits") {
+    load({std::nullopt, std::nullopt});
+    CHECK(out.run.value().holds_write);
+    out = core.returned(call_number(2));
+  }
+  SUBCASE("the methods are slow") {
+    load({std::nullopt, std::nullopt});
+    now += 1s;
+    append("c");
+    stored = "abc";
+  }
+  SUBCASE("a method throws") {
+    load({std::nullopt, std::nullopt});
+    out = core.threw(fail(ec::internal, "no"), now);
+  }
+  SUBCASE("the others have receipts") { load({"ok", "ok"}); }
+  SUBCASE("the lookup fails") {
+    out = core.fetch_failed(fail(ec::unreachable, "no"), now);
+  }
+  REQUIRE(out.write);
+  CHECK(out.write->what.state == stored);
 }
 
 TEST_CASE_FIXTURE(
