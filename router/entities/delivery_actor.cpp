@@ -96,7 +96,7 @@ private:
       .from_outbox = true,
       .id = x.request.id};
     auto done = [to = with_->dispatcher, of = x.of](const external_answer& answer) {
-      tell_dispatcher(to, {{delivery_result{of, answer.why}}});
+      tell_dispatcher(to, delivery_results{{delivery_result{of, answer.why}}});
     };
     self_->send(translator_, external_request{std::move(what), std::move(done)});
   }
