@@ -61,7 +61,7 @@ entity_result failed_result(const error& why) {
 } // namespace
 
 std::string mark_of(const entity_name& x) {
-  return fmt::format("{}{}/{}", entity_mark, x.service, x.key);
+  return std::string{entity_mark} + x.service + '/' + x.key;
 }
 
 entity_host::entity_host(tools with, entity_code& code)
@@ -146,6 +146,10 @@ void entity_host::perform(active_entity& of, activation::output& out, time_point
   entities_.changed(of);
   if (out.run)
     run(of, *out.run);
+  if (out.run && out.run->holds_write)
+    events_.later(of, [which = out.run->which](activation& to, time_point) {
+      return to.returned(which);
+    });
 }
 
 std::string entity_host::list(const std::string& key) const {

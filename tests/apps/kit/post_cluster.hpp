@@ -6,6 +6,7 @@
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
+#include "router/calls/external_calls_actor.hpp"
 #include "router/data/snapshot_cell.hpp"
 #include "router/entities/dispatcher_actor.hpp"
 #include "storage/shards/storage_config.hpp"
@@ -85,7 +86,14 @@ class box final : public post::Box {
     if (x.text() == "stumble" && random(0, 9) == 0)
       return troupe::fail(code::busy, "not now");
     *state_.change().add_letters() = x;
+    if (x.text() == "second waits" && x.number() == 2)
+      return answer_slowly();
     return post::Letters{};
+  }
+
+  result<post::Letters> answer_slowly() {
+    co_await sleep(5s);
+    co_return post::Letters{};
   }
 
   result<post::Letters> Hear(const post::Notice& x) override {
