@@ -43,6 +43,7 @@ namespace {
 constexpr auto family_key_bytes = row_key_prefix_bytes + family_id_bytes;
 
 constexpr auto cache_line_bytes = std::size_t{64};
+constexpr auto spare_bytes_max = std::size_t{4} << 10;
 
 std::uint32_t first_bytes_of(std::string_view key) {
   auto result = std::uint32_t{0};
@@ -137,6 +138,17 @@ void change_buffer::prefetch(std::span<const hashed_key> keys) const {
     }
 }
 
+void change_buffer::prefetch_value(const hashed_key& key, std::size_t bytes) const {
+  constexpr auto bytes_max = std::size_t{1} << 10; // The processor fetches the rest.
+  const auto* found = entry_of(key);
+  if (found == nullptr)
+    return;
+  const auto* value = reinterpret_cast<const char*>(found->newest_.load());
+  const auto end = sizeof(version) + std::min(bytes, bytes_max);
+  for (auto at = std::size_t{0}; at < end; at += cache_line_bytes)
+    __builtin_prefetch(value + at);
+}
+
 change_buffer::entry& change_buffer::enter(const hashed_key& wanted) {
   if (4 * entry_count_ >= 3 * tables_.back()->size())
     grow();
@@ -186,9 +198,11 @@ change_buffer::version& change_buffer::next_version(entry& of, std::size_t bytes
   auto* result = of.newest_.load(std::memory_order_relaxed);
   const auto is_unseen = of.last_change_ > published_.load(std::memory_order_relaxed);
   of.last_change_ = ++last_change_;
+  // A value that has grown within this batch, such as the page of a queue, may grow again.
+  const auto room = bytes + (is_unseen ? std::min(bytes / 2, spare_bytes_max) : 0);
   if (!is_unseen || result->capacity < bytes)
-    result = new (values_.allocate(sizeof(version) + bytes))
-      version{.older = result, .capacity = static_cast<std::uint32_t>(bytes)};
+    result = new (values_.allocate(sizeof(version) + room))
+      version{.older = result, .capacity = static_cast<std::uint32_t>(room)};
   result->number.store(last_change_, std::memory_order_relaxed);
   result->size = static_cast<std::uint32_t>(bytes);
   of.newest_.store(result, std::memory_order_release);
@@ -198,11 +212,23 @@ change_buffer::version& change_buffer::next_version(entry& of, std::size_t bytes
 void change_buffer::put(
   const hashed_key& key, std::string_view header, std::string_view bytes,
   std::uint64_t expire_at_ms) {
+  put_pieces(key, header, {std::string_view{}, bytes, {}}, expire_at_ms);
+}
+
+void change_buffer::put_pieces(
+  const hashed_key& key, std::string_view header,
+  const std::array<std::string_view, 3>& pieces, std::uint64_t expire_at_ms) {
+  const auto& [front, middle, back] = pieces;
+  const auto middle_at = header.size() + front.size();
+  const auto back_at = middle_at + middle.size();
   auto& changed = enter(key);
-  auto& made = next_version(changed, header.size() + bytes.size());
+  auto& made = next_version(changed, back_at + back.size());
   made.is_deleted = false;
+  // In a version that is used again, the middle may overwrite the old place of the back.
+  std::char_traits<char>::move(made.data() + back_at, back.data(), back.size());
+  std::char_traits<char>::move(made.data() + header.size(), front.data(), front.size());
+  middle.copy(made.data() + middle_at, middle.size());
   header.copy(made.data(), header.size());
-  bytes.copy(made.data() + header.size(), bytes.size());
   if (expire_at_ms != 0)
     add_expiry({expire_at_ms, &changed});
 }

@@ -12,6 +12,7 @@
 #include "actors/base/noncopyable.hpp"
 #include "storage/model/record.hpp"
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -88,12 +89,19 @@ public:
 
   /// Loads the entries of keys into the processor's cache, all at the same time.
   void prefetch(std::span<const hashed_key> keys) const;
+  /// Loads the first `bytes` of a key's value likewise. Call it after `prefetch`.
+  void prefetch_value(const hashed_key& key, std::size_t bytes) const;
 
   /// Sets the value to `header` followed by `bytes`. `expire_at_ms` is 0, or the time at which
   /// `take_expiry` returns the key.
   void put(
     const hashed_key& key, std::string_view header, std::string_view bytes,
     std::uint64_t expire_at_ms = 0);
+  /// Like `put`, for bytes in three pieces. The first and the last may be the two ends of the key's
+  /// present bytes, if its header keeps its size.
+  void put_pieces(
+    const hashed_key& key, std::string_view header,
+    const std::array<std::string_view, 3>& pieces, std::uint64_t expire_at_ms = 0);
   void remove(const hashed_key& key);
   void drop(const slot_range& slots); ///< Deletes all rows of these hash slots.
 

@@ -333,7 +333,6 @@ error rocksdb_store::apply(const apply_batch& batch) {
     for (const auto& x : batch.records)
       take(*x);
     take_group();
-    std::string{}.swap(patched_.bytes); // The row may have been large.
     take(batch.dedup);
     put_own(own_key(own_row::applied), encode_applied({applied_, epochs_.size()}));
     publish();
@@ -373,6 +372,9 @@ void rocksdb_store::take_group() {
   const auto keys = std::span{group_.keys}.first(std::exchange(group_.count, 0));
   open_->prefetch(keys);
   for (std::size_t i = 0; i < keys.size(); ++i)
+    if (const auto& patch = group_.changes.at(i).patch)
+      open_->prefetch_value(keys[i], row_header_bytes + patch->kept());
+  for (std::size_t i = 0; i < keys.size(); ++i)
     take(keys[i], group_.changes.at(i));
 }
 
@@ -384,7 +386,7 @@ void rocksdb_store::take(const hashed_key& key, const effect_view& x) {
   const auto header = row_header(x.type, x.version, x.expire_at_ms);
   const auto start = std::string_view{header.data(), header.size()};
   if (x.patch)
-    open_->put(key, start, patched(key, x), x.expire_at_ms);
+    take_patch(key, start, x);
   else
     open_->put(key, start, x.bytes, x.expire_at_ms);
   if (x.expire_at_ms != 0)
@@ -392,21 +394,21 @@ void rocksdb_store::take(const hashed_key& key, const effect_view& x) {
 }
 
 // Most patches are for rows of the open buffer. These need no allocation.
-std::string_view rocksdb_store::patched(const hashed_key& key, const effect_view& x) {
+void rocksdb_store::take_patch(
+  const hashed_key& key, std::string_view header, const effect_view& x) {
   const auto buffered = open_->find(key, all_changes);
-  auto exists = buffered.bytes && read_row(*buffered.bytes, patched_);
-  if (!buffered.is_known) {
-    if (auto old = published_rows().get_row(key.text)) {
-      patched_ = *std::move(old);
-      exists = true;
-    }
-  }
-  if (!exists || !apply_patch(x, patched_))
+  auto old = buffered.is_known ? std::nullopt : published_rows().get_row(key.text);
+  auto bytes = std::optional<std::string_view>{};
+  if (old)
+    bytes = old->bytes;
+  else if (buffered.bytes && read_row_header(*buffered.bytes, old.emplace()))
+    bytes = buffered.bytes->substr(row_header_bytes);
+  if (!bytes || !patch_fits(x, old->version, *bytes))
     published_rows().give_up(fail(
       ec::corrupt, fmt::format(
                      "a patch of version {} of a row does not fit the stored row",
                      x.patch->base_version)));
-  return patched_.bytes;
+  open_->put_pieces(key, header, patched_pieces(x, *bytes), x.expire_at_ms);
 }
 
 void rocksdb_store::take(const dedup_changes& x) {

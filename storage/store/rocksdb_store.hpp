@@ -170,8 +170,7 @@ private:
   void take_group();
   void take(const hashed_key& key, const effect_view& x);
   void take(const dedup_changes& x);
-  /// The result is valid until the next call.
-  [[nodiscard]] std::string_view patched(const hashed_key& key, const effect_view& x);
+  void take_patch(const hashed_key& key, std::string_view header, const effect_view& x);
   void put_own(const std::string& key, const std::string& value);
   void publish();
 
@@ -203,7 +202,6 @@ private:
   std::vector<epoch_start> epochs_;
   expiry_search expiries_;
   change_group group_;
-  row patched_;
   std::size_t flushing_bytes_ = 0;
 
   mutable std::mutex buffers_mutex_; // Replacing a buffer needs `change_mutex_`, too.

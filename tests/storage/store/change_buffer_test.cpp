@@ -40,6 +40,27 @@ TEST_CASE("change_buffer: a key that a batch changes many times takes its memory
   CHECK(buffer.bytes() < 4 * value.size());
 }
 
+TEST_CASE("change_buffer: a value that grows within a batch is seldom copied") {
+  auto buffer = change_buffer{};
+  auto value = std::string{};
+  for (auto i = 0; i < 1'000; ++i)
+    buffer.put(row_key(slot{1}, "k"), {}, value.append("xy"));
+  CHECK(buffer.bytes() < 8 * value.size());
+}
+
+TEST_CASE("change_buffer: a value can be made of its own ends") {
+  auto buffer = change_buffer{};
+  const auto key = row_key(slot{1}, "k");
+  buffer.put(key, "a", "front-back");
+  buffer.publish();
+  for (const std::string middle : {"123456", "", "123", "1234567", "123456789"}) {
+    const auto old = *buffer.find(key, all_changes).bytes;
+    buffer.put_pieces(key, "b", {old.substr(1, 5), middle, old.substr(old.size() - 4)});
+    CHECK(shown(buffer, key, all_changes) == "bfront" + middle + "back");
+  }
+  CHECK(shown(buffer, key, buffer.published()) == "afront-back");
+}
+
 TEST_CASE("change_buffer: keys are sorted again only when there are new ones") {
   auto buffer = change_buffer{};
   for (const auto* key : {"d", "b"})
