@@ -54,7 +54,7 @@ private:
 ///   in that child or a later one.
 template <class IsBehind>
 tree_path tree_path::descend(const counted_tree& tree, IsBehind is_behind) {
-  auto result = tree_path{};
+  tree_path result; // Braces would fill the room for all steps with zeros.
   result.end_rank = tree.size_;
   auto page = tree.root_page();
   for (auto level = tree.height_; level > 0; --level) {
@@ -327,6 +327,13 @@ std::string with_stretch_replaced(
   return result;
 }
 
+/// Is enough unless a text is long.
+std::size_t room_for_entry(const tree_item& x) {
+  constexpr auto length_bytes = std::size_t{2};
+  return std::min(x.key.size(), tree_key_bytes_in_page)
+         + std::min(x.value.size(), tree_value_bytes_in_page) + 2 * length_bytes;
+}
+
 /// Returns where the pieces of a page that is too large begin, and then its end.
 std::vector<tree_cut>
 cuts_of_page(std::string_view page, bool is_leaf, tree_growth growth) {
@@ -421,6 +428,7 @@ private:
   std::optional<std::string>
   join(const tree_step& step, std::string_view page, std::uint64_t count, bool is_leaf);
 
+  bool overwrite_in_root(const tree_step& step, std::string_view entry);
   void set_root(std::string page, tree_growth growth);
 
   counted_tree& tree_;
@@ -549,10 +557,23 @@ void tree_editor::rewrite(
         added == erased) // The pages above stay, but the root has the last row's number.
         return set_root(std::string{tree_.root_page()}, growth);
       put_tree_child(entries, child);
+      if (&*step == &path.steps.front() && overwrite_in_root(*step, entries))
+        return;
     }
     page = with_stretch_replaced(step->page, step->at, step->end, entries);
   }
   set_root(std::move(page), growth);
+}
+
+/// Most changes only alter one count of the root. Returns false if the root needs more than that.
+bool tree_editor::overwrite_in_root(const tree_step& step, std::string_view entry) {
+  auto head = tree_page_reader{tree_.root_};
+  if (
+    head.number() != tree_.height_ || head.number() != tree_.last_row_
+    || entry.size() != step.end - step.at || (step.is_first() && step.is_last()))
+    return false;
+  entry.copy(&tree_.root_[tree_.page_at_ + step.at], entry.size());
+  return true;
 }
 
 void tree_editor::set_root(std::string page, tree_growth growth) {
@@ -618,7 +639,7 @@ std::uint64_t tree_editor::merge_into_leaf(
       continue;
     if (!first_change) {
       first_change = at;
-      page.reserve(path.leaf.size() + 64);
+      page.reserve(path.leaf.size() + (erases ? 0 : room_for_entry(item)));
     }
     page += path.leaf.substr(copied, at - copied);
     if (order == 0) {
@@ -655,8 +676,7 @@ void counted_tree::insert_at(
   auto editor = tree_editor{*this};
   const auto at = path.offset_of(rank);
   auto page = std::string{};
-  page.reserve(
-    path.leaf.size() + std::min(values.front().size(), tree_value_bytes_in_page) + 4);
+  page.reserve(path.leaf.size() + room_for_entry({{}, values.front()}));
   page += path.leaf.substr(0, at);
   for (const auto value : values) {
     put_tree_text(page, {});
