@@ -14,6 +14,14 @@ namespace {
 
 constexpr auto work_of_a_row = std::size_t{64};
 
+/// Each entry of a page says where the next begins, so a search would wait for line after line.
+void prefetch_page(std::string_view bytes) {
+  constexpr auto line_bytes = std::size_t{64};
+  constexpr auto bytes_max = std::size_t{1} << 10;
+  for (auto at = line_bytes; at < std::min(bytes.size(), bytes_max); at += line_bytes)
+    __builtin_prefetch(&bytes[at]);
+}
+
 template <class Log, class Changes>
 void remember_change(Log& log, const Changes& changes, const std::string& key) {
   const auto [place, is_new] = log.try_emplace(key);
@@ -168,6 +176,7 @@ std::optional<std::string_view> changed_rows::find_part(std::string_view key) co
     result = found->second.bytes;
   else
     result = original_part(key);
+  prefetch_page(result.value_or(std::string_view{}));
   count_read(result ? result->size() : 0);
   return result;
 }
@@ -322,29 +331,34 @@ changed_rows::family_ids changed_rows::ended_families() {
 storage::evaluation changed_rows::take_changes() {
   auto result = storage::evaluation{};
   const auto ended = ended_families();
-  auto add = [&result](storage::effect&& x, bool may_be_patch) {
-    if (may_be_patch && x.value)
+  // Fills the effect in its place, because each move of a short text copies it.
+  auto add = [&result](storage::space in, bool may_be_patch) -> storage::effect& {
+    if (may_be_patch)
       result.revised.push_back(static_cast<std::uint32_t>(result.effects.size()));
-    result.effects.push_back(std::move(x));
+    auto& made = result.effects.emplace_back();
+    made.space = in;
+    return made;
   };
   result.effects.reserve((first_ ? 1 : 0) + later_.size() + ended.size() + parts_.size());
-  if (!parts_.empty())
+  if (parts_.size() > 1)
     result.revised.reserve(result.effects.capacity());
   for_each_change([&](auto& key, key_change& x) {
-    add({std::move(key), std::move(x.value)}, x.may_be_patch);
+    auto& made = add(storage::space::keys, x.may_be_patch && x.value);
+    made.key = std::move(key);
+    made.value = std::move(x.value);
   });
   for (const auto id : ended)
     result.effects.push_back(storage::end_of_family(id));
   for (auto& [key, part] : parts_) {
     if (ended.contains(std::string_view{key}.substr(0, storage::family_id_bytes)))
       continue;
-    auto value = std::optional<storage::row>{};
+    auto& made = add(storage::space::fields, part.may_be_patch && part.bytes);
+    made.key = key;
     if (part.bytes)
-      value = storage::row{0, 0, 0, *std::move(part.bytes)};
-    add({key, std::move(value), storage::space::fields}, part.may_be_patch);
+      made.value.emplace().bytes = *std::move(part.bytes);
   }
   for (auto& [key, value] : sides_)
-    add({key, std::move(value), storage::space::app}, false);
+    result.effects.push_back({key, std::move(value), storage::space::app});
   return result;
 }
 

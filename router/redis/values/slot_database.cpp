@@ -31,13 +31,18 @@ constexpr auto swept_bytes_max = std::size_t{1} << 20;
 constexpr auto listed_bytes_max = std::size_t{1} << 20;
 
 std::string database_row(char letter) {
-  return std::string{database_row_prefix} + letter;
+  auto result = std::string{database_row_prefix};
+  result += letter;
+  return result;
 }
 
 template <class Number>
 std::string database_row(char letter, Number number) {
-  return database_row(letter)
-         + storage::written_by([&](auto& out) { out.number(number); });
+  return storage::written_by([&](auto& out) {
+    out.raw(as_bytes(database_row_prefix));
+    out.number(static_cast<std::uint8_t>(letter));
+    out.number(number);
+  });
 }
 
 std::string creation_row(std::string_view key) {
@@ -142,7 +147,11 @@ void slot_database::begin_generation(std::uint32_t number) {
 
 std::string_view slot_database::row_of(std::string_view key) {
   rows_->forget_key(); // It may be `row_`.
-  return row_.assign(prefix_).append(key);
+  if (key_of(row_) != key) {
+    row_.resize(prefix_.size() + key.size());
+    key.copy(&row_[prefix_.copy(row_.data(), prefix_.size())], key.size());
+  }
+  return row_;
 }
 
 std::string_view slot_database::row_to_change(std::string_view key) {
@@ -166,8 +175,12 @@ slot_database::listing_of(const std::optional<storage::row_ref>& x) {
 }
 
 void slot_database::update_index() {
+  if (unlisted_.empty())
+    return;
   for (const auto& [key, before] : std::exchange(unlisted_, {})) {
-    const auto now = listing_of(rows_->peek(prefix_ + key));
+    // Most commands change one key, whose row has been named last.
+    const auto now
+      = listing_of(key_of(row_) == key ? rows_->peek(row_) : rows_->peek(prefix_ + key));
     if (now == before)
       continue;
     if (head_.family.empty())
