@@ -7,8 +7,8 @@
 #include <cmath>
 #include <cstdlib>
 #include <utility>
-#include <vector>
 
+#include <boost/container/small_vector.hpp>
 #include <fmt/format.h>
 
 namespace troupe::router::redis::lua {
@@ -16,6 +16,8 @@ namespace troupe::router::redis::lua {
 namespace {
 
 constexpr auto call_work = 100;
+
+using call_words = boost::container::small_vector<std::string_view, 8>;
 
 [[noreturn]] void raise_reply(lua_State* in, std::string_view text) {
   push_error_table(in, text);
@@ -51,7 +53,7 @@ void spell_number(lua_State* in, int index) {
 }
 
 /// Reads all arguments. Returns Redis's error, or null.
-const char* read_request(lua_State* in, std::vector<std::string_view>& out) {
+const char* read_request(lua_State* in, call_words& out) {
   const auto count = lua_gettop(in);
   if (count == 0)
     return "ERR Please specify at least one argument for this redis lib call";
@@ -71,7 +73,7 @@ const char* read_request(lua_State* in, std::vector<std::string_view>& out) {
 
 /// Pushes the reply. Returns whether it is an error.
 bool push_result_of_call(lua_State* in) {
-  auto request = std::vector<std::string_view>{};
+  auto request = call_words{};
   if (const auto* wrong = read_request(in, request)) {
     push_error_table(in, wrong);
     return true;
@@ -79,8 +81,9 @@ bool push_result_of_call(lua_State* in) {
   auto& run = run_of(in);
   auto reply = std::string{};
   auto result = script_host::call_result{};
-  use_host(
-    in, [&](script_host& host) { result = host.call(request, run.protocol, reply); });
+  use_host(in, [&](script_host& host) {
+    result = host.call({request.data(), request.size()}, run.protocol, reply);
+  });
   if (result.stops)
     stop_script(in, script_stop::by_host);
   const auto work = std::min(result.work, script_work_max);
@@ -199,11 +202,13 @@ int redis_replicate_commands(lua_State* in) {
 }
 
 int redis_acl_check_cmd(lua_State* in) {
-  auto request = std::vector<std::string_view>{};
+  auto request = call_words{};
   if (const auto* wrong = read_request(in, request))
     raise_reply(in, wrong);
   auto permit = script_permit{};
-  use_host(in, [&](script_host& host) { permit = host.permit_of(request); });
+  use_host(in, [&](script_host& host) {
+    permit = host.permit_of({request.data(), request.size()});
+  });
   if (permit == script_permit::unknown_command)
     raise_reply(in, "ERR Invalid command passed to redis.acl_check_cmd()");
   lua_pushboolean(in, permit == script_permit::granted ? 1 : 0);

@@ -1,11 +1,14 @@
 // Debian's Lua has no read-only tables. So scripts see views: empty tables, whose metatable reads
 // from the real one and refuses to write. The functions that bypass metatables know about views.
 #include "router/redis/lua/lua_run.hpp"
+#include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -83,6 +86,19 @@ int refusing_views(lua_State* in) {
     return call_wrapped(in);
   lua_pushstring(in, read_only_error);
   return lua_error(in);
+}
+
+/// Most texts that scripts convert are integers, for which Lua would call `strtod` twice.
+int quick_tonumber(lua_State* in) {
+  constexpr auto digits_max = std::size_t{15}; // A double has these exactly.
+  if (lua_gettop(in) == 1 && lua_type(in, 1) == LUA_TSTRING) {
+    const auto text = text_at(in, 1);
+    if (const auto x = text.size() <= digits_max ? parse_integer(text) : std::nullopt) {
+      lua_pushnumber(in, static_cast<double>(*x));
+      return 1;
+    }
+  }
+  return call_wrapped(in);
 }
 
 /// Its upvalue is the wrapper of `next`.
@@ -263,6 +279,7 @@ void limit_base_library(lua_State* in) {
   wrap(in, "rawget", reading_views);
   wrap(in, "rawset", refusing_views);
   wrap(in, "setmetatable", refusing_views);
+  wrap(in, "tonumber", quick_tonumber);
   lua_getfield(in, -1, "next");
   lua_pushcclosure(in, pairs_of_views, 1);
   lua_setfield(in, -2, "pairs");

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <array>
+#include <new>
 #include <vector>
 
 #include <fmt/format.h>
+#include <openssl/evp.h>
 #include <openssl/sha.h>
 
 namespace troupe::router::redis {
@@ -51,7 +53,10 @@ std::string read_shebang(std::string line, script_header& out) {
 
 std::string script_digest(std::string_view text) {
   auto digest = std::array<unsigned char, SHA_DIGEST_LENGTH>{};
-  SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
+  // `SHA1` looks the algorithm up by its name in each call, under a lock.
+  static const auto* const sha1 = EVP_MD_fetch(nullptr, "SHA1", nullptr);
+  if (EVP_Digest(text.data(), text.size(), digest.data(), nullptr, sha1, nullptr) != 1)
+    throw std::bad_alloc{};
   return to_hex({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 

@@ -52,6 +52,15 @@ TEST_CASE_FIXTURE(
   CHECK(call_count == 1);
 }
 
+TEST_CASE_FIXTURE(counting_host, "interpreter: tonumber agrees with the arithmetic") {
+  for (const std::string text :
+       {"0", "-0", "-7", "010", " 5", "0x10", "1e3", "2.5", "9007199254740993"})
+    CHECK(
+      run("local x = '" + text + "' return 1 / tonumber(x) == 1 / x").reply == ":1\r\n");
+  CHECK(run("return tonumber('10', 16)").reply == ":16\r\n");
+  CHECK(run("return tonumber('') or tonumber('1x') or 3").reply == ":3\r\n");
+}
+
 TEST_CASE_FIXTURE(counting_host, "interpreter: the work of commands counts") {
   work_of_call = script_work_max / 10;
   CHECK(run("while true do redis.call('a') end").stop == script_stop::work);
