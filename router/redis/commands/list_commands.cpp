@@ -246,6 +246,8 @@ struct list_position_options {
 /// LPOS key element [RANK rank] [COUNT count] [MAXLEN length]
 std::string read_list_position(request_arguments words, list_position_options& out) {
   out.search.element = words[1];
+  // Redis cannot negate the lowest integer. It takes that rank as -1, and any COUNT as 0.
+  auto is_lowest = false;
   for (auto i = std::size_t{2}; i < words.size(); i += 2) {
     if (i + 1 == words.size())
       return options_are_wrong;
@@ -258,8 +260,7 @@ std::string read_list_position(request_arguments words, list_position_options& o
         return "ERR RANK can't be zero: use 1 to start from the first match, 2 from the "
                "second ... or use negative to start from the end of the list";
       out.search.is_from_right = *rank < 0;
-      // Redis cannot negate the lowest integer, and takes it as -1.
-      const auto is_lowest = *rank == std::numeric_limits<std::int64_t>::min();
+      is_lowest = *rank == std::numeric_limits<std::int64_t>::min();
       out.search.skipped = is_lowest ? 0 : list_distance_of(*rank) - 1;
     } else if (equals_ignoring_case(words[i], "count")) {
       if (!amount)
@@ -274,6 +275,8 @@ std::string read_list_position(request_arguments words, list_position_options& o
       return options_are_wrong;
     }
   }
+  if (is_lowest && out.has_count)
+    out.search.wanted = 0;
   return {};
 }
 

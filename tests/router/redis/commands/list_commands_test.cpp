@@ -153,6 +153,7 @@ TEST_CASE_FIXTURE(list_fixture, "lists: LPOS counts from either end of many page
     reply_to_words({"lset", "{k}l", index, "b"});
   CHECK(reply_to("lpos {k}l b count 0") == "*3\r\n:10\r\n:1500\r\n:2990\r\n");
   CHECK(reply_to("lpos {k}l b rank -2 count 5") == "*2\r\n:1500\r\n:10\r\n");
+  CHECK(reply_to("lpos {k}l b rank -9223372036854775808 count 2").starts_with("*3"));
   CHECK(reply_to("lpos {k}l b rank -1 maxlen 9") == "$-1\r\n");
   CHECK(reply_to("lpos {k}l b rank -1 maxlen 10") == ":2990\r\n");
 }
