@@ -1,5 +1,8 @@
 #include "storage/model/dedup.hpp"
 
+#include <algorithm>
+#include <bit>
+
 namespace troupe::storage {
 
 namespace {
@@ -16,6 +19,40 @@ kept_reply no_reply(slot in) { return {{}, {}, true, in}; }
 
 kept_reply reply_of(std::string_view bytes, lsn at, slot in) {
   return {std::string{bytes}, bytes.size() > short_reply_bytes ? at : lsn{0}, false, in};
+}
+
+/// Returns the records that leave a trace in the table. Most writes do not, because a later one
+/// confirms their reply. Only writes with short replies may be between the two: what other records
+/// do can depend on the replies that are confirmed at that moment.
+std::vector<const record*> without_confirmed(std::span<const record_ptr> records) {
+  struct confirmation {
+    client_id client;
+    std::uint64_t below = 0;
+    std::size_t run = 0;
+  };
+  // Clients that share a place displace each other, which only leaves more records.
+  constexpr auto places_max = std::size_t{1'024};
+  auto later
+    = std::vector<confirmation>(std::bit_ceil(std::min(records.size(), places_max)));
+  auto run = std::size_t{1};
+  auto result = std::vector<const record*>{};
+  for (auto i = records.size(); i-- > 0;) {
+    if (constexpr auto ahead = std::size_t{8}; i >= ahead) // They have left the cache.
+      __builtin_prefetch(records[i - ahead]->bytes.data() + record_header_bytes);
+    if (const auto x = write_in(*records[i]); x && x->reply.size() <= short_reply_bytes) {
+      const auto& [client, number] = x->request;
+      auto& next = later[client.connection & (later.size() - 1)];
+      if (next.run != run || next.client != client || next.below < x->answered_below)
+        next = {client, x->answered_below, run};
+      else if (number < next.below)
+        continue;
+    } else {
+      ++run;
+    }
+    result.push_back(records[i].get());
+  }
+  std::ranges::reverse(result);
+  return result;
 }
 
 } // namespace
@@ -84,7 +121,7 @@ std::vector<dedup_trim_record> dedup_table::export_closed() const {
 // quadratic time in the depth of a client's pipeline.
 dedup_changes dedup_table::apply(std::span<const record_ptr> records) {
   auto touched = touched_rows{};
-  for (const auto& x : records)
+  for (const auto* x : without_confirmed(records))
     apply(*x, touched);
   auto result = dedup_changes{};
   for (const auto& client : touched.clients) {

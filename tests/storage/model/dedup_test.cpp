@@ -249,3 +249,32 @@ TEST_CASE("dedup: replicas that apply the same log drop the same replies") {
     }
   }
 }
+
+TEST_CASE("dedup: a batch leaves the same table as its records one by one") {
+  auto random = random_source{11};
+  auto singly = dedup_fixture{};
+  auto together = dedup_fixture{};
+  auto batch = std::vector<record_ptr>{};
+  const auto apply = [&](const record_payload& x) {
+    batch.push_back(make_record(1, singly.next, x));
+    singly.apply(x);
+  };
+  apply(epoch_start_record{{300, 500}});
+  for (auto number = std::uint64_t{30}; number < 10'000; ++number) {
+    const auto start = 1 + (number + random.below(50)) / 500;
+    auto x = write_record{};
+    x.request = {dedup_fixture::client(start, 1 + 4 * random.below(6)), number};
+    x.answered_below = number - random.below(30);
+    x.reply = std::string(random.chance(0.15) ? 140 : 2, 'x');
+    apply(x);
+    if (random.chance(0.005))
+      apply(dedup_trim_record{some_node, incarnation{start}, random.below(10), {}});
+    if (!random.chance(0.04))
+      continue;
+    merge(together.changes, together.table.apply(std::exchange(batch, {})));
+    REQUIRE(together.table == singly.table);
+    auto stored = dedup_table{};
+    restore(stored, together.changes);
+    REQUIRE(stored == singly.table);
+  }
+}
