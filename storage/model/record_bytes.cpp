@@ -410,7 +410,13 @@ public:
   }
 
   [[nodiscard]] std::span<std::byte> take(std::size_t bytes) {
-    return std::exchange(free_, free_.subspan(bytes)).first(bytes);
+    const auto result = std::exchange(free_, free_.subspan(bytes)).first(bytes);
+    // The next record would wait for this memory, which was last used long ago.
+    constexpr auto line_bytes = std::size_t{64};
+    for (auto i = line_bytes; i < std::min(free_.size(), bytes + line_bytes);
+         i += line_bytes)
+      __builtin_prefetch(&free_[i], 1);
+    return result;
   }
 
   [[nodiscard]] const record* add(const position& at, byte_view bytes) {

@@ -97,27 +97,27 @@ std::uint64_t next_version(const replica_state& s, slot in) {
   return s.slots.find(in)->version_base + s.log.end().seq.next().value();
 }
 
-/// Leaves the row table to the caller.
-record_ptr append_to_log(turn& t, record_payload&& payload) {
+position next_position(const replica_state& s) { return {s.at, s.log.end().seq.next()}; }
+
+/// Leaves the row table to the caller. The result is valid until the next record is appended.
+const record_ptr& append_to_log(turn& t, record_ptr made) {
   auto& m = *t.s.master;
-  const auto at = position{t.s.at, t.s.log.end().seq.next()};
-  auto made = record_ptr{};
-  if (const auto* write = std::get_if<write_record>(&payload)) {
-    made = m.records.add(at, *write);
-    m.requests.add(write->request, at.seq);
-    outdate_loads(t.s, *write);
-  } else {
-    made = std::make_shared<const record>(at, std::move(payload));
-    release_soon(t);
-  }
   t.s.log.append(made);
-  t.out.append.push_back(made);
   if (!m.unsynced_since)
     m.unsynced_since = t.now;
-  return made;
+  return t.out.append.emplace_back(std::move(made));
 }
 
-record_ptr append_write(turn& t, const write_request& request, evaluation& done) {
+const record_ptr& append_to_log(turn& t, const write_record& write) {
+  auto& m = *t.s.master;
+  const auto at = next_position(t.s);
+  auto made = m.records.add(at, write);
+  m.requests.add(write.request, at.seq);
+  outdate_loads(t.s, write);
+  return append_to_log(t, std::move(made));
+}
+
+const record_ptr& append_write(turn& t, const write_request& request, evaluation& done) {
   if (done.reply.size() > short_reply_bytes)
     place_reply(t, request, done);
   const auto version = next_version(t.s, request.in);
@@ -127,7 +127,7 @@ record_ptr append_write(turn& t, const write_request& request, evaluation& done)
     if (e.space == space::outbox)
       t.s.master->last_urgent = t.s.log.end().seq.next();
   }
-  auto appended = append_to_log(
+  const auto& appended = append_to_log(
     t, write_record{
          request.request, request.answered_below, request.in, std::move(done.effects),
          std::move(done.reply)});
@@ -471,9 +471,14 @@ void on_cut(turn& t) {
 }
 
 record_ptr append_own(turn& t, record_payload payload) {
-  auto made = append_to_log(t, std::move(payload));
-  t.s.master->rows.add(*made);
-  return made;
+  if (const auto* write = std::get_if<write_record>(&payload)) {
+    const auto& made = append_to_log(t, *write);
+    t.s.master->rows.add(*made);
+    return made;
+  }
+  release_soon(t);
+  return append_to_log(
+    t, std::make_shared<const record>(next_position(t.s), std::move(payload)));
 }
 
 void early_requests_may_go(turn& t) {
