@@ -1,9 +1,10 @@
 #include "storage/model/store_rows.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "storage/model/byte_fields.hpp"
 
 #include <algorithm>
-#include <bit>
+#include <span>
 
 namespace troupe::storage {
 
@@ -95,11 +96,12 @@ std::array<char, row_header_bytes> row_header(const row& x) {
 
 std::array<char, row_header_bytes>
 row_header(std::uint8_t type, std::uint64_t version, std::uint64_t expire_at_ms) {
-  auto bytes = std::array<std::byte, row_header_bytes>{};
-  bytes[0] = std::byte{type};
-  store_u64(&bytes[1], version);
-  store_u64(&bytes[9], expire_at_ms);
-  return std::bit_cast<std::array<char, row_header_bytes>>(bytes);
+  auto result = std::array<char, row_header_bytes>{};
+  auto out = byte_writer{std::as_writable_bytes(std::span{result}).data()};
+  out.number(type);
+  out.number(version);
+  out.number(expire_at_ms);
+  return result;
 }
 
 bool read_row_header(std::string_view stored, row& out) {
