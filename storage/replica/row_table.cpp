@@ -6,6 +6,7 @@
 #include "storage/model/patch.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::storage {
 
@@ -41,13 +42,21 @@ void row_table::add(const record& x) {
   if (!write)
     return;
   auto has_members = false;
-  for (const auto& e : write->effects)
+  auto marked = std::string_view{}; // Most records change the rows of one family.
+  for (const auto& e : write->effects) {
     add(*write, e, x.at.seq, has_members);
+    const auto in = slot_space{write->in, e.space};
+    if (const auto family = family_with(in, e.key);
+        !family.empty() && std::exchange(marked, family) != family)
+      mark_family(in, e.key);
+  }
 }
 
 bool row_table::add_part(partial_record& x, std::size_t count) {
-  for (; count > 0 && x.next != effect_views::end(); --count, ++x.next)
+  for (; count > 0 && x.next != effect_views::end(); --count, ++x.next) {
     add(x.write, *x.next, x.of->at.seq, x.has_members);
+    mark_family({x.write.in, x.next->space}, x.next->key);
+  }
   return x.next == effect_views::end();
 }
 
@@ -81,7 +90,6 @@ void row_table::add(slot_space in, const effect_view& x, lsn at) {
   } else {
     index_->put(hash, row_block::make(in, x.key, at, value));
   }
-  mark_family(in, x.key);
   auto& last = last_change_[in.slot.value()];
   changes_.push_back({at, last, hash});
   last = first_change_ + changes_.size() - 1;
