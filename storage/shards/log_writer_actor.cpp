@@ -248,16 +248,17 @@ log_writer_actor::behavior_type make_log_writer(
   self->state.rounds = std::make_unique<log_rounds>(self, std::move(environment), config);
   auto* state = self->state.rounds.get();
   state->start();
+  // CAF tries the handlers in this order, so the frequent ones come first.
   return {
-    [state](serve_log& x) { state->on(x); },
     [state](log_job& x) { state->on(x); },
+    [state](const log_work_done& x) { state->on(x); },
+    [state](serve_log& x) { state->on(x); },
     [state](const create_here& x) { state->on(x); },
     [state](const forget_replica& x) { state->on(x); },
     [state](const remove_here& x) { state->on(x); },
     [state](const list_records& x) { state->on(x); },
     [state](const check_record& x) { state->on(x); },
     [state](const segments_done& x) { state->on(x); },
-    [state](const log_work_done& x) { state->on(x); },
     [state](atom::round) { state->begin_round(); },
     [state](caf::tick_atom) { state->tick(); },
   };

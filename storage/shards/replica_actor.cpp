@@ -428,12 +428,14 @@ replica_actor::behavior_type make_replica(
   actors::install_defaults(self, environment.context);
   auto* shell = &self->state;
   shell->start(std::move(environment), limits, config, std::move(opened));
+  // CAF tries the handlers in this order, so the frequent ones come first.
   return {
+    [shell](local_requests& x) { shell->on(x); },
+    [shell](const log_synced& x) { shell->handle(&replica::synced_to, x.cut, x.seq); },
     [shell](const cluster::peer_identity& from, const message& x) { shell->on(from, x); },
     [shell](const cluster::peer_identity& from, const shipment& x) {
       shell->on(from, x.what);
     },
-    [shell](local_requests& x) { shell->on(x); },
     [shell](remote_requests& x) { shell->on(x); },
     [shell](const node_suspected& x) { shell->on(x); },
     [shell](const transfer_mastership& x) { return shell->on(x); },
@@ -441,7 +443,6 @@ replica_actor::behavior_type make_replica(
     [shell](atom::rejoin) { return shell->rejoin(); },
     [shell](atom::status) { return shell->status(); },
     [shell](log_saved x) { shell->on(x); },
-    [shell](const log_synced& x) { shell->handle(&replica::synced_to, x.cut, x.seq); },
     [shell](const log_was_read& x) {
       shell->handle(&replica::log_was_read, x.asked, x.records);
     },
