@@ -1,23 +1,11 @@
 #include "storage/replica/row_index.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/noncopyable.hpp"
 
 #include <algorithm>
-#include <array>
-#include <memory>
 #include <new>
 #include <string>
 #include <utility>
-#include <vector>
-
-#ifdef __clang__
-#  if __has_feature(address_sanitizer)
-#    define TROUPE_ROWS_ASAN
-#  endif
-#elif defined(__SANITIZE_ADDRESS__)
-#  define TROUPE_ROWS_ASAN
-#endif
 
 namespace troupe::storage {
 
@@ -59,61 +47,13 @@ std::uint8_t lines_of(const row_block& x) {
   return static_cast<std::uint8_t>(std::min(lines, prefetched_lines_max));
 }
 
-/// The memory of replaced rows, for the next rows of the same size. It is still in the processor's
-/// cache, whereas the allocator would return memory that was freed long ago. At most 512 KiB.
-class spare_blocks : public noncopyable {
-public:
-  [[nodiscard]] static spare_blocks& of_thread() {
-    thread_local spare_blocks result;
-    return result;
-  }
-
-  [[nodiscard]] void* take(std::size_t bytes) {
-    const auto steps = steps_of(bytes);
-    if (steps >= by_size_.size() || by_size_[steps].empty())
-      return ::operator new(steps* step_bytes);
-    auto* result = by_size_[steps].back().release();
-    by_size_[steps].pop_back();
-    return result;
-  }
-
-  void keep(row_block::pointer x) {
-    const auto steps = steps_of(x->size_bytes());
-    if (
-      steps < by_size_.size()
-      && (by_size_[steps].size() + 1) * steps * step_bytes <= bytes_of_size_max)
-      by_size_[steps].push_back(std::move(x));
-  }
-
-private:
-  static constexpr auto step_bytes = std::size_t{16};
-#ifdef TROUPE_ROWS_ASAN // AddressSanitizer must see a read of a freed row.
-  static constexpr auto bytes_of_size_max = step_bytes;
-#else
-  static constexpr auto bytes_of_size_max = 2 * collected_bytes_min;
-#endif
-
-  static std::size_t steps_of(std::size_t bytes) {
-    return (bytes + step_bytes - 1) / step_bytes;
-  }
-
-  std::array<std::vector<row_block::pointer>, 64> by_size_;
-};
-
-struct block_recycler {
-  void operator()(row_block* x) const {
-    spare_blocks::of_thread().keep(row_block::pointer{x});
-  }
-};
-
 } // namespace
 
 row_block::pointer row_block::make(
   slot_space in, std::string_view key, lsn at, const row_ref& value,
   const std::array<std::string_view, 3>& pieces) {
   const auto value_size = pieces[0].size() + pieces[1].size() + pieces[2].size();
-  auto* memory
-    = spare_blocks::of_thread().take(sizeof(row_block) + key.size() + value_size);
+  auto* memory = ::operator new(sizeof(row_block) + key.size() + value_size);
   auto result = pointer{new (memory) row_block{}};
   result->at_ = at;
   result->version_ = value.version;
@@ -412,7 +352,7 @@ void row_index::sweep_group(sweep& x) {
 
 void row_index::retire(row_block* x) {
   bytes_ -= cost_of(*x);
-  retired_.add(std::unique_ptr<row_block, block_recycler>{x}, x->size_bytes());
+  retired_.add(row_block::pointer{x}, x->size_bytes());
 }
 
 void row_index::collect() {
