@@ -39,7 +39,7 @@ void answer_batches::add(const std::shared_ptr<answer_sink>& to, data_answer&& x
   auto found = std::ranges::find(batches_, to, &batch::to);
   if (found == batches_.end()) {
     found = batches_.insert(found, batch{to, {}});
-    found->answers.reserve(expected_count_ / batches_.size());
+    found->answers.reserve(std::exchange(expected_count_, 0));
   }
   found->answers.push_back(std::move(x));
 }

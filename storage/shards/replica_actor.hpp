@@ -155,8 +155,6 @@ private:
 
   // Requests.
   void take(std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to);
-  void
-  gather(std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to);
   void take_write(waiting_client from, data_request& x, std::uint64_t wall_ms);
   void take_read(waiting_client from, data_request& x, std::uint64_t wall_ms);
   void take_wait(const waiting_client& from, const data_wait& what);

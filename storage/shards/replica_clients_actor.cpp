@@ -7,8 +7,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <caf/mailbox_element.hpp>
-
 namespace troupe::storage {
 
 namespace {
@@ -53,35 +51,11 @@ worker_tools tools_of(const std::shared_ptr<store>& from, const replica_state& s
   return {from, from->snapshot(), s.commands, s.time_since};
 }
 
-/// So many requests are a batch that gains nothing from more.
-constexpr auto joined_requests_max = std::size_t{256};
-
-/// Other requests, such as the start of a restore, may decide whether later ones are admitted.
-bool has_only_commands(const local_requests& x) {
-  return std::ranges::all_of(x.requests, [](const data_request& each) {
-    const auto* write = std::get_if<data_write>(&each.what);
-    return write != nullptr && std::holds_alternative<command>(write->what);
-  });
-}
-
-bool has_only_commands(const caf::mailbox_element* x) {
-  return x != nullptr && x->content().match_elements<local_requests>()
-         && has_only_commands(x->content().get_as<local_requests>(0));
-}
-
 } // namespace
 
 // -- requests
 
-// Each data loop sends its own message. Those that follow each other become one batch.
-void replica_shell::on(local_requests& x) {
-  if (
-    !cut_ && asked_.size() + x.requests.size() < joined_requests_max
-    && has_only_commands(self_->peek_at_next_mailbox_element()) && has_only_commands(x))
-    gather(x.requests, x.to);
-  else
-    take(x.requests, x.to);
-}
+void replica_shell::on(local_requests& x) { take(x.requests, x.to); }
 
 void replica_shell::on(remote_requests& x) {
   if (auto asker = self_->current_sender(); asker && x.shard == who_.shard)
@@ -95,14 +69,6 @@ void replica_shell::take(
   std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to) {
   if (pauses(requests, to))
     return;
-  gather(requests, to);
-  if (!asked_.empty())
-    enqueue(core_->ask(std::exchange(asked_, {}), now()));
-  finish();
-}
-
-void replica_shell::gather(
-  std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to) {
   const auto since = now();
   const auto is_too_early = doubts_clock();
   const auto wall_ms = to_wall_ms(environment_.context->clock->wall_time());
@@ -126,6 +92,9 @@ void replica_shell::gather(
     else
       take_closings(from, std::get<dedup_trim_record>(x.what));
   }
+  if (!asked_.empty())
+    enqueue(core_->ask(std::exchange(asked_, {}), now()));
+  finish();
 }
 
 void replica_shell::take_write(

@@ -290,25 +290,6 @@ TEST_CASE("replica_actor: what comes together is one job, one shipment, one answ
   REQUIRE(it.posts[0].content.match_elements<shipment>());
 }
 
-TEST_CASE("replica_actor: commands of several loops are one job, within a limit") {
-  auto config = replica_config{};
-  config.group_delay_max = 0ms;
-  auto it = lone_replica{{}, config};
-  it.rule();
-  it.jobs.clear();
-  auto requests = std::vector<data_request>{};
-  for (std::uint64_t i = 1; i <= 300; ++i)
-    requests.push_back(write_of(i, "put k v"));
-  std::get<data_write>(requests[3].what).what = conditional_write{};
-  for (const auto& x : requests)
-    caf::anon_send(it.replica, local_requests{{x}, std::make_shared<test_sink>()});
-  it.system.settle();
-  auto sizes = std::vector<std::size_t>{};
-  for (const auto& x : it.jobs)
-    sizes.push_back(x.append.size());
-  CHECK(sizes == std::vector<std::size_t>{3, 1, 256, 40});
-}
-
 TEST_CASE("replica_actor: a request waits no longer than it says, or than allowed") {
   auto limits = replica_limits{};
   limits.deadline_max = 300ms;
