@@ -247,10 +247,12 @@ activation::output activation::scanned(
 
 // -- writing
 
-// The sender of a burst waits for all its answers, so an earlier write would gain nothing.
+// The sender of a burst waits for all its answers, so they share a write. No other caller waits for it.
 bool activation::burst_goes_on() const {
   return !running_ && !waiting_.empty() && waiting_.front().call.after && !round_is_full()
-         && !is_erasing() && run_time_.value() < quick_run_max;
+         && !is_erasing() && run_time_.value() < quick_run_max
+         && std::ranges::all_of(
+           ended_.calls, [](const auto& x) { return x.call.is_message; });
 }
 
 // The method may wait for something that the messages before it cause.

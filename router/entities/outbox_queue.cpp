@@ -247,7 +247,8 @@ outbox_queue::output outbox_queue::acknowledged(const place& what, time_point no
   auto& x = lanes_.messages().at(what);
   auto& in = attempt_ended(x, true, now);
   in.burst = std::min(in.burst + 1, outbox_lanes::burst_max); // Doubles with each burst.
-  if (x.what.to_entity && owns(what.in))
+  // A filter may refuse a repeat before the receipt is read, which would run the failure method.
+  if (x.what.to_entity && !x.what.on_failure && owns(what.in))
     hold_removal(x, now);
   else
     finish(x);

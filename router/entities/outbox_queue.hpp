@@ -135,6 +135,7 @@ public:
   [[nodiscard]] std::vector<status> list(std::size_t count_max, time_point now) const;
   /// The oldest message for each service, or for each type of event that is not split yet.
   [[nodiscard]] std::map<std::string, status> oldest(time_point now) const;
+  /// Counts the messages in memory, except those whose deletion is held.
   [[nodiscard]] std::size_t size() const {
     return lanes_.messages().size() - held_.size();
   }

@@ -467,6 +467,18 @@ TEST_CASE_FIXTURE(
   CHECK(out.write->what.state == stored);
 }
 
+TEST_CASE_FIXTURE(activation_fixture, "activation: a call does not wait for a burst") {
+  call(1, {.repeated = true, .is_message = true});
+  call(2);
+  call(3, {.repeated = true, .is_message = true, .after = call_number(1)});
+  load({std::nullopt});
+  append("b");
+  REQUIRE(out.write);
+  out = core.written(8, now);
+  append("c");
+  CHECK(out.write);
+}
+
 TEST_CASE_FIXTURE(
   activation_fixture,
   "activation: a first attempt with a number needs no row of its own") {

@@ -167,7 +167,7 @@ TEST_CASE("outbox_queue: a backlog beyond the memory arrives whole and in order"
       model.step();
     CHECK(model.rows.empty());
     CHECK(model.executed == model.sent);
-    CHECK(model.size_max <= 3 * 32); // What is under way to each service stays, too.
+    CHECK(model.size_max < 3 * 32); // What is under way to each service stays, too.
   }
 }
 
