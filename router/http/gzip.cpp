@@ -89,7 +89,8 @@ private:
 
   // ISA-L clears those parts of both that it needs.
   isal_zstream stream_;
-  std::array<std::uint8_t, std::size_t{ISAL_DEF_LVL3_SMALL}> tables_;
+  alignas(
+    std::max_align_t) std::array<std::uint8_t, std::size_t{ISAL_DEF_LVL3_SMALL}> tables_;
 };
 
 } // namespace

@@ -27,7 +27,7 @@ from_gzip(std::string_view packed, std::size_t bytes_max);
 class gzip_stream : public noncopyable {
 public:
   /// `level` is from 1 to 9. `text_bytes` is the total size, if known: it makes small texts
-  /// cheaper.
+  /// cheaper from level 5 on.
   [[nodiscard]] static std::unique_ptr<gzip_stream>
   make(unsigned level, std::optional<std::uint64_t> text_bytes);
 
