@@ -71,7 +71,7 @@ public:
   void drain() {
     CHECK(shard_.ask("zadd {k} 0 last") == ":1");
     while (!scores_.empty())
-      erase(scores_.begin()->first);
+      erase(std::string{scores_.begin()->first}); // A copy, because the entry goes.
     CHECK(shard_.rows.count_parts() <= 2); // A bucket, and the last family of the slot.
     CHECK(shard_.ask("zrem {k} last") == ":1");
     CHECK(shard_.rows.count_parts() <= 1);
@@ -117,7 +117,7 @@ private:
     REQUIRE(shard_.ask(line) == fmt::format(":{}", scores_.size() - before));
   }
 
-  void erase(std::string member) {
+  void erase(const std::string& member) {
     REQUIRE(
       shard_.ask("zrem {k} " + member) == fmt::format(":{}", scores_.count(member)));
     forget(member);
