@@ -60,7 +60,7 @@ private:
   status create(const operation& x) {
     if (
       x.mode < 0 || create_mode{x.mode} > create_mode::container
-      || !x.path.starts_with('/'))
+      || !x.path.starts_with('/') || x.path.find('\0') != std::string::npos)
       return status::bad_arguments;
     if (!x.has_plain_acl)
       return status::invalid_acl;

@@ -130,6 +130,9 @@ class ComparisonTest(LocalClusterTest):
                 session.disconnect()
 
     def compare(self, sides):
+        # Which of two errors wins is too rare for random operations.
+        twice_wrong = [(zk.CREATE, path, b"", [], 0) for path in BAD_PATHS]
+        self.assertEqual(*(x.run(0, twice_wrong) for x in sides))
         draw, errors, events = Requests(SEED), Counter(), Counter()
         while errors.total() < OPERATIONS:
             who = draw.randrange(len(WATCH_MODES))
