@@ -38,7 +38,8 @@ struct sorted_set_fixture : shown_reply_fixture {
     std::ranges::replace_if(
       text, [](char c) { return c == '*' || c == '[' || c == ']'; }, ' ');
     auto stream = std::istringstream{text};
-    return {std::istream_iterator<std::string>{stream}, std::istream_iterator<std::string>{}};
+    return {
+      std::istream_iterator<std::string>{stream}, std::istream_iterator<std::string>{}};
   }
 };
 
