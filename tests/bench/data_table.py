@@ -53,8 +53,10 @@ def bench_get(build: Path, bars: Bars) -> None:
         compare_command(build, bars, "GET", GET, cluster, [valkey],
                         {1: Bar(1.0, 0.8), 16: Bar(1.2, 0.8)}, peer="Valkey")
     with Redis(*IN_MEMORY) as redis, Cluster(build / "bin" / "troupe", 3) as cluster:
-        for server in redis, cluster:
-            redis_benchmark(server, "set", 16)(3 * KEYS)
+        cluster.rebalance()
+        # The client has KEYS keys for each master. So 99 % of the reads find one, on both sides.
+        for server, masters in (redis, 1), (cluster, cluster.count):
+            redis_benchmark(server, "set", 16)(5 * KEYS * masters)
         compare_by_redis_benchmark(bars, "GET, three nodes", "get", cluster, redis, NO_BARS)
 
 

@@ -69,7 +69,7 @@ def bench_grpc(build: Path, bars: Bars) -> None:
         ports = {"synchronous": base + 1, "callback": base + 2}
         servers = {api: enter(Program(build / "tests-bin/grpc_yardstick", "serve", port, api))
                    for api, port in ports.items()}
-        nginx = enter(Nginx(PROXY, base, proxy=base + 3, server=ports["callback"]))
+        nginx = enter(Nginx(PROXY, base, True, proxy=base + 3, server=ports["callback"]))
         adopt(node, ports["callback"], body.parent)
 
         def side(name: str, process: Running, port: int, path: str, load: tuple[int, int]) -> Side:

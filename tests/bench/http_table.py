@@ -2,6 +2,7 @@
 writes an access log, and keeps its connections to the servers."""
 
 import contextlib
+import gzip
 import random
 import re
 import shutil
@@ -277,7 +278,10 @@ def check(proxy: Proxy, load: Load, folder: Path) -> int:
             or ("content-encoding: gzip" in head) != load.has_gzip
             or bool(re.search(r"cache-status: .*hit", head)) != load.is_cached):
         fail(f"{proxy.name}, {load.name}: {head}")
-    return (folder / "body").stat().st_size
+    body, file = (folder / "body").read_bytes(), folder / f"www{load.path}"
+    if (gzip.decompress(body) if load.has_gzip else body) != file.read_bytes():
+        fail(f"{proxy.name}, {load.name}: the body differs from the file")
+    return len(body)
 
 
 def number_in(text: str, pattern: str) -> int:
@@ -317,14 +321,16 @@ def bench_http(build: Path, bars: Bars) -> None:
     with (tempfile.TemporaryDirectory(prefix="troupe-bench-http-") as folder,
           started(build, Path(folder)) as (servers, _, proxies)):
         for load in LOADS:
-            sizes = [check(x, load, Path(folder)) for x in proxies]
-            ours, nginx, haproxy = sides = [
-                TimedSide(x.name, partial(measure, x, load), [x.process], [servers])
-                for x in proxies]
-            for side, size in zip(sides, sizes) if load.has_gzip else ():
-                holds = side is not ours or size <= GZIP_GROWTH_MAX * sizes[1]
-                side.remark = f", to {judged(f'{size:,} bytes', holds)}"
-            bars.compare_all(Pair(load.name, ours, nginx, load.bar), Pair(load.name, ours, haproxy))
+            with bars.attempt(load.name):
+                sizes = [check(x, load, Path(folder)) for x in proxies]
+                ours, nginx, haproxy = sides = [
+                    TimedSide(x.name, partial(measure, x, load), [x.process], [servers])
+                    for x in proxies]
+                for side, size in zip(sides, sizes) if load.has_gzip else ():
+                    holds = side is not ours or size <= GZIP_GROWTH_MAX * sizes[1]
+                    side.remark = f", to {judged(f'{size:,} bytes', holds)}"
+                bars.compare_all(Pair(load.name, ours, nginx, load.bar),
+                                 Pair(load.name, ours, haproxy))
 
 
 def p99_of(gets: Program) -> float:

@@ -42,6 +42,7 @@ class Side:
     def warm_up(self, seconds: float) -> None:
         """Finds the count that fills a round. Ends with a round, whose late work the next gets."""
         count = COUNT_MIN
+        self.run(count)  # It may wait for a replica or a link, and so says nothing of the rate.
         # Short runs mislead: with a cluster, redis-benchmark takes 250 ms for any small count.
         while (took := self.run(count)[0]) < seconds / 3:
             count *= 4 if took < seconds / 5 else 2
@@ -92,9 +93,9 @@ def mean_cpu_us(rounds: list[Round]) -> float:
 def becomes_idle(processes: Sequence[Running], seconds: float, tries: int, share: float) -> bool:
     """Waits until they have used less than this share of a core for these seconds."""
     for _ in range(tries):
-        before = cpu_seconds(processes)
+        before = seconds_with_children(processes)
         time.sleep(seconds)
-        if cpu_seconds(processes) - before < share * seconds:
+        if seconds_with_children(processes) - before < share * seconds:
             return True
     return False
 
@@ -110,10 +111,26 @@ def cpu_seconds(processes: Iterable[Running]) -> float:
 
 
 def seconds_with_children(processes: Sequence[Running]) -> float:
-    """With the children that have ended, in which Redis and Valkey rewrite their logs."""
-    ticks = sum(int(x) for pid in pids_of(processes)
-                for x in Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[13:15])
+    """Redis and Valkey rewrite their logs in children, which may outlast a row."""
+    pids = pids_of(processes)
+    ticks = sum(ticks_of_children(pid, pids) for pid in pids)
     return cpu_seconds(processes) + ticks / os.sysconf("SC_CLK_TCK")
+
+
+def ticks_of(pid: int) -> tuple[int, int]:
+    """Its own, and those of its children that have ended."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return sum(map(int, fields[11:13])), sum(map(int, fields[13:15]))
+
+
+def ticks_of_children(pid: int, counted: set[int]) -> int:
+    while True:  # Until none ends meanwhile.
+        ended = ticks_of(pid)[1]
+        children = set(map(int, Path(f"/proc/{pid}/task/{pid}/children").read_text().split()))
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            running = sum(sum(ticks_of(x)) for x in children - counted)
+            if ticks_of(pid)[1] == ended:
+                return ended + running
 
 
 def disk_threads() -> dict[str, float]:

@@ -18,7 +18,7 @@ CHAINS = 64
 SHARDS = 4
 SAGA_MESSAGES = 3
 
-PATIENCE = 600
+PATIENCE = 120
 POLL_SECONDS = 0.1
 DELETION_SECONDS = 0.15  # Until the last messages have left the outbox.
 RUNS = itertools.count(1)
@@ -57,6 +57,8 @@ def messages_by(cluster: Cluster, method: str, **request: Any) -> Load:
 def bench_messages(programs: Path, bars: Bars) -> None:
     program = programs / "tests-bin" / "service_bench"
     with Cluster(program, 3, "--shards", SHARDS, env=PATIENT) as cluster:
+        cluster.rebalance()
+
         def side(load: Load, name: str = "troupe") -> Side:
             return Side(name, load, [cluster])
 

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import random
+import select
 import shutil
 import signal
 import socket
@@ -12,6 +13,8 @@ import sys
 import tempfile
 import time
 from pathlib import Path
+
+ORDER_SECONDS_MAX = 900  # The longest order writes ten million keys.
 
 
 def fail(text):
@@ -76,6 +79,11 @@ class Cluster:
         os.kill(self.pids()[-1], signal.SIGKILL)
         run(self.program, "up", "--dir", self.directory, env=env)
 
+    def rebalance(self):
+        """Otherwise masters may change during the load."""
+        self.shell(1, "rebalance")
+        time.sleep(3)
+
     def shell(self, node, command):
         return json.loads(run(self.program, "shell", *self.key, "--connect",
                               f"127.0.0.1:{self.base + node}", "--timeout", "120 s", "--json",
@@ -113,7 +121,7 @@ class Redis:
         return self
 
     def __exit__(self, *_):
-        self.process.kill()
+        os.killpg(self.process.pid, signal.SIGKILL)  # With a child that rewrites the log.
         self.process.wait(20)
         shutil.rmtree(self.directory, ignore_errors=True)
 
@@ -135,8 +143,7 @@ class Program:
         return self
 
     def __exit__(self, *_):
-        self.process.stdin.close()
-        self.process.wait(20)
+        self.process.communicate(timeout=20)  # Closes stdin.
 
     def pids(self):
         return [self.process.pid]
@@ -148,6 +155,11 @@ class Program:
     def times(self, calls, in_flight):
         """The same, followed by p99 and p99.9."""
         print(calls, in_flight, file=self.process.stdin, flush=True)
+        answer = select.poll()
+        answer.register(self.process.stdout, select.POLLIN)
+        if not answer.poll(1_000 * ORDER_SECONDS_MAX):
+            self.process.kill()
+            fail(f"{' '.join(self.command)[:200]}: no result after {ORDER_SECONDS_MAX} s")
         result = self.process.stdout.readline().split()
         if len(result) != 5 or int(result[4]) != 0:
             fail(f"{' '.join(self.command)[:200]}: {result or 'ended'}")

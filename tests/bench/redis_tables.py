@@ -1,6 +1,8 @@
 """Lists, sorted sets and scripts next to Redis, and large collections next to small ones."""
 
+import contextlib
 import time
+from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
@@ -34,19 +36,28 @@ def wait_for_collections(cluster: Cluster) -> None:
         time.sleep(0.2)
 
 
-def bench_redis(build: Path, bars: Bars) -> None:
+@contextlib.contextmanager
+def new_servers(build: Path) -> Iterator[tuple[Redis, Cluster]]:
+    """Used ones would rewrite or merge the data of earlier loads, at the cost of this one."""
     with Redis(*DURABLE) as redis, Cluster(build / "bin" / "troupe", 1) as cluster:
         wait_for_collections(cluster)
-        digest = [ask(x, "script", "load", STOCK_SCRIPT) for x in (redis, cluster)][0]
-        for database, (what, command) in enumerate(LOADS.items(), 1):
+        yield redis, cluster
+
+
+def bench_redis(build: Path, bars: Bars) -> None:
+    for database, (what, command) in enumerate(LOADS.items(), 1):
+        with bars.attempt(what), new_servers(build) as (redis, cluster):
+            servers: list[Server] = [redis, cluster]
+            digest = [ask(x, "script", "load", STOCK_SCRIPT) for x in servers][0]
             words = [digest if x == "DIGEST" else x for x in command]
-            for server in (redis, cluster) if digest in words else ():
+            for server in servers if digest in words else ():
                 fill(build, server, ("SET", "KEY", str(10**12)), HOT_KEYS, "--database", database)
             compare_command(build, bars, what, words, cluster, [redis],
                             {1: None, 16: Bar(1.7, 1.0)},
                             "--keys", HOT_KEYS, "--database", database)
-        # In database 0, a write waits for the earlier ones of its connection to other shards.
-        for keys, what in (1, "one key"), (HOT_KEYS, "keys of all shards"):
+    # In database 0, a write waits for the earlier ones of its connection to other shards.
+    for keys, what in (1, "one key"), (HOT_KEYS, "keys of all shards"):
+        with new_servers(build) as (redis, cluster):
             compare_command(build, bars, f"LPUSH in database 0, {what}", LOADS["LPUSH"], cluster,
                             [redis], {16: None}, "--keys", keys)
 

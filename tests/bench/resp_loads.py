@@ -3,7 +3,6 @@
 import contextlib
 import json
 import re
-import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
@@ -23,8 +22,7 @@ Server = Cluster | Redis
 
 def masters_of(cluster: Cluster) -> list[object]:
     """The flags that send each key to its master, as cluster-aware clients do."""
-    cluster.shell(1, "rebalance")  # Otherwise masters may change during the load.
-    time.sleep(3)
+    cluster.rebalance()
     ranges = json.loads(run("redis-cli", "-2", "-p", cluster.port, "--json", "cluster", "slots"))
     ports = sorted({master[1] for _, _, master, *_ in ranges})
     slots = ["0"] * SLOTS
@@ -78,9 +76,9 @@ def redis_benchmark(server: Server, test: str | Sequence[str],
         text = run("redis-benchmark", "-p", server.port, "-n", count, "-c", CONNECTIONS, "-P",
                    depth, "-d", VALUE_BYTES, "-r", keys, "-q", *cluster, *what)
         rate, p50 = map(float, re.findall(r"(\S+) requests per second, p50=(\S+)", text)[0])
-        if cluster:
+        if cluster and (reports := re.findall(r"\(overall: ([\d.]+)\) avg", text)):
             # The client notices the end up to 250 ms late, so its last report before is better.
-            rate = max(rate, float(re.findall(r"\(overall: (\S+)\) avg", text)[-1]))
+            rate = max(rate, float(reports[-1]))
         return count / rate, 1000 * p50
 
     return measure

@@ -95,8 +95,10 @@ def measure_table(groups: list[str], bars: Bars, options: argparse.Namespace) ->
                 bars.run(GROUPS[name], options.build, options.earlier)
             else:
                 GROUPS[name](options.build, bars)
-    head = (f"{conditions(options.build, f'{bars.rounds} of {bars.seconds:g} s', bars.busy)} "
-            f"Peers: {versions(options.build)}.")
+    head = ""
+    with bars.attempt("naming the commit and the peers"):
+        head = conditions(options.build, f"{bars.rounds} of {bars.seconds:g} s", bars.busy)
+        head += f" Peers: {versions(options.build)}."
     print(bars.rates_table(), head, bars.table(), sep="\n\n", flush=True)
     is_whole = groups == list(GROUPS) and not options.row and not options.earlier
     if options.write and is_whole and bars.rows:

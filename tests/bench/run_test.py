@@ -4,16 +4,18 @@ import contextlib
 import io
 import os
 import shutil
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 from types import SimpleNamespace
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 
 import run
 from bars import Bar
-from measure import Round, Side, TimedSide
-from processes import fail
+from measure import Round, Side, TimedSide, cpu_seconds, seconds_with_children
+from processes import Cluster, Program, fail
+from resp_loads import redis_benchmark
 
 PAGES = (run.TABLE_PAGE, run.FIGURES_PAGE, "README.md")
 
@@ -37,11 +39,11 @@ class RunTest(unittest.TestCase):
             os.makedirs(f"{build}/bin")
             Path(build, "bin/troupe").write_text(costs)
 
-    def bench(self, *words):
+    def bench(self, *words, versions=str):
         """The exit code, the output, and the pages that have changed."""
         with (patch.multiple(run, GROUPS={"bad": lambda *_: fail("no"), "good": good},
                              FIGURES=dict.fromkeys(run.FIGURES, lambda *_: ("a figure", 0)),
-                             conditions=lambda *_: "", versions=str),
+                             conditions=lambda *_: "", versions=versions),
               patch("sys.argv", ["", "new", "--no-build", "--write=.", "--seconds=0.01", *words]),
               contextlib.redirect_stderr(io.StringIO()),
               contextlib.redirect_stdout(io.StringIO()) as out):
@@ -73,6 +75,26 @@ class RunTest(unittest.TestCase):
         side = Side("", lambda count: (max(0.25, count / 1e6), 0), [])
         side.warm_up(1.5)
         self.assertAlmostEqual(side.count, 1_500_000, delta=10)
+
+    def test_a_peer_without_a_version_loses_no_result(self):
+        _, _, (table, _, _) = self.bench(versions=lambda _: fail("no"))
+        self.assertIn("| a | 3.00 | peer | 2.00 | 1.50 |", table)
+
+    def test_redis_benchmark_may_end_before_its_first_report(self):
+        with patch("resp_loads.run", return_value="GET: 1000.00 requests per second, p50=0.5 msec"):
+            self.assertEqual(redis_benchmark(Mock(Cluster, count=3), "get", 16)(250), (0.25, 500))
+
+    def test_a_child_counts_while_it_runs(self):
+        script = ("import sys, time\nwhile time.process_time() < 0.2: pass\n"
+                  "print('ready', flush=True)\nsys.stdin.read()")
+        with Program("sh", "-c", '"$@"; true', "sh", sys.executable, "-c", script) as parent:
+            self.assertGreater(seconds_with_children([parent]) - cpu_seconds([parent]), 0.15)
+
+    def test_a_load_that_hangs_fails(self):
+        with Program("sh", "-c", "echo ready; read x; echo 1 2 3 4 0; read x; read x") as load:
+            self.assertEqual(load.order(1, 1), (1, 2))
+            with patch("processes.ORDER_SECONDS_MAX", 0), self.assertRaises(SystemExit):
+                load.order(1, 1)
 
 
 if __name__ == "__main__":
