@@ -15,10 +15,35 @@ namespace {
 // The owner of an ended family is another row of the same record.
 bool names_a_row(const effect& x) { return !ends_family(x) && x != removal_mark(); }
 
+bool puts_an_owner(const effect& x) {
+  return x.space == space::keys && x.value && owns_family(x.value->type);
+}
+
 bool changes_a_family(const write_record& x) {
   return std::ranges::any_of(x.effects, [](const effect& e) {
-    return (e.space == space::fields && e != removal_mark())
-           || (e.space == space::keys && e.value && owns_family(e.value->type));
+    return (e.space == space::fields && e != removal_mark()) || puts_an_owner(e);
+  });
+}
+
+/// Whether an owner would come back without the other rows of its family.
+bool revives_a_family(
+  const std::vector<effect>& changes, const std::vector<std::optional<row>>& found) {
+  auto alive = std::set<std::string_view>{};
+  auto new_behind
+    = std::optional<std::string_view>{}; // The record begins the later families.
+  auto next = found.begin();
+  for (const auto& e : changes) {
+    if (!names_a_row(e))
+      continue;
+    const auto& present = *next++;
+    if (e.space == space::keys && present)
+      alive.insert(family_of(*present));
+    else if (e.space == space::fields && e.key == last_family_key)
+      new_behind = present ? std::string_view{present->bytes} : std::string_view{};
+  }
+  return std::ranges::any_of(changes, [&](const effect& e) {
+    const auto id = puts_an_owner(e) ? family_of(*e.value) : std::string_view{};
+    return !id.empty() && !alive.contains(id) && (!new_behind || id <= *new_behind);
   });
 }
 
@@ -34,7 +59,7 @@ std::vector<row_place> lost_replay::rows_of(const write_record& x) {
 
 bool lost_replay::needs_bytes(const write_record& x) {
   return std::ranges::any_of(
-    x.effects, [](const effect& e) { return e.patch.has_value(); });
+    x.effects, [](const effect& e) { return e.patch || puts_an_owner(e); });
 }
 
 std::optional<conditional_write> lost_replay::again(
@@ -71,6 +96,8 @@ std::optional<conditional_write> lost_replay::again(
     e.value = std::move(present);
     e.patch.reset();
   }
+  if (revives_a_family(result.effects, found))
+    return std::nullopt;
   result.reply = "written";
   result.refusal = "changed";
   return result;

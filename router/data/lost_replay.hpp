@@ -7,7 +7,8 @@
 /// rows may depend on each other. A row that does not exist counts as unchanged, although it
 /// may have been deleted since. A patch (a delta to a row) is written as a whole row, and only if
 /// its base row is there. The rows of a family, such as the fields of a hash, fit only together, so
-/// a record that changes one is also left out if it shares a row with an earlier skipped record.
+/// a record that changes one is also left out if it shares a row with an earlier skipped record,
+/// or if the family has been deleted.
 /// For each record in log order: read its `rows_of`, send the write that `again` returns, then call
 /// `written` or `left_out`. Does no I/O and is not thread-safe.
 #pragma once
@@ -37,7 +38,7 @@ public:
 
   /// Returns the lost write `x`, ready to be sent again, or none if one of its rows has
   /// changed since. `at` is the LSN of the lost write. `found` are the present `rows_of(x)`,
-  /// none for those that do not exist. Only rows with a patch need their bytes.
+  /// none for those that do not exist. They have their bytes if `needs_bytes`.
   [[nodiscard]] std::optional<storage::conditional_write> again(
     const storage::write_record& x, lsn at,
     const std::vector<std::optional<storage::row>>& found) const;

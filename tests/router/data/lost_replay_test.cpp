@@ -80,6 +80,29 @@ TEST_CASE("lost_replay: a family does not go on behind a record that was left ou
   CHECK(core.again(set({"list"}), lost_at, versions({3}))); // A whole value.
 }
 
+TEST_CASE("lost_replay: no part of a deleted collection comes back") {
+  const auto core = lost_replay{lsn{last_common}};
+  const auto owner = row{storage::owner_row, 3, 0, "family-2 head"};
+  const auto absent = std::nullopt;
+  auto record = set({"hash", "family-2 field"});
+  record.effects[0].value = row{owner.type, lost_at.value(), 0, owner.bytes};
+  record.effects[1].space = storage::space::fields;
+  CHECK(lost_replay::needs_bytes(record));
+  CHECK(core.again(record, lost_at, {owner, absent}));
+  CHECK(!core.again(record, lost_at, {absent, absent}));
+  SUBCASE("but one that the record has created") {
+    record.effects[1].key = storage::last_family_key;
+    CHECK(core.again(record, lost_at, {absent, absent}));
+    CHECK(core.again(record, lost_at, {absent, row{0, 3, 0, "family-1"}}));
+    CHECK(!core.again(record, lost_at, {absent, row{0, 3, 0, "family-2"}}));
+  }
+  SUBCASE("also not under a new name") {
+    record.effects[1] = {"old name", absent};
+    CHECK(core.again(record, lost_at, {absent, owner}));
+    CHECK(!core.again(record, lost_at, {absent, absent}));
+  }
+}
+
 TEST_CASE("lost_replay: versions count from the base of a slot that has moved") {
   const auto core = lost_replay{lsn{last_common}};
   auto record = set({"a"});
