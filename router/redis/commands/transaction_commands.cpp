@@ -112,6 +112,7 @@ bool transaction_has_key(const live_rows& rows, std::string_view key) {
 std::optional<std::vector<data_command>> transaction_decode(
   request_arguments encoded, const command_origin& origin, const live_rows& rows) {
   auto result = std::vector<data_command>{};
+  result.reserve(encoded.size() / 2);
   for (std::size_t i = 0; i + 1 < encoded.size(); i += 2) {
     auto command = decode_data_command(encoded[i]);
     if (!command || command->spec->has_flag("internal"))
@@ -180,6 +181,16 @@ std::string transaction_refusal(
   return {};
 }
 
+void transaction_prefetch(std::span<const data_command> commands, live_rows& rows) {
+  auto keys = std::array<std::string_view, storage::announced_rows_max>{};
+  auto count = std::size_t{0};
+  for (const auto& x : commands.first(std::min(commands.size(), keys.size())))
+    if (x.spec->keys.first == 1)
+      keys.at(count++) = x.arguments.front();
+  if (count > 1)
+    rows.prefetch_keys(std::span{keys}.first(count));
+}
+
 std::string
 transaction_evaluate(const data_command& x, live_rows& rows, const bounds& limits) {
   const auto pairs = x.from(1);
@@ -196,6 +207,7 @@ transaction_evaluate(const data_command& x, live_rows& rows, const bounds& limit
     pairs.first(2 * watched_count), *commands, x.protocol(), rows, *limits.watches);
   if (!result.empty())
     return result;
+  transaction_prefetch(*commands, rows);
   put_array(result, commands->size());
   for (const auto& command : *commands) {
     const auto writes_too_much
@@ -270,6 +282,19 @@ storage::command encode_transaction(
     }
     result.arguments.emplace_back(texts.emplace_back(encode(command).bytes));
     result.arguments.emplace_back(texts.emplace_back(std::move(references)));
+  }
+  return encode(result);
+}
+
+storage::command encode_transaction(std::span<const std::string_view> commands) {
+  auto result = data_command{};
+  result.spec = &transaction_rows[1];
+  result.origin = origin_of(commands.front());
+  result.arguments.reserve(1 + 2 * commands.size());
+  result.arguments.push_back(first_argument_of(commands.front()));
+  for (const auto x : commands) {
+    result.arguments.push_back(x);
+    result.arguments.emplace_back(); // It shares no arguments.
   }
   return encode(result);
 }

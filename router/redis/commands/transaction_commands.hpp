@@ -74,6 +74,11 @@ void end_absent_watches(
   const watched_keys& watched, std::span<const data_command> commands,
   const command_origin& origin);
 
+/// The same for commands that are encoded, and have one origin. Nothing is watched.
+/// @pre `commands` is not empty.
+[[nodiscard]] storage::command
+encode_transaction(std::span<const std::string_view> commands);
+
 /// Whether `test` holds for each command in the transaction `x`, or for `x` if it is no
 /// transaction.
 [[nodiscard]] bool holds_for_all_commands(

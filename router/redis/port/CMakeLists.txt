@@ -15,6 +15,7 @@ troupe_library(NAME router_redis_port
     direct_reader_io.cpp
     port_info_io.cpp
     info.cpp
+    joined_writes.cpp
     local_shards.cpp
     pipeline.cpp
     port_commands.cpp

@@ -85,6 +85,7 @@ struct resp_call {
   const command_spec* spec = nullptr; ///< For statistics; may be null.
   std::optional<slot> takes_from{};   ///< Hash slot of a write that pops values.
   std::uint16_t inquiry_count = 0;    ///< How often its lost reply was asked for.
+  std::uint16_t command_count = 1;    ///< More than 1 for joined writes.
 };
 
 /// Owns the connections of one loop. `shared` has the settings and state common to all loops.

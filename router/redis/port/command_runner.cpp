@@ -6,6 +6,7 @@
 #include "router/redis/port/call_options.hpp"
 #include "router/redis/port/cluster_view.hpp"
 #include "router/redis/port/cross_slots.hpp"
+#include "router/redis/port/joined_writes.hpp"
 #include "router/redis/port/port_commands.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/hub.hpp"
@@ -352,6 +353,8 @@ void command_runner::send(parsed_command& x, order_class what, const context& c)
     .keys = {},
     .ack = client_.database.ack,
     .spec = is_counted ? &c.spec : nullptr};
+  const auto* hub = client_.terms.hub;
+  made.may_join = writes && may_join(x.what, hub != nullptr ? hub->awaited() : nullptr);
   if (!writes && !client_.database.home)
     x.what.for_each_key([&](std::string_view key) { made.keys.emplace_back(key); });
   if (shard) {

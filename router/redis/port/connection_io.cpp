@@ -4,6 +4,7 @@
 #include "actors/base/sure_reply.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/port/clients_io.hpp"
+#include "router/redis/port/joined_writes.hpp"
 #include "router/redis/port/reply_queue.hpp"
 #include "router/redis/protocol/reply.hpp"
 
@@ -42,6 +43,22 @@ bool probe_after(int descriptor, std::chrono::milliseconds silence) {
 /// The number of slaves that hold the write, from a master's reply.
 std::uint32_t replica_count(const data_outcome& x) {
   return parse_number<std::uint32_t>(x.reply).value_or(0);
+}
+
+void count_replies(
+  resp_clients& clients, const resp_call& call, const data_outcome& outcome,
+  duration took) {
+  auto& tally = clients.tally();
+  const auto is_done = outcome.status == data_status::done;
+  const auto failure = is_done ? std::string{} : reply_of(data_outcome{outcome});
+  for_each_joined_reply(
+    is_done ? outcome.reply : failure, call.command_count, [&](std::string_view reply) {
+      (call.write_number != 0 ? tally.write_latency : tally.read_latency).add(took);
+      if (call.spec == nullptr)
+        return;
+      tally.by_command.took(*call.spec, took);
+      tally.by_command.answered(*call.spec, reply);
+    });
 }
 
 } // namespace
@@ -201,6 +218,7 @@ void resp_connection::ask(pipeline_request& x, time_point now) {
       writes_.emplace(shared.environment.sessions->open());
     const auto request = writes_->begin();
     call.write_number = request.number;
+    call.command_count = x.command_count;
     if (x.takes)
       call.takes_from = x.in;
     what.what
@@ -325,22 +343,13 @@ void resp_connection::settled(
     taken_bytes_ += outcome.reply.size();
   }
   if (outcome.status != data_status::done)
-    clients_.shared().metrics.failures_of(outcome.status).add();
+    clients_.shared().metrics.failures_of(outcome.status).add(call.command_count);
   const auto wait = waits_.find(call.ticket);
   if (wait != waits_.end())
     return settled_wait(wait, std::move(outcome));
-  const auto took = now - call.since;
   if (call.write_number != 0)
     writes_->ended(call.write_number);
-  auto& tally = clients_.tally();
-  (call.write_number != 0 ? tally.write_latency : tally.read_latency).add(took);
-  if (call.spec != nullptr) {
-    tally.by_command.took(*call.spec, took);
-    if (outcome.status == data_status::done)
-      tally.by_command.answered(*call.spec, outcome.reply);
-    else
-      tally.by_command.answered(*call.spec, reply_of(data_outcome{outcome}));
-  }
+  count_replies(clients_, call, outcome, now - call.since);
   if (phase_ == phase::closed)
     return; // Nobody would read the reply.
   resp_pipeline::output out;

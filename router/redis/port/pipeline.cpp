@@ -86,6 +86,7 @@ bool resp_pipeline::take_batch(const port_environment& in, output& out) {
 bool resp_pipeline::take(
   parsed_commands commands, const port_environment& in, output& out) {
   const auto count_before = taken_count_;
+  const auto first_request = out.requests.size();
   for (auto& x : commands) {
     if (!may_take() || needs_login_ || !runner_.try_parsed(x, in, out))
       break;
@@ -96,6 +97,8 @@ bool resp_pipeline::take(
       check_login(in);
     closing_ = closing_ || last_command_ == taken_count_;
   }
+  if (out.requests.size() > first_request + 1)
+    runner_.queue().join(out, first_request, runner_.config().limits);
   free_input();
   return taken_count_ > count_before;
 }

@@ -29,7 +29,9 @@ struct pipeline_request {
   /// The durability of a write; none: that of the shard.
   std::optional<storage::ack_mode> ack{};
   const command_spec* spec = nullptr; ///< For statistics; null for a part of a command.
-  bool takes = false; ///< Removes the values that it returns, as LPOP does.
+  bool takes = false;              ///< Removes the values that it returns, as LPOP does.
+  bool may_join = false;           ///< See `joined_writes.hpp`.
+  std::uint16_t command_count = 1; ///< Joined writes have the tickets from `ticket` on.
 };
 
 /// A WAIT command. The caller asks each shard how many slaves hold the write in

@@ -1,5 +1,6 @@
 #include "router/redis/port/reply_queue.hpp"
 
+#include "router/redis/port/joined_writes.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 namespace troupe::router::redis {
@@ -45,6 +46,14 @@ void reply_queue::send(
   order_.began(what, x.in);
   request_bytes_ += added.bytes;
   out.requests.push_back(std::move(x));
+}
+
+void reply_queue::join(
+  pipeline_output& out, std::size_t first, const resp_limits& limits) {
+  join_writes(out, first, limits);
+  for (auto i = first; i < out.requests.size(); ++i)
+    waiting_[out.requests[i].ticket - first_ticket_].command_count
+      = out.requests[i].command_count;
 }
 
 std::uint64_t reply_queue::add_other(reply_route to) {
@@ -124,7 +133,13 @@ void reply_queue::ended(
   } else if (outcome.status == data_status::record_lost && outcome.shard) {
     seen_.forget(*outcome.shard); // The client is told once.
   }
-  take_reply(x, reply_of(std::move(outcome)));
+  auto reply = reply_of(std::move(outcome));
+  if (x.command_count == 1)
+    take_reply(x, std::move(reply));
+  else
+    for_each_joined_reply(reply, x.command_count, [&](std::string_view each) {
+      take_reply(waiting_[ticket++ - first_ticket_], std::string{each});
+    });
   pass_on_answered(out);
 }
 

@@ -84,6 +84,9 @@ public:
   /// enforces no order of execution: ask `must_wait` first.
   void send(pipeline_request&& x, order_class what, reply_route to, pipeline_output& out);
 
+  /// Joins the requests that `send` has added to `out`, from the index `first` on.
+  void join(pipeline_output& out, std::size_t first, const resp_limits& limits);
+
   /// Reserves a place for the reply to WAIT, CALL or a plug-in's task. Returns its ticket.
   [[nodiscard]] std::uint64_t add_other(reply_route to);
 
@@ -152,7 +155,8 @@ private:
     std::optional<order_class> what; // None: no read or write.
     reply_route to = reply_route::client;
     data_status status = data_status::done;
-    slot in; // The slot of a read or write.
+    slot in;                         // The slot of a read or write.
+    std::uint16_t command_count = 1; // Its request also answers the next ones.
     std::size_t bytes = 0;
     std::optional<std::string> reply;
     std::string after;                // Replies to later commands that needed no shard.

@@ -6,6 +6,8 @@
 
 #include <utility>
 
+#include <boost/endian/conversion.hpp>
+
 namespace troupe::router::redis {
 
 using storage::last_family_key;
@@ -39,6 +41,19 @@ void restore_changes(Log& log, Changes& changes) {
 }
 
 } // namespace
+
+bool changed_rows::key_order::operator()(std::string_view a, std::string_view b) const {
+  constexpr auto word_bytes = sizeof(std::uint64_t);
+  if (a.size() >= word_bytes && b.size() >= word_bytes) {
+    const auto word_of = [](std::string_view x) {
+      return boost::endian::load_big_u64(
+        reinterpret_cast<const unsigned char*>(x.data()));
+    };
+    if (word_of(a) != word_of(b))
+      return word_of(a) < word_of(b);
+  }
+  return a < b;
+}
 
 void changed_rows::look_at_time(duration ahead) const {
   next_look_ = work_ + work_between_looks;
@@ -236,10 +251,13 @@ changed_rows::growth_of(std::string_view family, std::size_t row_bytes) const {
   return static_cast<std::int64_t>(added) - static_cast<std::int64_t>(removed);
 }
 
-void changed_rows::prefetch_parts(
-  std::string_view prefix, std::span<const std::string_view> suffixes) const {
-  if (const auto* view = dynamic_cast<const storage::row_prefetcher*>(stored_))
-    view->prefetch({in_, storage::space::fields}, prefix, suffixes);
+void changed_rows::prefetch(
+  storage::space in, std::string_view prefix,
+  std::span<const std::string_view> suffixes) const {
+  if (!prefetcher_)
+    prefetcher_ = dynamic_cast<const storage::row_prefetcher*>(stored_);
+  if (*prefetcher_ != nullptr)
+    (*prefetcher_)->prefetch({in_, in}, prefix, suffixes);
 }
 
 // -- the space of services

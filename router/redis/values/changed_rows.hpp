@@ -79,9 +79,10 @@ public:
   [[nodiscard]] std::int64_t
   growth_of(std::string_view family, std::size_t row_bytes) const;
 
-  /// Announces reads of the parts `prefix + suffix`. Does nothing if `stored` cannot prefetch.
-  void prefetch_parts(
-    std::string_view prefix, std::span<const std::string_view> suffixes) const;
+  /// Announces reads of the rows `prefix + suffix`. Does nothing if `stored` cannot prefetch.
+  void prefetch(
+    storage::space in, std::string_view prefix,
+    std::span<const std::string_view> suffixes) const;
 
   // *Side rows*: auxiliary rows (`space::app`), such as cache leases. A `value` of none deletes.
 
@@ -108,8 +109,14 @@ private:
   static constexpr auto work_between_looks = std::size_t{32} << 10;
 
   using family_ids = std::set<std::string_view>;
+  /// The order of bytes. The ids of families decide most comparisons, without a call of `memcmp`.
+  struct key_order {
+    using is_transparent = void;
+    bool operator()(std::string_view a, std::string_view b) const;
+  };
+
   template <class T>
-  using by_key = std::map<std::string, T, std::less<>>;
+  using by_key = std::map<std::string, T, key_order>;
 
   /// What has become of the row of a key.
   struct key_change {
@@ -161,6 +168,8 @@ private:
   [[nodiscard]] std::string_view stored_family(std::string_view key) const;
 
   const storage::row_view* stored_;
+  mutable std::optional<const storage::row_prefetcher*>
+    prefetcher_; // From its first use on.
   slot in_;
   mutable storage::row_copies copies_;
 

@@ -82,10 +82,16 @@ storage::row& live_rows::revise(std::string_view key, const storage::row_ref& fo
   return rows_.revise(row_to_change(key), found);
 }
 
+void live_rows::prefetch_keys(std::span<const std::string_view> keys) {
+  const auto prefix
+    = database_.is_spread() ? std::string_view{} : in_one_slot().row_of({});
+  rows_.prefetch(storage::space::keys, prefix, keys);
+}
+
 void live_rows::prefetch_for_revision(std::string_view key) const {
   const auto suffixes
     = std::array{key.substr(storage::family_id_bytes), family_bytes_suffix};
-  rows_.prefetch_parts(
+  prefetch_parts(
     key.substr(0, storage::family_id_bytes),
     std::span{suffixes}.first(database_.is_spread() ? 1 : 2));
 }

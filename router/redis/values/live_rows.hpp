@@ -111,8 +111,11 @@ public:
   /// Announces reads of the parts `prefix + suffix`. Does nothing if `stored` cannot prefetch.
   void prefetch_parts(
     std::string_view prefix, std::span<const std::string_view> suffixes) const {
-    rows_.prefetch_parts(prefix, suffixes);
+    rows_.prefetch(storage::space::fields, prefix, suffixes);
   }
+
+  /// Announces reads of these keys.
+  void prefetch_keys(std::span<const std::string_view> keys);
 
   /// Prefetches a row that is about to be revised, with the rows that this changes as well.
   void prefetch_for_revision(std::string_view key) const;

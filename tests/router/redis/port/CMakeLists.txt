@@ -9,6 +9,7 @@ troupe_test(RING unit
     command_watch_test.cpp
     cross_slots_test.cpp
     info_test.cpp
+    joined_writes_test.cpp
     local_shards_test.cpp
     monitor_test.cpp
     pipeline_batch_test.cpp
