@@ -250,7 +250,7 @@ private:
   time_point running_since_;
   usual_time run_time_;
   bool outdated_ = false; // The running call has seen a state that was never stored.
-  round ended_;           // Waits for the end of `sent_`.
+  round ended_;           // Waits for the end of `sent_`, or of a burst.
   std::optional<round> sent_;
   std::size_t alone_ = 0; // The next calls that must not share a write.
   std::optional<fetch> fetching_;

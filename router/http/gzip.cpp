@@ -87,7 +87,7 @@ private:
     drain(part, stream_, result, [&] { return isal_deflate(&stream_) == COMP_OK; });
   }
 
-  // ISA-L clears those parts of both that it needs.
+  // Not zeroed: both are large, and ISA-L initializes what it reads.
   isal_zstream stream_;
   alignas(
     std::max_align_t) std::array<std::uint8_t, std::size_t{ISAL_DEF_LVL3_SMALL}> tables_;
@@ -96,7 +96,7 @@ private:
 } // namespace
 
 std::string to_gzip(std::string_view text) {
-  // The catalog stores such results, and those of ISA-L depend on the processor.
+  // Uses zlib, so that all nodes produce the same bytes. ISA-L's output depends on the processor.
   auto result = std::string{};
   zlib_stream{Z_BEST_SPEED, std::nullopt}.append(text, true, result);
   return result;
