@@ -145,6 +145,21 @@ const record_ptr& append_write(turn& t, const write_request& request, evaluation
   return appended;
 }
 
+/// To patch a row that has not changed since the last flush, each replica must read it from its
+/// files. For a page of a collection, that costs more than to log all of its bytes.
+void keep_flushed_pages_whole(
+  const replica_state& s, evaluation& done, slot in, const row_view& rows) {
+  constexpr auto page_bytes_max = std::size_t{2} << 10;
+  std::erase_if(done.revised, [&](std::uint32_t index) {
+    const auto& x = done.effects[index];
+    if (x.space != space::fields || !x.value || x.value->bytes.size() > page_bytes_max)
+      return false;
+    auto copies = row_copies{};
+    const auto old = rows.read({in, x.space}, x.key, copies);
+    return old && old->version <= s.slots.find(in)->version_base + s.flushed.value();
+  });
+}
+
 void execute(turn& t, const write_request& request, const row_view& rows) {
   auto done = evaluate_now(t, request, rows);
   if (rows.lacks_rows() || (request.from == no_client && done.effects.empty()))
@@ -155,6 +170,8 @@ void execute(turn& t, const write_request& request, const row_view& rows) {
     const auto why = room_for(t, done.effects, adds_data(done.effects, request.in, rows));
     if (why != answer_status::ok)
       return refuse(t, request.from, why);
+  } else {
+    keep_flushed_pages_whole(t.s, done, request.in, rows);
   }
   if (t.s.config().format >= patches_format)
     make_patches(done, request.in, rows);

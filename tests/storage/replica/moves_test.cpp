@@ -46,12 +46,13 @@ struct moving_master : replica_fixture {
   }
 
   /// Replaces the end of a row of 100 bytes, and names its version, so that a patch is logged.
-  void revise(std::uint64_t number, const std::string& key, char last) {
+  void revise(
+    std::uint64_t number, const std::string& key, char last, space in = space::keys) {
     auto x = some_write(number);
     auto& what = std::get<conditional_write>(x.what);
-    if (const auto old = store.get(slot{0}, key))
-      what.when = {{key, has_version{old->version}}};
-    what.effects = {{key, row{1, 0, 0, std::string(99, 'v') + last}}};
+    if (const auto old = store.get({slot{0}, in}, key))
+      what.when = {{key, has_version{old->version}, in}};
+    what.effects = {{key, row{1, 0, 0, std::string(99, 'v') + last}, in}};
     out = core.write(std::move(x), now);
     settle();
   }
@@ -133,6 +134,25 @@ TEST_CASE(
   CHECK(encode(with_level) == encode(plain) + std::string{"\x03\0\0\0", 4});
   for (const auto& x : std::vector<slot_request>{prepare_move{3}, plain, with_level})
     CHECK((*decode_slot_request(encode(x)) == x));
+}
+
+TEST_CASE("replica: the first change of a page after its flush is logged whole") {
+  auto master = moving_master{3};
+  master.ask(prepare_move{3});
+  master.settle();
+  auto number = std::uint64_t{0};
+  const auto logs_patch = [&](space in) {
+    master.revise(++number, "familyid1", 'x', in);
+    const auto& last = **master.core.state().log.find(end_of(master).seq);
+    return last.get_if<write_record>()->effects.at(0).patch.has_value();
+  };
+  REQUIRE(!logs_patch(space::keys));
+  REQUIRE(!logs_patch(space::fields));
+  CHECK(logs_patch(space::fields));
+  master.out = master.core.flushed_to(end_of(master).seq, master.now);
+  CHECK(!logs_patch(space::fields));
+  CHECK(logs_patch(space::fields));
+  CHECK(logs_patch(space::keys));
 }
 
 TEST_CASE("slot moves: patches are exported as whole rows, within the size of a page") {
