@@ -24,7 +24,7 @@ namespace troupe::storage {
 struct applier_config {
   /// Applied bytes of one store after which it is flushed. Larger flushes less often;
   /// after a crash more records are applied again.
-  std::size_t flush_bytes = std::size_t{32} << 20;
+  std::size_t flush_bytes = std::size_t{64} << 20;
 
   /// When all stores together have so many applied bytes, the one with the most is flushed.
   /// This bounds their memory, and the time of a start after a crash.
