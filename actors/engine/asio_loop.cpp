@@ -92,11 +92,28 @@ void event_loop::notify(Put put) {
     boost::asio::post(sockets_, [] {});
 }
 
+// Held mail is in the inbox already. So mail from other threads, which is never held, takes it
+// along and cannot overtake it.
+template <class Put>
+void event_loop::send(Put put) {
+  const auto* sender = current();
+  if (
+    host_ != nullptr || sender == nullptr || sender->host_ != nullptr
+    || &sender->of_node_ != &of_node_)
+    return notify(put);
+  {
+    const auto lock = std::lock_guard{mutex_};
+    put();
+  }
+  const auto lock = std::lock_guard{of_node_.wave_mutex_};
+  of_node_.wave_.hold_mail_of(this);
+}
+
 void event_loop::post(task what) {
   if (current() == this)
     soon_.push_back(std::move(what));
   else
-    notify([&] { new_tasks_.push_back(std::move(what)); });
+    send([&] { new_tasks_.push_back(std::move(what)); });
 }
 
 void event_loop::at_turn_end(task what) {
@@ -104,6 +121,15 @@ void event_loop::at_turn_end(task what) {
     at_turn_end_.push_back(std::move(what));
   else
     post(std::move(what));
+}
+
+void event_loop::after_wave(task what) {
+  TROUPE_ASSERT(current() == this);
+  if (!is_in_wave_)
+    return at_turn_end(std::move(what));
+  auto later
+    = task{[this, what = std::move(what)]() mutable { at_turn_end(std::move(what)); }};
+  send([&] { new_tasks_.push_back(std::move(later)); });
 }
 
 void event_loop::when_idle(task what, steady_clock::duration timeout) {
@@ -125,6 +151,7 @@ void event_loop::run_and_settle(const task& what) {
     behind_handlers(
       [&] { post([&] { behind_handlers([&] { settled.set_value(); }); }); });
   });
+  notify([] {}); // A data loop that waits here could not release its mail.
   settled.get_future().wait();
 }
 
@@ -132,7 +159,7 @@ void event_loop::run(caf::resumable* job) {
   if (current() == this)
     jobs_.push_back(job);
   else
-    notify([&] { new_jobs_.push_back(job); });
+    send([&] { new_jobs_.push_back(job); });
 }
 
 void event_loop::look_at_timers() {
@@ -171,13 +198,14 @@ event_loop* event_loop::run_turns() {
     run_what_is_ready();
     const auto next_timer
       = fire_timers_ ? fire_timers_() : steady_clock::time_point::max();
+    leave_wave();
     auto* next = this;
     if (guest_ != nullptr)
       next = run_guest();
     else if (host_ != nullptr)
       next = handle_sockets() || has_work() ? this : rest();
     else
-      end_data_turn(next_timer);
+      end_data_turn(std::min(next_timer, of_node_.wave_.mail_due()));
     if (next != this)
       return next;
   }
@@ -218,6 +246,7 @@ void event_loop::run_what_is_ready() {
   if (now >= idle_due_)
     end_wait_for_idle();
   for (auto first = true;;) {
+    release_mail_if_due(now);
     take_inbox();
     if (!soon_.empty())
       run_tasks(soon_);
@@ -329,6 +358,57 @@ bool event_loop::sleep_until(steady_clock::time_point due) {
   const auto lock = std::lock_guard{mutex_};
   if (std::exchange(runner_, runner::thread) == runner::nobody)
     count_as_awake();
+  return true;
+}
+
+// -- waves
+
+// Each data loop looks at `mail_due` between its jobs, and sleeps no longer than until then. So
+// the sender releases its mail if no other loop has done so.
+
+void event_loop::leave_wave() {
+  auto was_in_wave = false;
+  if (is_in_wave_) {
+    const auto lock = std::lock_guard{of_node_.wave_mutex_};
+    is_in_wave_ = false;
+    was_in_wave = of_node_.wave_.leave(this);
+  }
+  if (of_node_.wave_.mail_due() != steady_clock::time_point::max())
+    release_mail_if_due(steady_clock::now(), was_in_wave);
+}
+
+// A loop that is awake does not join the wave, because its turns may be long. The exception is
+// the one that has ended the previous wave, which would be asleep a moment later.
+void event_loop::release_mail_if_due(steady_clock::time_point now, bool was_in_wave) {
+  auto& present = of_node_.wave_;
+  if (host_ != nullptr || now < present.mail_due())
+    return;
+  auto lock = std::unique_lock{of_node_.wave_mutex_};
+  if (now < present.mail_due())
+    return;
+  auto members = present.take_receivers();
+  std::erase_if(members, [](event_loop* x) { return !x->announce_held_mail(); });
+  if (was_in_wave && has_mail_ && !members.empty()) {
+    members.push_back(this);
+    is_in_wave_ = true;
+  }
+  present.begin(members, now);
+  lock.unlock(); // A thread that wakes may take this one's core.
+  for (auto* x : members)
+    if (x != this)
+      boost::asio::post(x->sockets_, [] {});
+}
+
+/// Returns whether the loop joins the next wave. Then the caller must wake its thread.
+bool event_loop::announce_held_mail() {
+  const auto lock = std::lock_guard{mutex_};
+  if (new_jobs_.empty() && new_tasks_.empty())
+    return false;
+  has_mail_ = true;
+  if (std::exchange(runner_, runner::thread) != runner::nobody)
+    return false;
+  count_as_awake();
+  is_in_wave_ = true;
   return true;
 }
 
@@ -519,6 +599,14 @@ void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content) {
   auto send = sending(std::move(receiver), std::move(content));
   if (auto* loop = event_loop::current())
     loop->at_turn_end(std::move(send));
+  else
+    send();
+}
+
+void send_after_wave(caf::strong_actor_ptr receiver, caf::message content) {
+  auto send = sending(std::move(receiver), std::move(content));
+  if (auto* loop = event_loop::current())
+    loop->after_wave(std::move(send));
   else
     send();
 }

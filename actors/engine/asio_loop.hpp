@@ -11,6 +11,9 @@
 /// faster than waking the guest's thread. If the visit takes long, the guest's thread takes over
 /// the host loop, so the two threads swap loops.
 ///
+/// Data loops wake each other in waves (`wave.hpp`). Outside of a wave, a message between them is
+/// held until the actor or function that has sent it returns.
+///
 /// Nothing that runs on a loop may block, because all others wait for it. An actor or a socket
 /// belongs to one loop for its whole life, so it needs no locks against others of that loop.
 ///
@@ -19,6 +22,7 @@
 
 #include "actors/base/noncopyable.hpp"
 #include "actors/engine/asio_queue.hpp"
+#include "actors/engine/wave.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -61,6 +65,10 @@ public:
 
   /// Runs `what` at the end of the present turn. Outside of the loop, this is the same as `post`.
   void at_turn_end(task what);
+
+  /// Like `at_turn_end`, but if this loop is in a wave, waits for the messages of that wave.
+  /// @pre called on this loop.
+  void after_wave(task what);
 
   /// Runs `what` when no data loop has anything to do, or in the first turn after `timeout`.
   /// Functions that wait together run together, at the earliest of their times.
@@ -140,6 +148,11 @@ private:
   [[nodiscard]] bool are_others_asleep();
   void end_wait_for_idle();
 
+  void leave_wave();
+  void release_mail_if_due(
+    std::chrono::steady_clock::time_point now, bool was_in_wave = false);
+  [[nodiscard]] bool announce_held_mail();
+
   [[nodiscard]] event_loop* rest();
   [[nodiscard]] event_loop* take_over();
   [[nodiscard]] event_loop* watch_host(std::unique_lock<std::mutex>& lock);
@@ -151,6 +164,10 @@ private:
   /// Puts something into the inbox under the lock, and sees to it that the loop runs.
   template <class Put>
   void notify(Put put);
+
+  /// The same, but what comes from a data loop to a data loop waits for the next wave.
+  template <class Put>
+  void send(Put put);
 
   event_loop& of_node_;
   event_loop* const host_;             // Null for a data loop.
@@ -185,7 +202,7 @@ private:
   std::atomic<bool> awaits_idle_ = false;
 
   std::atomic<bool> has_mail_ = false; // Changed under the mutex.
-  std::mutex mutex_;                   // Guards all below.
+  std::mutex mutex_;                   // Guards all below, except the wave.
   std::vector<caf::resumable*> new_jobs_;
   std::vector<task> new_tasks_;
   runner runner_ = runner::thread;
@@ -196,6 +213,12 @@ private:
   std::uint64_t visit_count_ = 0; // Incremented at the start and end of a visit.
   bool is_watching_ = false;      // The idle thread watches for long visits.
   int wakes_until_visit_ = 0;     // Its thread runs the next turns itself.
+
+  // All loops use these two of the node's loop.
+  std::mutex wave_mutex_; // Lock it before the `mutex_` of any loop.
+  wave wave_;
+
+  std::atomic<bool> is_in_wave_ = false; // Stays set if the wave has passed its deadline.
 };
 
 /// The loops of a process, and a thread for each.

@@ -12,6 +12,9 @@ namespace troupe::actors {
 /// to run in this turn (iteration). Outside of loops, as in simulations, sends at once.
 void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content);
 
+/// The same, but also waits for the messages of the loops that were woken together with this one.
+void send_after_wave(caf::strong_actor_ptr receiver, caf::message content);
+
 /// Sends `content` when all loops that run troupe itself (not user code) are idle, or soon after
 /// `timeout`.
 /// @pre the calling thread runs the node's main loop, or no loop.

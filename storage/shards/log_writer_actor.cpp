@@ -229,12 +229,12 @@ void log_rounds::plan_round() {
     caf::make_message(log_work_done{then, {}}), timeout);
 }
 
-// All replicas that have work in this turn of the loop join the round.
+// All replicas that have work in this turn of the loop, or in this wave of the loops, join the round.
 void log_rounds::send_round() {
   if (
     !is_busy_ && (wants_round_ || !waiting_.empty())
     && !std::exchange(is_round_sent_, true))
-    actors::send_at_turn_end(
+    actors::send_after_wave(
       caf::actor_cast<caf::strong_actor_ptr>(self_), caf::make_message(atom::round_v));
 }
 

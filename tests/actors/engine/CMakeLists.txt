@@ -20,6 +20,7 @@ troupe_test(RING integration ALONE "turn_watchdog"
   SOURCES
     asio_idle_test.cpp
     asio_loop_test.cpp
+    asio_wave_test.cpp
     boottime_clock_test.cpp
     posix_cores_test.cpp
   DEPS troupe::actors_engine)
