@@ -24,6 +24,9 @@ constexpr auto shared_bytes_min = std::size_t{4} << 10;
 // Events that wait for a client. Beyond that it is disconnected.
 constexpr auto event_bytes_max = std::size_t{16} << 20;
 
+// A change may concern thousands of clients. The loop does other work between such groups.
+constexpr auto flushed_sockets_max = std::size_t{64};
+
 class client_sockets;
 
 class client_socket final : public client_outlet, public actors::socket_stream_owner {
@@ -143,7 +146,13 @@ private:
   }
 
   void flush() {
-    for (auto* x : std::exchange(due_, {})) {
+    auto first = std::exchange(due_, {});
+    if (first.size() > flushed_sockets_max) {
+      due_.assign(first.begin() + flushed_sockets_max, first.end());
+      first.resize(flushed_sockets_max);
+      boost::asio::post(loop_.sockets(), [this] { flush(); });
+    }
+    for (auto* x : first) {
       x->is_due = false;
       x->flush();
       if (x->is_closed && !x->is_due) {

@@ -75,7 +75,8 @@ std::vector<std::int64_t> watch_table::fire(event_kind kind, std::string_view pa
   for (auto at = path; at != "/"; at = parent_of(at))
     collect(at, mask_of(watch_kind::recursive));
   collect("/", mask_of(watch_kind::recursive));
-  std::ranges::sort(result);
+  if (!std::ranges::is_sorted(result))
+    std::ranges::sort(result);
   result.erase(std::unique(result.begin(), result.end()), result.end());
   return result;
 }

@@ -383,9 +383,15 @@ void server::fire(event_kind kind, std::string_view path) {
   if (watchers.empty())
     return;
   const auto message = event_message(kind, path);
-  for (const auto id : watchers)
-    if (const auto& c = connections_.at(id); may_read(c.who.rights, path))
+  auto next = connections_.begin();
+  for (const auto id :
+       watchers) { // Ascending, so the next connection often saves a search.
+    if (next == connections_.end() || next->first != id)
+      next = connections_.find(id);
+    const auto& c = next++->second;
+    if (!c.who.rights || may_read(c.who.rights, path))
       c.outlet->send(message);
+  }
   // Only persistent watches can multiply a transaction. They miss events whenever their connection
   // breaks, so their clients read anew. The sessions stay.
   constexpr auto events_max = std::size_t{250'000};

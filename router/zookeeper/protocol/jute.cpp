@@ -2,6 +2,11 @@
 
 #include "actors/base/bytes.hpp"
 
+#include <array>
+#include <bit>
+
+#include <boost/endian/conversion.hpp>
+
 namespace troupe::zookeeper {
 
 nullable_bytes jute_reader::data() {
@@ -40,7 +45,9 @@ jute_writer& jute_writer::raw(std::string_view x) {
 }
 
 jute_writer& jute_writer::number(std::uint64_t x, std::size_t size) {
-  append_big_endian(bytes_, x, size);
+  // One append instead of one for each byte: the reply to a large multi has 600,000 numbers.
+  const auto bytes = std::bit_cast<std::array<char, 8>>(boost::endian::native_to_big(x));
+  bytes_.append(bytes.data() + bytes.size() - size, size);
   return *this;
 }
 

@@ -108,6 +108,8 @@ void write_operation(const operation& x, jute_writer& out) {
 }
 
 void read_multi(jute_reader& in, request& out) {
+  constexpr auto operation_bytes_min = std::size_t{17};
+  out.operations.reserve(in.rest().size() / operation_bytes_min);
   while (in.is_good() && !out.missing) {
     const auto code = opcode{in.int32()};
     const auto is_end = in.flag();

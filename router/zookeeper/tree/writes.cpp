@@ -137,6 +137,7 @@ write_result failed_write(const request& x, std::size_t index, status why) {
 
 write_result execute_write(znode_tree& tree, const request& x, const write_terms& terms) {
   auto plan = write_plan{tree, terms};
+  plan.changes.reserve(x.operations.size());
   for (std::size_t i = 0; i < x.operations.size(); ++i)
     if (const auto why = plan.add(x.operations[i]); why != status::ok)
       return failed_write(x, i, why);
