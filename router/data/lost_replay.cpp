@@ -25,25 +25,34 @@ bool changes_a_family(const write_record& x) {
   });
 }
 
-/// Whether an owner would come back without the other rows of its family.
+/// Returns the family that the row owns or belongs to; empty if there is none.
+std::string_view family_at(const effect& place, const row& value) {
+  if (place.space == space::keys)
+    return family_of(value);
+  return place.space == space::fields && place.key.size() > family_id_bytes
+           ? std::string_view{place.key}.substr(0, family_id_bytes)
+           : std::string_view{};
+}
+
+/// Whether a row would come back without the rest of its family.
 bool revives_a_family(
   const std::vector<effect>& changes, const std::vector<std::optional<row>>& found) {
   auto alive = std::set<std::string_view>{};
-  auto new_behind
-    = std::optional<std::string_view>{}; // The record begins the later families.
+  // Set if the record creates families. Their ids are greater.
+  auto last_id = std::optional<std::string_view>{};
   auto next = found.begin();
   for (const auto& e : changes) {
     if (!names_a_row(e))
       continue;
     const auto& present = *next++;
-    if (e.space == space::keys && present)
-      alive.insert(family_of(*present));
-    else if (e.space == space::fields && e.key == last_family_key)
-      new_behind = present ? std::string_view{present->bytes} : std::string_view{};
+    if (e.space == space::fields && e.key == last_family_key)
+      last_id = present ? std::string_view{present->bytes} : std::string_view{};
+    else if (present)
+      alive.insert(family_at(e, *present));
   }
   return std::ranges::any_of(changes, [&](const effect& e) {
-    const auto id = puts_an_owner(e) ? family_of(*e.value) : std::string_view{};
-    return !id.empty() && !alive.contains(id) && (!new_behind || id <= *new_behind);
+    const auto id = e.value ? family_at(e, *e.value) : std::string_view{};
+    return !id.empty() && !alive.contains(id) && (!last_id || id <= *last_id);
   });
 }
 

@@ -96,6 +96,11 @@ TEST_CASE("lost_replay: no part of a deleted collection comes back") {
     CHECK(core.again(record, lost_at, {absent, row{0, 3, 0, "family-1"}}));
     CHECK(!core.again(record, lost_at, {absent, row{0, 3, 0, "family-2"}}));
   }
+  SUBCASE("nor the index of a flushed database, whose owner the record lacks") {
+    record.effects[0].value->type = 1;
+    CHECK(core.again(record, lost_at, versions({absent, 3})));
+    CHECK(!core.again(record, lost_at, {absent, absent}));
+  }
   SUBCASE("also not under a new name") {
     record.effects[1] = {"old name", absent};
     CHECK(core.again(record, lost_at, {absent, owner}));
