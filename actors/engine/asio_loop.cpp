@@ -92,8 +92,8 @@ void event_loop::notify(Put put) {
     boost::asio::post(sockets_, [] {});
 }
 
-// Held mail is in the inbox already. So mail from other threads, which is never held, takes it
-// along and cannot overtake it.
+// Held mail is in the inbox already. So mail from other threads takes it along, and cannot
+// overtake it.
 template <class Put>
 void event_loop::send(Put put) {
   const auto* sender = current();
@@ -265,6 +265,8 @@ void event_loop::run_all(std::vector<task>& list) {
   for (auto& x : running_) {
     node_clock::forget_recent();
     x();
+    if (of_node_.wave_.mail_due() != steady_clock::time_point::max())
+      release_mail_if_due(steady_clock::now());
   }
   running_.clear();
 }

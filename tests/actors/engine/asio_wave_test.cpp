@@ -93,13 +93,19 @@ TEST_CASE_FIXTURE(four_data_loops, "wave: a member that is held up stops no othe
     step = [this, finish] { loops.of_data(3).post(finish); };
   }
   SUBCASE("a round of the log") {
-    step = [this, finish] { loops.of_data(2).after_wave(finish); };
+    step = [this, finish, due = wave::clock::now() + wave::length_max] {
+      loops.of_data(2).after_wave([this, finish, due] {
+        is_wrong = wave::clock::now() < due;
+        finish();
+      });
+    };
   }
   begin_when_idle([this, step] {
     loops.of_data(1).post([until = ended] { until.wait_for(40s); });
     loops.of_data(2).post(step);
   });
-  CHECK(is_done());
+  REQUIRE(is_done());
+  CHECK_FALSE(is_wrong);
 }
 
 TEST_CASE_FIXTURE(four_data_loops, "wave: mail keeps its order, and none is lost") {
