@@ -1,6 +1,6 @@
 /// How fast the registry tells the nodes that want to know: measured with real calls.
 ///
-/// PUSH_SEEDS is the number of seeds; 200 for the figure in docs/performance.md.
+/// PUSH_SEEDS is the number of seeds.
 #include "apps/lab/world/ask.hpp"
 #include "tests/simulation/node_cluster.hpp"
 

@@ -147,11 +147,15 @@ router::redis::connection_terms command_pipe::terms() {
 }
 
 void command_pipe::send(const std::vector<std::string>& words, callback done) {
+  buffer(words, std::move(done));
+  send_input();
+}
+
+void command_pipe::buffer(const std::vector<std::string>& words, callback done) {
   router::redis::put_array(input_, words.size());
   for (const auto& word : words)
     router::redis::put_bulk(input_, word);
   waiting_.push_back({std::move(done)});
-  send_input();
 }
 
 void command_pipe::send_input() {

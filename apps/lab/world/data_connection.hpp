@@ -47,6 +47,9 @@ public:
   /// Sends a command. All are answered in order; with a log position only if `scripts` is null.
   void send(const std::vector<std::string>& words, callback done);
 
+  /// Like `send`, but the command leaves together with the next one.
+  void buffer(const std::vector<std::string>& words, callback done);
+
 private:
   struct pending {
     callback done;

@@ -6,6 +6,7 @@
 #include "router/redis/scripts/script_feature.hpp"
 
 #include <chrono>
+#include <set>
 #include <utility>
 
 namespace troupe::lab {
@@ -80,10 +81,26 @@ void queue_probe::act(client& c) {
   in_.engine->after(queue_timeout, [late = while_under_way(c, [this, &c](const auto&) {
                                       give_up(c);
                                     })] { late(router::data_reply{}); });
+  if (random_.chance(0.2))
+    push_in_pipeline(c);
   if (c.under_way->form == queue_form::transaction && random_.chance(0.5))
     push_if_unchanged(c);
   else
     send(c, commands_of(*c.under_way));
+}
+
+// The port may join these pushes. Each must be executed once, so it sees a length of its own.
+void queue_probe::push_in_pipeline(client& c) {
+  const auto list = c.under_way->queue + ":" + std::to_string(stamp_);
+  const auto unseen = std::make_shared<std::set<std::string>>(
+    std::set<std::string>{":1\r\n", ":2\r\n", ":3\r\n"});
+  const auto check = while_under_way(c, [this, &c, list, unseen](const auto& reply) {
+    const auto is_alive = c.to->up() && c.to->life_count() == c.life;
+    if (is_alive && reply && unseen->erase(reply->reply) == 0)
+      in_.violated("queues: a pipelined push to " + list + " got '" + reply->reply + "'");
+  });
+  for (auto left = unseen->size(); left > 0; --left)
+    c.pipe->buffer({"rpush", list, "x"}, check);
 }
 
 void queue_probe::push_if_unchanged(client& c) {

@@ -45,6 +45,7 @@ private:
   [[nodiscard]] bool connect(client& c);
   /// Pushes as libraries do it without scripts: reads the count, and writes the next one.
   void push_if_unchanged(client& c);
+  void push_in_pipeline(client& c);
   void send(client& c, const std::vector<command_words>& commands);
   void answered(client& c, const expected<router::data_reply>& reply);
   void give_up(client& c);

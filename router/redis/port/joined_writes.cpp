@@ -17,7 +17,7 @@ namespace {
 constexpr auto joined_count_max = std::size_t{32};
 constexpr auto joined_request_bytes_max = std::size_t{1} << 10;
 
-// More than the pages that such a request changes.
+// An upper bound for the size of the pages that one such request changes.
 constexpr auto joined_change_bytes_max = std::size_t{128} << 10;
 
 enum class join_scope : std::uint8_t { nowhere, numbered_databases, everywhere };

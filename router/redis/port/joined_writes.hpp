@@ -3,7 +3,7 @@
 /// common, such as the last page of a list or the counts of a database.
 ///
 /// A transaction fails as a whole. So only short commands that add data are joined, and so few that
-/// they reach no limit together. Any other failure, such as a full disk, concerns each of them.
+/// they reach no limit together. If the request fails, each command gets its error.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
@@ -17,7 +17,7 @@
 
 namespace troupe::router::redis {
 
-/// Whether the write does the same in a transaction with its like as it does alone.
+/// Whether the write has the same effect and reply when it is joined.
 /// @param awaited the keys of blocked clients; may be null
 [[nodiscard]] bool may_join(const data_command& x, const awaited_keys* awaited);
 

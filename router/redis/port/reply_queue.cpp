@@ -50,6 +50,8 @@ void reply_queue::send(
 
 void reply_queue::join(
   pipeline_output& out, std::size_t first, const resp_limits& limits) {
+  if (!joins_writes_)
+    return;
   join_writes(out, first, limits);
   for (auto i = first; i < out.requests.size(); ++i)
     waiting_[out.requests[i].ticket - first_ticket_].command_count
@@ -132,6 +134,8 @@ void reply_queue::ended(
       note_written({*outcome.shard, outcome.at});
   } else if (outcome.status == data_status::record_lost && outcome.shard) {
     seen_.forget(*outcome.shard); // The client is told once.
+  } else if (outcome.status == data_status::disk_full) {
+    joins_writes_ = false; // Alone, a write that adds nothing still succeeds.
   }
   auto reply = reply_of(std::move(outcome));
   if (x.command_count == 1)

@@ -190,6 +190,7 @@ private:
   std::vector<std::pair<shard_id, storage::position>> written_;
   seen_records seen_;
   reply_route client_route_ = reply_route::client;
+  bool joins_writes_ = true;
   std::string ready_;
   std::vector<inner_reply> inner_;
 };

@@ -51,6 +51,13 @@ TEST_CASE_FIXTURE(
   CHECK(pipeline.take_replies() == "-UNKNOWN why\r\n-UNKNOWN why\r\n+PONG\r\n");
 }
 
+TEST_CASE_FIXTURE(joining_fixture, "joined writes: a full disk judges each retry alone") {
+  send_together({"SADD a 1", "SADD a 2"});
+  end(out.requests[0].ticket, {data_status::disk_full, shard_id{1}, {}, {}, "why"});
+  send_together({"SADD a 1", "SADD a 2"});
+  CHECK(request_count() == 3);
+}
+
 TEST_CASE_FIXTURE(joining_fixture, "joined writes: others stay apart") {
   auto lines = std::vector<std::string>{"LPUSH a 1", "LPUSH a 2"};
   SUBCASE("another command") { lines[1] = "RPUSH a 2"; }
