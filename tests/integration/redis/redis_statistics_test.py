@@ -5,8 +5,8 @@ import re
 import shutil
 import subprocess
 
-from integration.lib import (Connection, LocalClusterTest, RespError, http_text, main, troupe,
-                             wait_until)
+from integration.lib import (Connection, LocalClusterTest, RespError, http_text, main, request_of,
+                             troupe, wait_until)
 from integration.monitor.console_test import PICTURES, By, ConsolePage, browser
 
 EXPORTER = "prometheus-redis-exporter"
@@ -63,6 +63,20 @@ class RedisStatistics(ConsolePage, LocalClusterTest):
                    and self.info("keyspace").get("db3", "").startswith("keys=2,expires=1,")
                    and self.info("stats")["keyspace_hits"] == "23", "the counts in INFO")
 
+    def push_in_pipeline(self, *keys):
+        self.client.socket.sendall(b"".join(request_of("LPUSH", x, i) for i, x in enumerate(keys)))
+        return [self.client.reader.readline().split()[0] for _ in keys]
+
+    def check_pipelined_writes_count_singly(self):
+        self.assertEqual(self.push_in_pipeline("a", "user:1", "a"), [b":1", b"-WRONGTYPE", b":2"])
+        self.assertRegex(self.info("commandstats")["cmdstat_lpush"], "^calls=3,.*failed_calls=1$")
+        waiter = self.connect(0)
+        waiter.command("SELECT", 3)
+        waiter.socket.sendall(request_of("BLPOP", "b", 0))
+        wait_until(lambda: self.info("clients")["blocked_clients"] == "1", "the waiter")
+        self.assertEqual(self.push_in_pipeline("b", "b"), [b":1", b":1"])
+        self.assertEqual(waiter.read(), ["b", "0"])
+
     def test_info_counts_for_the_whole_cluster(self):
         self.use_databases()
         other = self.connect(1)
@@ -72,6 +86,7 @@ class RedisStatistics(ConsolePage, LocalClusterTest):
         self.assertRegex(info["cmdstat_get"], "^calls=4,")
         self.assertRegex(info["cmdstat_incr"], "failed_calls=1$")
         self.assertEqual(info["errorstat_WRONGTYPE"], "count=1")
+        self.check_pipelined_writes_count_singly()
 
         self.client.command("SET", "soon", 1, "PX", 1)
         wait_until(lambda: self.info("stats")["expired_keys"] == "1", "the expiry")
