@@ -11,7 +11,7 @@
 /// faster than waking the guest's thread. If the visit takes long, the guest's thread takes over
 /// the host loop, so the two threads swap loops.
 ///
-/// Data loops wake each other in waves (`wave.hpp`). Outside of a wave, a message between them is
+/// Data loops wake each other in waves (`asio_wave.hpp`). Outside of a wave, a message between them is
 /// held until the actor or function that has sent it returns.
 ///
 /// Nothing that runs on a loop may block, because all others wait for it. An actor or a socket
@@ -22,7 +22,7 @@
 
 #include "actors/base/noncopyable.hpp"
 #include "actors/engine/asio_queue.hpp"
-#include "actors/engine/wave.hpp"
+#include "actors/engine/asio_wave.hpp"
 
 #include <atomic>
 #include <chrono>

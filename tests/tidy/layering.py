@@ -50,7 +50,7 @@ LIBRARIES = [
          ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline_output.hpp",
           "router/redis/port/command_batch.hpp", "router/redis/port/direct_reader_io.cpp",
           "router/entities/recent_replies.hpp", "router/redis/commands/sorted_set_commands.cpp",
-          "router/redis/values/counted_tree.cpp",
+          "router/redis/values/counted_tree.cpp", "router/redis/lua/lua_redis.cpp",
           "storage/model/dedup.hpp", "storage/replica/majority.hpp")),
     Rule("Boost", r"boost/(?!context/|container/)|asio", SOCKETS),
     Rule("RocksDB", r"rocksdb/", ("*/rocksdb_*",)),

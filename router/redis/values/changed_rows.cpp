@@ -1,12 +1,11 @@
 #include "router/redis/values/changed_rows.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "actors/base/containers.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 
 #include <utility>
-
-#include <boost/endian/conversion.hpp>
 
 namespace troupe::router::redis {
 
@@ -45,12 +44,10 @@ void restore_changes(Log& log, Changes& changes) {
 bool changed_rows::key_order::operator()(std::string_view a, std::string_view b) const {
   constexpr auto word_bytes = sizeof(std::uint64_t);
   if (a.size() >= word_bytes && b.size() >= word_bytes) {
-    const auto word_of = [](std::string_view x) {
-      return boost::endian::load_big_u64(
-        reinterpret_cast<const unsigned char*>(x.data()));
-    };
-    if (word_of(a) != word_of(b))
-      return word_of(a) < word_of(b);
+    const auto start_of_a = load_big_endian({a.data(), word_bytes});
+    const auto start_of_b = load_big_endian({b.data(), word_bytes});
+    if (start_of_a != start_of_b)
+      return start_of_a < start_of_b;
   }
   return a < b;
 }

@@ -3,9 +3,6 @@
 #include "actors/base/bytes.hpp"
 
 #include <array>
-#include <bit>
-
-#include <boost/endian/conversion.hpp>
 
 namespace troupe::zookeeper {
 
@@ -46,7 +43,9 @@ jute_writer& jute_writer::raw(std::string_view x) {
 
 jute_writer& jute_writer::number(std::uint64_t x, std::size_t size) {
   // One append instead of one for each byte: the reply to a large multi has 600,000 numbers.
-  const auto bytes = std::bit_cast<std::array<char, 8>>(boost::endian::native_to_big(x));
+  auto bytes = std::array<char, sizeof(x)>{};
+  for (auto i = bytes.rbegin(); i != bytes.rend(); ++i, x >>= 8U)
+    *i = static_cast<char>(x);
   bytes_.append(bytes.data() + bytes.size() - size, size);
   return *this;
 }

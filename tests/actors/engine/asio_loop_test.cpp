@@ -175,12 +175,15 @@ TEST_CASE("event_loops: the timers of a data loop do not need the node's loop") 
   auto rang = std::promise<void>{};
   const auto ring = rang.get_future().share();
   auto in_time = std::promise<bool>{};
+  auto held = std::promise<void>{};
   loops.of_node().post([&] {
-    spawn_at(&loops.of_data(1), system, [&](caf::event_based_actor* self) {
-      clock.schedule(self->ctrl(), 1ms, caf::make_message(1));
-      return caf::behavior{[&](int) { rang.set_value(); }};
-    });
+    held.set_value();
     in_time.set_value(ring.wait_for(timeout) == std::future_status::ready);
+  });
+  REQUIRE(held.get_future().wait_for(timeout) == std::future_status::ready);
+  spawn_at(&loops.of_data(1), system, [&](caf::event_based_actor* self) {
+    clock.schedule(self->ctrl(), 1ms, caf::make_message(1));
+    return caf::behavior{[&](int) { rang.set_value(); }};
   });
   CHECK(in_time.get_future().get());
   loops.of_node().run_and_settle([] {});

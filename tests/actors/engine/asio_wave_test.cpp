@@ -1,7 +1,7 @@
 // How data loops wake each other.
 
 #include "actors/engine/asio_loop.hpp"
-#include "actors/engine/wave.hpp"
+#include "actors/engine/asio_wave.hpp"
 
 #include <array>
 #include <atomic>
