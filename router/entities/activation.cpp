@@ -85,7 +85,7 @@ activation::output activation::call(entity_call x, time_point now) {
   }
   known_.insert(x.id);
   const auto may_be_stored = x.repeated && (!x.idempotent || x.keyed || x.sender);
-  waiting_.push_back({x, may_be_stored});
+  waiting_.push_back({std::move(x), may_be_stored});
   run_next(out, now);
   return out;
 }

@@ -35,7 +35,7 @@ public:
     ++version_;
     for (auto position = 1U, count = 1 + below(4); position <= count; ++position) {
       const auto to = std::to_string(below(2));
-      const auto lane = service + name.key + to;
+      const auto lane = (service + name.key).append(to);
       const auto where = message_place{
         slot{static_cast<std::uint16_t>(sender / 2)},
         state_key(name) + 'm' + std::to_string(random_())};

@@ -22,7 +22,9 @@ struct counting_host : script_host {
     put_integer(out, 1);
     return {.work = work_of_call, .stops = request[0] == "stop"};
   }
-  script_permit permit_of(script_words) const override { return script_permit::granted; }
+  [[nodiscard]] script_permit permit_of(script_words) const override {
+    return script_permit::granted;
+  }
   void log(int, std::string_view) override {}
 
   script_result run(const std::string& text) {

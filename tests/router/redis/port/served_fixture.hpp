@@ -15,7 +15,7 @@ class noting_feature final : public router::redis::port_feature {
 public:
   explicit noting_feature(std::set<std::string_view> served) : names{std::move(served)} {}
 
-  bool serves(const router::redis::command_spec& spec) const override {
+  [[nodiscard]] bool serves(const router::redis::command_spec& spec) const override {
     return names.contains(spec.name);
   }
   void run(router::redis::port_task task, router::redis::task_done done) override {
