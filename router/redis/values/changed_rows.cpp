@@ -1,10 +1,10 @@
 #include "router/redis/values/changed_rows.hpp"
 
-#include "actors/base/bytes.hpp"
 #include "actors/base/containers.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 
+#include <cstring>
 #include <utility>
 
 namespace troupe::router::redis {
@@ -42,13 +42,10 @@ void restore_changes(Log& log, Changes& changes) {
 } // namespace
 
 bool changed_rows::key_order::operator()(std::string_view a, std::string_view b) const {
-  constexpr auto word_bytes = sizeof(std::uint64_t);
-  if (a.size() >= word_bytes && b.size() >= word_bytes) {
-    const auto start_of_a = load_big_endian({a.data(), word_bytes});
-    const auto start_of_b = load_big_endian({b.data(), word_bytes});
-    if (start_of_a != start_of_b)
-      return start_of_a < start_of_b;
-  }
+  constexpr auto size = storage::family_id_bytes; // A constant, so `memcmp` is inlined.
+  if (a.size() >= size && b.size() >= size)
+    if (const auto order = std::memcmp(a.data(), b.data(), size); order != 0)
+      return order < 0;
   return a < b;
 }
 
