@@ -66,6 +66,20 @@ TEST_CASE_FIXTURE(behind_fixture, "replica: a copy replaces log and store") {
   CHECK(sent<subscribe>().at(0).history == std::vector<epoch_start>{{epoch{2}, lsn{50}}});
 }
 
+TEST_CASE("replica: a slave gets its copy although the master has an old stream") {
+  auto f = replica_fixture{10};
+  f.now += 5s;
+  f.hear(2, 2, beat{1, lsn{100}, lsn{0}});
+  const auto stream = f.sent<subscribe>().at(0).stream;
+  f.hear(2, 2, ship{stream, end_of(f), {}, lsn{0}});
+  REQUIRE(f.core.state().stream.established);
+  f.hear(2, 2, needs_checkpoint{stream + 1, {}});
+  CHECK(!f.out.fetch);
+  REQUIRE(f.sent<subscribe>().size() == 1);
+  f.hear(2, 2, needs_checkpoint{f.sent<subscribe>().at(0).stream, end_of(f)});
+  CHECK(f.out.fetch);
+}
+
 TEST_CASE_FIXTURE(behind_fixture, "replica: a failed copy is asked for again") {
   out = core.checkpoint_failed(now);
   now += 1s;
