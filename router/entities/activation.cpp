@@ -17,6 +17,9 @@ namespace {
 constexpr auto round_calls_max = std::size_t{128};
 constexpr auto round_bytes_max = std::size_t{1} << 20;
 
+// A slower method costs more than the write that it would save.
+constexpr auto quick_run_max = duration{std::chrono::milliseconds{1}};
+
 // Longer than a failover.
 constexpr auto erase_page_time = duration{std::chrono::seconds{10}};
 
@@ -82,7 +85,7 @@ activation::output activation::call(entity_call x, time_point now) {
   }
   known_.insert(x.id);
   const auto may_be_stored = x.repeated && (!x.idempotent || x.keyed || x.sender);
-  waiting_.push_back({x, may_be_stored});
+  waiting_.push_back({std::move(x), may_be_stored});
   run_next(out, now);
   return out;
 }
@@ -244,7 +247,28 @@ activation::output activation::scanned(
 
 // -- writing
 
+// The sender of a burst waits for all its answers, so they share a write. No other caller waits for it.
+bool activation::burst_goes_on() const {
+  return !running_ && !waiting_.empty() && waiting_.front().call.after && !round_is_full()
+         && !is_erasing() && run_time_.value() < quick_run_max
+         && std::ranges::all_of(
+           ended_.calls, [](const auto& x) { return x.call.is_message; });
+}
+
+// The method may wait for something that the messages before it cause.
+activation::output activation::returned(const call_id& which) {
+  auto out = output{};
+  if (running_ && running_->id == which)
+    send_round(out);
+  return out;
+}
+
 void activation::go_on(output& out, time_point now) {
+  if (burst_goes_on()) {
+    run_next(out, now);
+    if (running_ || fetching_)
+      return;
+  }
   send_round(out);
   if (!sent_ && is_erasing())
     continue_erasing(out, now);
@@ -340,7 +364,8 @@ void activation::run_next(output& out, time_point now) {
   running_ = waiting_.front().call;
   running_since_ = now;
   waiting_.pop_front();
-  out.run = run{running_->id, std::exchange(renewed_, false)};
+  out.run
+    = run{running_->id, std::exchange(renewed_, false), !sent_ && !ended_.calls.empty()};
 }
 
 /// Answers a call that must not run, and returns whether it has done so.
@@ -508,6 +533,7 @@ activation::output activation::fetch_failed(const error& why, time_point now) {
       x.call.repeated ? fail(ec::deadline_exceeded, sentence_of(why)) : why);
     return true;
   });
+  send_round(out);
   run_next(out, now);
   return out;
 }

@@ -45,10 +45,41 @@ bool is_for_jobs(const storage::outbox_row& x) {
 std::vector<outbox_queue::stored_message>
 messages_of(std::vector<storage::outbox_row>& x) {
   auto result = std::vector<outbox_queue::stored_message>{};
+  result.reserve(x.size());
   for (auto& each : x)
     if (!is_for_jobs(each) && !each.key.starts_with(failed_mark))
       result.push_back(
         {{each.in, std::move(each.key)}, std::move(each.bytes), each.version});
+  return result;
+}
+
+delivery_call call_of_message(const outgoing_message& message, delivery_source of) {
+  auto trace = uuid{};
+  static_cast<void>(
+    cluster::uuid_from_wire(message.trace, trace)); // Else it gets another.
+  auto target = provider_of({message.service, message.method});
+  auto id = message.call;
+  if (message.to_entity) // It stays the same if another version subscribes to the event.
+    id = id_for(message.service, target.method, of.row.key);
+  else if (!id)
+    id = id_of_external_call(target.service, target.method, of.row.key);
+  auto request = call_request{
+    .method = std::move(target.method),
+    .content = message.content,
+    .form = message.form,
+    .trace = trace_id{trace},
+    .attachments = message.attachments,
+    .id = id,
+    .from_outbox = true};
+  mark_sender(request.attachments, *id, {of.row, message.time_ms});
+  return {std::move(of), std::move(target.service), std::move(request)};
+}
+
+storage::conditional_write deletion_of(const std::vector<message_place>& rows) {
+  auto result = storage::conditional_write{};
+  result.effects.reserve(rows.size());
+  for (const auto& x : rows)
+    result.effects.push_back({x.key, std::nullopt, storage::space::outbox});
   return result;
 }
 
@@ -78,12 +109,17 @@ void dispatcher_state::start(
 
 // -- events
 
+outbox_queue* dispatcher_state::queue_of(shard_id shard, std::uint64_t mastership) {
+  const auto* found = find_or_null(shards_, shard);
+  return found != nullptr && found->mastership == mastership ? found->queue.get()
+                                                             : nullptr;
+}
+
 std::function<void(const dispatcher_state::event&)>
 dispatcher_state::reporter(shard_id shard) {
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
-    auto* found = find_or_null(shards_, shard);
-    if (found != nullptr && found->mastership == mastership)
-      perform(shard, what(*found->queue, now()));
+    if (auto* queue = queue_of(shard, mastership))
+      perform(shard, what(*queue, now()));
   };
 }
 
@@ -124,6 +160,17 @@ void dispatcher_state::on(storage::outbox_grew& x) {
     self_->send(jobs_, std::move(of_jobs));
   if (failed_ && !set_aside.added.empty())
     self_->send(failed_, std::move(set_aside));
+}
+
+void dispatcher_state::on(const delivery_results& x) {
+  const auto at = now();
+  for (const auto& [of, why] : x.all) {
+    (why ? metrics_->failed : metrics_->delivered).add();
+    if (auto* queue = queue_of(of.shard, of.mastership))
+      begin(
+        of.shard, why ? queue->failed(of.row, why, at) : queue->acknowledged(of.row, at));
+  }
+  end_event();
 }
 
 void dispatcher_state::subscribe(
@@ -207,16 +254,31 @@ void dispatcher_state::check_ages() {
 // -- output
 
 void dispatcher_state::perform(shard_id shard, outbox_queue::output out) {
-  auto previous = std::optional<call_id>{};
-  for (const auto& x : out.deliveries)
-    previous = deliver(shard, x, previous);
+  begin(shard, std::move(out));
+  end_event();
+}
+
+void dispatcher_state::end_event() {
+  for (auto& [service, x] : senders_)
+    if (!x.unsent.empty())
+      self_->send(
+        x.calls, delivery_calls{
+                   std::exchange(x.unsent, {}), now() + environment_->config.deadline});
+  count_messages();
+  plan_tick();
+}
+
+void dispatcher_state::begin(shard_id shard, outbox_queue::output out) {
+  deliver(shard, out.deliveries);
   for (auto& x : out.splits)
     split(shard, std::move(x));
-  for (const auto& x : out.removals)
-    remove(shard, x, {{}, {{x.key, std::nullopt, storage::space::outbox}}, {}, {}});
+  for (auto& rows : removal_batches(std::move(out.removals))) {
+    auto how = deletion_of(rows);
+    remove(shard, std::move(rows), std::move(how));
+  }
   for (auto& x : out.set_aside)
     remove(
-      shard, x.what,
+      shard, {x.what},
       setting_aside(
         x.what.key, x.version, std::move(x.message),
         environment_->config.failed_retention));
@@ -228,67 +290,35 @@ void dispatcher_state::perform(shard_id shard, outbox_queue::output out) {
         return queue.subscriptions_read(all ? std::optional{*all} : std::nullopt, at);
       });
     });
-  count_messages();
-  plan_tick();
 }
 
 void dispatcher_state::count_messages() {
   auto count = std::size_t{0};
   for (const auto& [shard, x] : shards_)
     count += x.queue->size();
-  if (count > 0)
-    check_ages_at_ = std::min(check_ages_at_, now() + age_check_interval);
+  if (count > 0 && check_ages_at_ == time_point::max())
+    check_ages_at_ = now() + age_check_interval;
   metrics_->waiting.set(static_cast<double>(count));
 }
 
-external_calls_actor dispatcher_state::caller_for(const std::string& service) {
-  auto& result = callers_[service];
-  if (!result)
-    result = self_->spawn<caf::linked>(
-      make_external_calls, environment_->calls, service, random_->fork());
+dispatcher_state::sending_service&
+dispatcher_state::sender_for(const std::string& service) {
+  auto& result = senders_[service];
+  if (!result.calls)
+    result.calls = spawn_delivery(self_, environment_->calls, service, random_->fork());
   return result;
 }
 
-std::optional<call_id> dispatcher_state::deliver(
-  shard_id shard, const outbox_queue::delivery& x,
-  const std::optional<call_id>& previous) {
-  const auto& message = *x.message;
-  const auto done = [this, report = reporter(shard), what = x.what](const error& why) {
-    (why ? metrics_->failed : metrics_->delivered).add();
-    report([&](outbox_queue& queue, time_point at) {
-      return why ? queue.failed(what, why, at) : queue.acknowledged(what, at);
-    });
-  };
-  const auto limit = duration{environment_->config.deadline};
-  auto trace = uuid{};
-  static_cast<void>(
-    cluster::uuid_from_wire(message.trace, trace)); // Else it gets another.
-  auto target = provider_of({message.service, message.method});
-  // It stays the same if another version of the entity subscribes to the event.
-  const auto id = message.to_entity
-                    ? std::optional{id_for(message.service, target.method, x.what.key)}
-                    : message.call;
-  auto call = external_call{
-    .service = std::move(target.service),
-    .method = std::move(target.method),
-    .content = message.content,
-    .form = message.form,
-    .key = x.what.key,
-    .deadline = limit,
-    .attachments = message.attachments,
-    .trace = trace_id{trace},
-    .from_outbox = true,
-    .id = id};
-  mark_sender(
-    call.attachments, id ? *id : id_of_external_call(call.service, call.method, call.key),
-    {x.what, message.time_ms});
-  if (x.follows && id && previous)
-    mark_predecessor(call.attachments, *id, *previous);
-  self_->request(caller_for(message.from), limit + timeout, std::move(call))
-    .then(
-      [done](const external_answer& answer) { done(answer.why); },
-      [done](const error& why) { done(actors::ours(why)); });
-  return id;
+void dispatcher_state::deliver(shard_id shard, std::vector<outbox_queue::delivery>& all) {
+  auto previous = call_id{};
+  for (auto& x : all) {
+    auto call = call_of_message(
+      *x.message, {shard, shards_.at(shard).mastership, std::move(x.what)});
+    if (x.follows)
+      mark_predecessor(call.request.attachments, *call.request.id, previous);
+    previous = *call.request.id;
+    sender_for(x.message->from).unsent.push_back(std::move(call));
+  }
 }
 
 void dispatcher_state::write(
@@ -303,13 +333,18 @@ void dispatcher_state::write(
 
 /// If a condition does not hold, another node has removed the row.
 void dispatcher_state::remove(
-  shard_id shard, const outbox_queue::place& x, storage::conditional_write how) {
+  shard_id shard, std::vector<message_place> rows, storage::conditional_write how) {
+  const auto in = rows.front().in;
   write(
-    x.in, std::move(how),
-    [report = reporter(shard), x](const expected<data_reply>& reply) {
-      report([&](outbox_queue& queue, time_point at) {
-        return queue.removed(x, static_cast<bool>(reply), at);
-      });
+    in, std::move(how),
+    [this, shard, mastership = shards_.at(shard).mastership,
+     all = std::make_shared<const std::vector<message_place>>(std::move(rows))](
+      const expected<data_reply>& reply) {
+      const auto at = now();
+      if (auto* queue = queue_of(shard, mastership))
+        for (const auto& x : *all)
+          begin(shard, queue->removed(x, static_cast<bool>(reply), at));
+      end_event();
     });
 }
 
@@ -427,6 +462,7 @@ dispatcher_actor::behavior_type make_dispatcher(
   return {
     [state](const storage::outbox_owned& x) { state->on(x); },
     [state](storage::outbox_grew& x) { state->on(x); },
+    [state](const delivery_results& x) { state->on(x); },
     [state](invocation& x) { state->on(x); },
     [state](const list_outbox& x) { return state->on(x); },
     [state](const drop_from_outbox& x) { return state->on(x); },

@@ -4,6 +4,7 @@
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 
+#include <cstring>
 #include <utility>
 
 namespace troupe::router::redis {
@@ -13,6 +14,14 @@ using storage::last_family_key;
 namespace {
 
 constexpr auto work_of_a_row = std::size_t{64};
+
+/// Each entry of a page says where the next begins, so a search would wait for line after line.
+void prefetch_page(std::string_view bytes) {
+  constexpr auto line_bytes = std::size_t{64};
+  constexpr auto bytes_max = std::size_t{1} << 10;
+  for (auto at = line_bytes; at < std::min(bytes.size(), bytes_max); at += line_bytes)
+    __builtin_prefetch(&bytes[at]);
+}
 
 template <class Log, class Changes>
 void remember_change(Log& log, const Changes& changes, const std::string& key) {
@@ -31,6 +40,14 @@ void restore_changes(Log& log, Changes& changes) {
 }
 
 } // namespace
+
+bool changed_rows::key_order::operator()(std::string_view a, std::string_view b) const {
+  constexpr auto size = storage::family_id_bytes; // A constant, so `memcmp` is inlined.
+  if (a.size() >= size && b.size() >= size)
+    if (const auto order = std::memcmp(a.data(), b.data(), size); order != 0)
+      return order < 0;
+  return a < b;
+}
 
 void changed_rows::look_at_time(duration ahead) const {
   next_look_ = work_ + work_between_looks;
@@ -168,6 +185,7 @@ std::optional<std::string_view> changed_rows::find_part(std::string_view key) co
     result = found->second.bytes;
   else
     result = original_part(key);
+  prefetch_page(result.value_or(std::string_view{}));
   count_read(result ? result->size() : 0);
   return result;
 }
@@ -227,10 +245,13 @@ changed_rows::growth_of(std::string_view family, std::size_t row_bytes) const {
   return static_cast<std::int64_t>(added) - static_cast<std::int64_t>(removed);
 }
 
-void changed_rows::prefetch_parts(
-  std::string_view prefix, std::span<const std::string_view> suffixes) const {
-  if (const auto* view = dynamic_cast<const storage::row_prefetcher*>(stored_))
-    view->prefetch({in_, storage::space::fields}, prefix, suffixes);
+void changed_rows::prefetch(
+  storage::space in, std::string_view prefix,
+  std::span<const std::string_view> suffixes) const {
+  if (!prefetcher_)
+    prefetcher_ = dynamic_cast<const storage::row_prefetcher*>(stored_);
+  if (*prefetcher_ != nullptr)
+    (*prefetcher_)->prefetch({in_, in}, prefix, suffixes);
 }
 
 // -- the space of services
@@ -322,29 +343,34 @@ changed_rows::family_ids changed_rows::ended_families() {
 storage::evaluation changed_rows::take_changes() {
   auto result = storage::evaluation{};
   const auto ended = ended_families();
-  auto add = [&result](storage::effect&& x, bool may_be_patch) {
-    if (may_be_patch && x.value)
+  // Fills the effect in its place, because each move of a short text copies it.
+  auto add = [&result](storage::space in, bool may_be_patch) -> storage::effect& {
+    if (may_be_patch)
       result.revised.push_back(static_cast<std::uint32_t>(result.effects.size()));
-    result.effects.push_back(std::move(x));
+    auto& made = result.effects.emplace_back();
+    made.space = in;
+    return made;
   };
   result.effects.reserve((first_ ? 1 : 0) + later_.size() + ended.size() + parts_.size());
-  if (!parts_.empty())
+  if (parts_.size() > 1)
     result.revised.reserve(result.effects.capacity());
   for_each_change([&](auto& key, key_change& x) {
-    add({std::move(key), std::move(x.value)}, x.may_be_patch);
+    auto& made = add(storage::space::keys, x.may_be_patch && x.value);
+    made.key = std::move(key);
+    made.value = std::move(x.value);
   });
   for (const auto id : ended)
     result.effects.push_back(storage::end_of_family(id));
   for (auto& [key, part] : parts_) {
     if (ended.contains(std::string_view{key}.substr(0, storage::family_id_bytes)))
       continue;
-    auto value = std::optional<storage::row>{};
+    auto& made = add(storage::space::fields, part.may_be_patch && part.bytes);
+    made.key = key;
     if (part.bytes)
-      value = storage::row{0, 0, 0, *std::move(part.bytes)};
-    add({key, std::move(value), storage::space::fields}, part.may_be_patch);
+      made.value.emplace().bytes = *std::move(part.bytes);
   }
   for (auto& [key, value] : sides_)
-    add({key, std::move(value), storage::space::app}, false);
+    result.effects.push_back({key, std::move(value), storage::space::app});
   return result;
 }
 

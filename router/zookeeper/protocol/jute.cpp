@@ -2,6 +2,8 @@
 
 #include "actors/base/bytes.hpp"
 
+#include <array>
+
 namespace troupe::zookeeper {
 
 nullable_bytes jute_reader::data() {
@@ -40,7 +42,11 @@ jute_writer& jute_writer::raw(std::string_view x) {
 }
 
 jute_writer& jute_writer::number(std::uint64_t x, std::size_t size) {
-  append_big_endian(bytes_, x, size);
+  // One append instead of one for each byte: the reply to a large multi has 600,000 numbers.
+  auto bytes = std::array<char, sizeof(x)>{};
+  for (auto i = bytes.rbegin(); i != bytes.rend(); ++i, x >>= 8U)
+    *i = static_cast<char>(x);
+  bytes_.append(bytes.data() + bytes.size() - size, size);
   return *this;
 }
 

@@ -22,7 +22,9 @@ struct counting_host : script_host {
     put_integer(out, 1);
     return {.work = work_of_call, .stops = request[0] == "stop"};
   }
-  script_permit permit_of(script_words) const override { return script_permit::granted; }
+  [[nodiscard]] script_permit permit_of(script_words) const override {
+    return script_permit::granted;
+  }
   void log(int, std::string_view) override {}
 
   script_result run(const std::string& text) {
@@ -50,6 +52,15 @@ TEST_CASE_FIXTURE(
           " return redis.pcall('a')");
   CHECK(stopped.stop == script_stop::by_host);
   CHECK(call_count == 1);
+}
+
+TEST_CASE_FIXTURE(counting_host, "interpreter: tonumber agrees with the arithmetic") {
+  for (const std::string text :
+       {"0", "-0", "-7", "010", " 5", "0x10", "1e3", "2.5", "9007199254740993"})
+    CHECK(
+      run("local x = '" + text + "' return 1 / tonumber(x) == 1 / x").reply == ":1\r\n");
+  CHECK(run("return tonumber('10', 16)").reply == ":16\r\n");
+  CHECK(run("return tonumber('') or tonumber('1x') or 3").reply == ":3\r\n");
 }
 
 TEST_CASE_FIXTURE(counting_host, "interpreter: the work of commands counts") {

@@ -1,0 +1,101 @@
+"""Runs `make bench` with groups whose costs are given, on a copy of the docs."""
+
+import contextlib
+import io
+import os
+import shutil
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import Mock, patch
+
+import run
+from bars import Bar
+from measure import Round, Side, TimedSide, cpu_seconds, seconds_with_children
+from processes import Cluster, Program, fail
+from resp_loads import redis_benchmark
+
+PAGES = (run.TABLE_PAGE, run.FIGURES_PAGE, "README.md")
+
+
+def costing(name, cost):
+    return TimedSide(name, lambda _: Round(float(cost), 1), [SimpleNamespace(pids=list)])
+
+
+def good(build, bars):
+    for what, cost in zip("ab", (build / "bin/troupe").read_text().split()):
+        bars.compare(what, costing("troupe", cost), costing("peer", 2), Bar(2, 1))
+
+
+class RunTest(unittest.TestCase):
+    def setUp(self):
+        self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
+        os.makedirs("docs/reference")
+        for page in PAGES:
+            shutil.copy(run.ROOT / page, page)
+        for build, costs in ("new", "3 6"), ("old", "broken 4"):
+            os.makedirs(f"{build}/bin")
+            Path(build, "bin/troupe").write_text(costs)
+
+    def bench(self, *words, versions=str):
+        """The exit code, the output, and the pages that have changed."""
+        with (patch.multiple(run, GROUPS={"bad": lambda *_: fail("no"), "good": good},
+                             FIGURES=dict.fromkeys(run.FIGURES, lambda *_: ("a figure", 0)),
+                             conditions=lambda *_: "", versions=versions),
+              patch("sys.argv", ["", "new", "--no-build", "--write=.", "--seconds=0.01", *words]),
+              contextlib.redirect_stderr(io.StringIO()),
+              contextlib.redirect_stdout(io.StringIO()) as out):
+            return run.main(), out.getvalue(), [
+                Path(x).read_text() for x in PAGES
+                if Path(x).read_text() != (run.ROOT / x).read_text()]
+
+    def test_a_failed_group_loses_no_other_result(self):
+        code, _, (table, figures, readme) = self.bench()
+        self.assertEqual(code, 1)
+        self.assertIn("| a | 3.00 | peer | 2.00 | 1.50 |", table)
+        self.assertIn("**Failed: the group `bad`.**", table)
+        self.assertEqual(figures.count("\na figure\n"), len(run.FIGURES))
+        self.assertIn("The worst is b: **3.00**", readme)
+
+    def test_a_partial_run_only_prints(self):
+        for words in ["--only", "good"], ["--row", "b"]:
+            _, printed, changed = self.bench(*words)
+            self.assertIn("| b | 6.00 | peer | 2.00 | **3.00, missed** |", printed)
+            self.assertEqual(changed, [])
+
+    def test_an_earlier_build_replaces_the_peer(self):
+        _, printed, changed = self.bench("--earlier", "old")
+        self.assertIn("**Failed: a.**", printed)
+        self.assertIn("| b | 6.00 | the earlier build | 4.00 | **1.50, missed** |", printed)
+        self.assertEqual(changed, [])
+
+    def test_a_round_is_filled_although_the_client_ends_late(self):
+        side = Side("", lambda count: (max(0.25, count / 1e6), 0), [])
+        side.warm_up(1.5)
+        self.assertAlmostEqual(side.count, 1_500_000, delta=10)
+
+    def test_a_peer_without_a_version_loses_no_result(self):
+        _, _, (table, _, _) = self.bench(versions=lambda _: fail("no"))
+        self.assertIn("| a | 3.00 | peer | 2.00 | 1.50 |", table)
+
+    def test_redis_benchmark_may_end_before_its_first_report(self):
+        with patch("resp_loads.run", return_value="GET: 1000.00 requests per second, p50=0.5 msec"):
+            self.assertEqual(redis_benchmark(Mock(Cluster, count=3), "get", 16)(250), (0.25, 500))
+
+    def test_a_child_counts_while_it_runs(self):
+        script = ("import sys, time\nwhile time.process_time() < 0.2: pass\n"
+                  "print('ready', flush=True)\nsys.stdin.read()")
+        with Program("sh", "-c", '"$@"; true', "sh", sys.executable, "-c", script) as parent:
+            self.assertGreater(seconds_with_children([parent]) - cpu_seconds([parent]), 0.15)
+
+    def test_a_load_that_hangs_fails(self):
+        with Program("sh", "-c", "echo ready; read x; echo 1 2 3 4 0; read x; read x") as load:
+            self.assertEqual(load.order(1, 1), (1, 2))
+            with patch("processes.ORDER_SECONDS_MAX", 0), self.assertRaises(SystemExit):
+                load.order(1, 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
