@@ -365,8 +365,8 @@ bool event_loop::sleep_until(steady_clock::time_point due) {
 
 // -- waves
 
-// Each data loop looks at `mail_due` between its jobs, and sleeps no longer than until then. So
-// the sender releases its mail if no other loop has done so.
+// Held mail needs no timer: each data loop checks the deadline `mail_due` between its jobs, and
+// never sleeps past it. So the sender itself releases the mail if no other loop does.
 
 void event_loop::leave_wave() {
   auto was_in_wave = false;

@@ -38,7 +38,7 @@ std::string_view family_at(const effect& place, const row& value) {
 bool revives_a_family(
   const std::vector<effect>& changes, const std::vector<std::optional<row>>& found) {
   auto alive = std::set<std::string_view>{};
-  // Set if the record creates families. Their ids are greater.
+  // Set if the record creates families: the highest id in use before it.
   auto last_id = std::optional<std::string_view>{};
   auto next = found.begin();
   for (const auto& e : changes) {

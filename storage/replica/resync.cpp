@@ -14,7 +14,7 @@ void on(turn& t, replica_id from, const needs_checkpoint& m) {
   const auto& stream = t.s.stream;
   if (t.s.copying || !(stream.open || stream.established) || from != t.s.known_master)
     return;
-  // A late Subscribe may have left the master with an old stream. Only a new one ends that.
+  // After a delayed Subscribe, the master uses that old stream id until we subscribe again.
   if (m.stream != stream.id)
     return subscribe_unless_open(t);
   // As for `diverged`. Without a common record, the master may only have forgotten the epochs.

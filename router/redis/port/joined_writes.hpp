@@ -21,7 +21,7 @@ namespace troupe::router::redis {
 /// @param awaited the keys of blocked clients; may be null
 [[nodiscard]] bool may_join(const data_command& x, const awaited_keys* awaited);
 
-/// Replaces each run of requests that `may_join` by one, from the index `first` on.
+/// Merges adjacent joinable requests of `out` in place. Those before the index `first` stay.
 void join_writes(pipeline_output& out, std::size_t first, const resp_limits& limits);
 
 /// Calls `visit(reply)` for each of the `count` commands of a request, in their order.

@@ -1,5 +1,6 @@
 #include "router/zookeeper/port/server.hpp"
 
+#include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
 #include "router/zookeeper/protocol/path.hpp"
 #include "router/zookeeper/tree/writes.hpp"
@@ -383,11 +384,12 @@ void server::fire(event_kind kind, std::string_view path) {
   if (watchers.empty())
     return;
   const auto message = event_message(kind, path);
+  // The ids ascend, so the next connection often saves a search.
   auto next = connections_.begin();
-  for (const auto id :
-       watchers) { // Ascending, so the next connection often saves a search.
+  for (const auto id : watchers) {
     if (next == connections_.end() || next->first != id)
       next = connections_.find(id);
+    TROUPE_ASSERT(next != connections_.end()); // `close` removes its watches.
     const auto& c = next++->second;
     if (!c.who.rights || may_read(c.who.rights, path))
       c.outlet->send(message);

@@ -395,6 +395,17 @@ TEST_CASE_FIXTURE(
   CHECK(queue.wake_at() == time_point::max());
 }
 
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: a message with a failure method is deleted at once") {
+  auto stored = letter(1);
+  auto message = decode_message(stored.bytes).value();
+  message.on_failure = {.service = "shop.Shelf", .method = "Undo", .to_entity = "a"};
+  stored.bytes = encode(message);
+  add(stored);
+  REQUIRE(out.deliveries.size() == 1);
+  CHECK(queue.acknowledged(letter_place(1), now).removals.size() == 1);
+}
+
 TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: held deletions take little memory") {
   auto count = 512U;
   SUBCASE("by default") {}
