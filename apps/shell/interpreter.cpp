@@ -260,10 +260,15 @@ expected<parts::v1::RunCommand::Reply> interpreter::ask(const typed_command& x) 
 }
 
 exit_status interpreter::print(const parts::shown& x) {
-  if (form_.as_json)
+  if (form_.as_json) {
     *out_ << x.json << '\n';
-  else
+    // A list in JSON has no place to say that the rows of a node are missing.
+    for (const auto& note : x.text.notes)
+      if (note.meaning == parts::tone::warning && x.json.starts_with('['))
+        *errors_ << parts::printable(note.text) << '\n';
+  } else {
     *out_ << render_table(x.text, form_.coloured);
+  }
   if (out_->flush())
     return exit_status::ok;
   return report(

@@ -61,6 +61,16 @@ class Live(LocalClusterTest):
             self.assertNotEqual(run.returncode, 0)
             self.assertIn("is not a number of seconds from 1 to 300", run.stderr)
 
+    def test_a_list_in_json_that_lacks_a_node_has_a_warning(self):
+        self.first_up(2)
+        self.pause(1)
+        try:
+            run = self.succeeds(super().shell("outbox"))
+        finally:
+            self.resume(1)
+        self.assertEqual(json.loads(run.stdout), [])
+        self.assertIn("n2 does not answer", run.stderr)
+
     def pause(self, node):
         os.kill(self.pids()[node], signal.SIGSTOP)
 
