@@ -107,7 +107,7 @@ gzip_stream::make(unsigned level, std::optional<std::uint64_t> text_bytes) {
   if (level > 4)
     return std::make_unique<zlib_stream>(level, text_bytes);
   // For HTML, CSS, scripts and JSON, ISA-L's level 2 gives the sizes of zlib's level 1. Its highest
-  // level gives on average less than a tenth more than zlib's level 4.
+  // level comes closest to zlib's level 4; docs/reference/measurements.md has the sizes.
   return std::make_unique<isal_stream>(level == 4 ? 3 : 2);
 }
 
