@@ -61,6 +61,8 @@ answer_status obstacle(turn& t, slot in) {
 /// port uses and that is never closed. Each incarnation of the node costs the shard one
 /// row for it.
 request_id next_own_request(replica_state& s) {
+  // Each epoch has its own numbers, because this process may have had another replica of the shard.
+  s.own_requests = std::max(s.own_requests, std::uint64_t{s.at.value()} << 40U);
   const auto& node = s.config().find(s.id())->node;
   return {
     {node, s.self.incarnation, std::numeric_limits<std::uint64_t>::max()},

@@ -153,6 +153,8 @@ TEST_CASE_FIXTURE(fixture, "replica: a read of an expired row deletes it, then a
   REQUIRE(deletion.effects.size() == 1);
   CHECK(!deletion.effects.at(0).value);
   CHECK(deletion.request.client.node == node_id{uuid{0, 1}});
+  // A former replica of this node may have used the numbers of epoch 1.
+  CHECK(deletion.request.number == (std::uint64_t{2} << 40U) + 1);
   sync();
   acked(2, 5);
   REQUIRE(out.answers.size() == 2);
