@@ -2,6 +2,7 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/remote/remote.hpp"
+#include "router/calls/messages.hpp"
 #include "router/calls/stream_window.hpp"
 
 #include <utility>
