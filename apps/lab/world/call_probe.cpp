@@ -261,6 +261,8 @@ void call_probe::ended(
 /// node leaves.
 bool call_probe::undisturbed(const call_under_way& x) const {
   constexpr auto settled_after = duration{5s};
+  if (in_.at(x.through).calls_dropped_at() + settled_after > x.begun)
+    return false;
   auto leaving_count = 0;
   for (std::size_t i = 0; i < in_.machines->size(); ++i) {
     const auto& each = in_.at(i);

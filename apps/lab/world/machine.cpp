@@ -66,8 +66,8 @@ void machine::boot() {
 }
 
 void machine::end_actor(const std::string& name) {
-  if (name == "external-calls") // The calls that it holds for clients end with it.
-    undisturbed_since_ = in_.engine->now();
+  if (name == "external-calls")
+    calls_dropped_at_ = in_.engine->now();
   life_->clock->schedule(
     caf::actor_cast<caf::strong_actor_ptr>(find<actors::supervisor_actor>()), duration{0},
     caf::make_message(actors::atom::crash_v, name));

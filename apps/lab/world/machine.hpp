@@ -116,6 +116,8 @@ public:
   [[nodiscard]] bool damaged() const { return damaged_; } ///< By the functions above.
   /// The time of the last start or the end of the last pause.
   [[nodiscard]] duration undisturbed_since() const { return undisturbed_since_; }
+  /// When the actor that holds the calls of clients was last ended.
+  [[nodiscard]] duration calls_dropped_at() const { return calls_dropped_at_; }
   [[nodiscard]] bool ready() const; ///< Whether the node has joined and serves.
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const config_set& config() const { return config_; }
@@ -181,6 +183,7 @@ private:
   std::optional<cluster::stored_identity> identity_;
   std::uint64_t life_count_ = 0;
   duration undisturbed_since_{};
+  duration calls_dropped_at_{};
   bool damaged_ = false;
   bool disk_had_failed_ = false;
   std::unique_ptr<life> life_;
