@@ -19,6 +19,10 @@ bool puts_an_owner(const effect& x) {
   return x.space == space::keys && x.value && owns_family(x.value->type);
 }
 
+bool puts_the_last_id(const effect& x) {
+  return x.space == space::fields && x.value && x.key == last_family_key;
+}
+
 bool changes_a_family(const write_record& x) {
   return std::ranges::any_of(x.effects, [](const effect& e) {
     return (e.space == space::fields && e != removal_mark()) || puts_an_owner(e);
@@ -45,10 +49,14 @@ bool revives_a_family(
     if (!names_a_row(e))
       continue;
     const auto& present = *next++;
-    if (e.space == space::fields && e.key == last_family_key)
+    if (puts_the_last_id(e)) {
       last_id = present ? std::string_view{present->bytes} : std::string_view{};
-    else if (present)
+      // A restore takes all its ids at once, and repeats the last one while it fills them.
+      if (last_id == e.value->bytes)
+        return false;
+    } else if (present) {
       alive.insert(family_at(e, *present));
+    }
   }
   return std::ranges::any_of(changes, [&](const effect& e) {
     const auto id = e.value ? family_at(e, *e.value) : std::string_view{};
@@ -67,8 +75,9 @@ std::vector<row_place> lost_replay::rows_of(const write_record& x) {
 }
 
 bool lost_replay::needs_bytes(const write_record& x) {
-  return std::ranges::any_of(
-    x.effects, [](const effect& e) { return e.patch || puts_an_owner(e); });
+  return std::ranges::any_of(x.effects, [](const effect& e) {
+    return e.patch || puts_an_owner(e) || puts_the_last_id(e);
+  });
 }
 
 std::optional<conditional_write> lost_replay::again(
