@@ -7,10 +7,11 @@ import sys
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 
 from bars import Bar, Bars, judged
-from measure import becomes_idle, cpu_seconds, tell
+from measure import Side, becomes_idle, cpu_seconds, tell
 from processes import Cluster, Redis, fail
 from resp_loads import GET, SET, Server, fill, resp_load, resp_side
 from yardsticks import from_conda_forge
@@ -38,11 +39,22 @@ def await_rest(server: Server) -> None:
         fail("a server still computes ten minutes after the last write")
 
 
+def fill_caches(side: Side, server: Server) -> None:
+    """Some kernels drop idle files from the page cache while the other side is being filled."""
+    for path in Path(server.directory).glob("**/*.sst"):
+        with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
+            while file.read(MIB):
+                pass
+    side.run(500_000)
+
+
 def bench_large_reads(build: Path, table: Bars) -> None:
     program = from_conda_forge(build, "kvrocks")
     caches = {"TROUPE_STORAGE_ROW_TABLE_BYTES": f"{ROW_TABLE_MIB} MiB",
               "TROUPE_STORAGE_BLOCK_CACHE_BYTES": f"{BLOCK_CACHE_MIB} MiB"}
     for keys in key_counts(table.rounds):
+        if table.word not in (what := f"GET, {keys // 1_000_000} million keys"):
+            continue
         with (Redis("--rocksdb.block_cache_size", ROW_TABLE_MIB + BLOCK_CACHE_MIB,
                     program=program) as kvrocks,
               Cluster(build / "bin" / "troupe", 1, env=caches) as cluster):
@@ -53,9 +65,9 @@ def bench_large_reads(build: Path, table: Bars) -> None:
             await_rest(cluster)
             with (resp_side("troupe", build, [cluster], GET, 1, "--keys", keys) as ours,
                   resp_side("Kvrocks", build, [kvrocks], GET, 1, "--keys", keys) as theirs):
-                for side in ours, theirs:
-                    side.run(500_000)  # Fills the caches.
-                table.compare(f"GET, {keys // 1_000_000} million keys", ours, theirs, Bar(1.5, 0.8))
+                ours.prepare = partial(fill_caches, ours, cluster)
+                theirs.prepare = partial(fill_caches, theirs, kvrocks)
+                table.compare(what, ours, theirs, Bar(1.5, 0.8))
 
 
 def database_mib(cluster: Cluster) -> float:

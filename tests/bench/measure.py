@@ -38,6 +38,7 @@ class Side:
     clients: Sequence[Running] = ()  # Other programs that run all the time: theirs does not.
     remark: str = ""  # For its row.
     has_disk: bool = True  # False for a proxy, since the writes are those of its servers.
+    prepare: Callable[[], None] | None = None  # Runs when the servers of all sides are ready.
 
     def warm_up(self, seconds: float) -> None:
         """Finds the count that fills a round. Ends with a round, whose late work the next gets."""
@@ -78,6 +79,8 @@ def alternate(sides: Sequence[Side], rounds: int, seconds: float) -> dict[Side, 
     # A new node prepares its log files, and a used one may still merge those of the last load.
     becomes_idle(processes, seconds / 6, tries=20, share=0.15)
     for side in sides:
+        if side.prepare:
+            side.prepare()
         side.warm_up(seconds)
     result: dict[Side, list[Round]] = {side: [] for side in sides}
     for side in list(sides) * rounds:
