@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 namespace troupe::router {
@@ -70,7 +71,7 @@ caf::result<lost_replayed> lost_records_state::on(const replay_lost& x) {
   if (!ranges)
     return std::move(ranges.error());
   std::erase_if(*ranges, [&](const lost_range& y) { return y.of.shard != x.shard; });
-  std::ranges::reverse(*ranges);
+  std::ranges::sort(*ranges, std::greater{}, &lost_range::first);
   auto& started = now_.emplace(replay{});
   started.promise = self_->make_response_promise<lost_replayed>();
   started.shard = x.shard;
@@ -99,7 +100,8 @@ error lost_records_state::read_more() {
   const auto& range = now_->left.back();
   if (now_->next == lsn{}) {
     now_->next = range.first.seq;
-    now_->core = lost_replay{before(range.first.seq)};
+    if (std::exchange(now_->origin, range.origin) != range.origin)
+      now_->core = lost_replay{before(range.origin.seq)};
   }
   auto some
     = read_lost_range(*files_, shards_directory_, range, now_->next, records_at_once);

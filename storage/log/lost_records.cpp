@@ -18,6 +18,7 @@ namespace troupe::storage {
 namespace {
 
 constexpr auto record_ending = std::string_view{".rec"};
+constexpr auto replayed_ending = std::string_view{".done"};
 constexpr auto note_ending = std::string_view{".cut"};
 constexpr auto dismissal_ending = std::string_view{".seen"};
 constexpr auto lost_file_bytes_max = std::size_t{16} << 20;
@@ -83,12 +84,18 @@ error add_ranges(
   const auto names = files.list(directory);
   if (!names)
     return names.error() == ec::not_found ? error{} : names.error();
-  auto found = std::map<position, bool>{}; // Whether a range ends there.
+  struct entry {
+    bool is_lost = false;
+    bool ends_range = false;
+  };
+  auto found = std::map<position, entry>{};
   for (const auto& name : *names) {
     if (const auto record = position_in(name, record_ending))
-      found[*record];
+      found[*record].is_lost = true;
     else if (const auto last = position_in(name, note_ending))
-      found[*last] = true;
+      found[*last] = {.is_lost = true, .ends_range = true};
+    else if (const auto replayed = position_in(name, replayed_ending))
+      found.try_emplace(*replayed);
   }
   auto range = std::optional<lost_range>{};
   const auto end_range = [&] {
@@ -98,14 +105,23 @@ error add_ranges(
       = std::ranges::binary_search(*names, lost_name(range->last, dismissal_ending));
     result.push_back(*std::exchange(range, std::nullopt));
   };
-  for (const auto& [at, ends] : found) {
-    if (range && at.seq != range->last.seq.next())
+  auto origin = position{};
+  auto next = std::optional<lsn>{}; // A record with this number has the same origin.
+  for (const auto& [at, x] : found) {
+    if (std::exchange(next, at.seq.next()) != at.seq) {
       end_range();
-    if (!range)
-      range = lost_range{of, at, at};
-    range->last = at;
-    if (!ends)
+      origin = at;
+    }
+    if (!x.is_lost) {
+      end_range();
       continue;
+    }
+    if (!range)
+      range = lost_range{.of = of, .first = at, .last = at, .origin = origin};
+    range->last = at;
+    if (!x.ends_range)
+      continue;
+    next.reset();
     range->cut_ms = time_in(files, directory + "/" + lost_name(at, note_ending));
     end_range();
   }
@@ -234,10 +250,12 @@ error remove_lost_record(
   const position& which) {
   const auto directory = lost_path_of(shards_folder, of);
   // The note of a range goes with its last record.
-  for (const auto ending : {dismissal_ending, note_ending, record_ending})
+  for (const auto ending : {dismissal_ending, note_ending})
     if (auto failure = files.remove(directory + "/" + lost_name(which, ending)))
       return failure;
-  return {};
+  return files.rename(
+    directory + "/" + lost_name(which, record_ending),
+    directory + "/" + lost_name(which, replayed_ending));
 }
 
 } // namespace troupe::storage

@@ -45,6 +45,8 @@ struct lost_range {
   position last;
   std::uint64_t cut_ms = 0; ///< Time of removal, in ms since 1970; 0 if unknown.
   bool dismissed = false;   ///< An operator has dealt with them.
+  /// The first record that was removed with them. Before `first` if some were written again.
+  position origin = first;
 
   friend bool operator==(const lost_range&, const lost_range&) = default;
 };
@@ -66,7 +68,7 @@ may_have_rows(disk& files, const std::string& shards_directory, const lost_range
 [[nodiscard]] error dismiss_lost_range(
   disk& files, const std::string& shards_directory, const lost_range& range);
 
-/// Deletes a record, because its content was written again.
+/// Takes a record out of its range, because its content was written again.
 [[nodiscard]] error remove_lost_record(
   disk& files, const std::string& shards_directory, const log_key& of,
   const position& which);

@@ -82,6 +82,8 @@ class LostRecordsTest(LocalClusterTest):
         result = self.ask(others[0], "shard lost replay 1")
         self.assertEqual(in_database(others[0], 0, ("EXISTS", "{both}list", "{both}renamed")), [0])
         self.assertEqual((result["written"], result["changed"]), (5 + 2 * 3, 1 + 3 + 2))
+        again = self.ask(others[0], "shard lost replay 1")
+        self.assertEqual((again["written"], again["changed"]), (0, result["changed"]))
         # Any write to a numbered database keeps its lost records back.
         for number, keys, elements in ((1, ["list", "old"], ELEMENTS),
                                        (2, ["list", "newer", "old"], ELEMENTS[:500]),
