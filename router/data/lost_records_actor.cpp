@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <tuple>
 #include <utility>
 
 namespace troupe::router {
@@ -71,7 +72,9 @@ caf::result<lost_replayed> lost_records_state::on(const replay_lost& x) {
   if (!ranges)
     return std::move(ranges.error());
   std::erase_if(*ranges, [&](const lost_range& y) { return y.of.shard != x.shard; });
-  std::ranges::sort(*ranges, std::greater{}, &lost_range::first);
+  std::ranges::sort(*ranges, std::greater{}, [](const lost_range& y) {
+    return std::tuple{y.origin, y.of.replica, y.first};
+  });
   auto& started = now_.emplace(replay{});
   started.promise = self_->make_response_promise<lost_replayed>();
   started.shard = x.shard;
@@ -100,7 +103,8 @@ error lost_records_state::read_more() {
   const auto& range = now_->left.back();
   if (now_->next == lsn{}) {
     now_->next = range.first.seq;
-    if (std::exchange(now_->origin, range.origin) != range.origin)
+    const auto previous = std::exchange(now_->begun, range);
+    if (previous.of != range.of || previous.origin != range.origin)
       now_->core = lost_replay{before(range.origin.seq)};
   }
   auto some
@@ -181,9 +185,12 @@ void lost_records_state::end(error why) {
   auto ended = std::move(*now_);
   now_.reset();
   // What is left are the shard's own records, which have no content for people.
-  if (!why && ended.result.changed == 0)
+  if (!why && ended.result.changed == 0) {
     if (auto dismissed = on(dismiss_lost{ended.shard}); !dismissed)
       why = std::move(dismissed.error());
+    else
+      why = delete_replayed_records(*files_, shards_directory_, ended.shard);
+  }
   alarm_->look_for_lost_records();
   if (why)
     ended.promise.deliver(std::move(why));

@@ -81,7 +81,7 @@ private:
     caf::typed_response_promise<lost_replayed> promise;
     std::vector<storage::lost_range> left; // The next one is the last.
     lost_replay core{lsn{}};
-    storage::position origin; // Of the ranges that `core` has seen.
+    storage::lost_range begun; // The latest range that `core` has seen.
     // Some of the range. The next one is the last.
     std::vector<storage::record_ptr> records;
     lsn next; // The first record after `records`.

@@ -258,4 +258,25 @@ error remove_lost_record(
     directory + "/" + lost_name(which, replayed_ending));
 }
 
+error delete_replayed_records(
+  disk& files, const std::string& shards_folder, shard_id shard) {
+  const auto replicas = files.list(shards_folder);
+  if (!replicas)
+    return replicas.error();
+  for (const auto& replica : *replicas) {
+    const auto of = replica_of_directory(replica);
+    if (!of || of->shard != shard)
+      continue;
+    const auto directory = lost_path_of(shards_folder, *of);
+    const auto names = files.list(directory);
+    if (!names)
+      continue; // They only take space.
+    for (const auto& name : *names)
+      if (name.ends_with(replayed_ending))
+        if (auto failure = files.remove(fmt::format("{}/{}", directory, name)))
+          return failure;
+  }
+  return {};
+}
+
 } // namespace troupe::storage

@@ -93,6 +93,10 @@ TEST_CASE_FIXTURE(
       {one, lost_at(2, 10), lost_at(2, 10), 1'000, false, lost_at(2, 9)}});
   REQUIRE(!remove_lost_record(files, "s", one, lost_at(2, 10)));
   CHECK(all().empty());
+  REQUIRE(!delete_replayed_records(files, "s", other.shard));
+  CHECK(!files.list("s/shard-1-3/lost+found")->empty());
+  REQUIRE(!delete_replayed_records(files, "s", one.shard));
+  CHECK(files.list("s/shard-1-3/lost+found")->empty());
 }
 
 TEST_CASE_FIXTURE(
