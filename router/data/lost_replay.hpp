@@ -8,7 +8,7 @@
 /// may have been deleted since. A patch (a delta to a row) is written as a whole row, and only if
 /// its base row is there. The rows of a family, such as the fields of a hash, fit only together, so
 /// a record that changes one is also left out if it shares a row with an earlier skipped record,
-/// or if the family has been deleted. Only a restore still fills a deleted one, which nobody sees.
+/// or if the family has been deleted. Records of a restore skip the check for deleted families.
 /// For each record in log order: read its `rows_of`, send the write that `again` returns, then call
 /// `written` or `left_out`. Does no I/O and is not thread-safe.
 #pragma once

@@ -73,8 +73,8 @@ may_have_rows(disk& files, const std::string& shards_directory, const lost_range
   disk& files, const std::string& shards_directory, const log_key& of,
   const position& which);
 
-/// Deletes the records of a shard that were written again, and with them the origins of its ranges.
-/// @pre no write is left in these ranges.
+/// Deletes the files of a shard's replayed records.
+/// @pre all its lost writes are replayed, because `lost_range::origin` needs these files.
 [[nodiscard]] error
 delete_replayed_records(disk& files, const std::string& shards_directory, shard_id shard);
 
