@@ -230,6 +230,43 @@ def three_killed_nodes(nodes: BareNodes, writer: Writer, options: argparse.Names
         nodes.kill(1)
 
 
+def nodes_with_lost_records(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> None:
+    """A master has lost eleven writes. A replay has kept the last one back."""
+    def ask(number: int, command: str) -> str:
+        return succeed(options.program, "shell", "--connect", nodes.link(number), "--json",
+                       "-c", command)
+
+    def serve(*numbers: int) -> None:
+        for number in numbers:
+            nodes.start(options.program, number, "--ack", "async", *options.flag)
+        for number in numbers:
+            nodes.wait_until_served(number)
+
+    def write(number: int, value: str, *keys: str) -> None:
+        with Connection(nodes.resp(number)) as client:
+            for key in keys:
+                client.command("SET", key, value)
+                writer.replies["GET", key] = value
+
+    serve(*nodes.numbers)
+    for phase in ("first", "second"):
+        writer.write(nodes.resp(1), phase)
+    wait_until(lambda: all(x["equal"] for x in json.loads(ask(1, "shard digest"))),
+               "equal replicas")
+    master = next(int(x["master"][1:]) for x in json.loads(ask(1, "shards")) if x["shard"] == 1)
+    others = [x for x in nodes.numbers if x != master]
+    nodes.kill(*others)
+    write(master, "lost", *(f"{{b}}lost:{i}" for i in range(10)), "{b}both")
+    nodes.kill(master)
+    serve(*others)
+    write(others[0], "newer", "{b}both")
+    serve(master)
+    wait_until(lambda: json.loads(ask(master, "shard lost list 1"))["ranges"], "the lost records")
+    print(ask(master, "shard lost replay 1"))
+    for number in nodes.numbers:
+        nodes.stop(number)
+
+
 def pack(folder: Path, to: Path) -> None:
     def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
         entry.uid = entry.gid = 0
@@ -248,6 +285,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("program", type=Path, help="troupe, mall or till_app of the release")
     parser.add_argument("to", type=Path, help="writes TO.tar.xz and TO.json")
     parser.add_argument("--three-killed", action="store_true", help="three nodes, during a sale")
+    parser.add_argument("--lost-records", action="store_true", help="three nodes, after a replay")
     parser.add_argument("--messages", action="store_true", help="till_app: messages and timers")
     parser.add_argument("--hashes", action="store_true", help="the release has hashes")
     parser.add_argument("--patches", action="store_true", help="of format level 3; kills the node")
@@ -267,9 +305,12 @@ def main() -> None:
     options = parse_options()
     writer = Writer(options)
     with tempfile.TemporaryDirectory() as name:
-        with BareNodes(Path(name), 3 if options.three_killed else 1) as nodes:
+        count = 3 if options.three_killed or options.lost_records else 1
+        with BareNodes(Path(name), count) as nodes:
             if options.messages:
                 node_with_messages(nodes, writer, options)
+            elif options.lost_records:
+                nodes_with_lost_records(nodes, writer, options)
             else:
                 (three_killed_nodes if options.three_killed else one_node)(nodes, writer, options)
         pack(Path(name), options.to.with_suffix(".tar.xz"))

@@ -17,8 +17,8 @@ class EarlierDataTest(SampleTest):
         self.assertEqual(
             sorted(str(x.relative_to(SAMPLES)) for x in SAMPLES.glob("*/*.tar.xz")),
             ["0c2b9207/one-node.tar.xz", "2ac48d97/one-node.tar.xz", "2d855e48/one-node.tar.xz",
-             "4cff9560/messages.tar.xz", "652a81e5/one-node.tar.xz", "7d9aa6a/one-node.tar.xz",
-             "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
+             "357aeb56/lost-records.tar.xz", "4cff9560/messages.tar.xz", "652a81e5/one-node.tar.xz",
+             "7d9aa6a/one-node.tar.xz", "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
 
     def test_a_node_of_7d9aa6a_is_migrated_after_a_refused_start(self):
         nodes = self.unpack(SAMPLES / "7d9aa6a" / "one-node")
@@ -72,6 +72,26 @@ class EarlierDataTest(SampleTest):
         self.assertEqual([read("Sender", x)["charged"] for x in ("ann", "bob")], [1, 3])
         self.assertEqual([read("Receiver", "bob")[x] for x in ("sold", "confirmed")], [10, 10])
         self.assertEqual(self.ask(link, "outbox retry all")["count"], 2)
+
+    def test_lost_records_that_were_replayed_in_part_open(self):
+        nodes = self.unpack(SAMPLES / "357aeb56" / "lost-records", 3)
+        for number in nodes.numbers:
+            nodes.start(TROUPE, number, "--ack", "async")
+        for number in nodes.numbers:
+            nodes.wait_until_served(number)
+        link = nodes.link(1)
+
+        def replay():
+            result = self.ask(link, "shard lost replay 1")
+            return result["written"], result["changed"], len(list(self.folder.rglob("*.done")))
+
+        wait_until(lambda: self.ask(link, "shard lost list 1")["ranges"], "the lost records")
+        self.assertEqual(replay(), (0, 1, 10))
+        self.check_contents(link, nodes.resp(1))
+        with Connection(nodes.resp(1)) as client:
+            client.command("DEL", "{b}both")  # Lets the last record be written.
+            self.assertEqual(replay(), (1, 0, 0))
+            self.assertEqual(client.command("GET", "{b}both"), "lost")
 
     def test_a_backup_of_format_1_is_restored(self):
         self.restore("0c2b9207")
