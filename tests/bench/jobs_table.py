@@ -10,6 +10,7 @@ from tables import PATIENT
 
 JOBS = 100_000
 AT_ONCE = 10_000  # Jobs that one call orders.
+JOBS_ROUNDS_MAX = 3  # Each can take a minute.
 NODES = 3
 PATIENCE = 600
 HEAD = ("| jobs | seconds | late, s, p50 | p99 | SETs | seconds | ratio |\n"
@@ -54,7 +55,7 @@ def bench_jobs(build, rounds):
     with Cluster(program, NODES, env=PATIENT) as cluster:
         others = Others(cluster)
         sets, jobs = [], []
-        for i in range(min(rounds, 3)):  # Each takes a minute.
+        for i in range(min(rounds, JOBS_ROUNDS_MAX)):
             sets.append(redis_benchmark(cluster, "set", 1)(2 * count)[0])
             jobs.append(run_jobs(cluster, count, i * count))
         late = figures(cluster, "troupe_jobs_lateness_seconds")

@@ -21,7 +21,7 @@ from choice_table import bench_choices
 from earlier import NODES, AgainstEarlier, Group, program_of
 from grpc_table import bench_grpc
 from http_table import bench_flood, bench_http
-from jobs_table import bench_jobs
+from jobs_table import JOBS_ROUNDS_MAX, bench_jobs
 from large_data import bench_large, bench_large_reads
 from loops_table import bench_loops
 from measure import ROUND_SECONDS, tell
@@ -50,6 +50,7 @@ FIGURES: dict[str, Callable[[Path, int], tuple[str, float | None]]] = {
     "latency": data_table.bench_latency, "http": bench_flood, "choices": bench_choices,
     "sql_tables": bench_merges, "jobs": bench_jobs, "endurance": tables.bench_endurance,
     "large": bench_large, "membership": tables.bench_membership}
+ROUNDS_MAX = {"jobs": JOBS_ROUNDS_MAX, "large": 1}
 ENGINE = ("get", "large_reads", "set", "hashes", "entities", "release", "latency", "endurance")
 
 
@@ -152,7 +153,8 @@ def main() -> int:
     for name in figures:
         with bars.attempt(name):
             text, busy = FIGURES[name](options.build, options.rounds)
-            text = f"{conditions(options.build, options.rounds, busy)}\n\n{text}"
+            rounds = min(options.rounds, ROUNDS_MAX.get(name, options.rounds))
+            text = f"{conditions(options.build, str(rounds), busy)}\n\n{text}"
             print(f"\n{text}", flush=True)
             if options.write:
                 write_part(options.write / FIGURES_PAGE, name, text)
