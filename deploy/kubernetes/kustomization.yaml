@@ -8,7 +8,7 @@ resources:
   - nodes.yaml
 images:
   - name: troupe
-    newTag: 0.4.0
+    newTag: 0.5.0
     # Name the registry to which you have pushed the image. An app is its own node program, and
     # its image takes the same arguments. So to run an app, name its image here:
     # newName: registry.example/shop
