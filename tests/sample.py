@@ -19,14 +19,14 @@ GIT_SECONDS_MAX = 120
 NO_BLOB = "0" * 40
 
 INCLUDE = re.compile(r"^[ \t]*#[ \t]*include\b.*$", re.MULTILINE)
-PATCH_LINE = re.compile(r"^(?:Run: |Check: |[+-](?!\+\+ |-- )).*$", re.MULTILINE)
+MUTANT_LINE = re.compile(r"^(?:Run: |Check: |[+-]).*$", re.MULTILINE)
 RAW_LINE = re.compile(r":\d+ \d+ (\w+) (\w+) \w+\0([^\0]+)\0")
 
 
 def with_includes(path: str, text: str) -> str:
     """What a file says, without its comments and its layout."""
-    if path.endswith(".patch"):
-        text = "\n".join(PATCH_LINE.findall(text))
+    if path.endswith(".mutant"):
+        text = "\n".join(MUTANT_LINE.findall(text))
     elif path.endswith((".cpp", ".hpp")):
         text = without_comments(text)
     return "".join(text.split())

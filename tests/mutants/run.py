@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 """Breaks the code on purpose, one line at a time, and demands that a simulation notices.
 
-Each NN-name.patch changes one source. It is applied to a copy, which costs one object and one
+Each NN-name.mutant changes one source (mutation.py). A changed copy costs one object and one
 link; the rest of that source's batch is compiled once for all its mutants. Then `troupe sim` runs
 seeds until one fails, or a suite of tests runs. The unbroken program must pass the same, or
-nothing is proved. A mutant that survives, or a patch that no longer applies, fails.
+nothing is proved. A mutant that survives, or that no longer applies, fails.
 
     run.py BUILD [--jobs N] [--seeds N] [--sample] [--name-checks] [NUMBER ...]
 
-A patch begins with what it breaks, and a line "Run: FLAGS" with the flags of `troupe sim`,
+A mutant begins with what it breaks, and a line "Run: FLAGS" with the flags of `troupe sim`,
 "Run: mall FLAGS" for `mall sim`, or "Run: NAME" with the name of a suite. A line "File: NAME"
 runs only the cases of that file of the suite.
 
@@ -38,8 +38,9 @@ import zlib
 from concurrent.futures import ThreadPoolExecutor
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
+sys.path[:0] = [str(HERE.parent), str(HERE)]
 from build_commands import batches_by_source, commands_by_source, link_command
+from mutation import InvalidMutation, Mutation
 from proof import ROOT
 from sample import History, announce, recent
 
@@ -64,12 +65,13 @@ class Failure(Exception):
 class Mutant:
     def __init__(self, path):
         self.path = path
-        self.number, self.name = re.match(r"(\d+)-(.*)\.patch$", path.name).groups()
+        self.number, self.name = re.match(r"(\d+)-(.*)\.mutant$", path.name).groups()
         text = path.read_text()
         self.run = re.search(r"^Run: (.*)$", text, re.MULTILINE)[1]
         self.app, self.flags = re.match(r"(mall )?(.*)", self.run).groups()
         self.is_simulation = self.flags.startswith("-")
-        self.source = re.search(r"^\+\+\+ b/(.*)$", text, re.MULTILINE)[1]
+        self.mutation = Mutation.parse(text)
+        self.source = self.mutation.source
         check = re.search(r"^Check: (.*)$", text, re.MULTILINE)
         self.check = check[1] if check else None
         self.files = re.findall(r"^File: (.*)$", text, re.MULTILINE)
@@ -81,7 +83,7 @@ class Mutant:
         return re.match(".*".join(map(re.escape, (self.check or "").split("*"))), violation)
 
     def name_check(self, violation):
-        """Writes into the patch how `violation` begins, without what differs between seeds."""
+        """Writes into the file how `violation` begins, without what differs between seeds."""
         line = re.split(r"[\n('\"]", violation)[0]
         general = " ".join(re.sub(r"\S*\d\S*", "*", word) if index or word[-1] != ":" else word
                            for index, word in enumerate(line.split()[:CHECK_WORDS_MAX]))
@@ -169,11 +171,10 @@ class SplitBatches:
 def make(mutant, build, batches, directory):
     """The mutated program."""
     source = directory / pathlib.Path(mutant.source).name
-    source.write_bytes((ROOT / mutant.source).read_bytes())
-    done = subprocess.run(["patch", "--quiet", "--fuzz=0", str(source), str(mutant.path)],
-                          capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
-    if done.returncode != 0:
-        raise Failure(f"{mutant.path.name} no longer applies: {done.stdout}{done.stderr}")
+    try:
+        source.write_text(mutant.mutation.applied_to((ROOT / mutant.source).read_text()))
+    except InvalidMutation as why:
+        raise Failure(f"{mutant.path.name} no longer applies: {why}") from why
     build.compile(mutant.source, source, directory / "mutant.o")
     name, _ = build.program_of(mutant)
     program = directory / pathlib.Path(name).name
@@ -261,7 +262,7 @@ def judge(mutant, build, batches, options):
 
 
 def by_check(mutants):
-    """The mutants that test each check. A run stands for the checks that no patch names."""
+    """The mutants that test each check. A run stands for the checks that no mutant names."""
     result = {}
     for mutant in mutants:
         result.setdefault(mutant.check or mutant.run, []).append(mutant)
@@ -289,7 +290,7 @@ def checks_in(paths, checks, texts):
 
 def sample(mutants, root=ROOT):
     """A few mutants, each with the reason."""
-    history = History(["*.cpp", "*.patch"], root)
+    history = History(["*.cpp", "*.mutant"], root)
     groups = by_check(mutants)
     checks = list(groups)
     texts = checker_texts(root)
@@ -321,7 +322,7 @@ def main():
     parser.add_argument("--sample", action="store_true")
     parser.add_argument("--name-checks", action="store_true")
     options = parser.parse_intermixed_args()
-    mutants = [Mutant(path) for path in sorted(HERE.glob("*.patch"))]
+    mutants = [Mutant(path) for path in sorted(HERE.glob("*.mutant"))]
     if unknown := set(options.numbers) - {int(x.number) for x in mutants}:
         parser.error(f"no such mutant: {', '.join(map(str, sorted(unknown)))}")
     chosen = [x for x in mutants if not options.numbers or int(x.number) in options.numbers]

@@ -100,10 +100,10 @@ class SampleTest(InRepository):
         changes = sample.History(["*.cpp"], self.root).commits
         self.assertEqual([set(x.paths) for x in changes[:2]], [set(), {"new/z.cpp"}])
 
-    def test_a_patch_that_follows_a_move_has_not_changed(self):
-        patch = "Run: x\n\n--- a/{0}\n+++ b/{0}\n@@ -{1} +{1} @@\n-a\n+{2}\n"
-        old, moved, changed = (sample.without_includes("m.patch", patch.format(*x))
-                               for x in (("a.cpp", 1, "b"), ("z.cpp", 9, "b"), ("a.cpp", 1, "c")))
+    def test_a_mutant_that_follows_a_move_has_not_changed(self):
+        mutant = "Run: x\nSource: {0}\n\n-a\n+{1}\n"
+        old, moved, changed = (sample.without_includes("m.mutant", mutant.format(*x))
+                               for x in (("a.cpp", "b"), ("z.cpp", "b"), ("a.cpp", "c")))
         self.assertEqual(old, moved)
         self.assertNotEqual(old, changed)
 
@@ -279,9 +279,9 @@ class CompilersTest(InRepository):
 
 class MutantsTest(InRepository):
     def mutant(self, number, check=None):
-        name = f"{number:02}-bug.patch"
+        name = f"{number:02}-bug.mutant"
         self.write({name: "A bug.\n\nRun: --cores-only\n" + (f"Check: {check}\n" if check else "")
-                    + f"\n+++ b/s{number}.cpp\n"})
+                    + f"Source: s{number}.cpp\n\n-a\n+b\n"})
         return mutants.Mutant(self.root / name)
 
     def simulator(self, name, violations, first=""):

@@ -1,14 +1,24 @@
 #!/usr/bin/env python3
-"""Each patch of tests/mutants still applies. `make samples` runs only a few of them, and even a
-changed comment beside a patch's place breaks it."""
+"""Each mutant and each patch still applies. `make samples` runs only a few of them."""
 
+import pathlib
 import subprocess
+import sys
 
 from tree import Violation, run
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "mutants"))
+from mutation import InvalidMutation, Mutation
 
 
 def check(tree):
     found = []
+    for mutant in tree.having(".mutant"):
+        try:
+            mutation = Mutation.parse(tree.text(mutant))
+            mutation.applied_to(tree.text(mutation.source))
+        except (InvalidMutation, FileNotFoundError) as why:
+            found.append(Violation(mutant, 1, f"does not apply: {why}"))
     for patch in tree.having(".patch"):
         done = subprocess.run(
             ["patch", "--dry-run", "--force", "--fuzz=0", "--strip=1", "--input", patch],

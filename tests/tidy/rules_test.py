@@ -417,6 +417,17 @@ class HeadersAloneTest(RuleTest):
 
 
 class MutantsTest(RuleTest):
+    def test_the_lines_of_a_mutant_are_in_its_source_once(self):
+        mutant = {"m.mutant": "A bug.\n\nRun: x\nSource: a.txt\n\n-two\n+three\n"}
+        self.assert_passes(mutants_apply.check, {"a.txt": "one or two\ntwo\n"} | mutant)
+        self.assert_fails(mutants_apply.check, {"a.txt": "one\n"} | mutant, "0 times")
+        self.assert_fails(mutants_apply.check, {"a.txt": "two\ntwo\n"} | mutant, "2 times")
+        self.assert_fails(mutants_apply.check, {"m.mutant": "Source: a.txt\n\n+b\n"}, "expected")
+
+    def test_a_mutant_replaces_and_removes_whole_lines(self):
+        mutation = mutants_apply.Mutation.parse("Source: a\n\n-b\n-\n+x\n\n-c\n")
+        self.assertEqual(mutation.applied_to("ab\n\nb\n\nc\nd\n"), "ab\n\nx\nd\n")
+
     def test_a_patch_must_apply(self):
         patch = "--- a/a.txt\n+++ b/a.txt\n@@ -1,2 +1,2 @@\n one\n-two\n+three\n"
         self.assert_passes(mutants_apply.check, {"a.txt": "one\ntwo\n", "m.patch": patch})
