@@ -336,7 +336,7 @@ error check_room(const migration_tools& tools, const old_files& old) {
   return fail(
     ec::too_large,
     fmt::format(
-      "its migration from release 7d9aa6a writes a second copy of the data, which needs {} "
+      "its migration from release 0.1 writes a second copy of the data, which needs {} "
       "MiB, but the disk has {} MiB free; make room, or move the directory to a larger "
       "disk, and start the node again; the old data is unchanged",
       needed / mebibyte + 1, space->free_bytes / mebibyte));
@@ -429,7 +429,7 @@ error migrate(const migration_tools& tools) {
   const auto repeats = is_marked(files);
   if (!repeats)
     return repeats.error();
-  tools.log.info("migrating the data of release 7d9aa6a", "repeated", *repeats);
+  tools.log.info("migrating the data of release 0.1", "repeated", *repeats);
   if (auto failure = *repeats ? error{} : begin_migration(tools))
     return failure;
   if (auto failure = set_aside(files))
