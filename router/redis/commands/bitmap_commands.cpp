@@ -418,10 +418,10 @@ constexpr auto bitmap_rows = std::to_array<command_spec>({
     "Get one bit of a string", getbit),
   data_spec(
     "bitcount", 364, -2, "readonly", one_key, "bitmap", "2.6.0",
-    "Count the set bits of a string", bitcount),
+    "Tell how many bits of a string are 1", bitcount),
   data_spec(
     "bitpos", 365, -3, "readonly", one_key, "bitmap", "2.8.7",
-    "Find the first set or clear bit of a string", bitpos),
+    "Tell where a string has its first 1 bit, or its first 0 bit", bitpos),
   data_spec(
     "setbit", 652, 4, "write denyoom", one_key, "bitmap", "2.2.0",
     "Set or clear one bit of a string", setbit),

@@ -275,20 +275,20 @@ constexpr auto two_keys = key_positions{1, 2, 1};
 
 constexpr auto copy_rows = std::to_array<command_spec>({
   data_spec(
-    "copy", 780, -3, "write denyoom", two_keys, "generic", "6.2.0", "Copy a key",
-    copy_key, read_copy, 2),
+    "copy", 780, -3, "write denyoom", two_keys, "generic", "6.2.0",
+    "Duplicate a value under another key", copy_key, read_copy, 2),
   data_spec(
     "dump", 21, 2, "readonly", one_key, "generic", "2.6.0",
-    "Return a serialized version of the value stored at the specified key.", dump_key),
+    "Export a value as bytes that RESTORE accepts", dump_key),
   data_spec(
-    "rename", 59, 3, "write", two_keys, "generic", "1.0.0", "Rename a key", rename<true>),
+    "rename", 59, 3, "write", two_keys, "generic", "1.0.0",
+    "Move a value to another key, replacing what is there", rename<true>),
   data_spec(
     "renamenx", 60, 3, "write fast", two_keys, "generic", "1.0.0",
-    "Rename a key, only if the new key does not exist", rename<false>),
+    "Move a value to another key, unless that key is taken", rename<false>),
   data_spec(
     "restore", 61, -4, "write denyoom", one_key, "generic", "2.6.0",
-    "Create a key using the provided serialized value, previously obtained using DUMP.",
-    restore, read_restore, 2),
+    "Import a value that DUMP has exported", restore, read_restore, 2),
 });
 
 } // namespace

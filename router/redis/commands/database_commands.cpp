@@ -267,7 +267,7 @@ constexpr auto database_command_rows = std::array{
     {}, "server", "", "", database_counts),
   data_spec(
     "dbsize", database_command_number(dbsize_id), 1, "readonly fast", {}, "server",
-    "1.0.0", "Returns the number of keys in the database.", database_key_count),
+    "1.0.0", "Tell how many keys the database holds", database_key_count),
   data_spec(
     "delete-keys", database_command_number(delete_keys_id), -2, "internal write",
     all_keys, "server", "", "", delete_keys_quietly),
@@ -283,7 +283,7 @@ constexpr auto database_command_rows = std::array{
     "Deletes all keys of the database.", flush_database, read_flush_mode),
   data_spec(
     "keys", database_command_number(keys_id), 2, "readonly", {}, "generic", "1.0.0",
-    "Returns all keys that match a pattern.", database_keys),
+    "Search the whole database for keys, by a glob pattern", database_keys),
   data_spec(
     "make-room", database_command_number(make_room_id), 1, "internal write", {}, "server",
     "", "", only_make_room),
@@ -292,7 +292,7 @@ constexpr auto database_command_rows = std::array{
     "Fails if the key exists: databases may be on different shards.", refuse_move),
   with_seed(data_spec(
     "randomkey", database_command_number(randomkey_id), 1, "readonly", {}, "generic",
-    "1.0.0", "Returns a random key of the database.", database_random_key)),
+    "1.0.0", "Pick one of the database's keys at random", database_random_key)),
   data_spec(
     "scan", database_command_number(scan_id), -2, "readonly", {}, "generic", "2.8.0",
     "Returns the next part of the keys of the database.", database_scan,

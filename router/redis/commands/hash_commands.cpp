@@ -479,60 +479,57 @@ void hrandfield(
 
 constexpr auto hash_rows = std::to_array<command_spec>({
   data_spec(
-    "hget", 11, 3, "readonly fast", one_key, "hash", "2.0.0",
-    "Get the value of a hash field", hget),
+    "hget", 11, 3, "readonly fast", one_key, "hash", "2.0.0", "Read one field of a hash",
+    hget),
   data_spec(
     "hmget", 12, -3, "readonly fast", one_key, "hash", "2.0.0",
-    "Get the values of all the given hash fields", hmget),
+    "Read several fields of a hash", hmget),
   data_spec(
     "hexists", 13, 3, "readonly fast", one_key, "hash", "2.0.0",
-    "Determine if a hash field exists", hexists),
+    "Tell whether a hash has a field", hexists),
   data_spec(
     "hlen", 14, 2, "readonly fast", one_key, "hash", "2.0.0",
-    "Get the number of fields in a hash", hlen),
+    "Tell how many fields a hash has", hlen),
   data_spec(
     "hstrlen", 15, 3, "readonly fast", one_key, "hash", "3.2.0",
-    "Get the length of the value of a hash field", hstrlen),
+    "Tell how many bytes a field holds", hstrlen),
   data_spec(
     "hset", 53, -4, "write denyoom fast", one_key, "hash", "2.0.0",
-    "Set the string value of a hash field", hset, read_hset),
+    "Write fields of a hash, and count the new ones", hset, read_hset),
   data_spec(
     "hmset", 54, -4, "write denyoom fast", one_key, "hash", "2.0.0",
-    "Set multiple hash fields to multiple values", hmset, read_hset),
+    "Like HSET, but reply with OK", hmset, read_hset),
   data_spec(
     "hsetnx", 55, 4, "write denyoom fast", one_key, "hash", "2.0.0",
-    "Set the value of a hash field, only if the field does not exist", hsetnx,
-    read_hsetnx),
+    "Write a field, unless the hash already has it", hsetnx, read_hsetnx),
   data_spec(
     "hextend", 62, 5, "write denyoom fast", one_key, "hash", "7.0.0",
     "Set the value of a new hash field, if the hash has another field", hextend,
     read_hextend),
   data_spec(
     "hdel", 56, -3, "write fast", one_key, "hash", "2.0.0",
-    "Delete one or more hash fields", hdel),
+    "Remove fields from a hash, and count those that existed", hdel),
   data_spec(
     "hincrby", 57, 4, "write denyoom fast", one_key, "hash", "2.0.0",
-    "Increment the integer value of a hash field by the given number", hincrby,
-    read_hincrby, 2),
+    "Add an integer to a field, and get the sum", hincrby, read_hincrby, 2),
   data_spec(
     "hincrbyfloat", 58, 4, "write denyoom fast", one_key, "hash", "2.6.0",
-    "Increment the float value of a hash field by the given amount", hincrbyfloat,
-    read_hincrbyfloat),
+    "Add a decimal number to a field, and get the sum", hincrbyfloat, read_hincrbyfloat),
   data_spec(
     "hgetall", 16, 2, "readonly", one_key, "hash", "2.0.0",
-    "Get all the fields and values in a hash", whole_hash<field_parts::both>),
+    "Read a whole hash, as pairs of field and value", whole_hash<field_parts::both>),
   data_spec(
-    "hkeys", 17, 2, "readonly", one_key, "hash", "2.0.0", "Get all the fields in a hash",
+    "hkeys", 17, 2, "readonly", one_key, "hash", "2.0.0", "List a hash's field names",
     whole_hash<field_parts::names>),
   data_spec(
-    "hvals", 18, 2, "readonly", one_key, "hash", "2.0.0", "Get all the values in a hash",
-    whole_hash<field_parts::values>),
+    "hvals", 18, 2, "readonly", one_key, "hash", "2.0.0",
+    "List a hash's values, without the field names", whole_hash<field_parts::values>),
   data_spec(
-    "hscan", 19, -3, "readonly", one_key, "hash", "2.8.0",
-    "Incrementally iterate hash fields and associated values", hscan, read_hscan),
+    "hscan", 19, -3, "readonly", one_key, "hash", "2.8.0", "Read a hash in parts", hscan,
+    read_hscan),
   with_seed(data_spec(
     "hrandfield", 20, -2, "readonly", one_key, "hash", "6.2.0",
-    "Get one or multiple random fields from a hash", hrandfield, read_hrandfield)),
+    "Pick fields of a hash at random", hrandfield, read_hrandfield)),
 });
 
 } // namespace

@@ -136,7 +136,7 @@ constexpr auto hyperloglog_rows = std::to_array<command_spec>({
     "Estimate the number of different elements in HyperLogLogs", pfcount),
   data_spec(
     "pfadd", 655, -2, "write denyoom fast", one_key, "hyperloglog", "2.8.9",
-    "Add elements to a HyperLogLog", pfadd),
+    "Record elements for the estimate of PFCOUNT", pfadd),
   data_spec(
     "pfmerge", 656, -2, "write denyoom", all_keys, "hyperloglog", "2.8.9",
     "Merge HyperLogLogs into the first one", pfmerge),

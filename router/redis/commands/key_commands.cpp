@@ -132,49 +132,52 @@ void time_to_live(
 constexpr auto key_rows = std::to_array<command_spec>({
   data_spec(
     "exists", 3, -2, "readonly fast", all_keys, "generic", "1.0.0",
-    "Determine if a key exists", exists),
+    "Count how many of these keys are present", exists),
   data_spec(
     "ttl", 5, 2, "readonly fast", one_key, "generic", "1.0.0",
-    "Get the time to live for a key in seconds", time_to_live<in_seconds, from_now>),
+    "Tell how many seconds a key has left", time_to_live<in_seconds, from_now>),
   data_spec(
     "pttl", 6, 2, "readonly fast", one_key, "generic", "2.6.0",
-    "Get the time to live for a key in milliseconds",
-    time_to_live<in_milliseconds, from_now>),
+    "Tell how many milliseconds a key has left", time_to_live<in_milliseconds, from_now>),
   data_spec(
     "expiretime", 7, 2, "readonly fast", one_key, "generic", "7.0.0",
-    "Get the expiration Unix timestamp for a key", time_to_live<in_seconds, since_1970>),
+    "Tell when a key expires, in seconds since 1970",
+    time_to_live<in_seconds, since_1970>),
   data_spec(
     "pexpiretime", 8, 2, "readonly fast", one_key, "generic", "7.0.0",
-    "Get the expiration Unix timestamp for a key in milliseconds",
+    "Tell when a key expires, in milliseconds since 1970",
     time_to_live<in_milliseconds, since_1970>),
   data_spec(
     "type", 9, 2, "readonly fast", one_key, "generic", "1.0.0",
-    "Determine the type stored at key", type),
+    "Tell what kind of value a key holds", type),
   data_spec(
     "touch", 361, -2, "readonly fast", all_keys, "generic", "3.2.1",
     "Count the keys that exist, which marks them as used", exists),
-  data_spec("del", 46, -2, "write", all_keys, "generic", "1.0.0", "Delete a key", del),
   data_spec(
-    "unlink", 47, -2, "write fast", all_keys, "generic", "4.0.0",
-    "Delete a key, as DEL does", del),
+    "del", 46, -2, "write", all_keys, "generic", "1.0.0",
+    "Remove keys of any type, and count those that existed", del),
+  data_spec(
+    "unlink", 47, -2, "write fast", all_keys, "generic", "4.0.0", "Another name for DEL",
+    del),
   data_spec(
     "expire", 48, -3, "write fast", one_key, "generic", "1.0.0",
-    "Set a key's time to live in seconds", expire, read_expire<in_seconds, from_now>, 1),
+    "Make a key expire after a number of seconds", expire,
+    read_expire<in_seconds, from_now>, 1),
   data_spec(
     "pexpire", 49, -3, "write fast", one_key, "generic", "2.6.0",
-    "Set a key's time to live in milliseconds", expire,
+    "Make a key expire after a number of milliseconds", expire,
     read_expire<in_milliseconds, from_now>, 1),
   data_spec(
     "expireat", 50, -3, "write fast", one_key, "generic", "1.2.0",
-    "Set the expiration for a key as a UNIX timestamp", expire,
+    "Make a key expire at a time given in seconds since 1970", expire,
     read_expire<in_seconds, since_1970>, 1),
   data_spec(
     "pexpireat", 51, -3, "write fast", one_key, "generic", "2.6.0",
-    "Set the expiration for a key as a UNIX timestamp specified in milliseconds", expire,
+    "Make a key expire at a time given in milliseconds since 1970", expire,
     read_expire<in_milliseconds, since_1970>, 1),
   data_spec(
     "persist", 52, 2, "write fast", one_key, "generic", "2.2.0",
-    "Remove the expiration from a key", persist),
+    "Keep a key from expiring", persist),
 });
 
 } // namespace

@@ -503,7 +503,8 @@ constexpr auto list_command_rows = std::to_array<command_spec>({
     "Keep only the elements between two indexes of a list", list_trim, read_list_range),
   data_spec(
     "lrem", 518, 4, "write", one_key, "list", "1.0.0",
-    "Remove occurrences of an element from a list", list_remove, read_list_remove),
+    "Search a list for a value, and remove some or all matches", list_remove,
+    read_list_remove),
   data_spec(
     "linsert", 519, 5, "write denyoom", one_key, "list", "2.2.0",
     "Add an element next to another one in a list", list_insert, read_list_insert),

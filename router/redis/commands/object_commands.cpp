@@ -97,7 +97,7 @@ void container_help(const data_command& x, live_rows&, const bounds&, std::strin
   const auto name = x.spec->name.substr(0, x.spec->name.find('|'));
   const auto subcommands = find_command(name)->subcommands;
   put_array(out, 1 + 2 * subcommands.size());
-  put_simple(out, upper_case(name) + " <subcommand> [<arg> ...]. Subcommands are:");
+  put_simple(out, upper_case(name) + " has these subcommands:");
   for (const auto& y : subcommands) {
     const auto* key = y.keys.first > 0 ? " <key>" : "";
     put_simple(out, upper_case(y.name.substr(name.size() + 1)) + key);
@@ -247,10 +247,10 @@ constexpr auto memory_subcommands = std::to_array<command_spec>({
 
 constexpr auto object_rows = std::to_array<command_spec>({
   container_spec(
-    "object", 1060, "generic", "2.2.3", "A container for commands that describe a value",
+    "object", 1060, "generic", "2.2.3", "Ask how a value is stored and used",
     object_subcommands),
   container_spec(
-    "memory", 1061, "server", "4.0.0", "A container for commands about memory",
+    "memory", 1061, "server", "4.0.0", "Ask how much memory is in use",
     memory_subcommands),
 });
 

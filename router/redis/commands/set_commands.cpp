@@ -503,23 +503,24 @@ constexpr auto set_command_rows = std::to_array<command_spec>({
     "smismember", 262, -3, "readonly fast", one_key, "set", "6.2.0",
     "Tell which of several members a set has", set_contains<true>),
   data_spec(
-    "smembers", 263, 2, "readonly", one_key, "set", "1.0.0", "Get all members of a set",
+    "smembers", 263, 2, "readonly", one_key, "set", "1.0.0", "Read a whole set",
     set_members),
   with_seed(data_spec(
     "srandmember", 264, -2, "readonly", one_key, "set", "1.0.0",
-    "Get random members of a set", set_random, read_set_random)),
+    "Pick members of a set at random, without removing them", set_random,
+    read_set_random)),
   data_spec(
     "sscan", 265, -3, "readonly", one_key, "set", "2.8.0",
     "Get the members of a set in parts", set_scan, check_scan_cursor),
   data_spec(
     "sadd", 530, -3, "write denyoom fast", one_key, "set", "1.0.0",
-    "Add members to a set", set_add),
+    "Put members into a set, and count the new ones", set_add),
   data_spec(
-    "srem", 531, -3, "write fast", one_key, "set", "1.0.0", "Remove members from a set",
-    set_remove),
+    "srem", 531, -3, "write fast", one_key, "set", "1.0.0",
+    "Take members out of a set, and count those that existed", set_remove),
   data_spec(
     "smove", 532, 4, "write fast", {1, 2, 1}, "set", "1.0.0",
-    "Move a member from one set to another", set_move),
+    "Take a member out of a set, and put it into a second one", set_move),
   with_seed(data_spec(
     "spop", 533, -2, "write fast", one_key, "set", "1.0.0",
     "Take random members from a set", set_pop, read_set_pop)),
@@ -542,13 +543,13 @@ constexpr auto set_command_rows = std::to_array<command_spec>({
       only_check<set_count_options, read_set_count>)),
   data_spec(
     "sinterstore", 534, -3, "write denyoom", all_keys, "set", "1.0.0",
-    "Store the intersection of sets", set_store<set_operation::common>),
+    "Write the result of SINTER to a key", set_store<set_operation::common>),
   data_spec(
     "sunionstore", 535, -3, "write denyoom", all_keys, "set", "1.0.0",
-    "Store the union of sets", set_store<set_operation::any>),
+    "Write the result of SUNION to a key", set_store<set_operation::any>),
   data_spec(
     "sdiffstore", 536, -3, "write denyoom", all_keys, "set", "1.0.0",
-    "Store the difference of sets", set_store<set_operation::only_first>),
+    "Write the result of SDIFF to a key", set_store<set_operation::only_first>),
 });
 
 } // namespace

@@ -371,7 +371,8 @@ constexpr auto sort_command_rows = std::to_array<command_spec>({
     keys_of_sort,
     data_spec(
       "sort", static_cast<std::uint16_t>(sort_id), -2, "write denyoom movablekeys",
-      one_key, "generic", "1.0.0", "Sort the elements of a list, set or sorted set",
+      one_key, "generic", "1.0.0",
+      "Get or store a collection's elements in numeric or alphabetical order",
       sort_evaluate, only_check<sort_options, read_sort<true>>)),
   data_spec(
     "sort_ro", static_cast<std::uint16_t>(sort_read_only_id), -2, "readonly movablekeys",

@@ -449,19 +449,19 @@ void zrandmember(
 constexpr auto sorted_set_rows = std::to_array<command_spec>({
   data_spec(
     "zadd", 570, -4, "write denyoom fast", one_key, "sorted-set", "1.2.0",
-    "Add members to a sorted set, or change their scores", zadd<false>, check_zadd),
+    "Give scores to new or existing members of a sorted set", zadd<false>, check_zadd),
   data_spec(
     "zincrby", 571, 4, "write denyoom fast", one_key, "sorted-set", "1.2.0",
     "Add to the score of a member", zadd<true>, check_zadd),
   data_spec(
     "zrem", 572, -3, "write fast", one_key, "sorted-set", "1.2.0",
-    "Remove members from a sorted set", zrem),
+    "Take members out of a sorted set, and count those that existed", zrem),
   data_spec(
     "zcard", 300, 2, "readonly fast", one_key, "sorted-set", "1.2.0",
     "Count the members of a sorted set", zcard),
   data_spec(
     "zscore", 301, 3, "readonly fast", one_key, "sorted-set", "1.2.0",
-    "Get the score of a member", zscore<false>),
+    "Tell which score a member has", zscore<false>),
   data_spec(
     "zmscore", 302, -3, "readonly fast", one_key, "sorted-set", "6.2.0",
     "Get the scores of several members", zscore<true>),
@@ -473,11 +473,11 @@ constexpr auto sorted_set_rows = std::to_array<command_spec>({
     "Get the rank of a member, from the highest score", zrank<true>),
   data_spec(
     "zpopmin", 577, -2, "write fast", one_key, "sorted-set", "5.0.0",
-    "Remove and get the members with the lowest scores", zpop<false>,
+    "Take members from the low end of a sorted set", zpop<false>,
     only_check<zpop_request, read_zpop>),
   data_spec(
     "zpopmax", 578, -2, "write fast", one_key, "sorted-set", "5.0.0",
-    "Remove and get the members with the highest scores", zpop<true>,
+    "Take members from the high end of a sorted set", zpop<true>,
     only_check<zpop_request, read_zpop>),
   data_spec(
     "bzpopmin", 579, -3, "write noscript blocking fast", {1, -2, 1}, "sorted-set",
@@ -501,7 +501,8 @@ constexpr auto sorted_set_rows = std::to_array<command_spec>({
       zmpop<1>, check_zmpop<1>)),
   with_seed(data_spec(
     "zrandmember", 317, -2, "readonly", one_key, "sorted-set", "6.2.0",
-    "Get random members of a sorted set", zrandmember, check_zrandmember)),
+    "Pick members of a sorted set at random, without removing them", zrandmember,
+    check_zrandmember)),
   data_spec(
     "zscan", 318, -3, "readonly", one_key, "sorted-set", "2.8.0",
     "Get the members of a sorted set in parts", zscan, check_scan_cursor),

@@ -188,7 +188,8 @@ constexpr command_spec zremrange_spec(
 }
 
 constexpr auto sorted_set_range_rows = std::to_array<command_spec>({
-  zrange_spec<zrange_open>("zrange", 305, "1.2.0", "Get a range of a sorted set"),
+  zrange_spec<zrange_open>(
+    "zrange", 305, "1.2.0", "Get the members between two ranks, scores or strings"),
   zrange_spec<zrange_reverse>(
     "zrevrange", 306, "1.2.0", "Get members by rank, from the highest score"),
   zrange_spec<zrange_by_score>(
@@ -209,8 +210,7 @@ constexpr auto sorted_set_range_rows = std::to_array<command_spec>({
     check_member_range<range_kind::lex>),
   data_spec(
     "zrangestore", 573, -5, "write denyoom", {1, 2, 1}, "sorted-set", "6.2.0",
-    "Store a range of a sorted set under a key", zrangestore,
-    check_zrange<zrange_stores>),
+    "Write the result of ZRANGE to a key", zrangestore, check_zrange<zrange_stores>),
   zremrange_spec<range_kind::rank>(
     "zremrangebyrank", 574, "2.0.0", "Remove the members between two ranks"),
   zremrange_spec<range_kind::score>(

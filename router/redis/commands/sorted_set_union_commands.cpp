@@ -343,10 +343,10 @@ constexpr command_spec zcombine_spec(
 
 constexpr auto sorted_set_union_rows = std::to_array<command_spec>({
   zcombine_spec(
-    "zunion", 313, "6.2.0", "Get the union of sorted sets",
+    "zunion", 313, "6.2.0", "Get the members that are in any of several sorted sets",
     zcombine_reply<zcombination::unite>),
   zcombine_spec(
-    "zinter", 314, "6.2.0", "Get the intersection of sorted sets",
+    "zinter", 314, "6.2.0", "Get the members that are in all of several sorted sets",
     zcombine_reply<zcombination::intersect>),
   zcombine_spec(
     "zdiff", 315, "6.2.0", "Get the members of a sorted set that the others lack",
@@ -355,10 +355,10 @@ constexpr auto sorted_set_union_rows = std::to_array<command_spec>({
     "zintercard", 316, "7.0.0", "Count the members that sorted sets have in common",
     zintercard),
   zcombine_spec(
-    "zunionstore", 583, "2.0.0", "Store the union of sorted sets",
+    "zunionstore", 583, "2.0.0", "Write the result of ZUNION to a key",
     zcombine_store<zcombination::unite>),
   zcombine_spec(
-    "zinterstore", 584, "2.0.0", "Store the intersection of sorted sets",
+    "zinterstore", 584, "2.0.0", "Write the result of ZINTER to a key",
     zcombine_store<zcombination::intersect>),
   zcombine_spec(
     "zdiffstore", 585, "6.2.0", "Store the members of a sorted set that the others lack",

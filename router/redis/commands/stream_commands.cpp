@@ -363,7 +363,8 @@ std::string xsetid(const data_command& x, live_rows& rows, const bounds&) {
 constexpr auto stream_rows = std::to_array<command_spec>({
   data_spec(
     "xadd", 600, -5, "write denyoom fast", one_key, "stream", "5.0.0",
-    "Append an entry to a stream", xadd, only_check<xadd_request, read_xadd>),
+    "Write an entry at the end of a stream, and get its id", xadd,
+    only_check<xadd_request, read_xadd>),
   data_spec(
     "xtrim", 601, -4, "write", one_key, "stream", "5.0.0",
     "Remove the oldest entries of a stream", xtrim,

@@ -183,7 +183,7 @@ constexpr auto xgroup_rows = std::to_array<command_spec>({
     "Remove a consumer with its pending entries", xgroup<xgroup_delconsumer>),
   data_spec(
     "xgroup|destroy", 608, 4, "write", xgroup_key, "stream", "5.0.0",
-    "Remove a consumer group", xgroup<xgroup_destroy>),
+    "Remove a group with its consumers and pending entries", xgroup<xgroup_destroy>),
   data_spec(
     "xgroup|help", 334, 2, "loading stale", {}, "stream", "5.0.0",
     "List the subcommands of XGROUP", xgroup_help),
@@ -397,7 +397,7 @@ void xinfo_help(const data_command&, live_rows&, const bounds&, std::string& out
     "CONSUMERS <key> <group>",
     "    Lists the consumers of a group.",
     "GROUPS <key>",
-    "    Lists the consumer groups of a stream.",
+    "    Describes each group, and how far it has read.",
     "STREAM <key> [FULL [COUNT <count>]]",
     "    Describes a stream. FULL adds entries, groups and consumers.",
     "HELP",
@@ -411,10 +411,11 @@ constexpr auto xinfo_key = key_positions{2, 2, 1};
 constexpr auto xinfo_rows = std::to_array<command_spec>({
   data_spec(
     "xinfo|consumers", 336, 4, "readonly", xinfo_key, "stream", "5.0.0",
-    "List the consumers of a group", xinfo<xinfo_consumers>),
+    "Describe who reads in a group, and how much each has pending",
+    xinfo<xinfo_consumers>),
   data_spec(
     "xinfo|groups", 337, 3, "readonly", xinfo_key, "stream", "5.0.0",
-    "List the consumer groups of a stream", xinfo<xinfo_groups>),
+    "Describe each group of a stream, and how far it has read", xinfo<xinfo_groups>),
   data_spec(
     "xinfo|help", 338, 2, "loading stale", {}, "stream", "5.0.0",
     "List the subcommands of XINFO", xinfo_help),

@@ -368,66 +368,66 @@ std::string incrbyfloat(const data_command& x, live_rows& rows, const bounds&) {
 
 constexpr auto string_rows = std::to_array<command_spec>({
   data_spec(
-    "get", 1, 2, "readonly fast", one_key, "string", "1.0.0", "Get the value of a key",
-    get),
+    "get", 1, 2, "readonly fast", one_key, "string", "1.0.0", "Read a string", get),
   data_spec(
-    "mget", 2, -2, "readonly fast", all_keys, "string", "1.0.0",
-    "Get the values of all the given keys", mget),
+    "mget", 2, -2, "readonly fast", all_keys, "string", "1.0.0", "Read several strings",
+    mget),
   data_spec(
     "strlen", 4, 2, "readonly fast", one_key, "string", "2.2.0",
-    "Get the length of the value stored in a key", strlen),
+    "Tell how many bytes a string has", strlen),
   data_spec(
     "getrange", 10, 4, "readonly", one_key, "string", "2.4.0",
-    "Get a substring of the string stored at a key", getrange),
+    "Read the bytes between two offsets of a string", getrange),
   data_spec(
     "set", 32, -3, "write denyoom", one_key, "string", "1.0.0",
-    "Set the string value of a key", set, read_set, 2),
+    "Write a string, replacing whatever the key holds", set, read_set, 2),
   data_spec(
     "setnx", 33, 3, "write denyoom fast", one_key, "string", "1.0.0",
-    "Set the value of a key, only if the key does not exist", msetnx),
+    "Write a string, unless the key is taken", msetnx),
   data_spec(
     "setex", 34, 4, "write denyoom", one_key, "string", "2.0.0",
-    "Set the value and expiration of a key", set, read_setex<in_seconds>, 2),
+    "Write a string that expires after a number of seconds", set, read_setex<in_seconds>,
+    2),
   data_spec(
     "psetex", 35, 4, "write denyoom", one_key, "string", "2.6.0",
-    "Set the value and expiration in milliseconds of a key", set,
+    "Write a string that expires after a number of milliseconds", set,
     read_setex<in_milliseconds>, 2),
   data_spec(
     "getset", 36, 3, "write denyoom fast", one_key, "string", "1.0.0",
-    "Set the string value of a key and return its old value", getset),
+    "Replace a string, and get the one that was there", getset),
   data_spec(
     "getdel", 37, 2, "write fast", one_key, "string", "6.2.0",
-    "Get the value of a key and delete the key", getdel),
+    "Read a string, then remove it", getdel),
   data_spec(
     "getex", 38, -2, "write fast", one_key, "string", "6.2.0",
-    "Get the value of a key and optionally set its expiration", getex, read_getex, 1),
+    "Read a string; options change when it expires", getex, read_getex, 1),
   data_spec(
     "mset", 39, -3, "write denyoom", keys_with_values, "string", "1.0.1",
-    "Set multiple keys to multiple values", mset),
+    "Write several strings", mset),
   data_spec(
     "msetnx", 40, -3, "write denyoom", keys_with_values, "string", "1.0.1",
-    "Set multiple keys to multiple values, only if none of the keys exist", msetnx),
+    "Write several strings, or none if one of the keys is taken", msetnx),
   data_spec(
     "append", 41, 3, "write denyoom fast", one_key, "string", "2.0.0",
-    "Append a value to a key", append),
+    "Add bytes at the end of a string, and get its new length", append),
   data_spec(
     "incr", 42, 2, "write denyoom fast", one_key, "string", "1.0.0",
-    "Increment the integer value of a key by one", add, add_always<1>),
+    "Add 1 to a counter, and get the sum", add, add_always<1>),
   data_spec(
     "incrby", 43, 3, "write denyoom fast", one_key, "string", "1.0.0",
-    "Increment the integer value of a key by the given amount", add, read_incrby, 1),
+    "Add an integer to a counter, and get the sum", add, read_incrby, 1),
   data_spec(
     "decr", 44, 2, "write denyoom fast", one_key, "string", "1.0.0",
-    "Decrement the integer value of a key by one", add, add_always<-1>),
+    "Subtract 1 from a counter, and get the result", add, add_always<-1>),
   data_spec(
     "decrby", 45, 3, "write denyoom fast", one_key, "string", "1.0.0",
-    "Decrement the integer value of a key by the given number", add, read_decrby, 1),
+    "Subtract an integer from a counter, and get the result", add, read_decrby, 1),
   data_spec(
-    "substr", 360, 4, "readonly", one_key, "string", "1.0.0",
-    "Get a substring of the string stored at a key", getrange),
+    "substr", 360, 4, "readonly", one_key, "string", "1.0.0", "Another name for GETRANGE",
+    getrange),
   data_spec(
     "incrbyfloat", 650, 3, "write denyoom fast", one_key, "string", "2.6.0",
-    "Increment the float value of a key by the given amount", incrbyfloat),
+    "Add a decimal number to a counter, and get the sum", incrbyfloat),
   data_spec(
     "setrange", 651, 4, "write denyoom", one_key, "string", "2.2.0",
     "Overwrite a part of a string, from the given offset on", setrange),

@@ -18,10 +18,9 @@ namespace {
 constexpr auto listing_steps_max = std::size_t{50'000'000};
 
 constexpr auto pubsub_help = std::to_array<std::string_view>(
-  {"PUBSUB <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-   "CHANNELS [<pattern>]", "    List the channels that have subscribers on any node.",
-   "NUMPAT", "    Count the different patterns that have subscribers.",
-   "NUMSUB [<channel> ...]",
+  {"PUBSUB has these subcommands:", "CHANNELS [<pattern>]",
+   "    List the channels that have subscribers on any node.", "NUMPAT",
+   "    Count the different patterns that have subscribers.", "NUMSUB [<channel> ...]",
    "    Count the subscribers of each channel on all nodes, without those",
    "    of patterns.", "SHARDCHANNELS [<pattern>]",
    "    List the shard channels that have subscribers on any node.",

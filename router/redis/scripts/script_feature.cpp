@@ -28,13 +28,12 @@ constexpr auto compile_time_max = std::chrono::seconds{5};
 
 std::string script_help() {
   constexpr auto lines = std::to_array<std::string_view>(
-    {"SCRIPT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:", "DEBUG NO",
-     "    Do nothing. There is no debugger.", "EXISTS <sha1> [<sha1> ...]",
-     "    Tell for each digest whether its script is kept.", "FLUSH [ASYNC|SYNC]",
-     "    Forget all scripts, on all nodes.", "KILL",
+    {"SCRIPT has these subcommands:", "DEBUG NO", "    Do nothing. There is no debugger.",
+     "EXISTS <sha1> [<sha1> ...]", "    Tell for each digest whether its script is kept.",
+     "FLUSH [ASYNC|SYNC]", "    Forget all scripts, on all nodes.", "KILL",
      "    Fail. A script that runs too long is stopped without it, and has no effect.",
      "LOAD <script>", "    Keep a script for all nodes, and return its digest.", "HELP",
-     "    Prints this help."});
+     "    Show this text."});
   auto result = std::string{};
   put_lines(result, lines);
   return result;

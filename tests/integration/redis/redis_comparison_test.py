@@ -25,7 +25,7 @@ from integration.redis.comparison.servers import Record, Servers
 from integration.redis.comparison.state import compare_state
 from integration.redis.comparison.uncompared import UNCOMPARED
 from integration.redis.comparison.waiters import WaitingScene
-from integration.redis.comparison.wire import leaves
+from integration.redis.comparison.wire import elements, leaves, pairs
 from integration.redis.comparison.workload import Workload
 from integration.redis.real_redis import start_redis
 
@@ -43,6 +43,18 @@ def drawn_commands():
     arguments = Workload(0, GROUPS).arguments
     return {name_of(words) for _, forms in GROUPS.values() for form in forms
             for _ in range(100) for words in form.draw(arguments).commands}
+
+
+def summaries(docs):
+    """Those in a reply to COMMAND DOCS, in lower case and without a full stop."""
+    result = set()
+    for _, fields in pairs(elements(docs)):
+        for (_, name), value in pairs(elements(fields)):
+            if name == b"summary":
+                result.add(value[1].decode().lower().rstrip("."))
+            elif name == b"subcommands":
+                result |= summaries(value)
+    return result
 
 
 class RedisComparison(LocalClusterTest):
@@ -79,6 +91,13 @@ class RedisComparison(LocalClusterTest):
             self.assertEqual(sorted((compared | set(UNCOMPARED)) - known), [])
             self.assertEqual(list(compare_descriptions(servers, sorted(compared))), [])
         self.assertEqual(compared & set(UNCOMPARED), set())
+
+    def test_no_summary_of_a_command_is_that_of_redis(self):
+        self.start_both()
+        with Servers(self.addresses, Record()) as servers:
+            ours, theirs = (summaries(x.ask("COMMAND", "DOCS")) for x in servers.connections)
+        self.assertGreater(min(len(ours), len(theirs)), 200)
+        self.assertEqual(sorted(ours & theirs), [])
 
     def test_the_manual_has_each_accepted_difference(self):
         manual = MANUAL.read_text(encoding="utf-8")

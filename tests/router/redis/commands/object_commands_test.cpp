@@ -84,5 +84,5 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(object_fixture, "object_commands: HELP lists the subcommands") {
   CHECK(reply_to("OBJECT HELP").find("\r\n+REFCOUNT <key>\r\n") != std::string::npos);
-  CHECK(reply_to("MEMORY HELP").starts_with("*7\r\n+MEMORY <subcommand>"));
+  CHECK(reply_to("MEMORY HELP").starts_with("*7\r\n+MEMORY has these subcommands:"));
 }

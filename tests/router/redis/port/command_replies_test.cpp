@@ -48,7 +48,8 @@ TEST_CASE("command_replies: bare COMMAND has all") {
 TEST_CASE("command_replies: COMMAND DOCS passes over what there is not") {
   CHECK(
     command_docs_reply(words{"nosuch", "ECHO"})
-    == "*2\r\n$4\r\necho\r\n*6\r\n$7\r\nsummary\r\n$21\r\nEcho the given string\r\n"
+    == "*2\r\n$4\r\necho\r\n*6\r\n$7\r\nsummary\r\n$34\r\n"
+       "Reply with the argument, unchanged\r\n"
        "$5\r\nsince\r\n$5\r\n1.0.0\r\n$5\r\ngroup\r\n$10\r\nconnection\r\n");
   CHECK(command_docs_reply(words{"nosuch"}) == "*0\r\n");
   auto head = "*" + std::to_string(2 * all_commands().size()) + "\r\n$3\r\nacl\r\n";
