@@ -13,7 +13,7 @@
 #include "router/data/catalog_access.hpp"
 #include "router/data/snapshot_cell.hpp"
 #include "router/documents/documents_actor.hpp"
-#include "router/entities/config.hpp"
+#include "router/entities/outbox_config.hpp"
 #include "storage/model/record_wire.hpp"
 #include "storage/shards/restore_gate.hpp"
 

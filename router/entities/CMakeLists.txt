@@ -7,12 +7,14 @@ troupe_library(NAME router_entities
     config.cpp
     active_entity.cpp
     entity_host_wire.cpp
+    entity_options_wire.cpp
     entity_reply_wire.cpp
     entity_rows.cpp
     entity_store.cpp
     entity_watches.cpp
     failed_messages.cpp
     message_marks.cpp
+    outbox_config.cpp
     outbox_keys.cpp
     outbox.proto
     outbox_lanes.cpp
@@ -24,8 +26,10 @@ troupe_library(NAME router_entities
     recent_replies.cpp
     subscription.cpp
     timer.proto
+    timer_call.proto
     timer_plan_wire.cpp
     timer_queue.cpp
+    timer_rows.cpp
   COLD
     admin.proto
     entities_part.cpp

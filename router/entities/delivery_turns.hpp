@@ -9,7 +9,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/entities/config.hpp"
+#include "router/entities/outbox_config.hpp"
 
 #include <compare>
 #include <cstddef>

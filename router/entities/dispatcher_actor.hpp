@@ -11,8 +11,8 @@
 #include "actors/parts/alerts.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/rows_answered.hpp"
-#include "router/entities/config.hpp"
 #include "router/entities/delivery_actor.hpp"
+#include "router/entities/outbox_config.hpp"
 #include "router/entities/outbox_queue.hpp"
 #include "storage/shards/messages.hpp"
 

@@ -11,6 +11,7 @@
 #include "router/entities/entity_host.hpp"
 #include "router/entities/failed_messages_actor.hpp"
 #include "router/entities/node_rows_actor.hpp"
+#include "router/entities/outbox_part.hpp"
 #include "router/entities/parts.hpp"
 #include "router/entities/receipt_sweep.hpp"
 #include "router/entities/subscription.hpp"

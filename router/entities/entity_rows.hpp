@@ -14,12 +14,10 @@
 /// Outgoing messages are in the keyspace `space::outbox`, so that they can be found without
 /// reading anything else: entity "m" caller:16 number:u64 message:u32.
 ///
-/// Timers are in that space, too. The value of a waiting timer is a zero byte and its message.
-///
-///     waiting   = "t" due:u64 id:u64 entity
-///     due       = entity "w" due:u64 id:u64              ; a message like all others
+/// Timers are in that space, too (timer_rows.hpp).
 #pragma once
 
+#include "router/data/row_tools.hpp"
 #include "router/entities/entity_call.hpp"
 #include "storage/model/data.hpp"
 
@@ -38,18 +36,6 @@ namespace troupe::router {
 [[nodiscard]] std::string table_key(std::string_view table, std::string_view key);
 [[nodiscard]] std::string request_hash_key(const entity_name& of, const call_id& call);
 [[nodiscard]] std::string timers_key(const entity_name& of);
-
-/// Returns the least key of the timers that are due at `due_ms`.
-[[nodiscard]] std::string first_timer_key(std::uint64_t due_ms);
-[[nodiscard]] std::uint64_t due_of_timer(std::string_view key); ///< Returns its `due_ms`.
-
-/// Adds to `to` the firing of a waiting timer: its row `x`, if unchanged, becomes a due message.
-void add_firing(
-  storage::conditional_write& to, const std::string& key, const storage::row& x);
-
-/// What shards reply to the writes below.
-inline constexpr auto write_done = std::string_view{"done"};
-inline constexpr auto write_refused = std::string_view{"refused"};
 
 /// Builds the shard's write. Stored replies and the state of an erased entity expire at
 /// `replies_expire_at_ms`, in milliseconds since 1970. Receipts are swept from then on.

@@ -1,3 +1,5 @@
+#include "router/entities/outbox_part.hpp"
+
 #include "actors/base/encoding.hpp"
 #include "actors/parts/command.hpp"
 #include "actors/parts/journal_note.hpp"
@@ -10,7 +12,6 @@
 #include "router/entities/node_rows_actor.hpp"
 #include "router/entities/outbox_keys.hpp"
 #include "router/entities/outgoing_message.hpp"
-#include "router/entities/parts.hpp"
 #include "router/entities/subscription.hpp"
 
 #include <algorithm>

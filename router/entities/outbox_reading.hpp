@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/entities/config.hpp"
+#include "router/entities/outbox_config.hpp"
 #include "router/entities/outbox_keys.hpp"
 #include "storage/model/record.hpp"
 

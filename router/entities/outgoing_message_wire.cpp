@@ -2,7 +2,7 @@
 #include "router/calls/entity_key.hpp"
 #include "router/entities/outbox.pb.h"
 #include "router/entities/outgoing_message.hpp"
-#include "router/entities/timer.pb.h"
+#include "router/entities/timer_call.pb.h"
 
 #include <array>
 #include <cstddef>

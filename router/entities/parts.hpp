@@ -8,7 +8,4 @@ namespace troupe::router {
 /// Delivers entities' stored messages and lists entities. Offers `dispatcher_actor` to other parts.
 [[nodiscard]] parts::part entities_part();
 
-/// Adds the shell command `outbox`, which manages undelivered messages, and its rpcs to `to`.
-void add_outbox_command(parts::part& to);
-
 } // namespace troupe::router

@@ -5,7 +5,7 @@
 #include "cluster/model/uuid_wire.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/entity_key.hpp"
-#include "router/entities/timer.hpp"
+#include "router/entities/timer.pb.h"
 #include "storage/model/record.hpp"
 
 #include <algorithm>

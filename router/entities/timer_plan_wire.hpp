@@ -3,9 +3,9 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/entities/entity_call.hpp"
 #include "router/entities/outgoing_message.hpp"
-#include "router/entities/timer.pb.h"
+#include "router/entities/timer.hpp"
+#include "router/entities/timer_call.pb.h"
 
 #include <chrono>
 #include <cstdint>

@@ -1,7 +1,9 @@
 #include "router/entities/timer_queue.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/entities/entity_rows.hpp"
+#include "router/data/row_tools.hpp"
+#include "router/entities/outbox_keys.hpp"
+#include "router/entities/timer_rows.hpp"
 
 #include <algorithm>
 #include <chrono>

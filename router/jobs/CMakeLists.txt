@@ -17,4 +17,4 @@ troupe_library(NAME router_jobs LEVEL 1
     jobs.proto
     jobs_config.cpp
     jobs_part.cpp
-  DEPS troupe::router_entities troupe::router_grpc_entities absl::time)
+  DEPS troupe::router_entities absl::time)

@@ -2,7 +2,6 @@
 
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
-#include "router/entities/entity_rows.hpp"
 #include "router/http/webhook_url.hpp"
 #include "storage/model/key_slot.hpp"
 

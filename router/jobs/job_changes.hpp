@@ -3,6 +3,7 @@
 
 #include "router/calls/service.hpp"
 #include "router/data/messages.hpp"
+#include "router/data/row_tools.hpp"
 #include "router/entities/outbox_keys.hpp"
 #include "router/jobs/job.hpp"
 
@@ -21,11 +22,7 @@ namespace troupe::jobs {
   return router::job_mark + name;
 }
 
-/// How the caller reads and writes shards. The callbacks run in its actor.
-struct row_tools {
-  std::function<void(router::data_read_request, router::rows_answered)> read;
-  std::function<void(router::data_write_request, router::rows_answered)> write;
-};
+using router::row_tools;
 
 using row_receiver = std::function<void(expected<std::optional<job_row>>)>;
 /// Reads the row of the job `name`. `done` gets none if there is no such row.

@@ -3,11 +3,10 @@
 #include "actors/base/containers.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/data/ask_data.hpp"
-#include "router/entities/entity_rows.hpp"
+#include "router/entities/entity_options_wire.hpp"
 #include "router/entities/failed_messages.hpp"
 #include "router/entities/message_marks.hpp"
 #include "router/entities/outgoing_message.hpp"
-#include "router/grpc/entities/schema_wire.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
@@ -154,8 +153,10 @@ void jobs_state::on(const storage::outbox_owned& x) {
     owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& spec) {
                                                   return schedule_of(spec, zones_);
                                                 }}});
-  shards_.at(x.shard).timers = std::make_shared<shard_timers>(shard_timers::tools{
-    rows_, metrics_->timer_lateness, [this] { return now(); }, [this] { plan_tick(); }});
+  shards_.at(x.shard).timers
+    = std::make_shared<router::shard_timers>(router::shard_timers::tools{
+      rows_, metrics_->timer_lateness, [this] { return now(); },
+      [this] { plan_tick(); }});
   shards_.at(x.shard).jobs.hold(is_held_);
   read_page(x.shard, {});
 }
@@ -323,7 +324,7 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
       router::describe_service{x.spec->service, run_attachment(x.name, x.run), limit})
     .then(
       [this, x, spec = *x.spec, answer, done](const router::description_ptr& found) {
-        if (found && router::grpc::is_entity_service(found->service()))
+        if (found && router::is_entity_service(found->service()))
           ask_service({x.name, x.run, &spec}, done);
         else
           answer(request_result::too_late, {});

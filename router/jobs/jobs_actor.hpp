@@ -141,7 +141,7 @@ private:
     /// Where to go on reading the jobs, after an attempt that has failed.
     std::optional<storage::outbox_place> unread{};
     time_point read_again_at = time_point::max();
-    std::shared_ptr<shard_timers> timers{};
+    std::shared_ptr<router::shard_timers> timers{};
     bool is_read = false;
   };
   struct waiting_list {

@@ -12,6 +12,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/entities/moment.hpp"
 #include "router/jobs/job.hpp"
 #include "router/jobs/jobs_config.hpp"
 
@@ -23,11 +24,7 @@
 
 namespace troupe::jobs {
 
-/// The time on the clocks of a node.
-struct moment {
-  time_point now; ///< Monotonic.
-  wall_point wall;
-};
+using router::moment;
 
 /// What became of a request.
 enum class request_result : std::uint8_t {

@@ -1,12 +1,12 @@
 #include "router/jobs/shard_timers.hpp"
 
-#include "router/entities/entity_rows.hpp"
+#include "router/data/messages.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
-namespace troupe::jobs {
+namespace troupe::router {
 
 namespace {
 
@@ -24,32 +24,32 @@ std::function<void(const shard_timers::event&)> shard_timers::reporter() {
   };
 }
 
-void shard_timers::perform(router::timer_queue::output out) {
+void shard_timers::perform(timer_queue::output out) {
   for (auto& x : out.writes)
     fire(std::move(x));
   for (const auto& x : out.scans)
     read(x);
 }
 
-void shard_timers::read(const router::timer_queue::scan& x) {
-  auto asked = router::data_read_request{};
+void shard_timers::read(const timer_queue::scan& x) {
+  auto asked = data_read_request{};
   asked.in = x.in;
   asked.what = storage::to_command(x.what);
   asked.time_left = timer_request_time;
   with_.rows.read(
     std::move(asked),
-    [report = reporter(), in = x.in](const expected<router::data_reply>& reply) {
+    [report = reporter(), in = x.in](const expected<data_reply>& reply) {
       const auto page = reply ? storage::decode_page(reply->reply)
                               : expected<storage::row_page>{reply.error()};
-      report([&](router::timer_queue& queue, moment at) {
+      report([&](timer_queue& queue, moment at) {
         return page ? queue.scanned(in, *page, at.now, at.wall)
                     : queue.failed(in, at.now, at.wall);
       });
     });
 }
 
-void shard_timers::fire(router::timer_queue::write x) {
-  auto asked = router::data_write_request{};
+void shard_timers::fire(timer_queue::write x) {
+  auto asked = data_write_request{};
   asked.in = x.in;
   asked.what = std::move(x.what);
   asked.mode = storage::ack_mode::quorum; // The queue forgets what this write has done.
@@ -57,11 +57,11 @@ void shard_timers::fire(router::timer_queue::write x) {
   with_.rows.write(
     std::move(asked),
     [this, report = reporter(), in = x.in,
-     all_due_ms = std::move(x.due_ms)](const expected<router::data_reply>& reply) {
-      report([&](router::timer_queue& queue, moment at) {
+     all_due_ms = std::move(x.due_ms)](const expected<data_reply>& reply) {
+      report([&](timer_queue& queue, moment at) {
         if (!reply)
           return queue.failed(in, at.now, at.wall);
-        if (reply->reply != router::write_done)
+        if (reply->reply != write_done)
           return queue.refused(in, at.now, at.wall);
         const auto wall_ms = storage::to_wall_ms(at.wall);
         for (const auto due_ms : all_due_ms)
@@ -72,4 +72,4 @@ void shard_timers::fire(router::timer_queue::write x) {
     });
 }
 
-} // namespace troupe::jobs
+} // namespace troupe::router

@@ -1,17 +1,17 @@
 /// Fires the timers (calls stored for later) of entities (persistent actors) in one shard that this
 /// node leads: moves due ones into the outbox, the shard's queue of messages to deliver. It does
-/// the I/O that `router::timer_queue` asks for. Call `tick` when `queue().wait` has passed.
+/// the I/O that `timer_queue` asks for. Call `tick` when `queue().wait` has passed.
 /// Create it with `std::make_shared`. Replies that arrive after its destruction are ignored.
 #pragma once
 
 #include "actors/base/metrics.hpp"
+#include "router/data/row_tools.hpp"
+#include "router/entities/moment.hpp"
 #include "router/entities/timer_queue.hpp"
-#include "router/jobs/job_changes.hpp"
-#include "router/jobs/running_job.hpp"
 
 #include <memory>
 
-namespace troupe::jobs {
+namespace troupe::router {
 
 class shard_timers : public std::enable_shared_from_this<shard_timers> {
 public:
@@ -25,19 +25,19 @@ public:
 
   explicit shard_timers(tools with) : with_{std::move(with)} {}
 
-  [[nodiscard]] router::timer_queue& queue() { return queue_; }
+  [[nodiscard]] timer_queue& queue() { return queue_; }
   void tick(moment at) { perform(queue_.tick(at.now, at.wall)); }
 
 private:
-  using event = std::function<router::timer_queue::output(router::timer_queue&, moment)>;
+  using event = std::function<timer_queue::output(timer_queue&, moment)>;
 
   [[nodiscard]] std::function<void(const event&)> reporter();
-  void perform(router::timer_queue::output out);
-  void read(const router::timer_queue::scan& x);
-  void fire(router::timer_queue::write x);
+  void perform(timer_queue::output out);
+  void read(const timer_queue::scan& x);
+  void fire(timer_queue::write x);
 
   tools with_;
-  router::timer_queue queue_;
+  timer_queue queue_;
 };
 
-} // namespace troupe::jobs
+} // namespace troupe::router

@@ -6,6 +6,7 @@
 #include "router/calls/description_wire.hpp"
 #include "router/calls/service.hpp"
 #include "router/entities/entity_host.hpp"
+#include "router/entities/entity_options_wire.hpp"
 #include "router/types/type_record.hpp"
 
 #include <cstdint>
@@ -20,23 +21,6 @@
 #include <google/protobuf/dynamic_message.h>
 
 namespace troupe::router::grpc {
-
-/// The options of troupe/options.proto in a service that the program was not compiled for.
-struct entity_options {
-  std::string key;   ///< The request field with the key. Empty: the service is no entity.
-  std::string state; ///< The message type of the state. May be empty.
-  std::map<std::string, std::string> rows; ///< Message types, by row name prefix.
-};
-
-[[nodiscard]] entity_options
-entity_options_of(const google::protobuf::ServiceDescriptor& x);
-
-[[nodiscard]] bool is_entity_service(const google::protobuf::ServiceDescriptor& x);
-
-/// Returns the number of the request's string field with the entity's key, or 0 if there is none.
-[[nodiscard]] std::uint32_t entity_field_of(const google::protobuf::MethodDescriptor& x);
-
-[[nodiscard]] bool is_event_method(const google::protobuf::MethodDescriptor& x);
 
 /// Subscribes each method with the option `event` to the published events of its request type.
 void subscribe_to_events(

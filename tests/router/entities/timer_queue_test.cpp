@@ -1,6 +1,7 @@
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/outgoing_message.hpp"
 #include "router/entities/timer_queue.hpp"
+#include "router/entities/timer_rows.hpp"
 
 #include <chrono>
 #include <cstdint>
