@@ -19,7 +19,7 @@ ROOT = Path(__file__).resolve().parent.parent
 VERSION = re.findall(r"project\(troupe VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
 PROTOS = {"troupe/options.proto": "apps/kit/include/troupe/options.proto",
           "troupe/entity_code.proto": "router/grpc/entities/entity_code.proto",
-          "troupe/listing.proto": "router/listing/listing.proto"}
+          "troupe/listing.proto": "router/actors/listing/listing.proto"}
 
 
 def run(folder: Path, *command: str | Path) -> None:

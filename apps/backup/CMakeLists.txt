@@ -13,4 +13,4 @@ troupe_library(NAME apps_backup
     shard_copies.cpp
     target_checks.cpp
     verify.cpp
-  DEPS troupe::apps_shell troupe::router_backups troupe::router_jobs troupe::storage_repository)
+  DEPS troupe::apps_shell troupe::router_backups troupe::router_actors_jobs troupe::storage_repository)

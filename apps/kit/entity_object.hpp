@@ -5,8 +5,8 @@
 
 #include "apps/kit/entity_timers.hpp"
 #include "apps/kit/table_rows.hpp"
-#include "router/entities/active_entity.hpp"
-#include "router/entities/outgoing_message.hpp"
+#include "router/actors/entities/active_entity.hpp"
+#include "router/actors/outbox/outgoing_message.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -4,9 +4,9 @@
 #include "apps/kit/entity_object.hpp"
 #include "apps/kit/entity_timers.hpp"
 #include "apps/kit/row_callbacks.hpp"
-#include "router/entities/entity_host.hpp"
-#include "router/entities/entity_rows.hpp"
-#include "router/listing/app_listings.hpp"
+#include "router/actors/entities/entity_host.hpp"
+#include "router/actors/entities/entity_rows.hpp"
+#include "router/actors/listing/app_listings.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "apps/kit/service_object.hpp"
+#include "router/actors/entities/config.hpp"
 #include "router/calls/service.hpp"
-#include "router/entities/config.hpp"
 
 #include <functional>
 #include <memory>

@@ -2,7 +2,7 @@
 
 #include "apps/kit/scheduled_calls.hpp"
 #include "apps/kit/service_object.hpp"
-#include "router/entities/entity_rows.hpp"
+#include "router/actors/entities/entity_rows.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <chrono>

@@ -5,8 +5,8 @@
 /// an earlier one that is still on its way. `change_job` performs the change.
 #pragma once
 
-#include "router/entities/timer_plan_wire.hpp"
-#include "router/jobs/job_changes.hpp"
+#include "router/actors/jobs/job_changes.hpp"
+#include "router/actors/timers/timer_plan_wire.hpp"
 
 #include <cstdint>
 #include <functional>

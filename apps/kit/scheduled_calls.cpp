@@ -1,7 +1,7 @@
 #include "apps/kit/scheduled_calls.hpp"
 
 #include "apps/kit/service_object.hpp"
-#include "router/jobs/job_text.hpp"
+#include "router/actors/jobs/job_text.hpp"
 
 #include <chrono>
 #include <memory>

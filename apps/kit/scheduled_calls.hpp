@@ -4,9 +4,9 @@
 #include "actors/base/noncopyable.hpp"
 #include "actors/engine/behavior.hpp"
 #include "apps/kit/row_callbacks.hpp"
+#include "router/actors/jobs/job.hpp"
+#include "router/actors/jobs/job_changes.hpp"
 #include "router/calls/service.hpp"
-#include "router/jobs/job.hpp"
-#include "router/jobs/job_changes.hpp"
 
 #include <functional>
 #include <string>

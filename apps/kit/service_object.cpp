@@ -8,9 +8,9 @@
 #include "apps/kit/stream_inboxes.hpp"
 #include "apps/kit/table_rows.hpp"
 #include "cluster/model/uuid_wire.hpp"
+#include "router/actors/outbox/subscribe.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/service_wire.hpp"
-#include "router/entities/subscribe.hpp"
 
 #include <algorithm>
 #include <cstdint>

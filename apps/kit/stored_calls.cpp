@@ -1,8 +1,8 @@
 #include "apps/kit/stored_calls.hpp"
 
+#include "router/actors/outbox/message_marks.hpp"
+#include "router/actors/outbox/subscription.hpp"
 #include "router/calls/entity_key.hpp"
-#include "router/entities/message_marks.hpp"
-#include "router/entities/subscription.hpp"
 
 #include <utility>
 

@@ -2,7 +2,7 @@
 /// message, which is stored with the entity's changes and delivered afterwards.
 #pragma once
 
-#include "router/entities/outgoing_message.hpp"
+#include "router/actors/outbox/outgoing_message.hpp"
 
 #include <troupe/service.hpp>
 

@@ -1,7 +1,7 @@
 #include "apps/kit/stored_types.hpp"
 
-#include "router/types/type_check.hpp"
-#include "router/types/type_record.hpp"
+#include "router/actors/types/type_check.hpp"
+#include "router/actors/types/type_record.hpp"
 
 #include <map>
 #include <memory>

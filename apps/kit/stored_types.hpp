@@ -1,4 +1,4 @@
-/// Detects incompatible changes to a service's stored Protobuf types (router/types/type_check.hpp).
+/// Detects incompatible changes to a service's stored Protobuf types (router/actors/types/type_check.hpp).
 #pragma once
 
 #include "actors/parts/locator.hpp"

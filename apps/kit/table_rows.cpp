@@ -1,10 +1,10 @@
 #include "apps/kit/table_rows.hpp"
 
 #include "apps/kit/service_object.hpp"
+#include "router/actors/entities/entity_rows.hpp"
+#include "router/actors/listing/app_listings.hpp"
+#include "router/actors/listing/listing.pb.h"
 #include "router/data/messages.hpp"
-#include "router/entities/entity_rows.hpp"
-#include "router/listing/app_listings.hpp"
-#include "router/listing/listing.pb.h"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>

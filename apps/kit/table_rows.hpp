@@ -3,8 +3,8 @@
 
 #include "actors/base/time.hpp"
 #include "apps/kit/row_callbacks.hpp"
+#include "router/actors/entities/entity_call.hpp"
 #include "router/calls/service.hpp"
-#include "router/entities/entity_call.hpp"
 
 #include <functional>
 #include <map>

@@ -2,8 +2,8 @@
 #include "apps/kit/service_object.hpp"
 #include "apps/kit/stream_inboxes.hpp"
 #include "apps/lab/world/node_cluster.hpp"
+#include "router/actors/types/type_check.hpp"
 #include "router/calls/external_calls_actor.hpp"
-#include "router/types/type_check.hpp"
 
 #include <array>
 #include <chrono>

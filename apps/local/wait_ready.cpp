@@ -4,7 +4,7 @@
 #include "actors/os/process.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/local/log_excerpt.hpp"
-#include "router/types/admin.pb.h"
+#include "router/actors/types/admin.pb.h"
 
 #include <algorithm>
 #include <chrono>

@@ -8,4 +8,4 @@ troupe_library(NAME apps_migration LEVEL 1
     at_start.cpp
     migration.cpp
     old.proto
-  DEPS troupe::storage_shards troupe::router_entities)
+  DEPS troupe::storage_shards troupe::router_actors_entities)

@@ -2,7 +2,7 @@
 
 #include "actors/base/text.hpp"
 #include "apps/migration/old.pb.h"
-#include "router/entities/entity_rows.hpp"
+#include "router/actors/entities/entity_rows.hpp"
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/catalog/rows.hpp"
 

@@ -3,9 +3,9 @@
 #include "apps/node/service_environment.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "registry/registry_actor.hpp"
+#include "router/actors/entities/config.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/host_environment_part.hpp"
-#include "router/entities/config.hpp"
 
 #include <memory>
 #include <utility>

@@ -21,5 +21,5 @@ troupe_library(NAME router_backups LEVEL 1
     uploader_actor.cpp
     worker_actor.cpp
   DEPS
-    troupe::router_entities troupe::router_jobs troupe::router_redis_commands
+    troupe::router_actors_entities troupe::router_actors_jobs troupe::router_redis_commands
     troupe::router_zookeeper_tree troupe::storage_repository)

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "actors/parts/alerts.hpp"
+#include "router/actors/jobs/schedule.hpp"
 #include "router/backups/entries.hpp"
-#include "router/jobs/schedule.hpp"
 
 #include <chrono>
 #include <optional>

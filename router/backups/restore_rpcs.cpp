@@ -6,6 +6,7 @@
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
+#include "router/actors/outbox/outbox_config.hpp"
 #include "router/backups/backups.pb.h"
 #include "router/backups/entries.hpp"
 #include "router/backups/entry_restore.hpp"
@@ -13,7 +14,6 @@
 #include "router/data/catalog_access.hpp"
 #include "router/data/snapshot_cell.hpp"
 #include "router/documents/documents_actor.hpp"
-#include "router/entities/outbox_config.hpp"
 #include "storage/model/record_wire.hpp"
 #include "storage/shards/restore_gate.hpp"
 

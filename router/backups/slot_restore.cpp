@@ -1,9 +1,9 @@
 #include "router/backups/slot_restore.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "router/entities/outbox_keys.hpp"
-#include "router/entities/outgoing_message.hpp"
-#include "router/entities/receipts.hpp"
+#include "router/actors/outbox/outbox_keys.hpp"
+#include "router/actors/outbox/outgoing_message.hpp"
+#include "router/actors/outbox/receipts.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/values/database.hpp"
 #include "router/redis/values/stored_hash.hpp"

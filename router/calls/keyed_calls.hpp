@@ -25,7 +25,7 @@
 namespace troupe::router {
 
 /// The attachment (call metadata) that tells an entity (a persistent actor) which row of the outbox
-/// (the durable retry queue) retries a call; see router/entities/message_marks.hpp. The value
+/// (the durable retry queue) retries a call; see router/actors/outbox/message_marks.hpp. The value
 /// begins with `call_id::caller`. If that caller stores the call after a failure, '@' and the time
 /// of the attempt follow, in milliseconds since 1970.
 inline constexpr auto sender_attachment = std::string_view{"entity sender"};

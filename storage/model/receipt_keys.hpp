@@ -1,5 +1,5 @@
 /// The database keys of *receipts*: stored replies by which an entity (a persistent actor) detects
-/// a retried call (router/entities/receipts.hpp). *Receipt lists* are rows that name receipts for a
+/// a retried call (router/actors/outbox/receipts.hpp). *Receipt lists* are rows that name receipts for a
 /// later clean-up. Both are in the key namespace `space::app`.
 /// Storage must know these keys because releases up to 0.3 gave receipts an expiry time. A shard's
 /// leader does not delete such a row when it expires, but adds it to a list.

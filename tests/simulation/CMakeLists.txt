@@ -30,7 +30,7 @@ function(troupe_sim_test NAME PROGRAM SECONDS FOLDERS)
 endfunction()
 
 set(cores "storage/model;storage/replica;storage/slots;apps/lab")
-set(nodes "cluster;registry;storage;router/data;router/calls;router/entities;apps/node;apps/lab")
+set(nodes "cluster;registry;storage;router/data;router/calls;router/actors/entities;router/actors/outbox;router/actors/timers;apps/node;apps/lab")
 
 # The cores of a shard's replicas, and whole nodes, under all faults. Each seed runs twice.
 troupe_sim_test("cores, 50 seeds" troupe 20 "${cores}"

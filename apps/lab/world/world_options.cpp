@@ -5,11 +5,11 @@
 #include "cluster/link/link_config.hpp"
 #include "cluster/membership/membership_config.hpp"
 #include "registry/registry_config.hpp"
+#include "router/actors/entities/config.hpp"
 #include "router/calls/call_table.hpp"
 #include "router/calls/config.hpp"
 #include "router/data/calls.hpp"
 #include "router/data/forwards.hpp"
-#include "router/entities/config.hpp"
 #include "router/redis/port/pipeline.hpp"
 #include "storage/shards/storage_config.hpp"
 

@@ -1,9 +1,9 @@
 #include "router/grpc/entities/effects_wire.hpp"
 
 #include "cluster/model/uuid_wire.hpp"
+#include "router/actors/outbox/outgoing_message.hpp"
 #include "router/calls/entity_key.hpp"
 #include "router/calls/outside_attachments.hpp"
-#include "router/entities/outgoing_message.hpp"
 
 #include <chrono>
 #include <cstddef>

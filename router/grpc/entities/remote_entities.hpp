@@ -4,9 +4,9 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
+#include "router/actors/entities/config.hpp"
 #include "router/calls/call.hpp"
 #include "router/calls/description_wire.hpp"
-#include "router/entities/config.hpp"
 #include "router/grpc/entities/schema_wire.hpp"
 
 #include <functional>

@@ -1,8 +1,8 @@
 #include "router/grpc/entities/schema_wire.hpp"
 
 #include "actors/base/glob.hpp"
+#include "router/actors/outbox/subscribe.hpp"
 #include "router/calls/entity_key.hpp"
-#include "router/entities/subscribe.hpp"
 
 #include <algorithm>
 #include <utility>

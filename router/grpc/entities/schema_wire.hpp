@@ -3,11 +3,11 @@
 #pragma once
 
 #include "actors/base/log.hpp"
+#include "router/actors/entities/entity_host.hpp"
+#include "router/actors/entities/entity_options_wire.hpp"
+#include "router/actors/types/type_record.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/service.hpp"
-#include "router/entities/entity_host.hpp"
-#include "router/entities/entity_options_wire.hpp"
-#include "router/types/type_record.hpp"
 
 #include <cstdint>
 #include <map>

@@ -6,4 +6,4 @@ troupe_library(NAME router_grpc_port
     request.cpp
     standard_wire.cpp
   COLD grpc_part.cpp reflection_wire.cpp
-  DEPS troupe::router_grpc_protocol troupe::router_listing)
+  DEPS troupe::router_grpc_protocol troupe::router_actors_listing)

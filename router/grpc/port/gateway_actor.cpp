@@ -2,13 +2,13 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
+#include "router/actors/listing/app_listings.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/grpc/protocol/framing.hpp"
 #include "router/grpc/protocol/status.hpp"
 #include "router/http/response.hpp"
-#include "router/listing/app_listings.hpp"
 #include "router/rules/choice_table.hpp"
 #include "storage/catalog/placement.hpp"
 

@@ -2,10 +2,10 @@
 
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
+#include "router/actors/listing/app_listings.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/grpc/protocol/metadata.hpp"
 #include "router/http/trace_parent.hpp"
-#include "router/listing/app_listings.hpp"
 
 #include <algorithm>
 #include <array>

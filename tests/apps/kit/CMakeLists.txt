@@ -12,7 +12,7 @@ troupe_test(RING unit OWN_PROGRAM
   DEPS troupe::kit)
 
 troupe_test(RING simulation LONG 100
-  FOLDERS apps/kit router/calls router/entities router/jobs router/listing
+  FOLDERS apps/kit router/calls router/actors/entities router/actors/outbox router/actors/timers router/actors/jobs router/actors/listing
   FULL TROUPE_MESSAGES_SEEDS=50 TROUPE_LISTING_SEEDS=60 TIMER_ENTITIES=100000
   SOURCES
     actors_sim.cpp

@@ -1,11 +1,11 @@
 /// What entities refuse, and what erasing leaves.
 #include "apps/kit/entity_service.hpp"
-#include "router/entities/entity_host.hpp"
-#include "router/entities/entity_rows.hpp"
-#include "router/entities/outgoing_message.hpp"
+#include "router/actors/entities/entity_host.hpp"
+#include "router/actors/entities/entity_rows.hpp"
+#include "router/actors/outbox/outgoing_message.hpp"
 #include "storage/model/key_slot.hpp"
 #include "tests/apps/kit/seat.hpp"
-#include "tests/router/entities/shard_runtime.hpp"
+#include "tests/router/actors/entities/shard_runtime.hpp"
 #include "tests/support/test_context.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "apps/kit/entity_service.hpp"
 #include "storage/model/key_slot.hpp"
-#include "tests/router/entities/shard_runtime.hpp"
+#include "tests/router/actors/entities/shard_runtime.hpp"
 #include "tests/support/test_context.hpp"
 
 #include <chrono>

@@ -2,9 +2,9 @@
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
-#include "router/entities/config.hpp"
-#include "router/jobs/job_changes.hpp"
-#include "router/jobs/jobs_actor.hpp"
+#include "router/actors/entities/config.hpp"
+#include "router/actors/jobs/job_changes.hpp"
+#include "router/actors/jobs/jobs_actor.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -6,9 +6,9 @@
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
+#include "router/actors/outbox/dispatcher_actor.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/data/snapshot_cell.hpp"
-#include "router/entities/dispatcher_actor.hpp"
 #include "storage/shards/storage_config.hpp"
 
 #include <chrono>

@@ -1,5 +1,5 @@
 #include "apps/kit/service_object.hpp"
-#include "tests/router/entities/shard_runtime.hpp"
+#include "tests/router/actors/entities/shard_runtime.hpp"
 
 #include <chrono>
 #include <optional>

@@ -1,5 +1,5 @@
 /// Timers, jobs, erasure and expiry of entities, while masters are killed and slots move.
-#include "router/entities/outbox_keys.hpp"
+#include "router/actors/outbox/outbox_keys.hpp"
 #include "tests/apps/kit/seat_cluster.hpp"
 
 #include <algorithm>

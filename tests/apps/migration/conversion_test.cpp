@@ -1,6 +1,6 @@
 #include "apps/migration/conversion.hpp"
 #include "apps/migration/old.pb.h"
-#include "router/entities/entity_rows.hpp"
+#include "router/actors/entities/entity_rows.hpp"
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/catalog/rows.hpp"
 #include "storage/model/record_wire.hpp"

@@ -1,7 +1,7 @@
 troupe_script_test(log_io_test 1 5 FOLDERS storage/log storage/shards actors/os)
 troupe_script_test(shard_failover_test 3 45 LONG FOLDERS storage router/data)
 troupe_script_test(grow_and_shrink_test 4 30 LONG FOLDERS storage router/data)
-troupe_script_test(slot_moves_test 3 30 LONG FOLDERS storage router/data router/jobs)
+troupe_script_test(slot_moves_test 3 30 LONG FOLDERS storage router/data router/actors/jobs)
 troupe_script_test(kill_all_test 3 12 FOLDERS storage)
 troupe_script_test(durable_write_test 2 20 FOLDERS storage)
 troupe_script_test(damaged_replicas_test 1 35 LONG FOLDERS storage)

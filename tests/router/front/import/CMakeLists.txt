@@ -3,4 +3,4 @@ troupe_test(RING unit
   DEPS troupe::router_front_import)
 
 troupe_fuzzer(documents_fuzz.cpp actors/base/text_gate.cpp
-  DEPS troupe::router_front_import troupe::router_rules troupe::router_jobs)
+  DEPS troupe::router_front_import troupe::router_rules troupe::router_actors_jobs)

@@ -1,9 +1,9 @@
 // Damages nginx.conf, routes, rules, issuers, cron expressions and durations.
 #include "cluster/keys/issuer_file.hpp"
+#include "router/actors/jobs/cron.hpp"
 #include "router/front/import/translate.hpp"
 #include "router/front/routes/explain.hpp"
 #include "router/front/routes/front_file.hpp"
-#include "router/jobs/cron.hpp"
 #include "router/rules/rule_file.hpp"
 #include "tests/support/fuzz.hpp"
 

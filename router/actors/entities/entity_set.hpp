@@ -1,0 +1,133 @@
+/// An LRU cache of one service's entities (persistent actors) on a node. The first call adds an
+/// entity. Idle ones are evicted after a while, or earlier if memory is short. Cost: O(1) per call.
+#pragma once
+
+#include "actors/base/noncopyable.hpp"
+#include "actors/base/sip_hash.hpp"
+#include "actors/base/time.hpp"
+#include "router/actors/entities/activation.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <list>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <tsl/robin_map.h>
+
+namespace troupe::router {
+
+/// @param Entity `activation` (an entity's in-memory state), or a subclass with its constructor.
+template <class Entity>
+class entity_set : public noncopyable {
+public:
+  /// @param secret Keeps clients from choosing keys with equal hashes.
+  /// @pre `surroundings` outlives the set.
+  entity_set(
+    std::string service, const entity_surroundings& surroundings, const sip_key& secret)
+      : service_{std::move(service)}, surroundings_{surroundings}, by_key_{
+                                                                     0,
+                                                                     key_hash{secret}} {}
+
+  /// Returns the entity, adding it if missing. It stays at its address until it is dropped.
+  [[nodiscard]] Entity& at(std::string_view key, time_point now) {
+    const auto found = by_key_.find(key);
+    const auto x = found != by_key_.end() ? found->second : add(key, now);
+    x->used = now;
+    if (now - x->moved >= age_precision) {
+      x->moved = now;
+      by_age_.splice(by_age_.end(), by_age_, x);
+    }
+    return *x;
+  }
+
+  /// Recounts the memory that an entity of this set uses. Call it after each event of the entity.
+  void changed(Entity& which) {
+    auto& x = static_cast<entry&>(which);
+    bytes_ -= x.counted_bytes;
+    x.counted_bytes = x.bytes();
+    bytes_ += x.counted_bytes;
+  }
+
+  /// Evicts idle entities that are too old or exceed the memory limit. Call it now and then.
+  void passivate(time_point now) {
+    const auto& config = surroundings_.config;
+    for (auto x = by_age_.begin(); x != by_age_.end();) {
+      const auto is_full = bytes_ > config.bytes_max.bytes;
+      if (now - x->moved < config.idle_after && !is_full)
+        break;
+      if (!x->idle(now) || (now - x->used < config.idle_after && !is_full)) {
+        ++x;
+        continue;
+      }
+      bytes_ -= x->counted_bytes;
+      by_key_.erase(x->name().key);
+      x = by_age_.erase(x);
+    }
+  }
+
+  /// Returns the entity `key`, or all if it is empty. Those with calls come first.
+  [[nodiscard]] std::vector<const Entity*>
+  list(std::string_view key, std::size_t count_max) const {
+    auto result = std::vector<const Entity*>{};
+    if (key.empty()) {
+      for (const auto& x : by_age_)
+        result.push_back(&x);
+    } else if (const auto found = by_key_.find(key); found != by_key_.end()) {
+      result.push_back(&*found->second);
+    }
+    const auto count = std::min(count_max, result.size());
+    std::ranges::partial_sort(
+      result, result.begin() + static_cast<std::ptrdiff_t>(count), {},
+      [](const Entity* x) {
+        return std::pair{x->calls_count() == 0, std::string_view{x->name().key}};
+      });
+    result.resize(count);
+    return result;
+  }
+
+  [[nodiscard]] std::size_t size() const { return by_age_.size(); }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+private:
+  /// To move an entity in `by_age_` costs three cache misses, so not every call does it.
+  static constexpr auto age_precision = duration{std::chrono::seconds{1}};
+
+  struct entry : Entity {
+    using Entity::Entity;
+
+    time_point used{};
+    time_point moved{}; // To the end of `by_age_`.
+    std::size_t counted_bytes = 0;
+  };
+  using place = typename std::list<entry>::iterator;
+
+  struct key_hash {
+    sip_key secret;
+
+    std::size_t operator()(std::string_view key) const { return sip_hash(secret, key); }
+  };
+
+  place add(std::string_view key, time_point now) {
+    const auto result = by_age_.emplace(
+      by_age_.end(), entity_name{service_, std::string{key}}, surroundings_);
+    result->moved = now;
+    by_key_.emplace(result->name().key, result);
+    changed(*result);
+    return result;
+  }
+
+  std::string service_;
+  const entity_surroundings& surroundings_;
+  std::list<entry> by_age_; // The first was not used for the longest time.
+  tsl::robin_map<
+    std::string_view, place, key_hash, std::equal_to<>,
+    std::allocator<std::pair<std::string_view, place>>, /*StoreHash=*/true>
+    by_key_;
+  std::size_t bytes_ = 0;
+};
+
+} // namespace troupe::router

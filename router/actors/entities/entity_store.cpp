@@ -1,0 +1,175 @@
+#include "router/actors/entities/entity_store.hpp"
+
+#include "router/actors/entities/entity_reply_wire.hpp"
+#include "router/actors/entities/entity_rows.hpp"
+#include "router/data/messages.hpp"
+#include "storage/model/row_scan.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+// A shard needs some time even if the caller gives up soon.
+constexpr auto request_time_min = duration{std::chrono::milliseconds{100}};
+
+// Beyond the deadline of an attempt.
+constexpr auto message_delay_max = duration{std::chrono::minutes{1}};
+
+// Of the keys that one write deletes.
+constexpr auto erased_bytes_max = std::uint32_t{256} << 10U;
+
+expected<fetched_entity> entity_in(const expected<data_reply>& x, bool with_state) {
+  if (!x)
+    return x.error();
+  return read_entity(x->reply, with_state);
+}
+
+} // namespace
+
+data_read_request fetch_request(
+  const active_entity& of, std::vector<std::string> keys, bool without_bytes,
+  duration time_left) {
+  auto result = data_read_request{};
+  result.in = of.in;
+  result.keys = std::move(keys);
+  result.what = storage::row_fetch{storage::space::app, without_bytes};
+  result.time_left = std::max(time_left, request_time_min);
+  return result;
+}
+
+void entity_store::write(active_entity& of, activation::write& what, time_point now) {
+  // A slow method is joined by the repeats of its call. Without any, this node was held up, and
+  // the message may have been set aside and compensated meanwhile.
+  const auto is_alone
+    = [&of](const auto& x) { return of.asked.at(x.first).others.empty(); };
+  if (
+    now - message_delay_max > what.deadline
+    && std::ranges::any_of(what.what.senders, is_alone))
+    return with_.runtime.after({}, [this, &of] {
+      written(of, fail(ec::deadline_exceeded, "the method has ended too late"));
+    });
+  const auto expire_at = what.replies_expire_at_ms;
+  auto hashes = std::vector<storage::effect>{};
+  for (const auto& [id, reply] : what.what.replies)
+    if (const auto& hash = of.asked.at(id).hash; !hash.empty())
+      hashes.push_back(
+        {request_hash_key(of.name(), id), storage::row{0, 0, expire_at, hash},
+         storage::space::app});
+  auto changes = to_write(of.name(), std::move(what.what), expire_at);
+  std::ranges::move(hashes, std::back_inserter(changes.effects));
+  with_.runtime.write(
+    {.shard = {},
+     .in = of.in,
+     .what = std::move(changes),
+     .mode = storage::ack_mode::quorum, // Whatever the shard's own is.
+     .time_left = std::max(what.deadline - now, request_time_min)},
+    [this, &of](expected<data_reply> x) { written(of, std::move(x)); });
+}
+
+void entity_store::written(active_entity& of, expected<data_reply> x) {
+  with_.watches.changed(of.name().key);
+  with_.events.handle(
+    of, with_.runtime.now(), [x = std::move(x)](activation& to, time_point now) {
+      if (!x)
+        return to.failed(x.error(), now);
+      if (x->reply != write_done)
+        return to.refused(now);
+      const auto version = x->version; // 0 if the shard had executed it before.
+      return to.written(version > 0 ? std::optional{version} : std::nullopt, now);
+    });
+}
+
+void entity_store::check(
+  active_entity& of, const activation::check& what, time_point now) {
+  with_.runtime.read(
+    fetch_request(of, {state_key(of.name())}, true, what.deadline - now),
+    [this, &of](const expected<data_reply>& x) {
+      with_.events.handle(
+        of, with_.runtime.now(),
+        [found = entity_in(x, true)](activation& to, time_point then) {
+          return found ? to.checked(found->state.version, then)
+                       : to.failed(found.error(), then);
+        });
+    });
+}
+
+void entity_store::fetch(
+  active_entity& of, const activation::fetch& what, time_point now) {
+  // The hashes of the requests follow the replies.
+  auto keys = keys_of(of.name(), what.state, what.calls);
+  auto hashes = std::vector<std::pair<std::size_t, std::string>>{};
+  for (std::size_t i = 0; i < what.calls.size(); ++i)
+    if (const auto& hash = of.asked.at(what.calls[i]).hash; !hash.empty()) {
+      keys.push_back(request_hash_key(of.name(), what.calls[i]));
+      hashes.emplace_back(i, hash);
+    }
+  with_.runtime.read(
+    fetch_request(of, std::move(keys), false, what.deadline - now),
+    [this, &of, state = what.state,
+     hashes = std::move(hashes)](const expected<data_reply>& x) {
+      auto read = entity_in(x, state);
+      if (read)
+        refuse_other_requests(read->replies, hashes);
+      with_.events.handle(
+        of, with_.runtime.now(),
+        [found = std::move(read)](activation& to, time_point then) mutable {
+          if (!found)
+            return to.fetch_failed(found.error(), then);
+          return to.fetched(std::move(found->state), std::move(found->replies), then);
+        });
+    });
+}
+
+void entity_store::confirm(active_entity& of, activation::confirm what) {
+  auto senders = std::vector<sender_row>{};
+  for (const auto& x : what.calls)
+    senders.push_back(*x.sender);
+  ask_senders(
+    std::bind_front(&service_runtime::read, &with_.runtime), senders,
+    [this, &of, asked = std::move(what)](const std::vector<sender_state>& states) {
+      with_.events.handle(
+        of, with_.runtime.now(), [asked, states](activation& to, time_point then) {
+          return to.confirmed(asked, states, then);
+        });
+    });
+}
+
+void entity_store::scan(active_entity& of, const activation::scan& what, time_point now) {
+  const auto prefix = row_key(of.name(), {});
+  auto request = data_read_request{};
+  request.in = of.in;
+  request.what = storage::to_command(storage::row_scan{
+    .last = request.in,
+    .prefix = prefix,
+    .from = prefix + what.from,
+    .without_bytes = true,
+    .bytes_max = erased_bytes_max});
+  request.time_left = std::max(what.deadline - now, request_time_min);
+  with_.runtime.read(
+    std::move(request),
+    [this, &of, skipped = prefix.size()](const expected<data_reply>& x) {
+      auto page
+        = x ? storage::decode_page(x->reply) : expected<storage::row_page>{x.error()};
+      with_.events.handle(
+        of, with_.runtime.now(),
+        [this, skipped, found = std::move(page)](activation& to, time_point then) {
+          if (!found)
+            return to.failed(found.error(), then);
+          auto names = std::vector<std::string>{};
+          for (const auto& each : found->rows)
+            names.push_back(each.at.key.substr(skipped));
+          auto reminder = std::optional<new_timer>{};
+          if (found->next)
+            reminder = erasure_timer(
+              with_.timers, to.name().key, with_.context.clock->wall_time());
+          return to.scanned(names, std::move(reminder));
+        });
+    });
+}
+
+} // namespace troupe::router

@@ -1,0 +1,8 @@
+troupe_library(NAME router_actors_listing
+  LEVEL 1
+  SOURCES
+    app_listings_wire.cpp
+    listing.proto
+  COLD
+    listing_part.cpp
+  DEPS troupe::router_actors_entities troupe::router_actors_types)

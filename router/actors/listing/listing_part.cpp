@@ -1,0 +1,441 @@
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
+#include "actors/parts/command.hpp"
+#include "actors/parts/part.hpp"
+#include "actors/parts/readable.hpp"
+#include "actors/parts/rights_of.hpp"
+#include "actors/parts/rpc.hpp"
+#include "registry/entries.hpp"
+#include "router/actors/entities/entity_rows.hpp"
+#include "router/actors/listing/app_listings.hpp"
+#include "router/actors/listing/listing.pb.h"
+#include "router/actors/listing/parts.hpp"
+#include "router/actors/types/admin.pb.h"
+#include "router/actors/types/type_record.hpp"
+#include "router/calls/command_views.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
+#include "storage/model/key_slot.hpp"
+#include "storage/model/row_scan.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+// Reads the states and rows of entities, and the rows of tables, as JSON.
+//
+// It reads the shards and the types in the catalog, so no provider needs to run. That also
+// bypasses the rules of the services. Therefore the query is for operators only.
+
+/// Returns an error if no program has declared what `x` asks for.
+error check_declared(const v1::StoredQuery& x, const v1::TypesQuery::Reply& declared) {
+  constexpr auto mark = std::string_view{"table:"};
+  const auto wants_table = x.what() == v1::StoredQuery::TABLE;
+  auto names = std::vector<std::string>{};
+  for (const auto& each : declared.types())
+    if (each.name().starts_with(mark) == wants_table)
+      names.push_back(each.name().substr(wants_table ? mark.size() : 0));
+  if (has_element(names, x.name()))
+    return {};
+  const auto in_package = std::ranges::find_if(
+    names, [&](const std::string& name) { return name.ends_with('.' + x.name()); });
+  const auto guess = in_package != names.end() ? *in_package : nearest(x.name(), names);
+  return fail(
+    ec::not_found,
+    fmt::format(
+      "no program has declared the {} {}; {}", wants_table ? "table" : "entity type",
+      parts::json_text(x.name()),
+      guess.empty() ? "'stored' lists all" : "did you mean " + guess + "?"));
+}
+
+/// The steps of one query: the single row, the page, and then their types.
+class stored_reading : public std::enable_shared_from_this<stored_reading> {
+public:
+  stored_reading(
+    const parts::rpc_context& in, data_client_actor data, v1::StoredQuery what,
+    parts::answer<v1::StoredQuery> to)
+      : asked_{in}, clock_{in.node->context.clock}, data_{std::move(data)},
+        what_{std::move(what)}, to_{std::move(to)},
+        types_time_{in.deadline / 4}, deadline_{clock_->now() + in.deadline / 2} {}
+
+  void begin() {
+    if (what_.has_key())
+      fetch_row();
+    else
+      list(
+        is_table() ? table_listing(what_.name(), what_.prefix())
+                   : states_listing(what_.name()));
+  }
+
+private:
+  [[nodiscard]] bool is_table() const { return what_.what() == v1::StoredQuery::TABLE; }
+  [[nodiscard]] bool is_rows() const { return what_.what() == v1::StoredQuery::ROWS; }
+  [[nodiscard]] entity_name entity() const { return {what_.name(), what_.key()}; }
+
+  void fetch_row() {
+    auto request = data_read_request{};
+    request.in = storage::key_slot(what_.key());
+    request.keys
+      = {is_table() ? table_key(what_.name(), what_.key()) : state_key(entity())};
+    request.what = storage::row_fetch{storage::space::app, is_rows()};
+    request.time_left = deadline_ - clock_->now();
+    ask_data(
+      asked_.self, data_, std::move(request),
+      [me = shared_from_this()](const expected<data_reply>& x) {
+        if (!x)
+          return me->to_.fail(x.error());
+        auto rows = storage::decode_rows(x->reply);
+        if (!rows)
+          return me->to_.fail(rows.error());
+        me->take_row(rows->empty() ? std::nullopt : std::move(rows->front()));
+      });
+  }
+
+  void take_row(std::optional<storage::row> x) {
+    // An erased entity keeps a state of another type for a while, and perhaps rows.
+    if (!x || x->type != listed_state_type)
+      return end_with_nothing(fail(
+        ec::not_found,
+        fmt::format(
+          "{0} has no {1} with the key {2}; '{3} {0}' lists them", what_.name(),
+          is_table() ? "row" : "stored entity", parts::json_text(what_.key()),
+          is_table() ? "table" : "stored")));
+    if (is_rows())
+      return list(rows_listing(entity(), {}, what_.prefix()));
+    add(what_.key(), std::move(*x));
+    fetch_types();
+  }
+
+  void list(app_listing listing) {
+    const auto me = shared_from_this();
+    listing.rows.cursor = what_.cursor();
+    listing.rows.count_max = what_.count_max();
+    list_rows(
+      listing.rows,
+      {[me](data_read_request x, const rows_answered& done) {
+         ask_data(me->asked_.self, me->data_, std::move(x), done);
+       },
+       [me] { return me->clock_->now(); }, deadline_},
+      [me, listing](expected<listed_page> found) {
+        if (!found)
+          return me->to_.fail(found.error());
+        if (
+          found->rows.empty() && found->next.empty() && !me->is_rows()
+          && me->what_.cursor().empty())
+          return me->end_with_nothing({});
+        for (auto& x : found->rows)
+          me->add(listing.key_of(x), std::move(x.value));
+        me->reply_.set_next(found->next);
+        me->fetch_types();
+      });
+  }
+
+  /// Fails with `why`, or answers with an empty page, unless the name itself is wrong.
+  void end_with_nothing(const error& why) {
+    asked_.ask(
+      v1::TypesQuery{},
+      [me = shared_from_this(), why](const expected<v1::TypesQuery::Reply>& declared) {
+        if (const auto wrong = declared ? check_declared(me->what_, *declared) : error{})
+          me->to_.fail(wrong);
+        else if (why)
+          me->to_.fail(why);
+        else
+          me->to_(std::move(me->reply_));
+      });
+  }
+
+  void add(const std::string& key, storage::row x) {
+    auto& item = *reply_.add_items();
+    item.set_key(key);
+    item.set_version(x.version);
+    item.set_size(x.bytes.size());
+    item.set_raw(std::move(x.bytes));
+  }
+
+  void fetch_types() {
+    if (reply_.items().empty())
+      return to_(std::move(reply_));
+    auto key
+      = is_table() ? table_types_key(what_.name()) : entity_types_key(what_.name());
+    catalog_access{asked_.self, data_, types_time_}.get(
+      std::move(key),
+      [me = shared_from_this()](const expected<storage::catalog_entry>& types) {
+        for (auto& item : *me->reply_.mutable_items()) {
+          if (auto json = me->json_of(item, types))
+            item.set_json(std::move(*json));
+          else
+            item.set_problem(sentence_of(json.error()));
+        }
+        me->to_(std::move(me->reply_));
+      });
+  }
+
+  [[nodiscard]] expected<std::string>
+  json_of(const v1::StoredValue& x, const expected<storage::catalog_entry>& types) const {
+    if (!types)
+      return fail(
+        code_of(types.error()), "its type cannot be read: " + sentence_of(types.error()));
+    if (types->key.empty())
+      return fail(
+        ec::not_found, "its type is unknown; a program records it when its node starts");
+    const auto& record = types->value;
+    auto result = is_rows() ? row_to_json(record, x.key(), x.raw())
+                            : state_to_json(record, x.raw());
+    if (result && !parts::is_json(*result))
+      return fail(ec::malformed, "it has a text that is not UTF-8");
+    return result;
+  }
+
+  parts::rpc_context asked_;
+  const actors::node_clock* clock_;
+  data_client_actor data_;
+  v1::StoredQuery what_;
+  parts::answer<v1::StoredQuery> to_;
+  duration types_time_;
+  time_point deadline_;
+  v1::StoredQuery::Reply reply_;
+};
+
+/// Returns the query with the name under which the data is stored.
+expected<v1::StoredQuery> checked_query(v1::StoredQuery x) {
+  if (x.what() == v1::StoredQuery::TABLE) {
+    // The rest would be a prefix of keys in another table, for which the rights may be lacking.
+    if (has_substring(x.name(), "/"))
+      return fail(
+        ec::invalid_argument,
+        "the name of a table has no '/'; use --prefix for its keys");
+    return x;
+  }
+  if (
+    x.what() != v1::StoredQuery::STATES
+    && (x.what() != v1::StoredQuery::ROWS || !x.has_key()))
+    return fail(ec::invalid_argument, "the question does not say what to read");
+  const auto service = registry::parse_service_name(x.name());
+  if (!service)
+    return service.error();
+  x.set_name(service->interface_name); // All groups and versions share the data.
+  return x;
+}
+
+/// Needs the right `read` for the name of the service, or for `table:NAME`.
+void read_stored(
+  const parts::rpc_context& in, const v1::StoredQuery& x,
+  const parts::answer<v1::StoredQuery>& to) {
+  auto query = checked_query(x);
+  if (!query)
+    return to.fail(query.error());
+  const auto name = (x.what() == v1::StoredQuery::TABLE ? "table:" : "") + query->name();
+  if (!permits(parts::rights_of(in.who, in.node->locator), actors::right::read, name))
+    return to.fail(fail(
+      ec::unauthorized,
+      fmt::format("the rights of {} do not include read={}", in.who, name)));
+  if (auto data = in.need<data_client_actor>(to))
+    std::make_shared<stored_reading>(in, std::move(data), std::move(*query), to)->begin();
+}
+
+// Shows stored values in the shell, as text and as JSON.
+
+using parts::json_text;
+using parts::tone;
+
+constexpr auto value_cell_bytes_max = std::size_t{100};
+
+/// JSON and tables cannot carry other texts. `json_text` puts U+FFFD in place of wrong bytes.
+bool is_unicode(std::string_view x) {
+  return json_text(x).find("\xef\xbf\xbd") == std::string::npos;
+}
+
+std::string cut_for_cell(std::string x) {
+  if (x.size() <= value_cell_bytes_max)
+    return x;
+  auto size = value_cell_bytes_max;
+  while ((static_cast<std::uint8_t>(x[size]) & 0xc0) == 0x80) // Within a character.
+    --size;
+  return x.substr(0, size) + "...";
+}
+
+std::string stored_json_of(const v1::StoredValue& x) {
+  return fmt::format(
+    R"({{"key":{},"key_hex":{},"version":{},"size":{},"value":{},"hex":{},"problem":{}}})",
+    json_text(x.key()), is_unicode(x.key()) ? "null" : json_text(to_hex(x.key())),
+    x.version(), x.size(), x.has_json() ? x.json() : "null",
+    x.has_json() ? "null" : json_text(to_hex(x.raw())),
+    x.has_json() ? "null" : json_text(x.problem()));
+}
+
+/// One line for each value. Long values are cut in the text.
+parts::shown view_page(const v1::StoredQuery::Reply& x, std::string when_empty) {
+  auto text = parts::empty_table(std::move(when_empty));
+  const auto items = troupe::join(x.items(), ",", stored_json_of);
+  for (const auto& item : x.items())
+    text.add(
+      {{"KEY", is_unicode(item.key())
+                 ? parts::table_cell{item.key()}
+                 : parts::table_cell{"0x" + to_hex(item.key()), tone::warning}},
+       {"VERSION", item.version()},
+       {">SIZE", parts::readable_bytes(static_cast<double>(item.size()))},
+       {"VALUE", item.has_json() ? parts::table_cell{cut_for_cell(item.json())}
+                                 : parts::table_cell{item.problem(), tone::warning}}});
+  if (!x.next().empty())
+    text.notes.push_back({"for more, add --cursor " + x.next(), tone::faint});
+  return {
+    fmt::format(R"({{"items":[{}],"next":{}}})", items, json_text(x.next())),
+    std::move(text)};
+}
+
+/// The whole value, indented.
+parts::shown view_value(const v1::StoredValue& x) {
+  auto text
+    = table_of_lines(x.has_json() ? parts::indented_json(x.json()) : to_hex(x.raw()));
+  if (!x.has_json())
+    text.rows.push_back({{x.problem(), tone::warning}});
+  text.rows.push_back(
+    {{fmt::format(
+        "version {}, {}", x.version(),
+        parts::readable_bytes(static_cast<double>(x.size()))),
+      tone::faint}});
+  return {stored_json_of(x), std::move(text)};
+}
+
+constexpr auto shell_page_size = std::uint32_t{50};
+constexpr auto table_mark = std::string_view{"table:"};
+
+// -- names
+
+bool is_first_of_its_name(const v1::TypesQuery::Reply& x, int index) {
+  return index == 0 || x.types(index - 1).name() != x.types(index).name();
+}
+
+template <bool Tables>
+std::vector<std::string> stored_names(const v1::TypesQuery::Reply& x, std::string_view) {
+  auto result = std::vector<std::string>{};
+  for (auto i = 0; i < x.types_size(); ++i)
+    if (const auto& name = x.types(i).name();
+        name.starts_with(table_mark) == Tables && is_first_of_its_name(x, i))
+      result.push_back(name.substr(Tables ? table_mark.size() : 0));
+  return result;
+}
+
+parts::shown view_stored_names(const v1::TypesQuery::Reply& x, const parts::invocation&) {
+  auto text = parts::empty_table("no program has declared entities or tables");
+  auto json = std::vector<std::string>{};
+  const auto add = [&](const std::string& name, const char* kind, const char* command) {
+    json.push_back(parts::json_object({{"name", name}, {"kind", kind}}));
+    text.add(
+      {{"NAME", name},
+       {"KIND", kind},
+       {"LIST IT WITH", fmt::format("{} {}", command, name), parts::tone::faint}});
+  };
+  for (const auto& name : stored_names<false>(x, {}))
+    add(name, "entity", "stored");
+  for (const auto& name : stored_names<true>(x, {}))
+    add(name, "table", "table");
+  return {"[" + troupe::join(json, ",") + "]", std::move(text)};
+}
+
+// -- values
+
+template <v1::StoredQuery::What What>
+expected<v1::StoredQuery> ask_stored(const parts::invocation& x) {
+  auto result = v1::StoredQuery{};
+  result.set_what(What);
+  result.set_name(x.arguments[0]);
+  if (x.arguments.size() > 1)
+    result.set_key(x.arguments[1]);
+  if (result.has_key() && What != v1::StoredQuery::ROWS && !x.flags.empty())
+    return fail(ec::invalid_argument, "the flags are for a list; leave them or KEY out");
+  result.set_prefix(x.value_of("--prefix"));
+  result.set_cursor(x.value_of("--cursor"));
+  auto count = shell_page_size;
+  if (x.has_flag("--count")) {
+    count = parse_number<std::uint32_t>(x.value_of("--count")).value_or(0);
+    if (count == 0 || count > storage::scan_rows_max)
+      return fail(
+        ec::invalid_argument,
+        fmt::format("--count takes a number from 1 to {}", storage::scan_rows_max));
+  }
+  result.set_count_max(count);
+  return result;
+}
+
+parts::shown
+view_listed(const v1::StoredQuery::Reply& x, const parts::invocation& typed) {
+  const auto* when_empty = typed.has_flag("--cursor")   ? "nothing more is stored"
+                           : typed.has_flag("--prefix") ? "no key begins like this"
+                                                        : "nothing is stored there";
+  return view_page(x, when_empty);
+}
+
+parts::shown
+view_one_or_page(const v1::StoredQuery::Reply& x, const parts::invocation& typed) {
+  return typed.arguments.size() > 1 && x.items_size() == 1 ? view_value(x.items(0))
+                                                           : view_listed(x, typed);
+}
+
+error run_stored(
+  const parts::rpc_context& in, const parts::invocation& x,
+  const parts::receiver<parts::shown>& done) {
+  if (!x.arguments.empty())
+    return parts::showing(ask_stored<v1::StoredQuery::STATES>, view_listed)(in, x, done);
+  if (!x.flags.empty())
+    return fail(ec::invalid_argument, "the flags need a SERVICE");
+  return parts::showing<v1::TypesQuery>(view_stored_names)(in, x, done);
+}
+
+} // namespace
+
+parts::part listing_part() {
+  const auto prefix = parts::flag{"--prefix", "TEXT"};
+  const auto count = parts::flag{"--count", "N"};
+  const auto cursor = parts::flag{"--cursor", "CURSOR"};
+  auto reading = parts::answering(read_stored);
+  reading.print = nullptr; // The log would call it a change, and show keys of users.
+  return {
+    .name = "listing",
+    .rpcs = {std::move(reading)},
+    .commands
+    = {{.name = "stored",
+        .parameters = {{"SERVICE", "entity"}},
+        .flags = {count, cursor},
+        .about = "list the entity types and tables, or the stored entities of a service",
+        .details = "Entities come in pages of 50, in no order. The last line of a page has "
+                   "the cursor of the next one.",
+        .run = run_stored},
+       {.name = "state",
+        .parameters = {{"SERVICE", "entity", true}, {"KEY", {}, true}},
+        .about = "show the stored state of an entity",
+        .run = parts::showing(ask_stored<v1::StoredQuery::STATES>, view_one_or_page)},
+       {.name = "rows",
+        .parameters = {{"SERVICE", "entity", true}, {"KEY", {}, true}},
+        .flags = {prefix, count, cursor},
+        .about = "list the rows of an entity",
+        .details = "Their keys are NAME/KEY, where NAME is that of a troupe::rows. They "
+                   "come in this order, in pages of 50.",
+        .run = parts::showing(ask_stored<v1::StoredQuery::ROWS>, view_listed)},
+       {.name = "table",
+        .parameters = {{"NAME", "table", true}, {"KEY"}},
+        .flags = {prefix, count, cursor},
+        .about = "list the rows of a table, or show one",
+        .details = "Rows come in pages of 50, in no order.",
+        .run = parts::showing(ask_stored<v1::StoredQuery::TABLE>, view_one_or_page)}},
+    .names
+    = {parts::names_from<v1::TypesQuery>("entity", stored_names<false>),
+       parts::names_from<v1::TypesQuery>("table", stored_names<true>)},
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,142 @@
+#include "router/actors/outbox/delivery_actor.hpp"
+
+#include "actors/engine/behavior.hpp"
+#include "registry/entries.hpp"
+#include "router/calls/external_calls_actor.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using delivery_interface = delivery_actor::extend_with<service_client_parts>;
+using delivery_listener = caf::typed_actor<caf::reacts_to<delivery_results>>;
+
+void tell_dispatcher(const caf::actor_addr& dispatcher, delivery_results x) {
+  caf::anon_send(caf::actor_cast<delivery_listener>(dispatcher), std::move(x));
+}
+
+class delivery_state {
+public:
+  static inline constexpr const char* name = "delivery";
+  using pointer = delivery_interface::stateful_pointer<delivery_state>;
+
+  struct tools {
+    const service_client_environment* environment;
+    std::string sender;
+    random_source random;
+    caf::actor_addr dispatcher; // Weak: the dispatcher holds this actor.
+  };
+
+  explicit delivery_state(pointer self) : self_{self} {}
+
+  void start(tools with) {
+    with_ = std::move(with);
+    calls_.emplace(
+      with_->environment, with_->sender, with_->random.fork(),
+      caf::actor_cast<service_client_parts>(self_));
+  }
+
+  void on(delivery_calls& x) {
+    const auto time_left = x.deadline - with_->environment->context->clock->now();
+    for (auto& each : x.all) {
+      each.request.deadline = std::max(time_left, duration::zero());
+      if (each.request.form == content_form::json)
+        call_with_json(each);
+      else
+        call(each);
+    }
+    report();
+  }
+
+  template <class Event>
+  void hear(Event& x) {
+    calls_->on(x);
+    report();
+  }
+
+  void tick(std::uint64_t number) {
+    calls_->tick(number);
+    report();
+  }
+
+private:
+  void call(delivery_call& x) {
+    const auto service = registry::parse_service_name(x.service);
+    if (!service)
+      return ended_.all.push_back({std::move(x.of), service.error()});
+    calls_->call_once(
+      to_string(*service), {}, std::move(x.request),
+      [this, of = std::move(x.of)](const expected<call_answer>& answer) mutable {
+        ended_.all.push_back({std::move(of), answer ? error{} : answer.error()});
+      });
+  }
+
+  // A client's call is stored as JSON if no provider could describe the service.
+  void call_with_json(delivery_call& x) {
+    if (!translator_)
+      translator_ = self_->spawn<caf::linked>(
+        make_external_calls, with_->environment, with_->sender, with_->random.fork());
+    auto what = external_call{
+      .service = std::move(x.service),
+      .method = std::move(x.request.method),
+      .content = std::move(x.request.content),
+      .key = x.of.row.key,
+      .deadline = x.request.deadline,
+      .attachments = std::move(x.request.attachments),
+      .trace = x.request.trace,
+      .from_outbox = true,
+      .id = x.request.id};
+    auto done = [to = with_->dispatcher, of = x.of](const external_answer& answer) {
+      tell_dispatcher(to, delivery_results{{delivery_result{of, answer.why}}});
+    };
+    self_->send(translator_, external_request{std::move(what), std::move(done)});
+  }
+
+  void report() {
+    if (!ended_.all.empty())
+      tell_dispatcher(with_->dispatcher, std::exchange(ended_, {}));
+  }
+
+  pointer self_;
+  std::optional<tools> with_;
+  delivery_results ended_;
+  std::optional<service_client> calls_;
+  external_calls_actor translator_; // Null until it is needed.
+};
+
+delivery_interface::behavior_type
+make_delivery(delivery_state::pointer self, delivery_state::tools with) {
+  actors::install_defaults(self, with.environment->context);
+  auto* state = &self->state;
+  state->start(std::move(with));
+  return {
+    [state](delivery_calls& x) { state->on(x); },
+    [state](send_held x) { state->hear(x); },
+    [state](result_batch& x) { state->hear(x); },
+    [state](invocation_result& x) { state->hear(x); },
+    [state](const routes_changed& x) { state->hear(x); },
+    [state](const provider_lost& x) { state->hear(x); },
+    [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
+  };
+}
+
+} // namespace
+
+delivery_actor spawn_delivery(
+  caf::scheduled_actor* dispatcher, const service_client_environment* environment,
+  const std::string& sender, random_source random) {
+  return dispatcher->spawn<caf::linked>(
+    make_delivery,
+    delivery_state::tools{environment, sender, random, dispatcher->address()});
+}
+
+} // namespace troupe::router

@@ -1,0 +1,64 @@
+#include "router/actors/outbox/outbox_config.hpp"
+
+#include <algorithm>
+
+namespace troupe::router {
+
+using namespace std::chrono_literals;
+
+const std::vector<config_key>& outbox_config::keys() {
+  using c = outbox_config;
+  constexpr auto key = config_section<c>{"outbox"};
+  static const auto result = std::vector{
+    key(
+      "deadline", &c::deadline, {10ms, 1h},
+      "Time limit of one attempt to deliver a message that an entity has stored."),
+    key(
+      "retry_after", &c::retry_after, {10ms, 1h},
+      "Pause before the second attempt. It doubles with each further one."),
+    key(
+      "retry_after_max", &c::retry_after_max, {10ms, 24h},
+      "Longest pause between two attempts. Shorter delivers sooner after a long failure, "
+      "longer spares the services that fail."),
+    key(
+      "call_retention", &c::call_retention, {1s, 365 * 24h},
+      "How long a failed call of a service with cluster=failback is repeated. Afterwards it is "
+      "set aside."),
+    key(
+      "failing_max", &c::failing_max, {10ms, 365 * 24h},
+      "How long a message is repeated whose method throws an exception or fails for good. "
+      "Afterwards it is set aside. Time in which the receiver is down or busy does not count. "
+      "Shorter lets later messages go on sooner, longer outlasts more trouble of a receiver. "
+      "Keep it above service.retention, for which a provider remembers a failure."),
+    key(
+      "missing_max", &c::missing_max, {10ms, 365 * 24h},
+      "The same for a message whose method the providers lack, or whose call a rule forbids. "
+      "Longer leaves more time to upgrade the service or to change the rule."),
+    key(
+      "failed_retention", &c::failed_retention, {1s, 365 * 24h},
+      "How long a message that was set aside is kept. Longer leaves more time to retry it, "
+      "shorter needs less disk space."),
+    key(
+      "alert_after", &c::alert_after, {1s, 365 * 24h},
+      "Age of a waiting message that raises the alert messages_waiting. Shorter warns sooner, "
+      "longer stays quiet while a service restarts."),
+    key(
+      "under_way_max", &c::under_way_max, {1, 100'000},
+      "Messages of one shard that are delivered to one service at the same time. Larger is faster "
+      "if the services answer slowly, smaller protects them."),
+    key(
+      "messages_max", &c::messages_max, {10, 10'000'000},
+      "Messages of one shard in the memory of its master. More of them wait on disk."),
+    key("bytes_max", &c::bytes_max, {mib(1), gib(16)}, "Memory for these messages."),
+  };
+  return result;
+}
+
+duration outbox_config::pause_after(std::uint32_t failures) const {
+  auto result = duration{retry_after};
+  for (auto i = 1U; i < failures && result < retry_after_max; ++i)
+    result *= 2;
+  return std::min(result, duration{retry_after_max});
+}
+
+} // namespace troupe::router

@@ -1,8 +1,0 @@
-troupe_library(NAME router_listing
-  LEVEL 1
-  SOURCES
-    app_listings_wire.cpp
-    listing.proto
-  COLD
-    listing_part.cpp
-  DEPS troupe::router_entities troupe::router_types)

@@ -1,0 +1,6 @@
+troupe_test(RING unit
+  SOURCES
+    failed_messages_test.cpp
+    outbox_model_test.cpp
+    outbox_queue_test.cpp
+  DEPS troupe::router_actors_entities)
