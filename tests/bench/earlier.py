@@ -74,7 +74,9 @@ class AgainstEarlier(Bars):
 
 
 def program_of(build: Path, name: str) -> Path:
-    """The program `troupe` alone may stand for its build directory."""
+    """The program `troupe` alone, or a folder of programs, may stand for a build directory."""
+    if (in_folder := build / Path(name).name).is_file():
+        return in_folder
     return build if build.is_file() and name == "bin/troupe" else build / name
 
 

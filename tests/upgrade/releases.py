@@ -71,6 +71,10 @@ RELEASES = {x.number: x for x in (
         # Otherwise it compiles the 154 sources that have mutants one by one.
         edits=(Edit("cmake/troupe_batches.cmake",
                     " AND NOT path IN_LIST TROUPE_BROKEN_SOURCES", ""),)),
+    # Optimised as it was shipped, because `make bench EARLIER=DIR` compares with it.
+    Release(
+        "0.4", "14e2446ead93ed51fc2734ef3c4f9d9f7cd67963",
+        ("bin/troupe", "bin/mall", "tests-bin/till_app", "tests-bin/service_bench")),
 )}
 
 

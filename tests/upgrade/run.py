@@ -2,7 +2,7 @@
 """Runs the integration scripts that need an earlier release.
 
 Releases that the cache lacks are built first. The scripts run one at a time, because most keep a
-cluster of unoptimised nodes under load. A script that skips anything fails.
+cluster under load. A script that skips anything fails.
 """
 
 import argparse
@@ -56,6 +56,14 @@ RUNS = (
     Run("recovery_test", "0.3", "EARLIER_TROUPE", "troupe"),
     Run("upgrade_test", "0.2", "EARLIER_TROUPE", "troupe"),
     Run("upgrade_test", "0.3", "EARLIER_TROUPE", "troupe"),
+    Run("messages_upgrade_test", "0.4", "EARLIER_TILL", "till_app", ("tests-bin/till_app",)),
+    Run("replies_upgrade_test", "0.4", "EARLIER_BENCH", "service_bench",
+        ("tests-bin/service_bench",)),
+    Run("calls_upgrade_test", "0.4", "EARLIER_BENCH", "service_bench",
+        ("tests-bin/service_bench",)),
+    Run("saga_outage_test", "0.4", "EARLIER_TROUPE", "troupe", cases="upgrade"),
+    Run("recovery_test", "0.4", "EARLIER_TROUPE", "troupe"),
+    Run("upgrade_test", "0.4", "EARLIER_TROUPE", "troupe"),
 )
 
 
@@ -76,6 +84,7 @@ def failure_of(run: Run, build: Path) -> str | None:
         os.chmod(folder, 0o755)  # Database servers may run as another user.
         variables = os.environ | {
             run.variable: str(releases.program(RELEASES[run.release], run.earlier_program)),
+            "EARLIER_RELEASE": run.release,  # 0.1 to 0.3 all print the same version.
             "TROUPE_PROGRAM": str(build / "bin/troupe"),
             "TROUPE_TEST_PROGRAMS": str(build / "tests-bin"),
             "CI": "true",  # Makes a skip a failure.
@@ -108,16 +117,16 @@ def run_all(runs: list[Run], build: Path) -> int:
         print(f"{'FAILED' if failure else 'passed'} {time.monotonic() - begin:5.0f} s  {run}"
               + (f": {failure}" if failure else ""), flush=True)
         if failure:
-            failed.append(run.script)
-    if failed:
-        print("to repeat:", sys.argv[0], build, *dict.fromkeys(failed))
+            failed.append(run)
+    for run in failed:
+        print("to repeat:", sys.argv[0], build, "--from", run.release, run.script)
     print(f"{len(runs) - len(failed)} passed, {len(failed)} failed")
     return 1 if failed else 0
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, usage=(
-        "%(prog)s BUILD_DIR [--jobs N] [SCRIPT...]\n"
+        "%(prog)s BUILD_DIR [--jobs N] [--from NUMBER] [SCRIPT...]\n"
         "       %(prog)s --build-only [NUMBER...] [--jobs N]"))
     parser.add_argument("build", metavar="BUILD_DIR", type=Path, nargs="?",
                         help="has the programs of the current tree")
@@ -125,13 +134,15 @@ def main() -> int:
                         help="such as upgrade_test; all by default")
     parser.add_argument("--jobs", metavar="N", type=int, default=len(os.sched_getaffinity(0)),
                         help="compilers at a time; one for each core by default")
+    parser.add_argument("--from", metavar="NUMBER", dest="release", choices=list(RELEASES),
+                        help="only the upgrades from this release")
     parser.add_argument("--build-only", metavar="NUMBER", nargs="*", choices=list(RELEASES),
                         help="builds these releases, or all, and runs no script")
     options = parser.parse_intermixed_args()
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
     if options.build_only is not None:
-        if options.scripts:
+        if options.scripts or options.release:
             parser.error("--build-only runs no script")
         releases.provide([RELEASES[x] for x in options.build_only or RELEASES], options.jobs)
         return 0
@@ -142,7 +153,9 @@ def main() -> int:
     wanted = [Path(x).stem for x in options.scripts] or list(known)
     if unknown := [x for x in wanted if x not in known]:
         parser.error(f"unknown script {', '.join(unknown)}; there are {', '.join(known)}")
-    runs = [x for x in RUNS if x.script in wanted]
+    runs = [x for x in RUNS if x.script in wanted and options.release in (None, x.release)]
+    if not runs:
+        parser.error(f"none of these scripts upgrades from {options.release}")
     build = options.build.resolve()
     needs = sorted({path for x in runs for path in ("bin/troupe", *x.needs)})
     if missing := [Path(x).name for x in needs if not (build / x).is_file()]:

@@ -1,7 +1,7 @@
 """The wallets of the ticket shop are exact after a long outage, and after an upgrade.
 
 Buyers pay for seats that they do not hold, so each payment must be refunded once. The cases of
-upgrades exist if EARLIER_TROUPE is the path of release 0.3, as in `make test-upgrade`."""
+upgrades exist if EARLIER_TROUPE is the path of release 0.3 or later, as in `make test-upgrade`."""
 
 import contextlib
 import itertools

@@ -55,8 +55,9 @@ class Routes(Probe):
     needs = Needs.NODE
 
     def write(self, version: int) -> None:
-        # The comment needs two pieces, which earlier releases lack.
-        comment = "" if "EARLIER_TROUPE" in os.environ else "#" + os.urandom(50_000).hex()
+        # The comment needs two pieces, which release 0.3 lacks.
+        has_pieces = os.environ.get("EARLIER_RELEASE") != "0.3"
+        comment = "#" + os.urandom(50_000).hex() if has_pieces else ""
         self.world.ask(1, "front set", ROUTES.format(version=version, pages=PAGES) + comment)
 
     def check(self, node: int) -> None:

@@ -2,7 +2,7 @@
 
 After each event, each probe of recovery/ asks its parts on each node, and then writes its next
 version. The upgrade begins with EARLIER_TROUPE, as in `make test-upgrade`, or else with the same
-program."""
+program. EARLIER_RELEASE is the number of that release."""
 
 import base64
 import contextlib

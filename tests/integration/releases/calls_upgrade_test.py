@@ -1,6 +1,7 @@
-"""A node of 0c2b9207 and one of today's program call each other, many calls at a time.
+"""A node of an earlier release and one of today's program call each other, many calls at a time.
 
-`make test-upgrade` runs it. EARLIER_BENCH is the path of `service_bench` of 0c2b9207."""
+`make test-upgrade` runs it. EARLIER_BENCH is the path of `service_bench` of that release, and
+EARLIER_RELEASE its number."""
 
 import http.client
 import json
@@ -15,6 +16,7 @@ from integration.lib import PROGRAMS, TIMEOUT, BareNodes, main, run_program
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_BENCH", ""))
 CURRENT = os.path.realpath(PROGRAMS / "service_bench")
+HAS_BATCHES = os.environ.get("EARLIER_RELEASE") != "0.2"
 CALLS = 5_000
 DRIVER, ECHO = 1, 2
 
@@ -49,24 +51,30 @@ class CallsUpgradeTest(unittest.TestCase):
         self.assertEqual(int(json.loads(ended.stdout)["reply"]["failures"]), 0)
         return frames_out(self.nodes.http(DRIVER)) - before
 
-    def test_only_two_current_nodes_use_batches(self):
+    def check_mixed_calls(self, shell):
+        if HAS_BATCHES:
+            self.assertLess(self.frames_for_calls(shell), CALLS / 2)
+        else:
+            self.assertGreaterEqual(self.frames_for_calls(shell), CALLS)
+
+    def test_batches_are_used_if_both_nodes_have_them(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.nodes = self.enterContext(BareNodes(folder, 3))
         for number in self.nodes.numbers:
             self.start(CURRENT if number == DRIVER else EARLIER, number)
         for number in self.nodes.numbers:
             self.nodes.wait_until_served(number)
-        self.assertGreaterEqual(self.frames_for_calls(EARLIER), CALLS)
+        self.check_mixed_calls(EARLIER)
         self.replace(CURRENT, ECHO)
         self.assertLess(self.frames_for_calls(CURRENT), CALLS / 2)
         self.replace(EARLIER, ECHO)  # The driver's link has known version 3.
-        self.assertGreaterEqual(self.frames_for_calls(CURRENT), CALLS)
+        self.check_mixed_calls(CURRENT)
         self.replace(CURRENT, ECHO)
         self.replace(EARLIER, DRIVER)
-        self.assertGreaterEqual(self.frames_for_calls(CURRENT), CALLS)
+        self.check_mixed_calls(CURRENT)
 
 
 if __name__ == "__main__":
     if not os.path.isfile(EARLIER):
-        sys.exit("set EARLIER_BENCH to a service_bench of 0c2b9207")
+        sys.exit("set EARLIER_BENCH to the service_bench of an earlier release")
     sys.exit(main())

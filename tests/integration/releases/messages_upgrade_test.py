@@ -1,7 +1,7 @@
 """Entities send each other messages while their cluster is upgraded node by node.
 
 `make test-upgrade` runs it. EARLIER_TILL is the path of a program with the services Item and
-Account of till_app.cpp, built with the libraries of 0c2b9207."""
+Account of till_app.cpp, built with the libraries of an earlier release."""
 
 import http.client
 import itertools
@@ -101,5 +101,5 @@ class MessagesUpgradeTest(BackedUpTest):
 
 if __name__ == "__main__":
     if not os.path.isfile(EARLIER):
-        sys.exit("set EARLIER_TILL to a till_app of 0c2b9207")
+        sys.exit("set EARLIER_TILL to the till_app of an earlier release")
     sys.exit(main())

@@ -1,6 +1,6 @@
 """Calls of entities without a key count once, while nodes are killed, upgraded and downgraded.
 
-`make test-upgrade` runs it. EARLIER_BENCH is the path of `service_bench` of 0c2b9207."""
+`make test-upgrade` runs it. EARLIER_BENCH is the path of `service_bench` of an earlier release."""
 
 import http.client
 import json
@@ -88,5 +88,5 @@ class RepliesUpgradeTest(unittest.TestCase):
 
 if __name__ == "__main__":
     if not os.path.isfile(EARLIER):
-        sys.exit("set EARLIER_BENCH to a service_bench of 0c2b9207")
+        sys.exit("set EARLIER_BENCH to the service_bench of an earlier release")
     sys.exit(main())
