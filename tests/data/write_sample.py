@@ -176,8 +176,21 @@ def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> N
             sys.exit(f"{options.refused_by} has not refused the directory")
 
 
+def kill_after_delivery(nodes: BareNodes, buyer: str) -> None:
+    """The outbox deletes two executed messages up to 100 ms later. A shell would be too slow."""
+    request = json.dumps({"buyer": buyer})
+    with Connection(nodes.resp(1)) as client:
+        client.command("CALL", "till.Sender", "Send", request)
+        read = ("CALL", "till.Receiver", "Read", request)
+        wait_until(lambda: json.loads(client.command(*read))["sold"] == 2, "two executed messages")
+        nodes.kill(1)
+
+
 def node_with_messages(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> None:
-    """The messages of ann have failed. Those of bob wait, and his timers are due in an hour."""
+    """The messages of ann have failed. Those of bob wait, and his timers are due in an hour.
+
+    With --receipts, two messages of dan are executed and deleted. Four of eve wait, of which her
+    receiver has executed the first two."""
     def ask(command: str) -> str:
         return succeed(options.program, "shell", "--connect", nodes.link(1), "--json",
                        "-c", command)
@@ -192,10 +205,21 @@ def node_with_messages(nodes: BareNodes, writer: Writer, options: argparse.Names
     serve("TILL_RECEIVERS")
     writer.write(nodes.resp(1), "first")
     ask('call till.Sender Offend {"buyer": "ann"}')
-    wait_until(lambda: len(json.loads(ask("outbox failed"))) == 2 and not json.loads(ask("outbox")),
-               "two failed messages")
-    nodes.stop(1)
+    if options.receipts:
+        ask('call till.Sender Send {"buyer": "dan"}')
+    kept = 1 if options.receipts else 2  # 0.4 keeps no refused message that has a failure method.
+    wait_until(lambda: len(json.loads(ask("outbox failed"))) == kept
+               and not json.loads(ask("outbox")), "the failed messages")
+    if options.receipts:
+        time.sleep(1)  # Otherwise eve's messages could be deleted together with earlier ones.
+        kill_after_delivery(nodes, "eve")
+    else:
+        nodes.stop(1)
     serve("TILL_SENDERS")
+    if options.receipts:
+        wait_until(lambda: len(json.loads(ask("outbox"))) == 2,
+                   "the executed messages were deleted before the kill; try again")
+        ask('call till.Sender Send {"buyer": "eve"}')
     writer.write(nodes.resp(1), "second")
     for method in ["Send"] * 5 + ["Offend", "Remind"]:
         ask(f'call till.Sender {method} {{"buyer": "bob", "ms": 3600000}}')
@@ -287,6 +311,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--three-killed", action="store_true", help="three nodes, during a sale")
     parser.add_argument("--lost-records", action="store_true", help="three nodes, after a replay")
     parser.add_argument("--messages", action="store_true", help="till_app: messages and timers")
+    parser.add_argument("--receipts", action="store_true", help="with --messages, since 0.4")
     parser.add_argument("--hashes", action="store_true", help="the release has hashes")
     parser.add_argument("--patches", action="store_true", help="of format level 3; kills the node")
     parser.add_argument("--collections", action="store_true", help="of format level 4")

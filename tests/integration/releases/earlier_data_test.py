@@ -4,10 +4,11 @@ import json
 import os
 import sys
 import time
+from functools import partial
 from unittest import mock
 
-from integration.lib import (MALL, PROGRAMS, TROUPE, Connection, environment, main, troupe,
-                             wait_until)
+from integration.lib import (MALL, PROGRAMS, TROUPE, Connection, environment, main, metric_values,
+                             troupe, wait_until)
 from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
 from integration.releases.data_samples import SAMPLES, SampleTest
 
@@ -16,9 +17,10 @@ class EarlierDataTest(SampleTest):
     def test_each_sample_has_a_case(self):
         self.assertEqual(
             sorted(str(x.relative_to(SAMPLES)) for x in SAMPLES.glob("*/*.tar.xz")),
-            ["0c2b9207/one-node.tar.xz", "2ac48d97/one-node.tar.xz", "2d855e48/one-node.tar.xz",
-             "357aeb56/lost-records.tar.xz", "4cff9560/messages.tar.xz", "652a81e5/one-node.tar.xz",
-             "7d9aa6a/one-node.tar.xz", "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
+            ["0c2b9207/one-node.tar.xz", "14e2446e/receipts.tar.xz", "2ac48d97/one-node.tar.xz",
+             "2d855e48/one-node.tar.xz", "357aeb56/lost-records.tar.xz", "4cff9560/messages.tar.xz",
+             "652a81e5/one-node.tar.xz", "7d9aa6a/one-node.tar.xz", "7d9aa6a/three-killed.tar.xz",
+             "a14a56d/one-node.tar.xz"])
 
     def test_a_node_of_7d9aa6a_is_migrated_after_a_refused_start(self):
         nodes = self.unpack(SAMPLES / "7d9aa6a" / "one-node")
@@ -44,30 +46,58 @@ class EarlierDataTest(SampleTest):
         self.start_and_check(self.unpack(SAMPLES / "2ac48d97" / "one-node"), MALL)
 
     def test_timers_and_waiting_and_failed_messages_open(self):
+        self.deliver_messages(self.unpack(SAMPLES / "4cff9560" / "messages"), kept_with_undo=1)
+
+    def test_messages_with_receipts_take_effect_once(self):
+        """The receiver of eve has executed two of her four waiting messages."""
+        nodes = self.unpack(SAMPLES / "14e2446e" / "receipts")
+        link = nodes.link(1)
+
+        def waiting():
+            return [x for x in self.ask(link, "outbox") if x["to"] == "till.Receiver.Take"]
+
+        def swept():
+            return metric_values(nodes.http(1), "troupe_router_outbox_receipts_deleted_total")[0]
+
+        # Without receivers, the sweep comes before the delivery. It must keep the receipts of eve.
+        self.start_till(nodes, hours=2, TILL_SENDERS="1")
+        wait_until(lambda: len(waiting()) == 14, "ten messages of bob, and four of eve")
+        wait_until(lambda: swept() >= 3, "the sweep of one receipt of ann, and two of dan")
+        nodes.kill(1)
+        self.deliver_messages(nodes, kept_with_undo=0)
+        books = [self.read_till(link, "Receiver", x) for x in ("dan", "eve")]
+        self.assertEqual([(x["sold"], x["confirmed"]) for x in books], [(2, 2), (4, 4)])
+
+    def start_till(self, nodes, hours, **variables):
         if FAKETIME is None:
             self.skipTest("libfaketime is not installed")
-        nodes = self.unpack(SAMPLES / "4cff9560" / "messages")
-        # Two hours after the writing, the timers are due, and no failed message has expired.
-        offset = int((self.folder / "written").read_text(encoding="utf-8")) + 7200 - time.time()
+        # Hours after the writing, timers and sweeps are due, and no failed message has expired.
+        written = int((self.folder / "written").read_text(encoding="utf-8"))
+        offset = written + 3600 * hours - time.time()
         with mock.patch.dict(
                 os.environ, WITHOUT_DEADLOCK, LD_PRELOAD=str(FAKETIME), FAKETIME=f"{offset:+.0f}",
                 FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0",
-                NO_FAKE_STAT="1", TILL_RECEIVERS="1"):
+                NO_FAKE_STAT="1", **variables):
             nodes.start(PROGRAMS / "till_app", 1)
         nodes.wait_until_served(1)
+
+    def read_till(self, link, service, buyer):
+        request = json.dumps({"buyer": buyer})
+        return self.ask(link, f"call till.{service} Read {request}")["reply"]
+
+    def deliver_messages(self, nodes, kept_with_undo):
+        """Before 0.4, a refused message was kept although it had a failure method."""
+        self.start_till(nodes, hours=3, TILL_RECEIVERS="1")
         link = nodes.link(1)
         self.check_contents(link, nodes.resp(1))
-
-        def read(service, buyer):
-            request = json.dumps({"buyer": buyer})
-            return self.ask(link, f"call till.{service} Read {request}")["reply"]
-
-        wait_until(lambda: len(self.ask(link, "outbox failed")) >= 4
+        read = partial(self.read_till, link)
+        wait_until(lambda: len(self.ask(link, "outbox failed")) >= 3 + kept_with_undo
                    and read("Sender", "bob")["charged"] >= 3
                    and not self.ask(link, "outbox"), "all messages and timers")
         self.assertEqual(
             sorted((x["to"], x["failure_method"]) for x in self.ask(link, "outbox failed")),
-            [("till.Receiver.Refuse", "")] * 2 + [("till.Receiver.Refuse", "till.Sender.Undo")]
+            [("till.Receiver.Refuse", "")] * 2
+            + [("till.Receiver.Refuse", "till.Sender.Undo")] * kept_with_undo
             + [("till.Sender.Refuse", "till.Sender.Undo")])
         self.assertEqual([read("Sender", x)["charged"] for x in ("ann", "bob")], [1, 3])
         self.assertEqual([read("Receiver", "bob")[x] for x in ("sold", "confirmed")], [10, 10])
