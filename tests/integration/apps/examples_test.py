@@ -9,10 +9,9 @@ from pathlib import Path
 
 from integration.apps.app_builds import cached_below
 from integration.lib import LONG, ROOT, LocalClusterTest, Process, main, run_program, wait_until
+from integration.releases.released_examples import RELEASES, files_of, unpack
 
 EXAMPLES = ROOT / "examples"
-# The names of its files end with .copy, so that no tool takes them for sources, and changes them.
-RELEASED = ROOT / "tests/data/0c2b9207/examples"
 
 VISITS = 1_000
 ORDERS = 300
@@ -39,11 +38,6 @@ int main(int, char** argv) {
 """
 
 
-def files_of(folder):
-    return {path.relative_to(folder): path.read_bytes()
-            for path in folder.rglob("*") if path.is_file()}
-
-
 class Examples(LocalClusterTest):
     def run_tool(self, *command):
         return self.succeeds(run_program(*command, timeout=1150, env=os.environ))
@@ -52,6 +46,8 @@ class Examples(LocalClusterTest):
         """Builds an example, runs its own tests, and returns the folder of its programs."""
         package, source, built = (self.folder / x for x in ("package", name, f"{name}-build"))
         self.run_tool("cmake", "--install", Path.cwd(), "--prefix", package)
+        for folder in source, built:  # Of another release.
+            shutil.rmtree(folder, ignore_errors=True)
         shutil.copytree(origin / name, source)
         for file, text in (more_files or {}).items():
             (source / file).write_text(text, encoding="utf-8")
@@ -61,7 +57,8 @@ class Examples(LocalClusterTest):
         self.run_tool("cmake", "-S", source, "-B", built, f"-DCMAKE_PREFIX_PATH={package}",
                       "-DCMAKE_CXX_COMPILER=g++", *cached_below(self.folder), *options)
         self.run_tool("cmake", "--build", built, "-j", 2)
-        self.run_tool("ctest", "--test-dir", built, "--no-tests=error", "--output-on-failure")
+        if any(source.glob("*_test.cpp")):
+            self.run_tool("ctest", "--test-dir", built, "--no-tests=error", "--output-on-failure")
         return built
 
     def start(self, program):
@@ -203,16 +200,19 @@ class Examples(LocalClusterTest):
         lines = b"".join(x.read_bytes() for x in files).splitlines()
         self.assertLessEqual(len(lines), 200)
 
-    def test_the_examples_of_a_release_still_build(self):
-        """Those that have not changed since are built by the other cases."""
-        released = shutil.copytree(RELEASED, self.folder / "released")
-        for file in list(released.rglob("*.copy")):
-            file.rename(file.with_suffix(""))
-        self.assertEqual(sorted(x.name for x in released.iterdir()), ["hello", "orders", "visits"])
-        for old in released.iterdir():
-            with self.subTest(old.name):
-                if files_of(old) != files_of(EXAMPLES / old.name):
-                    self.build(old.name, origin=released)
+    def test_the_examples_of_each_release_still_build(self):
+        """Builds each version once. Other cases and tests build those of today."""
+        known = [files_of(x) for x in EXAMPLES.iterdir()]
+        for release in RELEASES:
+            origin = unpack(release, self.folder) / "examples"
+            apps = sorted(x.parent.name for x in origin.glob("*/CMakeLists.txt"))
+            self.assertIn("hello", apps)
+            for name in apps:
+                if (files := files_of(origin / name)) not in known and (LONG or name != "shop"):
+                    known.append(files)
+                    with self.subTest(f"{name} of {release}"):
+                        print("building", name, "of", release, flush=True)
+                        self.build(name, origin=origin)
 
     def test_services_that_cannot_be_generated(self):
         for method, why in (
