@@ -1,7 +1,9 @@
 troupe_library(NAME router_actors_entities
   SOURCES
     activation.cpp
+    call_kind.cpp
     config.cpp
+    entity_call.cpp
     active_entity.cpp
     entity_host_wire.cpp
     entity_options_wire.cpp

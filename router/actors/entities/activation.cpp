@@ -38,8 +38,8 @@ std::string describe(const entity_name& x) {
 
 void activation::round::add(const entity_call& call, entity_result&& result) {
   auto& from = result.changes;
-  const auto has_changes = !result.failed && !from.empty();
-  if (has_changes) {
+  const auto keeps_reply = call.stores_reply(result);
+  if (result.has_changes()) {
     changes = true;
     bytes += from.state ? from.state->size() : 0;
     for (auto& [key, value] : from.rows) {
@@ -53,10 +53,6 @@ void activation::round::add(const entity_call& call, entity_result&& result) {
     }
   }
   bytes += result.reply.size();
-  // An earlier attempt may still be on its way to the shard. The write prevents it.
-  const auto keeps_reply
-    = !result.temporary
-      && (call.idempotent ? (call.keyed && has_changes) || (call.sender && result.is_refusal) : has_changes || call.repeated);
   changes = changes || keeps_reply;
   calls.push_back({call, std::move(result.reply), keeps_reply});
 }
@@ -84,7 +80,7 @@ activation::output activation::call(entity_call x, time_point now) {
     return out;
   }
   known_.insert(x.id);
-  const auto may_be_stored = x.repeated && (!x.idempotent || x.keyed || x.sender);
+  const auto may_be_stored = x.needs_lookup();
   waiting_.push_back({std::move(x), may_be_stored});
   run_next(out, now);
   return out;
@@ -123,7 +119,7 @@ activation::output activation::ended(entity_result x, time_point now) {
     ended_.add(call, std::move(x));
     // A client may use its key again after the retention. Those messages are new ones, but
     // their receivers may still have the receipts of these.
-    if (call.keyed && !call.sender)
+    if (call.kind == call_kind::client_key)
       for (auto i = first_message; i < ended_.messages.size(); ++i)
         ended_.messages[i].from.number += surroundings_->wall_ms() << 20U;
     alone_ -= std::min<std::size_t>(alone_, 1);
@@ -252,7 +248,7 @@ bool activation::burst_goes_on() const {
   return !running_ && !waiting_.empty() && waiting_.front().call.after && !round_is_full()
          && !is_erasing() && run_time_.value() < quick_run_max
          && std::ranges::all_of(
-           ended_.calls, [](const auto& x) { return x.call.is_message; });
+           ended_.calls, [](const auto& x) { return x.call.kind == call_kind::message; });
 }
 
 // The method may wait for something that the messages before it cause.
@@ -310,26 +306,26 @@ void activation::write_round(output& out) {
 // If the write fails, the copy is dropped, and with it what is changed here.
 void activation::keep_replies(entity_write& to, const reply_terms& terms) {
   auto& recent = copy_->replies;
-  auto has_trimmed_calls = false;
+  auto has_recent_replies = false;
   for (const auto& x : sent_->calls)
-    if (x.keeps_reply && x.call.is_trimmed()) {
+    if (x.keeps_reply && x.call.place() == reply_place::recent) {
       recent.trim(x.call.id.caller, x.call.answered_below, to.trimmed);
-      has_trimmed_calls = true;
+      has_recent_replies = true;
     } else if (x.keeps_reply) {
       to.replies.emplace_back(x.call.id, x.reply);
-      if (x.call.sender)
+      if (x.call.place() == reply_place::receipt)
         to.senders.emplace(x.call.id, x.call.sender);
     }
-  if (!has_trimmed_calls)
+  if (!has_recent_replies)
     return;
   recent.drop_expired(terms);
   const auto had_all_repeats = recent.has_all_repeats();
   for (const auto& [call, text, keeps_reply] : sent_->calls) {
-    if (!keeps_reply || !call.is_trimmed())
+    if (!keeps_reply || call.place() != reply_place::recent)
       continue;
-    if (call.repeated || !had_all_repeats) // Another attempt may have left only a row.
+    if (call.is_retry || !had_all_repeats) // Another attempt may have left only a row.
       to.unanswered.push_back(call.id);
-    if (!recent.add(call.id, call.answered_below, call.repeated, text, terms))
+    if (!recent.add(call.id, call.answered_below, call.is_retry, text, terms))
       to.overflow.emplace_back(call.id, text);
   }
   to.recent = recent.encode();
@@ -385,7 +381,7 @@ bool activation::answer_instead(output& out, waiting_call& x) {
 /// The same by what `known` says. If it names a row, lets the call look that up once.
 bool activation::answer_from(output& out, const recent_replies& known, waiting_call& x) {
   using verdict = recent_replies::verdict;
-  if (!x.call.is_trimmed())
+  if (x.call.place() != reply_place::recent)
     return false;
   const auto found = known.look_up(x.call.id);
   if (found.what == verdict::kept) {
@@ -420,7 +416,7 @@ bool activation::overtakes(const entity_call& x) const {
 }
 
 void activation::note_stored(const entity_call& x) {
-  if (!x.is_message)
+  if (x.kind != call_kind::message)
     return;
   if (stored_messages_.size() == 4 * round_calls_max)
     stored_messages_.erase(
@@ -431,7 +427,8 @@ void activation::note_stored(const entity_call& x) {
 void activation::start_fetch(output& out) {
   fetching_ = fetch{!copy_, {}, time_point::min()};
   for (auto& x : waiting_) {
-    x.may_be_stored |= !copy_ && x.call.sender; // A lookup holds for one copy.
+    // The lookup of a receipt holds for one copy.
+    x.may_be_stored |= !copy_ && x.call.place() == reply_place::receipt;
     fetching_->deadline = std::max(fetching_->deadline, x.call.deadline);
     if (x.may_be_stored)
       fetching_->calls.push_back(x.call.id);
@@ -459,7 +456,7 @@ activation::output activation::fetched(
     if (found == known.end())
       return false;
     x.may_be_stored = false;
-    if (x.call.sender && !horizon_)
+    if (x.call.place() == reply_place::receipt && !horizon_)
       horizon_ = state.horizon;
     if (!found->second && may_be_late(x.call, state.horizon)) {
       late.push_back(x.call); // Other calls do not wait for its sender's shard.
@@ -530,7 +527,7 @@ activation::output activation::fetch_failed(const error& why, time_point now) {
     // An earlier attempt may have counted, so nobody must be told that nothing was done.
     reply(
       out, x.call.id,
-      x.call.repeated ? fail(ec::deadline_exceeded, sentence_of(why)) : why);
+      x.call.may_have_run() ? fail(ec::deadline_exceeded, sentence_of(why)) : why);
     return true;
   });
   send_round(out);

@@ -11,10 +11,8 @@
 /// reruns its calls. Read-only calls check the state's version before they reply.
 ///
 /// The reply to a call that must not be executed twice is stored with its changes. If the
-/// call comes again, to this node or to another one, it gets that reply. It is one of the
-/// `recent_replies` if its caller says which calls have ended, and a row otherwise.
-/// If a job or an outbox (durable message queue) repeats the call, that row is a *receipt*, which
-/// is kept until the sender has deleted the call (`receipts.hpp`).
+/// call comes again, to this node or to another one, it gets that reply. `call_kind.hpp` says
+/// which replies are stored, and where.
 ///
 /// A call that erases the entity ends its *round*, the calls that share one write. The write of
 /// that round deletes the first page of the entity's rows. If more are left, further writes delete

@@ -1,10 +1,8 @@
-/// Plain values for calls to entities, and for their changes. An entity is a persistent actor with
-/// a key, such as one item of a shop; its state is a row in the key's shard. Entities send messages
-/// through the *outbox*, a durable queue. Replies are stored so that retries do not run twice: in
-/// one shared row of `recent_replies`, or in a row each.
+/// Plain values for calls to entities, and for their changes.
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/actors/entities/call_kind.hpp"
 #include "router/actors/entities/recent_replies.hpp"
 #include "router/actors/outbox/receipts.hpp"
 #include "router/actors/timers/timer.hpp"
@@ -28,28 +26,38 @@ struct entity_name {
   friend auto operator<=>(const entity_name&, const entity_name&) = default;
 };
 
+struct entity_result;
+
 struct entity_call {
   call_id id{};
-  bool idempotent = false;  ///< Executing it twice is as good as once.
-  bool repeated = false;    ///< An earlier attempt may have been executed.
+  call_kind kind = call_kind::plain;
+  bool idempotent = false;  ///< Running its method twice is as good as once.
+  bool is_retry = false;    ///< The calling node has made an earlier attempt.
   bool from_itself = false; ///< A call that the entity executes has led to this one.
   time_point deadline = time_point::max();
-  /// Has an idempotency key. A much later repeat, even if idempotent, would undo other changes.
-  bool keyed = false;
-  /// The call comes from an outbox, so other calls may name it in `after`.
-  bool is_message = false;
-  /// The call is refused unless the entity has executed this message a moment before.
+  /// The message is refused unless the entity has executed this one a moment before.
   std::optional<call_id> after{};
   std::uint64_t answered_below = 0; ///< The caller's lower call numbers have all ended.
-  /// The outbox row that retries the call, or null. If set, the reply is stored as a *receipt*: it
-  /// is kept until that row is deleted.
+  /// The row that retries the call. Null unless the reply is a receipt.
   std::shared_ptr<const sender_row> sender{};
 
-  /// Whether the reply goes to `recent_replies`, until `answered_below` trims it from there.
-  [[nodiscard]] bool is_trimmed() const {
-    return answered_below != 0 && !idempotent && !keyed;
-  }
+  /// Whether an earlier attempt may have run. Only of a plain call does one node make them all.
+  [[nodiscard]] bool may_have_run() const { return is_retry || kind != call_kind::plain; }
+
+  /// These apply the `reply_policy` of the call's kind.
+  [[nodiscard]] reply_place place() const;
+  [[nodiscard]] bool needs_lookup() const;
+  [[nodiscard]] bool stores_reply(const entity_result& x) const;
 };
+
+/// Classifies a call that has arrived for the entity `to`.
+/// @param sender What `sender_of` returns, or none if the call is not keyed.
+[[nodiscard]] entity_call entity_call_of(
+  const invocation& x, const entity_name& to, bool idempotent,
+  std::optional<sender_row> sender, time_point now);
+
+/// Returns the mark on an entity's outgoing calls, by which the entity detects call cycles.
+[[nodiscard]] std::string mark_of(const entity_name& x);
 
 /// What a call has changed.
 struct entity_changes {
@@ -74,6 +82,8 @@ struct entity_result {
   entity_changes changes{};
   bool temporary = false;  ///< A retry may succeed, so the reply is not stored.
   bool is_refusal = false; ///< An outbox does not repeat a call after this failure.
+
+  [[nodiscard]] bool has_changes() const { return !failed && !changes.empty(); }
 };
 
 /// Whether an entity exists. The numbers are stored, as the type of the state's row.

@@ -36,9 +36,6 @@ struct entity_method {
 /// The method with which an entity gets its due timers.
 [[nodiscard]] entity_method entity_timer_method();
 
-/// Returns the mark on an entity's outgoing calls, by which the entity detects call cycles.
-[[nodiscard]] std::string mark_of(const entity_name& x);
-
 /// One run of a method. The entity stays in memory until the host is told its end.
 struct entity_turn {
   active_entity& in;

@@ -27,23 +27,6 @@ namespace {
 
 constexpr auto clean_period = std::chrono::seconds{1};
 
-entity_call entity_call_of(
-  const invocation& x, const entity_method& what, bool is_timer, const entity_name& to,
-  time_point now) {
-  // Its reply is always stored: a late repeat must neither overtake nor answer differently.
-  const auto is_message = x.keyed && !x.from.empty() && !is_timer;
-  return {
-    .id = x.id,
-    .idempotent = what.idempotent && !is_message,
-    .repeated = x.attempt > 1 || x.keyed,
-    .from_itself = !x.attachments.empty() && x.attachments.contains(mark_of(to)),
-    .deadline = now + x.remaining,
-    .keyed = x.keyed && !is_timer,
-    .is_message = is_message,
-    .after = is_message ? predecessor_in(x.attachments, x.id) : std::nullopt,
-    .answered_below = std::min(x.answered_below, x.id.number)};
-}
-
 bool is_version_of(const std::string& service, const std::string& caller) {
   const auto name = registry::parse_service_name(caller);
   return name && name->interface_name == service;
@@ -59,10 +42,6 @@ entity_result failed_result(const error& why) {
 }
 
 } // namespace
-
-std::string mark_of(const entity_name& x) {
-  return std::string{entity_mark} + x.service + '/' + x.key;
-}
 
 entity_host::entity_host(tools with, entity_code& code)
     : with_{std::move(with)}, code_{code},
@@ -100,10 +79,9 @@ void entity_host::take(
     return asked.others.push_back(std::move(reply_target));
   }
   auto call = entity_call_of(
-    arrived, with_.methods[request.method], is_timer(request), entity.name(), now);
-  if (arrived.keyed)
-    if (auto sender = sender_of(arrived, with_.context.clock->wall_time()))
-      call.sender = std::make_shared<const sender_row>(std::move(*sender));
+    arrived, entity.name(), with_.methods[request.method].idempotent,
+    arrived.keyed ? sender_of(arrived, with_.context.clock->wall_time()) : std::nullopt,
+    now);
   entity.asked.emplace(
     arrived.id, active_entity::asked_call{
                   std::move(request), std::move(hash), std::move(reply_target)});

@@ -2,7 +2,6 @@
 
 #include "actors/base/glob.hpp"
 #include "router/actors/outbox/subscribe.hpp"
-#include "router/calls/entity_key.hpp"
 
 #include <algorithm>
 #include <utility>

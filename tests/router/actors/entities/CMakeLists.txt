@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     activation_test.cpp
+    call_kind_test.cpp
     entity_model_test.cpp
     entity_values_test.cpp
     receipts_test.cpp

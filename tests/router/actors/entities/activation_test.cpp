@@ -184,7 +184,7 @@ TEST_CASE_FIXTURE(
   load();
   append("b");
   out = core.written(8, now);
-  call(2, {.repeated = true});
+  call(2, {.is_retry = true});
   REQUIRE(out.fetch);
   CHECK(!out.fetch->state);
   CHECK(out.fetch->calls == std::vector{call_number(2)});
@@ -195,7 +195,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   activation_fixture, "activation: a repeated call that changes nothing is stored, too") {
-  call(1, {.repeated = true});
+  call(1, {.is_retry = true});
   load({std::nullopt});
   read("a");
   REQUIRE(out.write); // The first attempt may be on its way. This makes it fail.
@@ -204,7 +204,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   activation_fixture, "activation: an idempotent call leaves no stored reply") {
-  call(1, {.idempotent = true, .repeated = true});
+  call(1, {.idempotent = true, .is_retry = true});
   CHECK(out.fetch->calls.empty());
   load();
   append("b");
@@ -215,11 +215,11 @@ TEST_CASE_FIXTURE(
   activation_fixture, "activation: a call that is under way is not started twice") {
   call(1);
   load();
-  call(1, {.repeated = true});
+  call(1, {.is_retry = true});
   CHECK(answers().empty());
   append("b");
   CHECK(!out.run);
-  call(1, {.repeated = true});
+  call(1, {.is_retry = true});
   CHECK(!out.fetch);
   out = core.written(8, now);
   CHECK(answers() == "1=ok ");
@@ -318,7 +318,7 @@ TEST_CASE_FIXTURE(
   activation_fixture,
   "activation: if the state cannot be read, later calls have their time") {
   call(1, {.deadline = now + 1s});
-  call(2, {.repeated = true, .deadline = now + 1s});
+  call(2, {.is_retry = true, .deadline = now + 1s});
   call(3, {.deadline = now + 5s});
   now += 1s;
   out = core.fetch_failed(fail(ec::unreachable, "no master"), now);
@@ -329,7 +329,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   activation_fixture, "activation: a temporary failure is not stored for repeats") {
-  call(1, {.repeated = true});
+  call(1, {.is_retry = true});
   load({std::nullopt});
   out = core.ended({"busy", true, {}, true}, now);
   CHECK(!out.write);
@@ -397,11 +397,13 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   activation_fixture, "activation: a message runs only after its predecessor") {
-  call(1, {.is_message = true});
-  call(2, {.is_message = true, .after = call_number(1)});
-  load();
+  call(1, {.kind = call_kind::message});
+  call(2, {.kind = call_kind::message, .after = call_number(1)});
+  const auto find_no_receipt = [this] { load({std::nullopt}); };
+  find_no_receipt();
   SUBCASE("it shares the fate of a write that fails") {
     append("b");
+    find_no_receipt();
     CHECK(runs(2));
     REQUIRE(core.returned(call_number(2)).write);
     append("c");
@@ -410,26 +412,31 @@ TEST_CASE_FIXTURE(
   }
   SUBCASE("the predecessor throws") {
     out = core.threw(fail(ec::internal, "no"), now);
-    CHECK(answers() == "1=internal 2=busy ");
+    CHECK(answers() == "1=internal ");
+    find_no_receipt();
+    CHECK(answers() == "2=busy ");
   }
   SUBCASE("the predecessor is stored") {
     append("b");
+    find_no_receipt();
     REQUIRE(core.returned(call_number(2)).write);
     append("c");
     out = core.written(8, now);
     out = core.written(9, now);
-    call(4, {.is_message = true, .after = call_number(3)});
+    call(4, {.kind = call_kind::message, .after = call_number(3)});
+    find_no_receipt();
     CHECK(answers() == "4=busy ");
-    call(3, {.is_message = true, .after = call_number(2)});
+    call(3, {.kind = call_kind::message, .after = call_number(2)});
+    find_no_receipt();
     CHECK(runs(3));
   }
 }
 
 TEST_CASE_FIXTURE(
   activation_fixture, "activation: the messages of a burst share a write") {
-  call(1, {.repeated = true, .is_message = true});
+  call(1, {.kind = call_kind::message});
   for (auto i = 2U; i <= 3; ++i)
-    call(i, {.repeated = true, .is_message = true, .after = call_number(i - 1)});
+    call(i, {.kind = call_kind::message, .after = call_number(i - 1)});
   load({std::nullopt});
   now += 1s; // One slow run does not count.
   append("b");
@@ -468,9 +475,9 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(activation_fixture, "activation: a call does not wait for a burst") {
-  call(1, {.repeated = true, .is_message = true});
+  call(1, {.kind = call_kind::message});
   call(2);
-  call(3, {.repeated = true, .is_message = true, .after = call_number(1)});
+  call(3, {.kind = call_kind::message, .after = call_number(1)});
   load({std::nullopt});
   append("b");
   REQUIRE(out.write);
@@ -519,7 +526,7 @@ TEST_CASE_FIXTURE(
   load();
   read("a");
   out = core.checked(7, now);
-  call(2, {.repeated = true, .answered_below = 2});
+  call(2, {.is_retry = true, .answered_below = 2});
   auto found = stored_state{};
   REQUIRE(found.replies.add(call_number(2), 2, false, "elsewhere", {1, config}));
   out = core.fetched(found, {std::nullopt}, now);
@@ -530,7 +537,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   activation_fixture,
   "activation: recent replies alone create only a mark that expires") {
-  call(1, {.repeated = true, .answered_below = 1});
+  call(1, {.is_retry = true, .answered_below = 1});
   out = core.fetched({}, {std::nullopt}, now);
   read("nothing");
   REQUIRE(out.write);

@@ -93,7 +93,7 @@ private:
                          number = answered_below(x)] {
       const auto call = entity_call{
         .id = id,
-        .repeated = repeated,
+        .is_retry = repeated,
         .deadline = now_ + 50ms,
         .answered_below = number};
       perform(to, to.core->call(call, now_));

@@ -53,8 +53,7 @@ struct receipts_fixture {
   static entity_call call_of(std::uint64_t number, const sender_row& from) {
     return {
       .id = call_number(number),
-      .repeated = true,
-      .keyed = true,
+      .kind = call_kind::stored,
       .sender = std::make_shared<sender_row>(from)};
   }
 
@@ -216,8 +215,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(receipts_fixture, "receipts: a timer has one only if it is refused") {
   auto timer = send(1);
-  timer.idempotent = true;
-  timer.keyed = false;
+  timer.kind = call_kind::timer;
   CHECK(deliver(timer) == "ok");
   CHECK(keys().size() == 1);
   result = {.reply = "no", .failed = true, .is_refusal = true};
@@ -244,7 +242,7 @@ TEST_CASE_FIXTURE(
   receipts_fixture, "receipts: a key that is used again makes new messages") {
   result.changes.messages = {"pay"};
   for (auto i = 0; i < 2; ++i) {
-    CHECK(deliver({.id = call_number(1), .repeated = true, .keyed = true}) == "ok");
+    CHECK(deliver({.id = call_number(1), .kind = call_kind::client_key}) == "ok");
     change(home, {reply_key(some_entity, call_number(1)), std::nullopt, space::app});
     around.present_ms += 600'000;
   }
