@@ -181,8 +181,8 @@ public:
   }
 
   void run(
-    const detail::method& what, const router::invocation& x,
-    const router::responder& respond);
+    const detail::method_table& methods, std::size_t index, const call_taker& take,
+    const router::invocation& x, const router::responder& respond);
 
   void enter(const call_origin& from, const std::function<void(service&)>& what) {
     const auto scope
@@ -316,22 +316,25 @@ private:
 };
 
 void service_object::run(
-  const detail::method& what, const router::invocation& x,
-  const router::responder& respond) {
+  const detail::method_table& methods, std::size_t index, const call_taker& take,
+  const router::invocation& x, const router::responder& respond) {
+  const auto& what = methods.methods[index];
   auto request = std::shared_ptr<detail::Message>{what.request->New()};
   if (auto why = router::read_content(x.form, x.content, *request)) {
     respond(std::move(why));
     return;
   }
+  const auto begin = x.arrived.taken_at ? *x.arrived.taken_at : runtime_.now();
+  const auto scope = replaced{
+    answering_, answered_call{x.id, x.trace, begin + x.remaining, x.attachments}};
+  if (take)
+    return held_.around([&] { take(*object_, index, std::move(request), x, respond); });
   const auto answer
     = [form = x.form, respond](const detail::Message* content, const failure* why) {
         respond(
           content != nullptr ? router::write_content(form, *content)
                              : expected<std::string>{to_error(*why)});
       };
-  const auto begin = x.arrived.taken_at ? *x.arrived.taken_at : runtime_.now();
-  const auto scope = replaced{
-    answering_, answered_call{x.id, x.trace, begin + x.remaining, x.attachments}};
   held_.around([&] { what.run(*object_, std::move(request), answer); });
 }
 
@@ -496,9 +499,9 @@ failure to_failure(const error& x) { return {router::code_name_of(x), sentence_o
 
 router::service_definition define_service(
   const detail::method_table& methods, std::function<std::unique_ptr<service>()> make,
-  service_place place) {
+  service_place place, call_taker take) {
   auto result = router::service_definition{{"", methods.service, ""}, {}};
-  result.make_methods = [&methods, make = std::move(make),
+  result.make_methods = [&methods, make = std::move(make), take = std::move(take),
                          place = std::move(place)](router::service_runtime& runtime) {
     const auto object = std::make_shared<service_object>(runtime, methods.service, place);
     object->create(make);
@@ -508,8 +511,9 @@ router::service_definition define_service(
     for (const auto& each : methods.methods) {
       table.push_back(
         {each.name, each.idempotent,
-         [object, &each](const router::invocation& x, const router::responder& respond) {
-           object->run(each, x, respond);
+         [object, &methods, index = table.size(),
+          take](const router::invocation& x, const router::responder& respond) {
+           object->run(methods, index, take, x, respond);
          },
          [object](const router::call_id& x) { object->give_up(x); }});
       if (each.open)

@@ -12,11 +12,16 @@
 
 namespace troupe::apps {
 
+/// Takes a call instead of the method with that index, and must answer it.
+using call_taker = std::function<void(
+  service& object, std::size_t method, std::shared_ptr<const detail::Message> request,
+  const router::invocation&, const router::responder&)>;
+
 /// Returns the definition of a service whose methods are those of an object that `make` creates.
-/// @pre `methods` outlives the service.
+/// If `take` is set, it gets all calls. @pre `methods` outlives the service.
 [[nodiscard]] router::service_definition define_service(
   const detail::method_table& methods, std::function<std::unique_ptr<service>()> make,
-  service_place place);
+  service_place place, call_taker take = {});
 
 /// The request on whose behalf code of an app runs.
 struct call_origin {
