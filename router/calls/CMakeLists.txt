@@ -7,9 +7,11 @@ troupe_library(NAME router_calls
     config.cpp
     call_errors.cpp
     call_lines.cpp
+    call_streams.cpp
     call_table.cpp
     call_wire.cpp
     entity_key.cpp
+    entity_placement.cpp
     external_calls_actor.cpp
     host_data_actor.cpp
     host_entrance_actor.cpp

@@ -1,11 +1,9 @@
 #include "router/calls/call_table.hpp"
 
 #include "actors/base/containers.hpp"
-#include "actors/base/text.hpp"
 #include "router/balance/algorithms.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/description_wire.hpp"
-#include "router/calls/entity_key.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/request_fields_wire.hpp"
 #include "router/calls/stream_window.hpp"
@@ -14,17 +12,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
 namespace troupe::router {
-
-namespace {
-
-// Others repeat a call with a key, and a stream has no reply. A call that is idempotent for its
-// caller counts, because the entity keeps its reply unless the method says so, too.
-bool only_its_caller_repeats(const call_request& x) { return !x.id && !x.each; }
-
-} // namespace
 
 call_table::call_table(
   call_config config, caller_id self, std::string service, call_side who,
@@ -80,7 +68,7 @@ template <class Use>
 auto call_table::choose_with(const pending& x, const Use& use) const {
   auto info = call_info{.method = x.request.method, .tried = x.tried};
   info.attached = &x.request.attachments;
-  auto near = std::string{};
+  auto entity = entity_placement::preference{};
   const auto is_readable = x.request.form == content_form::protobuf;
   const auto fields
     = is_readable && !routes_->routable().empty()
@@ -94,12 +82,10 @@ auto call_table::choose_with(const pending& x, const Use& use) const {
     info.key = hash_of(caller_.who().node);
     info.how = pick_rendezvous;
   }
-  if (const auto field = routes_->entity_field(); field != 0 && is_readable) {
-    const auto key = entity_key(x.request.content, field);
-    if (find_entity_)
-      near = find_entity_(key, routes_->providers().size());
-    info.key = hash_of(key);
-    info.near = near;
+  if (routes_->entity_field() != 0 && is_readable) {
+    entity = entities_.place(x.request.content, *routes_);
+    info.key = entity.hash;
+    info.near = entity.node;
     info.how = pick_rendezvous;
   } else if (x.request.id) {
     if (settings.consumer_nodes_max == 0) // The numbers spread the calls of one caller.
@@ -150,9 +136,9 @@ void call_table::attempt(
   if (const auto why = begin(x))
     return end(number, why, now, out);
   if (routes_->entity_field() != 0)
-    prepare_entity_call(number, x);
+    entities_.prepare(calls_, number, *routes_);
   if (x.request.passed && x.request.passed->uploads)
-    prepare_upload(x);
+    prepare_upload(x, *routes_);
   const auto mode = mode_of(x);
   // So that its provider recognises the call when the outbox repeats it.
   if (mode == cluster_mode::failback) {
@@ -184,9 +170,9 @@ void call_table::attempt(
     end(
       number, fail(ec::deadline_exceeded, "no time is left to call " + service_), now,
       out);
-  } else if (const auto why = entity_obstacle(x, chosen.provider)) {
+  } else if (const auto why = entity_placement::obstacle(x, *routes_, chosen.provider)) {
     end(number, why, now, out);
-  } else if (const auto refusal = upload_obstacle(x, chosen.provider)) {
+  } else if (const auto refusal = upload_obstacle(x, *routes_, chosen.provider)) {
     end(number, refusal, now, out);
   } else if (asks_several(mode)) {
     send_to_several(number, mode, std::move(chosen), now, out);
@@ -232,7 +218,7 @@ call_table::invocation_of(std::uint64_t number, const pending& x, time_point now
     .node = caller_.who().node,
     .keyed = x.request.id.has_value(),
     .stream = x.request.each ? stream_kind_of(x.request) : stream_kind::none,
-    .answered_below = x.trims_replies ? answered_below_ : 0};
+    .answered_below = entities_.answered_below(x)};
 }
 
 void call_table::send_to(
@@ -319,7 +305,9 @@ void call_table::answered(invocation_result x, time_point now, output& out) {
   if (call == nullptr)
     return;
   if (call->request.each)
-    return stream_answered(number, std::move(x), now, out);
+    return follow(
+      number, streams_.answered(*call, id_of(number), service_, std::move(x), now, out),
+      now, out);
   const auto is_latest = x.attempt == call->attempt && !call->waiting && !call->failure;
   switch (x.outcome) {
     case outcome::answered:
@@ -360,19 +348,24 @@ void call_table::lost(
   const target_load& provider, const error& why, time_point now, output& out) {
   const auto may_have_run = why != ec::unreachable;
   for (const auto number : calls_.numbers())
-    if (const auto* call = calls_.find(number); // Null: it has ended with another one.
+    if (auto* call = calls_.find(number); // Null: it has ended with another one.
         call != nullptr && call->request_at.target().get() == &provider)
       retry_or_end(number, may_have_run, why, now, out);
     else if (call != nullptr && call->stream && call->stream->at.get() == &provider)
-      break_stream(number, why, now, out);
+      follow(
+        number, streams_.broken(*call, id_of(number), why, true, now, out), now, out);
 }
 
 void call_table::tick(time_point now, output& out) {
   if (now < next_deadline_)
     return;
-  if (now >= next_beat_)
-    beat_streams(now, out);
-  next_deadline_ = next_beat_;
+  if (now >= streams_.next_beat()) {
+    for (const auto number : calls_.numbers())
+      if (auto* call = calls_.find(number); call != nullptr && call->stream)
+        follow(number, streams_.beat(*call, id_of(number), now, out), now, out);
+    streams_.plan_beat(now);
+  }
+  next_deadline_ = streams_.next_beat();
   for (const auto number : calls_.numbers()) {
     const auto* call = calls_.find(number);
     if (call == nullptr)
@@ -425,7 +418,7 @@ void call_table::end(
     return;
   }
   if (call.request.each)
-    close_stream(number, result, now, out);
+    streams_.close(call, id_of(number), result, now, out);
   if (call.parts)
     for (const auto part : call.parts->in_progress()) {
       withdraw(part, out);
@@ -569,118 +562,21 @@ void call_table::end_part(
     end(whole, std::move(*of_all), now, out);
 }
 
-// -- acknowledgements that let entities trim their replies
-//
-// A provider of 0c2b9207 does not see the replies to calls with `answered_below`, and would
-// execute such a call again. So a call carries the number only if no such provider is known, and
-// then never goes to one. See docs/internals/decisions/0021-replies-of-entities.md.
+// -- streams
 
-void call_table::prepare_entity_call(std::uint64_t number, pending& x) {
-  for (; answered_below_ < number; ++answered_below_)
-    if (const auto* call = calls_.find(answered_below_);
-        call != nullptr && only_its_caller_repeats(call->request))
-      break;
-  if (!x.may_have_run) {
-    x.trims_replies = routes_->trims_replies() && only_its_caller_repeats(x.request)
-                      && settings_of(x.request.method).mode != cluster_mode::failback;
-  } else if (x.trims_replies) {
-    // The balancer avoids the providers that were tried. The last one stays the last.
-    for (const auto& each : routes_->providers())
-      if (!each.trims_replies && !has_element(x.tried, each.load))
-        x.tried.insert(x.tried.begin(), each.load);
+void call_table::follow(
+  std::uint64_t number, call_streams::verdict x, time_point now, output& out) {
+  next_deadline_ = std::min(next_deadline_, streams_.next_beat());
+  if (auto* ended = std::get_if<call_streams::ended>(&x)) {
+    end(number, std::move(ended->result), now, out);
+  } else if (const auto* failed = std::get_if<call_streams::attempt_failed>(&x)) {
+    if (failed->restarts_deadline) {
+      auto& call = *calls_.find(number);
+      call.started = now;
+      set_deadline(call);
+    }
+    retry_or_end(number, failed->may_have_run, failed->why, now, out);
   }
-}
-
-error call_table::entity_obstacle(const pending& x, std::size_t provider) const {
-  const auto& chosen = routes_->providers()[provider];
-  if (!x.trims_replies || chosen.trims_replies)
-    return {};
-  return fail(
-    ec::link_lost,
-    fmt::format(
-      "the call may have been executed, and {} runs an earlier version, which would not "
-      "recognise it",
-      chosen.name));
-}
-
-// -- streams, and reports of progress
-
-stream_kind stream_kind_of(const call_request& x) {
-  return !x.each                                        ? stream_kind::none
-         : x.deadline || x.time_left != duration::max() ? stream_kind::limited
-                                                        : stream_kind::unlimited;
-}
-
-void call_table::stream_answered(
-  std::uint64_t number, invocation_result x, time_point now, output& out) {
-  auto& call = *calls_.find(number);
-  if (x.attempt != call.attempt || call.waiting)
-    return; // The provider of an earlier attempt ends its stream when it gets no credit.
-  auto why = take_error(x);
-  call.metadata = std::move(x.metadata);
-  if (x.outcome == outcome::not_executed || x.outcome == outcome::abandoned) {
-    if (call.stream)
-      break_stream(number, why, now, out, x.outcome == outcome::abandoned);
-    else
-      retry_or_end(number, x.outcome == outcome::abandoned, why, now, out);
-    return;
-  }
-  const auto is_message = x.outcome == outcome::stream_message;
-  const auto goes_on = is_message || x.outcome == outcome::stream_open;
-  if (goes_on && !call.stream)
-    open_stream(call, now);
-  const auto received = call.stream ? call.stream->received : 0;
-  if (x.sent != received + (is_message ? 1 : 0)) {
-    end(number, fail(ec::link_lost, "messages of the stream were lost"), now, out);
-  } else if (goes_on) {
-    call.stream->silent_beats = 0;
-    call.stream->received = x.sent;
-    if (is_message)
-      out.messages.push_back({call.request.each, std::move(x.content)});
-    else
-      report_progress(call, {x.attempt, x.uploaded, std::move(call.metadata)}, out);
-  } else if (!call.stream && x.outcome == outcome::answered) {
-    end(
-      number,
-      fail(
-        ec::invalid_argument,
-        fmt::format(
-          "{}.{} returns no stream at this provider", service_, call.request.method)),
-      now, out);
-  } else {
-    if (call.stream)
-      call.stream->has_ended = true;
-    end(
-      number, x.outcome == outcome::answered ? expected<std::string>{""} : std::move(why),
-      now, out);
-  }
-}
-
-// The caller cannot take back the fields of a head, and forgets the bytes that are uploaded.
-void call_table::report_progress(pending& x, call_progress what, output& out) {
-  if (!x.request.passed || !x.request.passed->progressed)
-    return;
-  const auto has_fields = has_substring(what.metadata, ":");
-  x.is_committed = x.is_committed || has_fields || what.uploaded > 0;
-  out.progress.push_back({x.request.passed, std::move(what)});
-}
-
-// The balancer avoids the providers that were tried. The last one stays the last.
-void call_table::prepare_upload(pending& x) const {
-  for (const auto& each : routes_->providers())
-    if (!each.takes_metadata && !has_element(x.tried, each.load))
-      x.tried.insert(x.tried.begin(), each.load);
-}
-
-error call_table::upload_obstacle(const pending& x, std::size_t provider) const {
-  const auto& chosen = routes_->providers()[provider];
-  if (!x.request.passed || !x.request.passed->uploads || chosen.takes_metadata)
-    return {};
-  return fail(
-    ec::unreachable,
-    fmt::format(
-      "{} takes no stream of requests; if it is a gRPC server, upgrade its node {}",
-      chosen.name, chosen.who.node));
 }
 
 const target_load*
@@ -691,91 +587,9 @@ call_table::provider_of_stream(std::uint64_t number, std::uint32_t attempt) {
            : nullptr;
 }
 
-// Balancers see the time until a stream is open, because its length says nothing of the provider.
-void call_table::open_stream(pending& x, time_point now) {
-  x.stream = std::make_unique<open_stream_state>(
-    open_stream_state{.at = x.request_at.target(), .opened_after = now - x.started});
-  x.request_at.end(request_result::answered, now, hash_of(x.request.method));
-  ++open_streams_;
-  if (stream_kind_of(x.request) == stream_kind::unlimited)
-    x.deadline = time_point::max();
-  next_beat_ = std::min(next_beat_, now + stream_beat);
-  next_deadline_ = std::min(next_deadline_, next_beat_);
-}
-
 void call_table::credit(std::uint64_t number, std::uint64_t consumed, output& out) {
-  auto* call = calls_.find(number);
-  if (call == nullptr || !call->stream)
-    return;
-  auto& stream = *call->stream;
-  stream.consumed = std::clamp(consumed, stream.consumed, stream.received);
-  out.credits.push_back({stream.at, {id_of(number), call->attempt, stream.consumed}});
-}
-
-void call_table::beat_streams(time_point now, output& out) {
-  for (const auto number : calls_.numbers()) {
-    auto* call = calls_.find(number);
-    if (call == nullptr || !call->stream)
-      continue;
-    auto& stream = *call->stream;
-    if (++stream.silent_beats > provider_silent_beats_max)
-      break_stream(number, fail(ec::link_lost, "the provider is silent"), now, out);
-    else
-      out.credits.push_back(
-        {stream.at, {id_of(number), call->attempt, stream.consumed, true}});
-  }
-  next_beat_ = open_streams_ > 0 ? now + stream_beat : time_point::max();
-}
-
-// Another provider would send the first messages again, so only a stream without any is repeated.
-void call_table::break_stream(
-  std::uint64_t number, const error& why, time_point now, output& out,
-  bool may_have_run) {
-  auto& call = *calls_.find(number);
-  if (const auto count = call.stream->received; count > 0) {
-    end(
-      number,
-      with_metadata(
-        fail(
-          ec::link_lost, fmt::format(
-                           "the stream broke after message {}: {}; open it again", count,
-                           sentence_of(why))),
-        metadata_of(why)),
-      now, out);
-    return;
-  }
-  const auto stream = std::exchange(call.stream, nullptr);
-  --open_streams_;
-  out.withdrawals.push_back({stream->at, {id_of(number)}});
-  call.request_at = active_request{stream->at, now, false};
-  if (stream_kind_of(call.request) == stream_kind::unlimited) {
-    call.started = now;
-    set_deadline(call);
-  }
-  retry_or_end(
-    number, may_have_run,
-    may_have_run && why != ec::link_lost ? fail(ec::link_lost, sentence_of(why)) : why,
-    now, out);
-}
-
-// Every stream without an end of its own is cancelled or cut at last. That is no failure.
-void call_table::close_stream(
-  std::uint64_t number, const expected<std::string>& result, time_point now,
-  output& out) {
-  auto& call = *calls_.find(number);
-  const auto stream = std::exchange(call.stream, nullptr);
-  if (!stream) {
-    if (!result && result.error() == ec::deadline_exceeded && call.request_at.target())
-      out.withdrawals.push_back({call.request_at.target(), {id_of(number)}});
-    return;
-  }
-  --open_streams_;
-  call.tried.push_back(stream->at);
-  call.started = now - stream->opened_after;
-  if (stream->has_ended)
-    return;
-  out.withdrawals.push_back({stream->at, {id_of(number)}});
-  call.counted.end({}, stream->opened_after);
+  if (auto* call = calls_.find(number); call != nullptr && call->stream)
+    call_streams::credit(*call, id_of(number), consumed, out);
 }
 
 } // namespace troupe::router

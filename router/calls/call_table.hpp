@@ -14,18 +14,16 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/base/numbered_table.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
-#include "router/calls/call.hpp"
+#include "router/calls/call_streams.hpp"
 #include "router/calls/config.hpp"
-#include "router/calls/joint_call.hpp"
+#include "router/calls/entity_placement.hpp"
 #include "router/rules/app_functions.hpp"
 #include "router/rules/choose.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -33,76 +31,13 @@
 
 namespace troupe::router {
 
-/// The result of a successful call.
-struct call_answer {
-  std::string content;
-  std::uint32_t attempts = 0;
-  duration took{};
-  trace_id trace;
-  bool stored = false; ///< The call has failed, and will be repeated. `content` is empty.
-  std::string metadata{}; ///< A gRPC server's headers and trailers. Errors, too.
-};
-
-/// Receives the end of a call, once.
-using call_ended = std::function<void(expected<call_answer>)>;
-
 using choice_table_ptr = std::shared_ptr<const choice_table>; ///< Providers and rules.
-
-/// Returns whether `x` reads a stream of replies, and whether a deadline limits the whole stream.
-[[nodiscard]] stream_kind stream_kind_of(const call_request& x);
 
 class call_table {
 public:
-  struct send {
-    std::size_t provider = 0; ///< Index in the latest `choice_table`.
-    invocation what;
-  };
-
-  struct withdrawal { ///< A cancellation to send. A `target_load` names a provider.
-    std::shared_ptr<target_load> provider;
-    cancellation what;
-  };
-
-  struct credit_report { ///< Flow control to send to the provider of a stream.
-    std::shared_ptr<target_load> provider;
-    stream_credit what;
-  };
-
-  struct stream_delivery {
-    stream_receiver to;
-    std::string content;
-  };
-
-  struct progress_delivery {
-    std::shared_ptr<const passed_call> to;
-    call_progress what;
-  };
-
-  /// A finished call: pass `result` to `done`. The other fields describe the call.
-  struct ending {
-    std::uint64_t number = 0;
-    expected<call_answer> result;
-    call_ended done; ///< The callback that `call` has got.
-    std::string method;
-    std::uint32_t attempts = 0;
-    duration took{};
-    trace_id trace;
-    std::shared_ptr<target_load> provider{}; ///< The last one; null: it went nowhere.
-    error hidden{}; ///< What went wrong, if the caller gets an empty reply instead.
-  };
-
-  /// What the caller must do, in this order. Events append to it.
-  struct output {
-    std::vector<withdrawal> withdrawals;
-    std::vector<send> sends;
-    std::vector<credit_report> credits;
-    /// Failed calls to store for a later retry (`cluster_mode::failback`). Report each result to
-    /// `answered`, as attempt 0 with `outcome::stored` or `outcome::failed`.
-    std::vector<invocation> stores;
-    std::vector<progress_delivery> progress;
-    std::vector<stream_delivery> messages;
-    std::vector<ending> endings;
-  };
+  using output = call_output;
+  using send = output::send;
+  using ending = output::ending;
 
   /// @param who The caller, as routing rules see it.
   /// @pre `config.validate()` is none.
@@ -110,11 +45,7 @@ public:
     call_config config, caller_id self, std::string service, call_side who,
     random_source random);
 
-  /// Names the node that stores the entity (virtual actor) `key`, whose provider is then preferred.
-  /// Empty: no preference, as when the service's `provider_count` exceeds the number of shards.
-  using entity_finder
-    = std::function<std::string(std::string_view key, std::size_t provider_count)>;
-  void find_entities_with(entity_finder x) { find_entity_ = std::move(x); }
+  void find_entities_with(entity_finder x) { entities_.find_with(std::move(x)); }
 
   /// Replaces the providers and routing rules, and sends the calls that waited for a provider.
   void routes_are(choice_table_ptr routes, time_point now, output& out);
@@ -157,43 +88,14 @@ public:
 
   [[nodiscard]] const caller_id& self() const { return self_; }
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
-  [[nodiscard]] std::size_t open_streams() const { return open_streams_; }
+  [[nodiscard]] std::size_t open_streams() const { return streams_.open_count(); }
 
 private:
-  struct open_stream_state {
-    std::shared_ptr<target_load> at;
-    duration opened_after{};
-    std::uint64_t received = 0;
-    std::uint64_t consumed = 0;
-    std::uint32_t silent_beats = 0;
-    bool has_ended = false; // At its provider.
-  };
-
-  struct pending {
-    call_request request;
-    call_ended done;
-    time_point started;
-    time_point deadline;
-    std::uint32_t attempt = 0;
-    active_request request_at{};
-    std::vector<std::shared_ptr<target_load>> tried{}; // Earlier providers.
-    bool waiting = true;                               // It has no provider yet.
-    bool may_have_run = false;                         // An earlier attempt may have.
-    bool trims_replies = false;          // Its attempts carry `answered_below`.
-    std::unique_ptr<joint_call> parts{}; // If several providers execute it.
-    std::uint64_t part_of = 0;           // The number of another call.
-    counted_call counted{};
-    error failure{}; // Set: the call has failed with it, and is being stored.
-    std::unique_ptr<open_stream_state> stream{};
-    std::string metadata{};    // Comes with the last result.
-    bool is_committed = false; // No other attempt can take over; see `report_progress`.
-  };
+  using pending = pending_call;
 
   void set_deadline(pending& x);
   [[nodiscard]] error begin(pending& x) const;
   void attempt(std::uint64_t number, const error& before, time_point now, output& out);
-  void prepare_entity_call(std::uint64_t number, pending& x);
-  [[nodiscard]] error entity_obstacle(const pending& x, std::size_t provider) const;
   template <class Use>
   auto choose_with(const pending& x, const Use& use) const;
   [[nodiscard]] std::vector<choice>
@@ -219,19 +121,7 @@ private:
     output& out);
   void
   end(std::uint64_t number, expected<std::string> result, time_point now, output& out);
-  void
-  stream_answered(std::uint64_t number, invocation_result x, time_point now, output& out);
-  void open_stream(pending& x, time_point now);
-  static void report_progress(pending& x, call_progress what, output& out);
-  void prepare_upload(pending& x) const;
-  [[nodiscard]] error upload_obstacle(const pending& x, std::size_t provider) const;
-  void beat_streams(time_point now, output& out);
-  void break_stream(
-    std::uint64_t number, const error& why, time_point now, output& out,
-    bool may_have_run = true);
-  void close_stream(
-    std::uint64_t number, const expected<std::string>& result, time_point now,
-    output& out);
+  void follow(std::uint64_t number, call_streams::verdict x, time_point now, output& out);
 
   call_config config_;
   call_settings defaults_;
@@ -239,14 +129,12 @@ private:
   std::string service_;
   caller_routes caller_;
   random_source random_;
-  entity_finder find_entity_; // Null: all providers are equal.
-  random_source traces_;      // Draws trace ids, apart from the draws of balancers.
-  choice_table_ptr routes_;   // Null until the first are known.
-  numbered_table<pending, 16> calls_;
-  std::uint64_t answered_below_ = 1; // See `invocation`.
+  random_source traces_;    // Draws trace ids, apart from the draws of balancers.
+  choice_table_ptr routes_; // Null until the first are known.
+  pending_calls calls_;
+  entity_placement entities_;
+  call_streams streams_;
   time_point next_deadline_ = time_point::max();
-  std::size_t open_streams_ = 0;
-  time_point next_beat_ = time_point::max();
 };
 
 } // namespace troupe::router

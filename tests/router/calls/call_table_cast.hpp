@@ -82,9 +82,7 @@ public:
   call_table::output tick(time_point now) {
     return after([&](auto& out) { table_.tick(now, out); });
   }
-  void find_entities_with(call_table::entity_finder x) {
-    table_.find_entities_with(std::move(x));
-  }
+  void find_entities_with(entity_finder x) { table_.find_entities_with(std::move(x)); }
   [[nodiscard]] const call_table& table() const { return table_; }
 
   std::uint64_t last = 0; ///< Number of the last call.
