@@ -6,6 +6,7 @@
 #   long              `make test` leaves it out; CI runs it in turn (tests/long_tests.py)
 #   seconds:N         how long a long test takes
 #   full              a long form, which only `make test-all` runs
+#   rebuild           a long form that compiles all of troupe; only `make test-builds` runs it
 #   sanitized         `make asan` and `make tsan` run it
 #
 # The default target builds what `make test` needs, and `all-tests` what all tests need. The
@@ -268,6 +269,10 @@ function(troupe_single_cases NAME PROGRAM FILTER)
   troupe_test_labels(labels "${arg_RING}" "" "${arg_FOLDERS}" ${NAME}_cases)
   set(timeout ${TROUPE_TIMEOUT_${arg_RING}})
   set(weight ${TROUPE_WEIGHT_${arg_RING}})
+  set(launcher "")
+  if(arg_RING STREQUAL "simulation")
+    list(JOIN TROUPE_LAST " " launcher)
+  endif()
   set(script "${CMAKE_CURRENT_BINARY_DIR}/${NAME}_cases.cmake")
   configure_file("${PROJECT_SOURCE_DIR}/cmake/test_cases.cmake.in" "${script}" @ONLY)
   set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${script}")

@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""Builds and runs as many long tests as fit into a fixed time.
+"""Builds and runs about 20 minutes of long tests.
 
     long_tests.py BUILD_DIR [--jobs N] [--list]
 
-Half of the time goes to the tests of the folders that have changed most recently, and half to a
-rotation over all long tests. The time is counted from the seconds that the tests declare, not
-by a clock, so the same turn (turn.py) chooses the same tests on each machine.
+The tests of the folders that have changed most recently get the time first, and a rotation over
+all long tests gets the rest. A quarter of that rotation always runs, so four runs reach each test.
+The time is counted from the seconds that the tests declare, not by a clock.
+
+The rotation begins with the tests that have not passed on this machine for longest. On a new
+machine, or with TURN=N, the turn (turn.py) says where it begins.
 """
 
 import argparse
@@ -14,21 +17,22 @@ import os
 import re
 import subprocess
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from proof import ROOT
-from sample import History, announce, rotated
+from sample import History, announce
+from turn import number
 
 # Work is counted in seconds of a quarter of a core, the unit of the tests' weights.
 QUARTERS = 8
-WORK_OF_CHANGES = 50 * QUARTERS
-WORK_OF_ROTATION = 50 * QUARTERS
+WORK_OF_RUN = 20 * 60 * QUARTERS
+RUNS_OF_ROTATION = 4
 
 SECONDS_MAX = 3_600
 PATTERNS = ("*.cpp", "*.hpp", "*.proto", "*.py", "*.ts", "*.tsx", "*.js", "*.java", "*.sh",
-            "*CMakeLists.txt", "*.cmake", "docs/*.md")
+            "*CMakeLists.txt", "*.cmake", "docs/*.md", "tests/chaos/*.toml")
 
 
 @dataclass(frozen=True)
@@ -59,38 +63,58 @@ def long_tests(build: Path) -> list[LongTest]:
     return sorted(result, key=lambda test: test.name)
 
 
-def rounds(tests: Iterable[LongTest], work_max: int) -> list[list[LongTest]]:
-    """Divides the tests into few rounds. A test with more than `work_max` has one for itself."""
-    result: list[list[LongTest]] = []
-    for test in sorted(tests, key=lambda test: -test.work):
-        for others in result:
-            if sum(x.work for x in others) + test.work <= work_max:
-                others.append(test)
-                break
-        else:
-            result.append([test])
-    return result
+class Passes:
+    """The number of the run in which each test last passed. All checkouts of a user share it."""
+
+    def __init__(self) -> None:
+        cache = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
+        self.path = Path(cache, "troupe", "long-tests.txt")
+
+    def read(self) -> dict[str, int]:
+        text = self.path.read_text(errors="replace") if self.path.exists() else ""
+        return {name: int(run) for run, name in re.findall(r"(?m)^([0-9]+) (.+)$", text)}
+
+    def add_run(self, tests: Iterable[LongTest]) -> None:
+        known = self.read()
+        known |= dict.fromkeys((x.name for x in tests), max(known.values(), default=0) + 1)
+        self.path.parent.mkdir(parents=True, exist_ok=True)
+        self.path.write_text("".join(f"{run} {name}\n" for name, run in known.items()))
 
 
-def concerned(tests: Sequence[LongTest], paths: frozenset[str], turn: int) -> list[LongTest]:
-    """The tests of changed files: changed scripts first, then the others in turn."""
+def work_of(tests: Iterable[LongTest]) -> int:
+    return sum(test.work for test in tests)
+
+
+def rotation(tests: Sequence[LongTest], turn: int, passes: Mapping[str, int]) -> list[LongTest]:
+    """All tests, the most overdue first. Each turn begins a quarter of the work further on."""
+    total = work_of(tests)
+    first = turn * total / RUNS_OF_ROTATION
+    places = {test: (work_of(tests[:i]) - first) % total for i, test in enumerate(tests)}
+    return sorted(tests, key=lambda test: (passes.get(test.name, 0), places[test]))
+
+
+def concerned(tests: Sequence[LongTest], paths: frozenset[str]) -> list[LongTest]:
+    """The changed scripts, and then the tests of the changed folders."""
     folders = {str(x) for path in paths for x in PurePosixPath(path.removeprefix("tests/")).parents}
-    by_name = {test.name: test for test in tests
-               if test.folders & folders and not test.files & paths}
     return [*(test for test in tests if test.files & paths),
-            *(by_name[name] for name in rotated(list(by_name), turn))]
+            *(test for test in tests if test.folders & folders)]
 
 
-def choose(tests: Sequence[LongTest], history: History) -> dict[LongTest, str]:
-    """The tests of this turn, each with the reason."""
-    all_rounds = rounds(tests, WORK_OF_ROTATION)
-    chosen = dict.fromkeys(all_rounds[history.turn % len(all_rounds)], "in rotation")
-    free = WORK_OF_CHANGES
+def choose(tests: Sequence[LongTest], history: History,
+           passes: Mapping[str, int]) -> dict[LongTest, str]:
+    """The tests of this run, each with the reason."""
+    chosen: dict[LongTest, str] = {}
+
+    def take(candidates: Iterable[LongTest], why: str, work: float) -> None:
+        for test in candidates:
+            if work_of(chosen) < work:  # The last one may exceed it, so none is too long.
+                chosen.setdefault(test, why)
+
+    in_turn = rotation(tests, history.turn, passes)
+    take(in_turn, "in rotation", work_of(tests) / RUNS_OF_ROTATION)
     for change in history.changes():
-        for test in concerned(tests, change.paths, history.turn):
-            if test not in chosen and test.work <= free:
-                chosen[test] = f"its code {change.when}"
-                free -= test.work
+        take(concerned(in_turn, change.paths), f"its code {change.when}", WORK_OF_RUN)
+    take(in_turn, "in rotation", WORK_OF_RUN)
     return chosen
 
 
@@ -114,10 +138,17 @@ def main() -> int:
     options = parser.parse_args()
     if not (tests := long_tests(options.build)):
         parser.error(f"{options.build} has no long test; run 'make build' first")
-    chosen = choose(tests, History(PATTERNS))
+    passes = Passes()
+    chosen = choose(tests, History(PATTERNS), passes.read() if number("TURN") is None else {})
     announce("long tests", {test.name: why for test, why in chosen.items()}, len(tests))
-    print(f"{len(rounds(tests, WORK_OF_ROTATION))} turns in a row run each long test", flush=True)
-    return 0 if options.list or run(list(chosen), options.build, options.jobs) else 1
+    print(f"they declare {work_of(chosen) / QUARTERS / 60:.0f} of "
+          f"{work_of(tests) / QUARTERS / 60:.0f} minutes on two cores", flush=True)
+    if options.list:
+        return 0
+    if not run(list(chosen), options.build, options.jobs):
+        return 1  # Nothing is recorded, so the next run chooses the failed test again.
+    passes.add_run(chosen)
+    return 0
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-troupe_test(NAME simulation RING simulation LONG 160 FOLDERS cluster registry storage/replica
+troupe_test(NAME simulation RING simulation FOLDERS cluster registry storage/replica
   SOURCES
     byte_network.cpp
     link_promises.cpp
@@ -30,7 +30,7 @@ function(troupe_sim_test NAME PROGRAM SECONDS FOLDERS)
 endfunction()
 
 set(cores "storage/model;storage/replica;storage/slots;apps/lab")
-set(nodes "cluster;registry;storage;router/data;router/calls;router/actors/entities;router/actors/outbox;router/actors/timers;apps/node;apps/lab")
+set(nodes "cluster;registry;storage;router/data;router/calls;router/actors;apps/node;apps/lab")
 
 # The cores of a shard's replicas, and whole nodes, under all faults. Each seed runs twice.
 troupe_sim_test("cores, 50 seeds" troupe 20 "${cores}"
@@ -87,7 +87,7 @@ if(TROUPE_SANITIZED)
   troupe_sanitize("simulation: cores, sanitized" "simulation: nodes, sanitized")
 endif()
 
-troupe_test(NAME node_simulation RING simulation LONG 50
+troupe_test(NAME node_simulation RING simulation
   FOLDERS apps/node apps/lab registry router/calls monitor/series
   SOURCES
     disk_hang_sim.cpp
@@ -100,7 +100,7 @@ troupe_test(NAME node_simulation RING simulation LONG 50
   DEPS troupe::entry troupe::actors_sim)
 
 # Mutants of the log and of its files run this program by its name.
-troupe_test(NAME crash_simulation RING simulation LONG 15 FOLDERS storage/log storage/store
+troupe_test(NAME crash_simulation RING simulation FOLDERS storage/log storage/store
   SOURCES
     crashes/log_sim.cpp
     crashes/node_logs.cpp

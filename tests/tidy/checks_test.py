@@ -174,26 +174,48 @@ class TurnTest(InRepository):
 
 
 class LongTestsTest(InRepository):
-    third = long_tests.WORK_OF_ROTATION // 3
+    tenth = long_tests.WORK_OF_RUN // 10
     tests = [long_tests.LongTest(f"t{x}", work, frozenset([f"f{x % 5}"]), frozenset(),
                                  frozenset([f"tests/t{x}.py"]))
-             for x, work in enumerate([third] * 20 + [9 * third])]
+             for x, work in enumerate([tenth] * 20 + [12 * tenth])]
 
-    def choose(self):
-        return long_tests.choose(self.tests, sample.History(long_tests.PATTERNS, self.root))
+    def choose(self, passes=None):
+        history = sample.History(long_tests.PATTERNS, self.root)
+        return long_tests.choose(self.tests, history, passes or {})
 
-    def test_turns_in_a_row_run_every_test_once(self):
-        seen = []
-        for _ in long_tests.rounds(self.tests, long_tests.WORK_OF_ROTATION):
-            self.commit({})
-            seen += self.choose()
+    def changed(self):
+        os.environ["TURN"] = "0"
+        return [x.name for x, why in self.choose().items() if why != "in rotation"]
+
+    def test_four_turns_on_new_machines_run_every_test_whatever_changes(self):
+        seen = set()
+        for number in range(4):
+            self.commit({"f0/a.cpp": f"int a{number};"})
+            seen.update(self.choose())
         self.assertCountEqual(seen, self.tests)
+
+    def test_four_runs_of_one_commit_run_every_test(self):
+        os.environ["XDG_CACHE_HOME"] = str(self.root / "build")
+        self.commit({"f0/a.cpp": "int a;"})
+        passes = long_tests.Passes()
+        runs = []
+        for _ in range(12):
+            runs.append(self.choose(passes.read()))
+            passes.add_run(runs[-1])
+        for first in range(9):
+            self.assertCountEqual(set().union(*runs[first:first + 4]), self.tests)
+
+    def test_the_rotation_fills_the_time_that_changes_leave(self):
+        os.environ["TURN"] = "0"
+        self.assertEqual(list(self.choose()), self.tests[:10])
 
     def test_a_changed_script_and_then_the_tests_of_a_changed_folder_fill_the_time(self):
         self.commit({"f2/a.cpp": "int a;", "tests/t19.py": "x = 1"})
-        os.environ["TURN"] = "0"
-        changed = [x for x, why in self.choose().items() if why != "in rotation"]
-        self.assertEqual([x.name for x in changed], ["t19", "t2", "t7"])
+        self.assertEqual(self.changed(), ["t19", "t12"])
+
+    def test_no_test_is_too_long_for_a_change(self):
+        self.commit({"tests/t20.py": "x = 1"})
+        self.assertEqual(self.changed(), ["t20"])
 
     def test_scripts_and_build_files_are_changes_but_a_readme_is_not(self):
         for path, expected in [("f1/README.md", []), ("f2/a.sh", ["f2"]),

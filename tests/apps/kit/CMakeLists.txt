@@ -11,8 +11,8 @@ troupe_test(RING unit OWN_PROGRAM
     workload_test.cpp
   DEPS troupe::kit)
 
-troupe_test(RING simulation LONG 100
-  FOLDERS apps/kit router/calls router/actors/entities router/actors/outbox router/actors/timers router/actors/jobs router/actors/listing
+troupe_test(RING simulation
+  FOLDERS apps/kit router/calls router/actors
   FULL TROUPE_MESSAGES_SEEDS=50 TROUPE_LISTING_SEEDS=60 TIMER_ENTITIES=100000
   SOURCES
     actors_sim.cpp

@@ -1,7 +1,9 @@
 troupe_script_test(drill_test 4 45 LONG FOLDERS apps/mall router/front router/sessions
   NEEDS mall_next ${session_manager})
 troupe_script_test(inject_test 3 28 FOLDERS apps/inject)
-troupe_script_test(chaos_test 3 260 LONG FOLDERS apps/lab apps/inject apps/mall storage)
+troupe_script_test(chaos_test 3 260 LONG FOLDERS apps/lab apps/inject apps/mall storage
+  router/data)
+troupe_script_covers(chaos_test chaos)
 troupe_script_test(soak_test 3 50 LONG FOLDERS apps/node apps/mall router/sql)
 troupe_script_test(sim_scenario_test 4 15 FOLDERS apps/lab)
 
