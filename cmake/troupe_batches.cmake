@@ -2,6 +2,8 @@
 # their job needs. docs/internals/decisions/0018-build.md gives the reasons.
 
 option(TROUPE_BATCHES "Compile sources together; most of a source's time goes to headers" ON)
+set(TROUPE_FEATURE "" CACHE STRING
+  "Without TROUPE_BATCHES: the one folder whose sources are compiled alone; empty for all")
 set(TROUPE_BATCH_SOURCES_MAX 64)
 
 # No fused multiply-add, so that a seed gives the same simulation with each compiler.
@@ -76,6 +78,10 @@ function(troupe_batch TARGET LEVEL NAME TEXT)
   set(file "${CMAKE_CURRENT_BINARY_DIR}/Unity/unity_${NAME}.cxx")
   file(CONFIGURE OUTPUT "${file}" CONTENT "@TEXT@" @ONLY)
   troupe_compile(${TARGET} ${LEVEL} "${file}")
+  if(NOT TROUPE_BATCHES) # Otherwise troupe_warnings has it.
+    set_property(SOURCE "${file}" TARGET_DIRECTORY ${TARGET} APPEND PROPERTY
+      COMPILE_OPTIONS -Wno-shadow)
+  endif()
 endfunction()
 
 # Sets RESULT to the text by which a batch includes each of these files. It names them by their
@@ -109,7 +115,10 @@ function(troupe_sources TARGET LEVEL)
   if(count EQUAL 0)
     return()
   endif()
-  if(NOT TROUPE_BATCHES)
+  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY "${PROJECT_SOURCE_DIR}"
+    OUTPUT_VARIABLE folder)
+  if(NOT TROUPE_BATCHES AND
+     (NOT TROUPE_FEATURE OR folder MATCHES "^(tests/)?${TROUPE_FEATURE}(/|$)"))
     foreach(source IN LISTS ARGN)
       cmake_path(ABSOLUTE_PATH source NORMALIZE)
       if(source MATCHES "[.]proto$")
