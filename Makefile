@@ -24,7 +24,8 @@ side_by_side = printf '%s\0' $(1) | xargs -0 -n 1 -P $(if $(filter 1,$(JOBS)),1,
 
 .PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image sdk unit \
   samples static-samples sim sim-coverage timers chaos drill soak mutants model bench check build \
-  everything console install docs site form format tidy gcc asan tsan fuzz clean
+  everything console install docs site form format tidy gcc asan tsan fuzz clean clangd test-builds \
+  release-check release-status
 
 ## Use
 
@@ -72,8 +73,15 @@ help: ## List the targets
 
 unit: build-dev/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
 	@$(find_feature); \
+	grep -qx "TROUPE_FEATURE:STRING=$$folder" build-dev/CMakeCache.txt \
+	  || cmake -D "TROUPE_FEATURE=$$folder" build-dev; \
 	cmake --build build-dev -j $(JOBS) --target "unit-tests-of-$${folder//\//-}"; \
+	$(MAKE) --no-print-directory --silent build-dev/clangd/compile_commands.json; \
 	tools/ctest.sh build-dev --progress -L '^(unit|actor)$$' -LE '^long$$' $(in_feature)
+
+clangd: build-dev/build.ninja ## Generate the headers and compile commands that an editor with clangd needs
+	cmake --build build-dev -j $(JOBS) --target protos
+	python3 tests/clangd_commands.py build-dev
 
 check: form build/build.ninja ## Check form, run clang-tidy on changed files, and run the unit and actor tests
 	cmake --build build -j $(JOBS)
@@ -94,7 +102,7 @@ ifeq ($(CHECKS),yes)
 endif
 endif
 
-samples: static-samples ## What CI runs after `make test`: a part of the long tests and of each long check
+samples: static-samples ## What CI runs after `make test`: 20 minutes of long tests, and a part of each long check
 	python3 tests/long_tests.py build --jobs $(JOBS)
 
 static-samples: setup-tests build/build.ninja
@@ -129,9 +137,19 @@ setup-tests: ## Install what the tests need, too
 
 ## Long checks
 
+release-check: ## Run each check that a release needs and that this commit has not passed; ONLY="asan gcc"
+	@python3 -B tools/release_check.py $(ONLY)
+
+release-status: ## Print the commit at which each of these checks last passed
+	@python3 -B tools/release_check.py --status
+
 test-all: form everything ## Run the quick and the long tests, the long forms of scripts, and the static samples
-	@tools/ctest.sh build
+	@tools/ctest.sh build -LE '^rebuild$$'
 	@$(MAKE) --no-print-directory static-samples
+
+test-builds: setup-tests build/build.ninja ## Build troupe anew within an app's project, and without SQL or the proxy
+	cmake --build build -j $(JOBS) --target programs package
+	@tools/ctest.sh build -L '^rebuild$$'
 
 test-upgrade: setup-tests build/build.ninja ## Run clusters that are upgraded from each release, which it builds once
 	cmake --build build -j $(JOBS) --target programs till_app service_bench archive_app
@@ -208,6 +226,9 @@ model: setup-tests ## Search the model of the replication protocol; each broken 
 bench: setup-tests build/build.ninja ## Measure against Redis and others, for docs/performance.md; BENCH=NAME: a part
 	python3 tests/bench/run.py build --write . \
 	  $(if $(BENCH),--only $(BENCH)) $(if $(EARLIER),--earlier $(EARLIER))
+
+build-dev/clangd/compile_commands.json: build-dev/build.ninja
+	python3 tests/clangd_commands.py build-dev
 
 # --fresh, because CMake forgets the rest of a preset when its compiler changes.
 build/build.ninja: CMakePresets.json | setup

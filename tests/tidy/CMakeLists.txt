@@ -21,6 +21,7 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
 endif()
 troupe_tidy_test("every rule can fail" rules_test.py)
 troupe_tidy_test("long checks take what has changed, and can fail" checks_test.py)
+troupe_tidy_test("the checks of a release resume, and can fail" release_check_test.py)
 troupe_tidy_test("every linter can fail" linters_test.py "${PROJECT_BINARY_DIR}")
 troupe_tidy_test("the site builds, and a broken link fails it" site_test.py)
 troupe_tidy_test("the reference is what the program says"

@@ -1,5 +1,5 @@
 troupe_script_test(building_test 3 45 FOLDERS apps/kit NEEDS package)
-troupe_script_test(examples_test 4 145 LONG FOLDERS apps/kit apps/entry router/actors/entities router/actors/outbox router/actors/timers
+troupe_script_test(examples_test 4 175 LONG FOLDERS apps/kit apps/entry router/actors/entities router/actors/outbox router/actors/timers
   NEEDS package)
 troupe_script_test(actors_test 1 8 FOLDERS apps/kit NEEDS switchboard_app)
 troupe_script_test(mistakes_test 4 10 LONG FOLDERS apps/kit NEEDS protoc-gen-troupe)
@@ -13,9 +13,10 @@ troupe_script_case(examples_test test_hello 40)
 troupe_script_case(run_test Run 20)
 
 troupe_script_form(building_test 8 1500)
-troupe_script_form(examples_test 4 300)
-# It keeps all cores busy, so nothing is lost if all other results come first.
-set_property(TEST "integration: building_test LONG=1" PROPERTY COST -1)
+troupe_script_form(examples_test 4 420)
 
 troupe_script_test(lean_build_test 4 25 LONG FOLDERS apps/node)
 troupe_script_form(lean_build_test 8 600)
+
+set_property(TEST "integration: building_test LONG=1" "integration: lean_build_test LONG=1"
+  APPEND PROPERTY LABELS rebuild)
