@@ -7,8 +7,8 @@ The tests of the folders that have changed most recently get the time first, and
 all long tests gets the rest. A quarter of that rotation always runs, so four runs reach each test.
 The time is counted from the seconds that the tests declare, not by a clock.
 
-The rotation begins with the tests that have not passed on this machine for longest. On a new
-machine, or with TURN=N, the turn (turn.py) says where it begins.
+The rotation begins with the tests that have failed on this machine, and then those whose last pass
+is oldest. On a new machine, or with TURN=N, the turn (turn.py) says where it begins.
 """
 
 import argparse
@@ -20,6 +20,7 @@ import sys
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
+from xml.etree import ElementTree
 
 from proof import ROOT
 from sample import History, announce
@@ -64,7 +65,9 @@ def long_tests(build: Path) -> list[LongTest]:
 
 
 class Passes:
-    """The number of the run in which each test last passed. All checkouts of a user share it."""
+    """The number of the run in which each test last passed, or -1 if it has failed since.
+
+    All checkouts of a user share it."""
 
     def __init__(self) -> None:
         cache = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
@@ -72,11 +75,12 @@ class Passes:
 
     def read(self) -> dict[str, int]:
         text = self.path.read_text(errors="replace") if self.path.exists() else ""
-        return {name: int(run) for run, name in re.findall(r"(?m)^([0-9]+) (.+)$", text)}
+        return {name: int(run) for run, name in re.findall(r"(?m)^(-?[0-9]+) (.+)$", text)}
 
-    def add_run(self, tests: Iterable[LongTest]) -> None:
+    def add_run(self, tests: Iterable[LongTest], failed: Iterable[str] = ()) -> None:
         known = self.read()
-        known |= dict.fromkeys((x.name for x in tests), max(known.values(), default=0) + 1)
+        known |= dict.fromkeys((x.name for x in tests), max([0, *known.values()]) + 1)
+        known |= dict.fromkeys(failed, -1)
         self.path.parent.mkdir(parents=True, exist_ok=True)
         self.path.write_text("".join(f"{run} {name}\n" for name, run in known.items()))
 
@@ -130,6 +134,14 @@ def run(tests: Iterable[LongTest], build: Path, jobs: int) -> bool:
                           timeout=SECONDS_MAX).returncode == 0
 
 
+def failures(build: Path) -> list[str]:
+    """The names of the tests that have failed in the last run of ctest.sh."""
+    if not (report := build / "tests.xml").exists():
+        return []
+    return [case.attrib["name"] for case in ElementTree.parse(report).iter("testcase")
+            if case.get("status") != "run"]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("build", type=Path)
@@ -146,7 +158,8 @@ def main() -> int:
     if options.list:
         return 0
     if not run(list(chosen), options.build, options.jobs):
-        return 1  # Nothing is recorded, so the next run chooses the failed test again.
+        passes.add_run([], failures(options.build))
+        return 1
     passes.add_run(chosen)
     return 0
 

@@ -21,23 +21,23 @@ RECORD = "tests/release_checks.txt"
 HEADING = "# `make release-check` writes: check, commit of its last pass, day, duration.\n"
 GIT_SECONDS_MAX = 120
 
-CTEST = "make everything && CI=true tools/ctest.sh build"
+CTEST = "make everything && tools/ctest.sh build"
 FORM_PARTS = 4  # The long forms take hours, which an interruption shall not cost again.
 
 CHECKS = {
-    "test": "CI=true make test",
+    "test": "make test",
     "long-tests": f"{CTEST} -L '^long$'",
     **{target: f"make {target}" for target in (
         "test-upgrade", "test-mysql", "test-packages", "asan", "tsan", "gcc", "tidy", "model",
-        "sim", "chaos", "mutants", "fuzz", "soak")},
+        "sim", "chaos", "mutants", "fuzz", "soak", "test-builds")},
     "drill": "make drill RUNS=10",
-    "test-builds": "CI=true make test-builds",
     **{f"long-forms-{part}": f"{CTEST} -L '^full$' -LE '^rebuild$' -I {part},,{FORM_PARTS}"
        for part in range(1, FORM_PARTS + 1)},
 }
 
-# These variables of the Makefile would let a smaller check pass for the whole one.
-NARROWING = ("MAKEFLAGS", "FEATURE", "SEEDS", "MINUTES", "FUZZER", "FUZZ_SECONDS", "STOCK_CHECK")
+# These variables would let a smaller check, or that of another program, count as a pass.
+NARROWING = ("MAKEFLAGS", "FEATURE", "SEEDS", "MINUTES", "FUZZER", "FUZZ_SECONDS", "STOCK_CHECK",
+             "MYSQL_VERSION", "BACKUP_MEGABYTES", "TROUPE_PROGRAM", "TROUPE_TEST_PROGRAMS")
 
 
 class Refusal(Exception):
@@ -103,6 +103,7 @@ def run_check(checkout: Checkout, name: str, command: str) -> bool:
     commit, begin = checkout.head(), time.monotonic()
     print(f"== {name}: {command}", flush=True)
     variables = {key: value for key, value in os.environ.items() if key not in NARROWING}
+    variables["CI"] = "true"  # A test that skips itself fails.
     if subprocess.run(["bash", "-c", command], cwd=checkout.root, env=variables,
                       check=False).returncode != 0:
         return False

@@ -205,6 +205,13 @@ class LongTestsTest(InRepository):
         for first in range(9):
             self.assertCountEqual(set().union(*runs[first:first + 4]), self.tests)
 
+    def test_a_failed_test_is_the_first_of_the_next_run(self):
+        os.environ["XDG_CACHE_HOME"] = str(self.root / "build")
+        passes = long_tests.Passes()
+        passes.add_run(self.tests[10:])
+        passes.add_run([], ["t15"])
+        self.assertEqual(next(iter(self.choose(passes.read()))).name, "t15")
+
     def test_the_rotation_fills_the_time_that_changes_leave(self):
         os.environ["TURN"] = "0"
         self.assertEqual(list(self.choose()), self.tests[:10])
@@ -242,6 +249,7 @@ set_tests_properties("a: passes, (once)" "b: fails" PROPERTIES PROCESSORS 2
         self.assertEqual((passing.work, passing.folders), (10, {"f"}))
         self.assertTrue(long_tests.run([passing], build, 1))
         self.assertFalse(long_tests.run([passing, failing], build, 1))
+        self.assertEqual(long_tests.failures(build), ["b: fails"])
 
 
 class CompilersTest(InRepository):

@@ -60,9 +60,9 @@ class ReleaseCheckTest(InRepository):
             self.check(a="true")
         self.assertEqual(self.checkout.passes(), {})
 
-    def test_a_variable_does_not_narrow_a_check(self):
+    def test_neither_a_variable_nor_a_skip_narrows_a_check(self):
         os.environ["FEATURE"] = "front"
-        self.assertEqual(self.check(a='[ -z "$FEATURE" ]'), (True, "a"))
+        self.assertEqual(self.check(a='[ "$FEATURE$CI" = true ]'), (True, "a"))
 
     def test_an_unknown_check_and_a_damaged_record_are_named(self):
         with self.assertRaisesRegex(release_check.Refusal, "unknown check b; there are a"):

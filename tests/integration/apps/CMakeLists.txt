@@ -1,5 +1,5 @@
 troupe_script_test(building_test 3 45 FOLDERS apps/kit NEEDS package)
-troupe_script_test(examples_test 4 175 LONG FOLDERS apps/kit apps/entry router/actors/entities router/actors/outbox router/actors/timers
+troupe_script_test(examples_test 4 175 LONG FOLDERS apps/kit apps/entry router/actors
   NEEDS package)
 troupe_script_test(actors_test 1 8 FOLDERS apps/kit NEEDS switchboard_app)
 troupe_script_test(mistakes_test 4 10 LONG FOLDERS apps/kit NEEDS protoc-gen-troupe)

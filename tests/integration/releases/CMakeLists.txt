@@ -1,5 +1,5 @@
 troupe_script_test(first_release_test 4 65 LONG FOLDERS apps/legacy apps/node NEEDS package)
-troupe_script_test(earlier_data_test 3 105 FOLDERS apps/migration apps/mall storage router/actors/entities router/actors/outbox router/actors/timers
+troupe_script_test(earlier_data_test 3 105 FOLDERS apps/migration apps/mall storage router/actors
   NEEDS till_app)
 troupe_script_test(earlier_examples_test 3 45 LONG
   FOLDERS apps/node router/front router/grpc router/rules)
