@@ -60,15 +60,16 @@ class EarlierDataTest(SampleTest):
             return metric_values(nodes.http(1), "troupe_router_outbox_receipts_deleted_total")[0]
 
         # Without receivers, the sweep comes before the delivery. It must keep the receipts of eve.
-        self.start_till(nodes, hours=2, TILL_SENDERS="1")
+        self.start_till(nodes, "--entity.retention", "3 s", hours=2, TILL_SENDERS="1")
         wait_until(lambda: len(waiting()) == 14, "ten messages of bob, and four of eve")
-        wait_until(lambda: swept() >= 3, "the sweep of one receipt of ann, and two of dan")
+        # The first sweep may miss a shard that has no master yet. Bob's timer needs a later one.
+        wait_until(lambda: swept() > 3, "the sweep of three receipts of ann and dan, and of bob's")
         nodes.kill(1)
         self.deliver_messages(nodes, kept_with_undo=0)
         books = [self.read_till(link, "Receiver", x) for x in ("dan", "eve")]
         self.assertEqual([(x["sold"], x["confirmed"]) for x in books], [(2, 2), (4, 4)])
 
-    def start_till(self, nodes, hours, **variables):
+    def start_till(self, nodes, *flags, hours, **variables):
         if FAKETIME is None:
             self.skipTest("libfaketime is not installed")
         # Hours after the writing, timers and sweeps are due, and no failed message has expired.
@@ -78,7 +79,7 @@ class EarlierDataTest(SampleTest):
                 os.environ, WITHOUT_DEADLOCK, LD_PRELOAD=str(FAKETIME), FAKETIME=f"{offset:+.0f}",
                 FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0",
                 NO_FAKE_STAT="1", **variables):
-            nodes.start(PROGRAMS / "till_app", 1)
+            nodes.start(PROGRAMS / "till_app", 1, *flags)
         nodes.wait_until_served(1)
 
     def read_till(self, link, service, buyer):
