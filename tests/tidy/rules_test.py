@@ -79,7 +79,7 @@ class LayeringTest(RuleTest):
             with self.subTest(target=target):
                 for path in (user, "tests/registry/x_test.cpp", "apps/lab/world/b.cpp"):
                     self.assert_passes(sources, self.including(path, target))
-                for path in ("router/actors/jobs/b.cpp", "apps/node/b.cpp", "cmake/precompiled.hpp"):
+                for path in ("router/backups/b.cpp", "apps/node/b.cpp", "cmake/precompiled.hpp"):
                     self.assert_fails(sources, self.including(path, target),
                                       f"must do without {message}")
 
@@ -180,7 +180,8 @@ class LayeringTest(RuleTest):
             ("isa-l/crc.h", "actors/base/bytes.cpp", "storage/log/log.cpp"),
             ("tsl/robin_map.h", "storage/replica/pending_requests.hpp", "storage/replica/a.hpp"),
             ("toml++/toml.h", "actors/toml/reader.cpp", "apps/node/config_file.cpp"),
-            ("absl/time/time.h", "router/actors/jobs/posix_time_zones.cpp", "router/actors/jobs/schedule.cpp"),
+            ("absl/time/time.h", "router/actors/jobs/posix_time_zones.cpp",
+             "router/actors/jobs/schedule.cpp"),
             ("CLI/CLI.hpp", "apps/entry/command_line.cpp", "apps/node/flags.cpp"),
             ("histedit.h", "apps/shell/line_editor.cpp", "apps/node/prompt.cpp"),
             ("nlohmann/json.hpp", "apps/shell/print.cpp", "monitor/http/print.cpp"),
