@@ -11,8 +11,9 @@ from integration.lib import (LONG, TIMEOUT, LocalClusterTest, environment, free_
                              memory_bytes, self_signed)
 
 CONNECTIONS = 15_000 if LONG else 2_000
-# The median of these counts, because a node may grow once by megabytes for other reasons.
-ROUNDS = 5
+# The median of these counts. A new node grows by itself, in a step about every 10 s, so a round
+# must be much shorter than that, also on a busy machine.
+ROUNDS = CONNECTIONS // 80
 PLAIN_MAX = 10 << 10  # Bytes for each.
 TLS_MAX = 20 << 10
 
