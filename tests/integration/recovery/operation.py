@@ -61,7 +61,9 @@ class Slots(Probe):
     def check(self, node: int) -> None:
         expect(self.world.ask(node, "slots moves")["moves"], [], "moves")
         if self.versions:
-            expect(self.world.ask(node, "slots {large}")[0]["shard"], 1 + self.version % 2, "shard")
+            # A node lists no owner until the slot map has arrived, moments after its start.
+            owners = [row["shard"] for row in self.world.ask(node, "slots {large}")]
+            expect(owners, [1 + self.version % 2], "shards")
 
 
 class Backups(Probe):
