@@ -4,6 +4,7 @@
 #include "apps/lab/world/ask.hpp"
 #include "cluster/membership/messages.hpp"
 #include "registry/registry_actor.hpp"
+#include "router/actors/types/type_check.hpp"
 
 #include <algorithm>
 
@@ -22,6 +23,13 @@ constexpr auto shared_kinds = {
   registry::entry_kind::shard_role};
 
 bool works(const machine& x) { return x.up() && !x.paused(); }
+
+// A service with stored types waits for the catalog, which a fault of a third node can keep out of
+// reach. `agreement_check` demands all services when the faults have ended.
+bool offers_all_services(const machine& x) {
+  return works(x) && x.ready()
+         && x.find<std::shared_ptr<router::type_checks>>()->unchecked().empty();
+}
 
 } // namespace
 
@@ -76,11 +84,10 @@ void sight_probe::compare_members(
   }
 }
 
-/// A node that is not ready need not have its services yet.
 void sight_probe::compare_providers(
   std::size_t observer, const std::vector<registry::view_entry>& seen) {
   for (std::size_t i = 0; i < in_.machines->size(); ++i) {
-    const auto due = works(in_.at(i)) && in_.at(i).ready() && in_.at(observer).ready();
+    const auto due = offers_all_services(in_.at(i)) && in_.at(observer).ready();
     const auto count = !due ? 0 : std::ranges::count_if(seen, [&](const auto& x) {
       return x.owner == registry::owner_id{in_.at(i).identity()->id};
     });
