@@ -28,7 +28,7 @@ from turn import number
 
 # Work is counted in seconds of a quarter of a core, the unit of the tests' weights.
 QUARTERS = 8
-WORK_OF_RUN = 20 * 60 * QUARTERS
+WORK_OF_RUN = 18 * 60 * QUARTERS  # The last test, and linking the programs, fill the 20 minutes.
 RUNS_OF_ROTATION = 4
 
 SECONDS_MAX = 3_600
