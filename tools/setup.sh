@@ -43,7 +43,7 @@ for_tests=(
   libgrpc-java libprotobuf-java protobuf-compiler-grpc-java-plugin
   libnetty-java libguava-java libperfmark-java libgeronimo-annotation-1.3-spec-java
   python3-kazoo libzookeeper-java libcurator-discovery-java libcurator-recipes-java
-  pebble libtomcat9-java
+  pebble libtomcat9-java mydumper
 )
 for_benchmarks=(haproxy libgrpc++-dev protobuf-compiler-grpc nginx wrk nghttp2-client valgrind)
 for_redis_clients=(python3-celery python3-rq ruby-sidekiq)

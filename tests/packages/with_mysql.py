@@ -20,6 +20,7 @@ SCRIPTS = [
     "sql_group_test",
     "sql_failover_test",
     "sql_preconditions_test",
+    "sql_dumps_test",
     "sql_commits_test",
     "sql_one_server_test",
     "sql_comparison_test",

@@ -53,9 +53,10 @@ std::vector<std::string> checksum_of_rows(
   return link
     .run(
       fmt::format(
-        "SELECT COUNT(*), SUM(CAST(CONV(LEFT(MD5(CONCAT_WS(',', IFNULL(MD5({}), ''))), 15), "
+        "SELECT COUNT(*), SUM(CAST(CONV(LEFT(SHA2(CONCAT_WS(',', IFNULL(SHA2({}, 256), '')), "
+        "256), 15), "
         "16, 10) AS UNSIGNED)) FROM {}{}",
-        fmt::join(form.bytes, "), ''), IFNULL(MD5("), table,
+        fmt::join(form.bytes, ", 256), ''), IFNULL(SHA2("), table,
         locks ? " LOCK IN SHARE MODE" : ""),
       copy_deadline)
     .at(0);

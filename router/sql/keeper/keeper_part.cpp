@@ -1,5 +1,6 @@
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
+#include "router/data/entry_kinds.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/adoption.hpp"
 #include "router/sql/keeper/check.hpp"
@@ -9,6 +10,7 @@
 #include "router/sql/keeper/nodes_wire.hpp"
 #include "router/sql/keeper/requests.hpp"
 #include "router/sql/keeper/work.hpp"
+#include "router/sql/map/map_wire.hpp"
 #include "router/sql/port/keeper_wire.hpp"
 #include "router/sql/port/parts.hpp"
 
@@ -275,10 +277,27 @@ std::string failure_of_database(
                    : "ports use only that of " + placed);
 }
 
+/// Adds the databases of a restored backup that `map` lacks, and returns their names.
+std::vector<std::string> add_restored(sql::world& world, sharding_map& map) {
+  const auto backup
+    = or_throw(read_sql_map(world.read(router::sql_restored_entry_key).value));
+  auto result = backup.databases();
+  std::erase_if(result, [&map](const auto& x) { return map.groups.contains(x); });
+  for (const auto& name : result) {
+    auto part = backup.part_of(name);
+    for (auto& x : part.sharded)
+      x.second.job = 0; // An adoption drops the job.
+    map.groups.merge(part.groups);
+    map.sharded.merge(part.sharded);
+  }
+  return result;
+}
+
 SqlDatabasesQuery::Reply answer_databases(sql::world& world, const SqlDatabasesQuery& x) {
   auto reply = SqlDatabasesQuery::Reply{};
   const auto info = survey_groups(world);
-  const auto map = current_map(world);
+  auto map = current_map(world);
+  const auto restored = add_restored(world, map);
   auto owners = std::map<std::string, std::vector<std::string>>{};
   for (const auto& each : map.groups)
     owners[each.first];
@@ -298,7 +317,10 @@ SqlDatabasesQuery::Reply answer_databases(sql::world& world, const SqlDatabasesQ
     row.set_database(name);
     const auto placed = std::string{map.group_of(name)};
     row.set_group(placed.empty() ? join(groups, ",") : placed);
-    if (!info.contains(placed) || info.at(placed).failure.empty())
+    if (has_element(restored, name))
+      row.set_trouble(
+        "it is from a backup, and awaits adoption; start its servers, and see 'alerts'");
+    else if (!info.contains(placed) || info.at(placed).failure.empty())
       row.set_trouble(failure_of_database(map, name, groups));
     if (map.find(name) != nullptr)
       describe_sharded(world, {map, name}, row);

@@ -87,8 +87,8 @@ std::string checksum_query(const moved_table& x, std::string_view from) {
     if (!column.is_virtual)
       hashes += fmt::format(", IFNULL(CRC32({}), -1)", exact_value(column));
   return fmt::format(
-    "SELECT COUNT(*), SUM(CAST(CONV(LEFT(MD5(CONCAT_WS(',', {})), 15), 16, 10) AS UNSIGNED)) "
-    "FROM {}",
+    "SELECT COUNT(*), SUM(CAST(CONV(LEFT(SHA2(CONCAT_WS(',', {}), 256), 15), 16, 10) "
+    "AS UNSIGNED)) FROM {}",
     hashes, from);
 }
 

@@ -6,6 +6,7 @@ troupe_library(NAME router_sql_port
     client_io.cpp
     client_servers_io.cpp
     clients_io.cpp
+    command_guard_io.cpp
     connection_io.cpp
     coordinator_io.cpp
     dispatcher_io.cpp

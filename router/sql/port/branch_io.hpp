@@ -64,8 +64,9 @@ public:
   [[nodiscard]] sql::executor& executor() const { return *executor_; }
   [[nodiscard]] client_session& session() const { return executor_->session(); }
 
-  id_history ids;   ///< The insert ids in this group's answers, for LAST_INSERT_ID().
-  std::string role; ///< The last SET ROLE that it has executed.
+  id_history ids; ///< The insert ids in this group's answers, for LAST_INSERT_ID().
+  std::uint64_t insert_id_at = 0; ///< Its LAST_INSERT_ID() was up to date at this stamp.
+  std::string role;               ///< The last SET ROLE that it has executed.
 
 private:
   enum class mode : std::uint8_t { direct, passing, asking };

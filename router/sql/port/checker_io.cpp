@@ -202,6 +202,7 @@ void checker::connection_lost(server_connection& /*x*/, const sql_error& why) {
 void checker::fail(const std::string& why, bool is_lost) {
   checking_ = busy_ = false;
   definitions_.clear();
+  last_error_.clear();
   name_.cancel();
   for (const auto& x :
        {std::exchange(connection_, nullptr), std::exchange(connecting_, nullptr)})

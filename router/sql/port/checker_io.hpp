@@ -54,6 +54,9 @@ public:
   /// Whether this is a MySQL server on which troupe cannot see the variables and locks of sessions.
   [[nodiscard]] bool hides_sessions() const { return hides_sessions_; }
 
+  /// The error with which the server has answered the last query, if any.
+  [[nodiscard]] const std::string& last_error() const { return last_error_; }
+
 private:
   void look_up();
   void connect();

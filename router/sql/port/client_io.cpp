@@ -300,7 +300,7 @@ void port_client::look_up_account(bool must_be_new) {
   all_.find_account(
     *groups_.back(), login_.login().user, must_be_new, has_left_login(),
     while_checking([this, must_be_new](const std::optional<sql::account>& found) {
-      const auto why = no_server_for_login();
+      const auto why = no_server_for_login(groups_.back()->account_failure());
       if (found && mysql_login_)
         take_mysql_account(*found, must_be_new);
       else if (found)

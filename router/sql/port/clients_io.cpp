@@ -185,7 +185,7 @@ void clients::ask(account_query x) {
   const auto is_mysql = group.is_mysql();
   const auto query
     = is_mysql ? mysql_account_query(x.user) : mariadb_account_query(x.user);
-  group.ask(query, [this, is_mysql, x = std::move(x)](const auto& rows) {
+  group.ask_for_account(query, [this, is_mysql, x = std::move(x)](const auto& rows) {
     --asked_[x.group];
     if (!rows && servers_.now() < x.deadline)
       return unanswered_.push_back(x);

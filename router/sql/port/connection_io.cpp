@@ -198,6 +198,13 @@ void server_connection::deliver() {
   }
 }
 
+void server_connection::close_after_answer(std::shared_ptr<const void> token) {
+  user_ = nullptr;
+  answer_.drop_reports();
+  answer_done_ = [this, token = std::move(token)](const auto&, const auto&) { close(); };
+  go_on();
+}
+
 void server_connection::go_on() {
   if (std::exchange(paused_, false) && stream_.is_open())
     stream_.await_input();

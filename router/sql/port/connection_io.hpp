@@ -112,6 +112,10 @@ public:
   [[nodiscard]] const sql_answer& answer() const { return answer_; }
   void file_sent() { answer_.file_sent(); } ///< Ends a LOAD DATA LOCAL upload.
 
+  /// Takes the connection from its user, and closes it when the present answer has ended. `token`
+  /// lives until then.
+  void close_after_answer(std::shared_ptr<const void> token);
+
   /// Stops reading the answer until `go_on`.
   void pause() { paused_ = true; }
   void go_on();

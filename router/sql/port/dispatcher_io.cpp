@@ -64,7 +64,12 @@ void dispatcher::reset() {
 }
 
 void dispatcher::execute(std::string_view payload, std::size_t size) {
-  if (is_direct_ && !groups_.needs_plans()) {
+  const auto needs_steps = [&] {
+    return static_cast<command>(payload.front()) == command::query
+           && size == payload.size() && session().takes_many()
+           && needs_single_steps(payload.substr(1), session().syntax());
+  };
+  if (is_direct_ && !groups_.needs_plans() && !needs_steps()) {
     active_ = branches_.leader();
     return branches_.leader()->pass_directly(payload, size);
   }
@@ -127,8 +132,9 @@ void dispatcher::leave() {
   // A commit goes on, or locks would end early and only some groups commit.
   if (coordinator_.is_committing())
     return;
+  // No look-up finds the ids of an INSERT that still waits at a server.
   for (const auto& x : branches_.all())
-    x->executor().leave();
+    x->executor().leave(current_.claim);
 }
 
 void dispatcher::describe(client_row& row) const {

@@ -101,9 +101,12 @@ void executor::work() {
     && chooser_.prepares_slave())
     return;
   if (const auto step = session_.next_step(request_, connection.state, chosen->side))
-    take_step(*step);
-  else
-    forward();
+    return take_step(*step);
+  if (opening_ || !guard_.must_compute())
+    return forward();
+  if (const auto step = session_.step_before_select())
+    return take_step(*step);
+  guard_.compute(connection);
 }
 
 /// Returns true if the command is answered, or waits for something else than a server.
@@ -119,6 +122,8 @@ bool executor::answers_without_server() {
   }
   if (request_.command == sql::command::quit) {
     request_ = session_.read(payload_, !progress_.awaits_rest);
+    if (guard_.begin(request_, payload_))
+      request_ = session_.read(payload_);
     if (request_.what.verb == sql::verb::rollback)
       pending_.reset(); // The client expects nothing else.
     if (request_.command == sql::command::close_statement) {
@@ -159,6 +164,8 @@ bool executor::answers_without_server() {
     refuse(*why);
     return true;
   }
+  if (guard_.holds_command())
+    return true;
   if (const auto answer = session_.saved_answer(request_)) {
     client_->reply(*answer);
     conclude();
@@ -214,13 +221,38 @@ void executor::forward() {
     append_little_endian(header, size, sql_header_bytes);
     upload_.begin(sql::upload::ending::short_packet, 0);
     static_cast<void>(upload_.take(header.append(payload), bytes));
+    const auto has_text = request_.command == sql::command::query
+                          || request_.command == sql::command::prepare;
+    if (has_text && (session_.takes_many() || needs_guard(request_.what)))
+      stream_guard_ = std::make_unique<stream_guard>(session_.syntax());
+    if (!admits_upload(bytes))
+      return;
   }
-  if (!connection.send(bytes))
+  if (!bytes.empty() && !connection.send(bytes))
     connection.fail("the connection is broken");
   else if (!upload_.ended())
     client_->wants_upload();
   else if (request_.answer == answer_kind::none)
     finish();
+}
+
+/// Leaves in `bytes` what the server may get. False: the client has been ended.
+bool executor::admits_upload(std::string& bytes) {
+  if (!stream_guard_)
+    return true;
+  const auto why = stream_guard_->pass(bytes, upload_.ended());
+  if (why) // The client reads the error only after it has sent all.
+    bytes.clear();
+  if (!upload_.ended())
+    return true;
+  stream_guard_.reset();
+  if (!why)
+    return true;
+  // Only the end of the connection makes the server drop the part that it has.
+  const auto self = shared_from_this();
+  servers_.refusals().add();
+  end(*why);
+  return false;
 }
 
 // Each connection may have prepared it. No server answers this.
@@ -242,7 +274,9 @@ std::size_t executor::upload(std::string_view bytes) {
     return 0;
   auto numbered = std::string{};
   const auto count = upload_.take(bytes, numbered);
-  if (!active().send(numbered)) {
+  if (!admits_upload(numbered))
+    return count;
+  if (!numbered.empty() && !active().send(numbered)) {
     active().fail("the connection is broken");
     return count;
   }
@@ -273,6 +307,8 @@ void executor::answer_moved(server_connection& from) {
     return;
   if (!progress_.relayed && answer.ended() && try_elsewhere(answer.outcome()))
     return;
+  if (const auto why = answer.ended() ? guard_.judge(answer.outcome()) : std::nullopt)
+    return end(*why);
   const auto may_repeat
     = pair_.active == &pair_.reader && !progress_.relayed && !answer.ended();
   if (may_repeat && out.size() < servers_.config().answer_buffer.bytes)
@@ -570,9 +606,15 @@ void executor::end(const sql_error& why) {
   client_->end(pair_.active != nullptr && progress_.relayed ? nullptr : &why);
 }
 
-void executor::leave() {
+void executor::leave(std::shared_ptr<const void> token) {
   const auto self = shared_from_this();
   client_ = nullptr;
+  if (
+    token && progress_.sent && pair_.active == &pair_.writer
+    && !active().answer().ended()) {
+    pair_.active = nullptr;
+    servers_.abandon(*std::exchange(pair_.writer.connection, nullptr), std::move(token));
+  }
   pair_.release_all();
 }
 

@@ -6,11 +6,13 @@
 #include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "router/sql/port/client_servers_io.hpp"
+#include "router/sql/port/command_guard_io.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/port/servers_io.hpp"
 #include "router/sql/protocol/arguments.hpp"
 #include "router/sql/protocol/process_list.hpp"
 #include "router/sql/protocol/session.hpp"
+#include "router/sql/protocol/stream_guard.hpp"
 #include "router/sql/protocol/upload.hpp"
 
 #include <cstddef>
@@ -102,7 +104,9 @@ public:
   /// @param with_connection the client ends, too.
   void interrupt(bool with_connection);
 
-  void leave(); ///< Releases the server connections, because the client is gone.
+  /// Releases the server connections, because the client is gone. A server goes on with a statement
+  /// after that. If there is a `token`, the statement is killed, and the token lives until its end.
+  void leave(std::shared_ptr<const void> token = {});
 
   /// Fills in the executor's columns of the client's row in the process list.
   void describe(client_row& row) const;
@@ -174,6 +178,7 @@ private:
   void take_step(const setup_step& x);
   void step_failed(const setup_step& x, const sql_error& why);
   void forward();
+  [[nodiscard]] bool admits_upload(std::string& bytes);
   void close_statement();
   [[nodiscard]] bool try_elsewhere(const answer_end& x);
   void master_is_gone();
@@ -198,6 +203,8 @@ private:
   std::size_t size_ = 0;
   time_point since_;
   sql::upload upload_;
+  command_guard guard_{*this, servers_};
+  std::unique_ptr<stream_guard> stream_guard_; // While a long text is uploaded.
   server_chooser chooser_;
   progress progress_;
   bool is_busy_ = false;

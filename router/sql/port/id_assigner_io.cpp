@@ -201,9 +201,30 @@ void id_assigner::give_insert_id(branch& to, const step& then) {
         to.ids.add(id, insert_id_stamp_);
         if (x.failure)
           return fail(*x.failure);
+        to.insert_id_at = stamp_;
         then();
       });
   });
+}
+
+void id_assigner::prepare_insert(branch& to, const step& then) {
+  if (!plan_.writes || plan_.id_count > 0 || plan_.highest_id > 0)
+    return then();
+  if (to.ids.newest() == 0) // It has no value yet.
+    to.insert_id_at = stamp_;
+  auto newest = generated_stamp_;
+  for (const auto& x : branches_.all()) {
+    if (x.get() == &to)
+      continue;
+    // The insert must not wait for another group.
+    if (x->ids.newest() > insert_id_stamp_ && !x->servers().group().roles().master)
+      return then();
+    newest = std::max(newest, x->ids.newest());
+  }
+  const auto first = lexer{own_text(), session().syntax()}.next();
+  if (newest <= to.insert_id_at || first.is("update") || first.is("delete"))
+    return then();
+  give_insert_id(to, then);
 }
 
 void id_assigner::note_ids(const command_ending& x) {
@@ -217,7 +238,7 @@ void id_assigner::note_ids(const command_ending& x) {
     plan_.id_count > 0 && x.error == 0
     && (has_rows || x.insert_id - *current_.first_id < plan_.id_count)) {
     insert_id_ = *current_.first_id;
-    insert_id_stamp_ = stamp_;
+    insert_id_stamp_ = generated_stamp_ = stamp_;
   } else if (x.insert_id != 0 && plan_.what == kind::one) {
     // Where troupe manages the ids, a server generates none, whatever its stale value equals.
     if (plan_.assigns_insert_id || (plan_.id_count == 0 && plan_.highest_id == 0))

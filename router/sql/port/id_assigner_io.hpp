@@ -29,6 +29,9 @@ public:
   [[nodiscard]] bool has_values(const plan& x, const step& again);
   /// Sets LAST_INSERT_ID() in the server session `to`, for a statement that may read or change it.
   void give_insert_id(branch& to, const step& then);
+  /// Does that before an insert, if `to` has an outdated value. The statement may give exactly that
+  /// id to a row, and the server's answers would then be those for a generated id.
+  void prepare_insert(branch& to, const step& then);
   void note_ids(const command_ending& x); ///< Records the insert id of a shard's answer.
   void note_plain(); ///< Does the same for a statement that was forwarded unchanged.
 
@@ -51,6 +54,7 @@ private:
   std::uint64_t stamp_ = 0;     // Counts statements.
   std::uint64_t insert_id_ = 0; // A branch may have a newer one.
   std::uint64_t insert_id_stamp_ = 0;
+  std::uint64_t generated_stamp_ = 0; // When troupe has generated an id last.
   bool has_set_insert_id_ = false;
   std::set<std::string> allowed_inserts_; // A server has prepared these for the client.
 };

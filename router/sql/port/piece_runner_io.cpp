@@ -67,6 +67,12 @@ void piece_runner::execute_pieces() {
       return;
   }
   current_.is_payload = false;
+  // The claim on its ids ends with this node. A server must not commit them after that, so the
+  // statement gets a transaction, as one on several slots does.
+  if (
+    is_alone && plan_.what == kind::one && !plan_.assigns_insert_id
+    && writes_ids_beside_key())
+    plan_.what = kind::write;
   if (plan_.what == kind::write || plan_.what == kind::copies)
     return write_pieces();
   coordinator_.join_or_fail(router_.branches_of_targets(), false, [this] {
@@ -87,8 +93,17 @@ void piece_runner::execute_pieces() {
     };
     if (plan_.assigns_insert_id)
       return owner_.ids().give_insert_id(*branches_.leader(), execute);
-    execute();
+    owner_.ids().prepare_insert(*branches_.leader(), execute);
   });
+}
+
+/// Whether the statement writes ids that another slot could get, too.
+bool piece_runner::writes_ids_beside_key() const {
+  if (plan_.given_ids.empty() && plan_.id_count == 0)
+    return false;
+  const auto* layout = groups_.map().find(plan_.name, plan_.tables.front());
+  return layout != nullptr && layout->what == table_layout::kind::split
+         && layout->id_column() != layout->column(layout->key);
 }
 
 // -- reads

@@ -24,6 +24,7 @@ public:
   void drop_results() { results_ = {}; } ///< Frees the shards' answers to a write.
 
 private:
+  [[nodiscard]] bool writes_ids_beside_key() const;
   void pass_piece(std::size_t i, relay_options part, step then);
   void append_from(std::size_t i);
   void merge_round();

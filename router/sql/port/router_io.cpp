@@ -281,14 +281,14 @@ void statement_router::execute_plain() {
     targets_.empty() ? branches_.database : targets_.front().schema, to->group()};
   if ((plan_.writes || !targets_.empty()) && !coordinator_.admits_accesses({&access, 1}))
     return;
-  if (needs_watch(*to))
-    return watch_function(*to);
+  if (needs_watch(*to) && watches_functions(*to))
+    return;
   if (plan_.uses_variables && command_.kind != command::prepare)
     variables_at_ = to;
   if (
     !plan_.asks_insert_id
     || (branches_.all().size() == 1 && !owner_.ids().has_insert_id()))
-    return pass_plain(*to);
+    return owner_.ids().prepare_insert(*to, [this, to] { pass_plain(*to); });
   owner_.ids().give_insert_id(*to, [this, to] { pass_plain(*to); });
 }
 
@@ -342,11 +342,33 @@ void statement_router::pass_plain(branch& to) {
 
 /// Whether a write of a stored function would limit where the transaction may write.
 bool statement_router::needs_watch(const branch& at) const {
-  return plan_.calls_function && !plan_.commits && !plan_.may_end
+  return command_.kind != command::prepare && !plan_.commits && !plan_.may_end
          && !current_.write_counts && !targets_.empty()
          && (in_transaction() || !is_autocommit()) && groups_.all().size() > 1
          && !coordinator_.allows_several() && !coordinator_.state().is_read_only()
          && !coordinator_.state().has_written(at.group());
+}
+
+/// Returns false if neither the statement nor one of its views can call a stored function.
+/// Otherwise, or if a table has to be looked up first, the statement begins again.
+bool statement_router::watches_functions(branch& at) {
+  auto& group = at.servers();
+  auto tables = known_tables::verdict{.is_safe = !plan_.calls_function};
+  if (tables.is_safe) {
+    const auto read = read_sql_statement(own_text(), session().syntax());
+    if (read.verb == sql::verb::show)
+      return false;
+    tables = group.known_tables().judge(
+      group.config().user, owner_.context().database, read.tables);
+  }
+  if (tables.missing && group.look_up(*tables.missing, owner_.guarded([this] {
+        route();
+      })))
+    return true;
+  if (!tables.missing && tables.is_safe)
+    return false;
+  watch_function(at);
+  return true;
 }
 
 /// Prepares `judge_function`, and begins the statement again.

@@ -39,6 +39,7 @@ private:
   [[nodiscard]] branch* choose_for_plain();
   [[nodiscard]] bool reads_a_copy();
   [[nodiscard]] bool needs_watch(const branch& at) const;
+  [[nodiscard]] bool watches_functions(branch& at);
   void watch_function(branch& at);
   void judge_function();
 

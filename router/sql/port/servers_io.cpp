@@ -288,6 +288,13 @@ void servers::kill(
     is_needed);
 }
 
+void servers::abandon(server_connection& x, std::shared_ptr<const void> token) {
+  x.idle_since = {}; // Otherwise `sweep` would take it for unused.
+  x.close_after_answer(std::move(token));
+  x.end_by(now() + std::chrono::minutes{1}, "the statement does not end");
+  kill(x, x.credentials(), false);
+}
+
 void servers::log_in_once(
   std::size_t server, const sql::credentials& credentials, const std::string& query,
   std::function<void(const std::optional<std::vector<sql_row>>&, const sql_error&)> done,
@@ -434,6 +441,37 @@ void servers::ask(const std::string& query, const rows_callback& done) {
   done(std::nullopt);
 }
 
+// The query may wait for the lock of a table. On the checker's connection, that would make the
+// server look dead.
+bool servers::look_up(const table_name& table, std::function<void()> done) {
+  const auto server = group_.roles().any_server();
+  if (!server || std::exchange(looks_up_, true))
+    return false;
+  log_in_once(
+    *server, own_, sql::known_tables::query_for(table),
+    [this, table, done = std::move(done)](const auto& rows, const sql_error&) {
+      looks_up_ = false;
+      known_tables_.learn(config_.user, table, rows, is_mysql());
+      done();
+    });
+  return true;
+}
+
+std::string servers::last_error() const {
+  const auto server = group_.roles().any_server();
+  return server ? checkers_[*server]->last_error() : std::string{};
+}
+
+void servers::ask_for_account(const std::string& query, const rows_callback& done) {
+  ask(query, [this, done](const auto& rows) {
+    auto why = rows ? std::string{} : last_error();
+    if (!why.empty() && account_failure_.empty())
+      log_.warn("a database server refuses the query for accounts", "why", why);
+    account_failure_ = std::move(why);
+    done(rows);
+  });
+}
+
 void servers::ask_at(
   std::size_t server, std::string_view query, const rows_callback& done) {
   checkers_[server]->ask(query, done);
@@ -443,6 +481,8 @@ std::vector<std::string> servers::warnings_of(std::size_t server) const {
   auto result = std::vector<std::string>{};
   if (group_.row(server).state != server_health::master)
     return result;
+  if (!account_failure_.empty())
+    result.push_back("the last query for an account has failed: " + account_failure_);
   if (!checks_hosts())
     result.emplace_back(
       "the hosts of accounts are not checked, so each account that may come from a node is "
@@ -606,6 +646,8 @@ void servers::sweep() {
   serve_waiting(true, true);
   serve_waiting(false, true);
   passwords_.sweep();
+  for (const auto& x : std::exchange(at_sweep_, {}))
+    x();
 }
 
 void servers::close() {

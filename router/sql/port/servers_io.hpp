@@ -151,6 +151,9 @@ public:
     const server_connection& target, const sql::credentials& credentials,
     bool with_connection, const std::function<bool()>& is_needed = {});
 
+  /// Kills the statement of a client that has left, and keeps `token` until the server has ended it.
+  void abandon(server_connection& x, std::shared_ptr<const void> token);
+
   /// Executes one statement on a connection of its own, whatever the limits say. Without rows,
   /// `done` gets the reason; its code is `sql_unreachable` if the server has not answered.
   /// @param is_needed is asked after the login. Empty: yes.
@@ -168,6 +171,19 @@ public:
 
   /// Asks any server with troupe's own account. No rows: no server has answered.
   void ask(const std::string& query, const rows_callback& done);
+
+  /// Adds the table to `known_tables`, as troupe's own account sees it, and then calls `done`.
+  /// Returns false instead if no server is up, or another look-up is under way.
+  [[nodiscard]] bool look_up(const table_name& table, std::function<void()> done);
+
+  void at_next_sweep(std::function<void()> what) { at_sweep_.push_back(std::move(what)); }
+
+  /// Within a callback of `ask`: the error of the server. Empty if none has answered.
+  [[nodiscard]] std::string last_error() const;
+
+  /// Like `ask`, for a query about accounts. `account_failure` keeps the server's error for it.
+  void ask_for_account(const std::string& query, const rows_callback& done);
+  [[nodiscard]] const std::string& account_failure() const { return account_failure_; }
 
   /// Reports that the master has refused a write as read-only, and checks that server again soon.
   void master_refuses(std::size_t server);
@@ -243,6 +259,9 @@ private:
   replica_group group_;
   std::shared_ptr<const server_tls> tls_;
   bool group_checks_hosts_ = false;
+  bool looks_up_ = false;
+  std::vector<std::function<void()>> at_sweep_;
+  std::string account_failure_;
   sql::known_tables known_tables_;
   std::unordered_set<std::string> keep_transactions_; // Users who have logged in.
   password_checks passwords_{*this};

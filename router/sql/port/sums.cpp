@@ -72,8 +72,9 @@ std::optional<sql_error> write_results::take(
     if (auto why = failure_of_other_slot(x))
       return why;
   if (x.failure)
-    return plan.what == sql::plan::kind::copies ? x.failure
-                                                : failure_of_piece(*x.failure, sql_mode);
+    return plan.what == sql::plan::kind::copies || plan.pieces.size() == 1
+             ? x.failure
+             : failure_of_piece(*x.failure, sql_mode);
   if (is_copy(plan, piece)) {
     // The rows that the home has written are locked, so the copy has written them too.
     has_diverged = !locks_gaps && written_rows(x) > written_rows(answers.back());

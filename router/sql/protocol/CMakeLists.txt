@@ -10,6 +10,7 @@ troupe_library(NAME router_sql_protocol
     failures.cpp
     group.cpp
     gtid.cpp
+    guard.cpp
     known_tables.cpp
     login.cpp
     mysql_login.cpp
@@ -27,6 +28,7 @@ troupe_library(NAME router_sql_protocol
     session_steps.cpp
     settings.cpp
     statement.cpp
+    stream_guard.cpp
     upload.cpp
     vocabulary.cpp
     lexer.cpp

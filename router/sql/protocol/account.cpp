@@ -63,7 +63,7 @@ constexpr auto mysql_account_text = std::string_view{
   "fixed.digest + named.digest + (SELECT IFNULL(SUM(CRC32(DEFAULT_ROLE_USER)), 0) FROM "
   "mysql.default_roles WHERE USER={0}) AS rights, "
   "SHA2(CONCAT_WS(',', HEX(u.Host), HEX(plugin), HEX(authentication_string), "
-  "HEX(account_locked), HEX(password_expired), HEX(ssl_type), MD5(User_attributes), "
+  "HEX(account_locked), HEX(password_expired), HEX(ssl_type), SHA2(User_attributes, 256), "
   "password_last_changed + INTERVAL NULLIF(IFNULL(password_lifetime, "
   "@@global.default_password_lifetime), 0) DAY < NOW()), 256) AS stamp "
   "FROM mysql.user u, fixed, named WHERE u.User={0} AND LENGTH(u.User)=LENGTH({0}) "

@@ -63,6 +63,9 @@ public:
   /// The client has sent the file that the server has asked for.
   void file_sent() { wants_file_ = false; }
 
+  /// Forgets the `reports` of `begin`, which point into the session of a client that has left.
+  void drop_reports() { reports_ = {}; }
+
   [[nodiscard]] bool ended() const { return phase_ == phase::end; }
 
   /// The server asks for a file of the client (LOAD DATA LOCAL).

@@ -21,4 +21,14 @@ std::string version_failure(sql_dialect x, std::string_view version) {
     "it is MySQL {}, and troupe needs 8.0.26 or newer; upgrade the server", version);
 }
 
+// A major version of MariaDB has two numbers.
+std::string text_for_untested(sql_dialect x, std::string_view version) {
+  const auto number = version_number(version);
+  if (x == sql_dialect::mysql ? number / 10'000 == 8 : number / 100 == 1'011)
+    return {};
+  return fmt::format(
+    "{} {}.{}, and troupe is tested only with MariaDB 10.11 and MySQL 8", to_string(x),
+    number / 10'000, number / 100 % 100);
+}
+
 } // namespace troupe::sql

@@ -26,4 +26,7 @@ inline constexpr auto mysql_version_min = std::uint32_t{80026};
 /// Why troupe cannot use such a server, and the remedy. Empty if it can.
 [[nodiscard]] std::string version_failure(sql_dialect x, std::string_view version);
 
+/// Says what a server is, and which versions are tested. Empty if its major version is among them.
+[[nodiscard]] std::string text_for_untested(sql_dialect x, std::string_view version);
+
 } // namespace troupe::sql

@@ -86,7 +86,12 @@ bool is_server_full(const sql_error& x) {
   return x.code == 1040 || x.code == 1203 || x.code == 1226;
 }
 
-sql_error no_server_for_login() {
+sql_error no_server_for_login(std::string_view refusal) {
+  if (!refusal.empty())
+    return {
+      1105, "08S01",
+      fmt::format(
+        "Nobody can log in, because troupe's query for accounts fails: {}", refusal)};
   return {
     1105, "08S01",
     "No database server answers, so nobody can log in; 'sql status' in the troupe shell says "

@@ -56,7 +56,8 @@ sql_refusal(std::string_view reason, std::string_view remedy) {
 /// Two servers failed during the statement. It may be the cause, so it is not retried again.
 [[nodiscard]] sql_error lost_two_servers();
 
-[[nodiscard]] sql_error no_server_for_login();
+/// No server has told the account. `refusal` is the error of that query, if a server has given one.
+[[nodiscard]] sql_error no_server_for_login(std::string_view refusal = {});
 
 /// Whether a server has refused a login for a limit of its own or of the account.
 [[nodiscard]] bool is_server_full(const sql_error& x);

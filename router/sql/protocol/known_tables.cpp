@@ -1,5 +1,8 @@
 #include "router/sql/protocol/known_tables.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -98,7 +101,42 @@ void known_tables::learn_locking(const std::vector<sql_row>& rows) {
   knows_locking_ = true;
 }
 
+const guard_verdict* known_tables::find_procedure(const table_name& x) const {
+  return find_or_null(procedures_, key_of({}, x.database, x.name));
+}
+
+std::string known_tables::procedure_query(const table_name& x, bool is_mysql) {
+  // In `information_schema.routines`, MySQL's literals have lost their escapes.
+  if (is_mysql)
+    return fmt::format(
+      "SHOW CREATE PROCEDURE `{}`.`{}`", replace_all(x.database, "`", "``"),
+      replace_all(x.name, "`", "``"));
+  return fmt::format(
+    "SELECT CONCAT('(', param_list, CHAR(10), ')', body) AS `Create Procedure`, sql_mode FROM "
+    "mysql.proc WHERE db={} AND name={} AND type='PROCEDURE' LIMIT 1",
+    utf8_literal(x.database), utf8_literal(x.name));
+}
+
+void known_tables::learn_procedure(
+  const table_name& x, const std::vector<sql_row>& rows, sql::syntax syntax) {
+  if (procedures_.size() >= known_tables_max)
+    procedures_.clear();
+  auto& result = procedures_[key_of({}, x.database, x.name)];
+  // Those of `sys` switch the binlog off only for their temporary tables.
+  if (rows.empty() || x.database == "sys")
+    return;
+  const auto modes = value_of(rows.front(), "sql_mode");
+  syntax.has_escapes = !has_substring(modes, "NO_BACKSLASH_ESCAPES");
+  syntax.has_ansi_quotes = has_substring(modes, "ANSI_QUOTES");
+  syntax.charset = sql::syntax::pairs::none;
+  result = guard_sql(
+    value_of(rows.front(), "Create Procedure"), {syntax, text_origin::fixed, true});
+  if (result.refusal)
+    result.refusal->text.insert(0, fmt::format("Procedure {}.{}: ", x.database, x.name));
+}
+
 void known_tables::forget() {
+  procedures_.clear();
   all_.clear();
   knows_locking_ = false;
 }

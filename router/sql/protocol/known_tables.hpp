@@ -3,6 +3,7 @@
 /// the rights of the client. All is forgotten when a server has changed a definition.
 #pragma once
 
+#include "router/sql/protocol/guard.hpp"
 #include "router/sql/protocol/result.hpp"
 #include "router/sql/protocol/statement.hpp"
 
@@ -46,6 +47,13 @@ public:
   void learn_locking(const std::vector<sql_row>& rows);
   [[nodiscard]] bool knows_locking() const { return knows_locking_; }
 
+  /// Returns the verdict on the body of a procedure. If it is null, pass the result of
+  /// `procedure_query` to `learn_procedure`. A verdict is valid until the cache changes.
+  [[nodiscard]] const guard_verdict* find_procedure(const table_name& x) const;
+  [[nodiscard]] static std::string procedure_query(const table_name& x, bool is_mysql);
+  void learn_procedure(
+    const table_name& x, const std::vector<sql_row>& rows, sql::syntax syntax);
+
   void forget(); ///< Clears the cache. Call it after DDL.
 
 private:
@@ -59,6 +67,7 @@ private:
   key_of(std::string_view user, std::string_view database, std::string_view name) const;
 
   std::unordered_map<std::string, entry> all_;
+  std::unordered_map<std::string, guard_verdict> procedures_;
   mutable std::string key_; // Saves an allocation for each statement.
   std::unordered_set<std::uint64_t> locking_;
   bool knows_locking_ = false;

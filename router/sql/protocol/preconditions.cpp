@@ -109,6 +109,10 @@ std::vector<precondition> preconditions(sql_dialect x) {
   return result;
 }
 
+bool is_same_setting(std::string_view a, std::string_view b) {
+  return plain_setting(a) == plain_setting(b);
+}
+
 std::string precondition_columns(sql_dialect x, bool only_filters) {
   auto result = std::string{"@@version AS version"};
   for (const auto& row : precondition_rows)
@@ -130,11 +134,15 @@ sql_wrong_settings wrong_settings_in(sql_dialect x, const std::vector<sql_row>& 
     for (const auto& [column, value] : row)
       if (auto& known = values[lower_case(column)]; known.empty())
         known = value;
+  // Later versions of MySQL always have a worker.
+  if (
+    version_number(value_of(values, "version")) >= 90'000
+    && value_of(values, "replica_parallel_workers") == "1")
+    values["replica_parallel_workers"] = "0";
   auto result = sql_wrong_settings{};
   for (const auto& wanted : preconditions(x))
     if (const auto found = values.find(wanted.name);
-        found != values.end()
-        && plain_setting(found->second) != plain_setting(wanted.value))
+        found != values.end() && !is_same_setting(found->second, wanted.value))
       result.push_back({wanted, found->second});
   return result;
 }

@@ -37,6 +37,9 @@ using sql_wrong_settings = std::vector<wrong_setting>;
 
 [[nodiscard]] std::vector<precondition> preconditions(sql_dialect x);
 
+/// Whether two values of a setting mean the same, as `on` and `1` do.
+[[nodiscard]] bool is_same_setting(std::string_view a, std::string_view b);
+
 /// Returns a select list that reads the settings and `version`. Pass `only_filters` (replication
 /// filters) for a server that is not in a group yet, because it may lack plugins.
 [[nodiscard]] std::string precondition_columns(sql_dialect x, bool only_filters = false);

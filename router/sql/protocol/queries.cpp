@@ -117,7 +117,7 @@ std::string_view replication_right(sql_dialect x) {
 
 std::string_view mysql_definitions_query() {
   return "SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_create_view', 'Com_drop_view', "
-         "'Com_rename_table', 'Com_alter_table', 'Com_drop_table')";
+         "'Com_rename_table', 'Com_alter_table', 'Com_drop_table', 'Com_create_procedure')";
 }
 
 std::string defaults_query(sql_dialect x) {

@@ -5,6 +5,7 @@
 #include "actors/base/text.hpp"
 #include "router/sql/protocol/arguments.hpp"
 #include "router/sql/protocol/failures.hpp"
+#include "router/sql/protocol/guard.hpp"
 
 #include <algorithm>
 
@@ -168,6 +169,8 @@ std::optional<sql_error> client_session::refusal(const request& x) {
     return too_many_prepared(prepared_bytes_max);
   if (!x.executes())
     return std::nullopt;
+  if (divergence_)
+    return divergence_;
   const auto& what = x.what;
   if (what.has(trait_sets_reads) && !what.reads)
     return wrong_reads();
@@ -330,6 +333,10 @@ void client_session::take_reports(const answer_end& out, connection_state& there
     return;
   const auto is_first = settings_.empty();
   for (const auto& [name, value] : out.variables) {
+    if (auto why = guard_report(name, value)) {
+      divergence_ = std::move(why);
+      there.is_spoiled = true;
+    }
     if (name == "last_insert_id" || name == "identity")
       there.insert_id = insert_id_ = parse_number<std::uint64_t>(value).value_or(0);
     else if (

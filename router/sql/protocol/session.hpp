@@ -197,6 +197,9 @@ public:
   [[nodiscard]] std::optional<setup_step>
   next_chore(const connection_state& there, sql::side side, bool saves) const;
 
+  /// Returns the step that has to precede a SELECT of troupe's own at the writer, if any.
+  [[nodiscard]] std::optional<setup_step> step_before_select() const;
+
   /// Whether `x` asks about an earlier statement that only the reader knows.
   [[nodiscard]] bool needs_saved_reader(const request& x) const;
 
@@ -457,6 +460,7 @@ private:
 
   writer_state writer_;
   std::string local_setting_;
+  std::optional<sql_error> divergence_; // From `guard_report`. All statements get it.
   std::vector<std::uint64_t> routines_;
   sequence_value sequence_ = sequence_value::none;
   bool has_lost_lock_ = false;

@@ -85,6 +85,10 @@ std::vector<std::string> names_after(const std::vector<std::string>& assigned) {
   return result;
 }
 
+setup_step found_rows_step() {
+  return query_step(step_kind::read_found_rows, "SELECT FOUND_ROWS() AS n LIMIT 1");
+}
+
 // A ping gets the reports, and keeps the warnings and FOUND_ROWS().
 setup_step late_reports_step() {
   return {setup_step::kind::late_reports, command_payload(command::ping)};
@@ -318,8 +322,13 @@ std::optional<setup_step> client_session::own_chore(
     return warnings_step();
   auto result = is_writer ? next_query(saves) : std::nullopt;
   if ((saves || result) && last_.of_found_rows == holder_of(side))
-    return query_step(step_kind::read_found_rows, "SELECT FOUND_ROWS() AS n LIMIT 1");
+    return found_rows_step();
   return result;
+}
+
+std::optional<setup_step> client_session::step_before_select() const {
+  return last_.of_found_rows == holder::writer ? std::optional{found_rows_step()}
+                                               : std::nullopt;
 }
 
 /// The next query that the writer has to answer.

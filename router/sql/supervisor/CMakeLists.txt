@@ -1,5 +1,6 @@
 troupe_library(NAME router_sql_supervisor LEVEL 1
   SOURCES
+    accounts.cpp
     domains.cpp
     failover.cpp
     global_settings.cpp

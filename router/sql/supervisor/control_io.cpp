@@ -56,6 +56,9 @@ public:
 
   [[nodiscard]] bool is_running() const { return deadline_ != time_point::max(); }
 
+  /// Whether the last statement of the present connection has changed a row.
+  [[nodiscard]] bool has_written() const { return connection_ && has_written_; }
+
   void begin(const tcp::endpoint& where, const std::string& host, std::string text) {
     text_ = std::move(text);
     deadline_ = all_.now() + heartbeat_deadline;
@@ -66,7 +69,7 @@ public:
       where, all_.credentials(), time_point::max(),
       [this](const std::optional<sql_error>& why) {
         if (why)
-          return end(why->text);
+          return end(why->text, why->code);
         connection_->use(this);
         write();
       });
@@ -75,6 +78,13 @@ public:
   void sweep(time_point now) {
     if (now >= deadline_)
       end("it has not ended within a minute");
+  }
+
+  /// Closes an idle connection so that the server does not log it as aborted.
+  void quit() {
+    if (connection_)
+      static_cast<void>(connection_->send(sql_packet(0, command_payload(command::quit))));
+    close();
   }
 
   /// Without a call of `done`.
@@ -91,7 +101,8 @@ private:
       query_payload(text_), answer_kind::result,
       [this](const sql_answer& answer, const std::string& bytes) {
         if (const auto& failure = answer.outcome().failure)
-          return end(failure->text);
+          return end(failure->text, failure->code);
+        has_written_ = answer.outcome().row_count > 0;
         deadline_ = time_point::max();
         const auto rows = read_sql_rows(bytes);
         done_(rows && !rows->empty() ? rows->front() : sql_row{});
@@ -99,11 +110,12 @@ private:
   }
 
   /// The end of the connection rolls back what has been begun.
-  void end(std::string why) {
+  void end(std::string why, std::uint16_t code = 0) {
     const auto was_running = is_running();
     close();
     if (was_running)
-      done_(troupe::fail(ec::wrong_state, std::move(why)));
+      done_(troupe::fail(
+        is_account_error(code) ? ec::unauthorized : ec::wrong_state, std::move(why)));
   }
 
   void connection_lost(server_connection&, const sql_error& why) override {
@@ -113,6 +125,7 @@ private:
   control& all_;
   std::function<void(const expected<sql_row>&)> done_;
   std::string text_;
+  bool has_written_ = false;
   std::shared_ptr<server_connection> connection_; // Null while there is none.
   time_point deadline_ = time_point::max();       // Of the statement in progress.
 };
@@ -128,17 +141,21 @@ public:
       : all_{all}, id_{id}, where_{std::move(where)}, name_{*all.environment_.context},
         heartbeat_{
           all, [this](const auto& x) { tell(beat_done{x ? error{} : x.error()}); }},
-        binlog_query_{all, [this](const auto& x) {
-                        knows_binlog_ = !!x;
-                        if (x)
-                          binlog_ = *x;
-                      }} {}
+        binlog_query_{
+          all,
+          [this](const auto& x) {
+            knows_binlog_ = !!x;
+            if (x)
+              binlog_ = *x;
+          }},
+        audit_{all, [this](const auto& x) { audited(x); }} {}
 
   [[nodiscard]] const actors::address& where() const { return where_; }
 
   void sweep(time_point now) {
     heartbeat_.sweep(now);
     binlog_query_.sweep(now);
+    audit_.sweep(now);
     if (now >= deadline_)
       fail(false, "it does not answer");
     else if (!connection_ && !name_.is_pending() && now >= connect_at_)
@@ -147,6 +164,9 @@ public:
 
   void check() {
     deadline_ = all_.now() + all_.environment_.silent_max;
+    if (!audit_.is_running() && all_.now() >= audit_at_)
+      audit_.begin(
+        endpoint_, where_.host, audit_query(all_.dialect_, all_.environment_.user));
     ask(all_.queries_.variables, [this](const std::vector<sql_row>& rows) {
       const auto variables = rows.empty() ? sql_row{} : rows.front();
       if (knows_binlog_)
@@ -173,11 +193,14 @@ public:
   void beat() {
     if (connection_)
       heartbeat_.begin(
-        endpoint_, where_.host, all_.queries_.settings + "; " + all_.queries_.heartbeat);
+        endpoint_, where_.host,
+        all_.queries_.settings + "; "
+          + (heartbeat_.has_written() ? all_.queries_.next_heartbeat : all_.queries_.heartbeat));
   }
 
   void close() {
     is_closed_ = true;
+    audit_.close();
     binlog_query_.close();
     heartbeat_.close();
     name_.cancel();
@@ -189,6 +212,20 @@ private:
   void tell(decltype(server_event::what) what) {
     if (!is_closed_)
       all_.environment_.tell({id_, std::move(what)});
+  }
+
+  void audited(const expected<sql_row>& row) {
+    audit_.quit();
+    audit_at_ = all_.now() + audit_interval;
+    if (row)
+      tell(read_audit(*row));
+    else if (row.error() == ec::unauthorized)
+      tell(server_audit{.is_denied = true});
+  }
+
+  void look_for_denial(const sql_error& why) {
+    if (is_account_error(why.code))
+      tell(server_audit{.is_denied = true});
   }
 
   void look_up(time_point now) {
@@ -216,6 +253,8 @@ private:
       [self = shared_from_this()](const std::optional<sql_error>& why) {
         if (self->is_closed_)
           return;
+        if (why)
+          self->look_for_denial(*why);
         if (!why && self->connection_->dialect() != self->all_.dialect_)
           self->fail(
             false,
@@ -326,6 +365,7 @@ private:
   }
 
   void refused(const sql_error& why) {
+    look_for_denial(why);
     if (script_.statements.empty())
       fail(false, why.text);
     else
@@ -342,6 +382,7 @@ private:
     script_ = {};
     heartbeat_.close();
     binlog_query_.close();
+    audit_.close();
     knows_binlog_ = false;
     name_.cancel();
     if (const auto x = std::exchange(connection_, nullptr))
@@ -355,6 +396,8 @@ private:
   actors::name_query name_;
   side_query heartbeat_;
   side_query binlog_query_;
+  side_query audit_;
+  time_point audit_at_{};
   sql_row binlog_;
   bool knows_binlog_ = false;                     // Only a restart changes its filters.
   tcp::endpoint endpoint_;                        // As it was looked up last.

@@ -11,6 +11,7 @@
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/port/server_tls_io.hpp"
 #include "router/sql/protocol/account.hpp"
+#include "router/sql/supervisor/accounts.hpp"
 #include "router/sql/supervisor/server_command.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
@@ -48,7 +49,9 @@ struct beat_done {
 /// A report about one server. `member_info` is the result of a `check` command.
 struct server_event {
   member_id server = 0;
-  std::variant<controlled, uncontrolled, command_done, member_info, beat_done> what;
+  std::variant<
+    controlled, uncontrolled, command_done, member_info, beat_done, server_audit>
+    what;
 };
 
 struct control_environment {

@@ -95,6 +95,7 @@ void group_state::on(const server_event& x) {
     [&](const uncontrolled& y) { return core_->lost(id, y.is_refused, y.why, at); },
     [&](const command_done& y) { return core_->command_ended(id, y.failure, at); },
     [&](const beat_done& y) { return core_->heartbeat_ended(id, y.failure, at); },
+    [&](const server_audit& y) { return core_->audited(id, y, at); },
     [&](const member_info& y) { return core_->checked(id, y, at); }};
   perform(std::visit(take, x.what));
 }

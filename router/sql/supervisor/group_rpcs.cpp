@@ -258,7 +258,7 @@ error group_exists(const std::string& group) {
 /// Finds the server. `done` gets it without a server_id.
 void find_member(
   const parts::rpc_context& in, const std::string& text, bool may_have_data,
-  const parts::receiver<new_server>& done) {
+  bool may_be_untested, const parts::receiver<new_server>& done) {
   const auto place = read_place(text);
   if (!place)
     return done(place.error());
@@ -273,6 +273,11 @@ void find_member(
     const auto dialect = sql_dialect_of(found->version());
     if (const auto why = version_failure(dialect, found->version()); !why.empty())
       return refuse(ec::invalid_argument, why);
+    if (const auto why = text_for_untested(dialect, found->version());
+        !why.empty() && !may_be_untested)
+      return refuse(
+        ec::invalid_argument,
+        fmt::format("it is {}; use one of those, or add --untested", why));
     if (const auto why = check_upgraded(in); why && dialect == sql_dialect::mysql)
       return refuse(code_of(why), "it is MySQL, and " + sentence_of(why));
     auto member = sql::member{};
@@ -355,7 +360,7 @@ void found_beside(
   all->state.resize(count, fail(ec::internal, "not asked"));
   for (auto i = std::size_t{0}; i < count; ++i)
     find_member(
-      in, x.servers(static_cast<int>(i)), i == 0 || x.overwrite(),
+      in, x.servers(static_cast<int>(i)), i == 0 || x.overwrite(), x.untested(),
       [all, i](expected<new_server> member) {
         all->state[i] = std::move(member);
         all->one_less();
@@ -470,7 +475,8 @@ void add_beside(
   // It may be the master, which the record is too old to know.
   const auto keeps_data = groups.at(x.group()).is_outdated;
   find_member(
-    in, x.server(), x.overwrite() || keeps_data, [=](const expected<new_server>& added) {
+    in, x.server(), x.overwrite() || keeps_data, x.untested(),
+    [=](const expected<new_server>& added) {
       if (!added)
         return to.fail(added.error());
       if (const auto why = check_dialect(added->member, groups.at(x.group()).dialect))

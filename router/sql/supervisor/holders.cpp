@@ -42,11 +42,18 @@ void leave_full_disk(const observed_group& in, record& next, time_point now) {
   begin_switch(in, next, member_task::none);
 }
 
+/// A commit that waited for a slave during a crash is still in the binlog. A GTID that is in no
+/// binlog stands for older data, such as that of a dump.
+bool has_only_late_commits(const observed_group& in, const member& x) {
+  return x.was_master && x.unlogged.empty()
+         && in.info_of(in.record->master)->applied.covers(in.info_of(x.id)->purged);
+}
+
 /// @pre the state of the server and of the master are known.
 void judge_own_writes(const observed_group& in, member& x) {
   if (!in.find(x.id)->has_own_writes) {
     x.was_master = x.was_master && !in.may_follow(x.id);
-  } else if (x.was_master) {
+  } else if (has_only_late_commits(in, x)) {
     x.task = member_task::copy;
     x.why = "it has commits that were never acknowledged, so it gets a copy";
   } else {
@@ -69,8 +76,9 @@ void judge_slaves(const observed_group& in, record& next) {
     if (info->obstacle == obstacle::purged && !in.may_follow(x.id))
       continue;
     x.why = info->failure;
-    x.task
-      = info->obstacle == obstacle::purged ? member_task::copy : member_task::ask_copy;
+    x.task = info->obstacle == obstacle::purged && x.unlogged.empty()
+               ? member_task::copy
+               : member_task::ask_copy;
     if (info->obstacle == obstacle::diverged)
       x.why = with_rejoin_advice(
         "it has writes of its own, up to " + to_string(info->applied));
@@ -168,6 +176,8 @@ void keep_serving(const observed_group& in, record& next, time_point now) {
   next.runs_events = master->runs_events;
   if (next.domain == 0 && is_own_domain(master->domain))
     next.domain = master->domain; // A supervisor of a release drops it from the record.
+  if (auto& mark = next.find(next.master)->unlogged; mark.empty())
+    mark = in.find(next.master)->unlogged;
   judge_slaves(in, next);
   if (!add_holders(in, next))
     drop_holders(in, next, now);

@@ -255,6 +255,10 @@ command_script mysql_script_of(const server_command& x, const command_context& i
     case adopt:
       all = set_globals(x.globals);
       break;
+    case repair:
+      all = repair_accounts(in);
+      all.emplace_back("SET GLOBAL super_read_only = @@global.read_only");
+      break;
     case conform:
       all = {limit_lock_waits(in), mysql_persisted_query()};
       correct_settings(x, result);
@@ -277,13 +281,16 @@ queries mysql_queries() {
   result.variables = fmt::format(
     "SELECT @@global.gtid_executed AS executed, @@global.gtid_owned AS owned, "
     "@@global.gtid_executed AS executed_again, @@global.read_only = @@global.super_read_only "
-    "AND NOT EXISTS (SELECT 1 {}) AS conforms, {}",
+    "AND NOT EXISTS (SELECT 1 {}) AS conforms, @@global.gtid_purged AS purged, {}",
     persisted_options(), common_columns(sql_dialect::mysql));
   result.slave = "SHOW REPLICA STATUS FOR CHANNEL ''";
   result.heartbeat = fmt::format(
     "{}; {}; {}; INSERT INTO mysql.troupe_heartbeat VALUES (1, 1) "
     "ON DUPLICATE KEY UPDATE beats = beats + 1",
     create_if_missing(own_tables[0]), create_if_missing(own_tables[1]),
+    list_disabled_events);
+  result.next_heartbeat = fmt::format(
+    "{}; UPDATE mysql.troupe_heartbeat SET beats = beats + 1 WHERE id = 1",
     list_disabled_events);
   return result;
 }
@@ -292,6 +299,7 @@ member_info read_mysql_info(const sql_row& variables, const sql_row& replica) {
   auto result = read_common_info(variables);
   result.applied = position{value_of(variables, "executed")};
   result.applied.add(position{value_of(variables, "executed_again")});
+  result.purged = position{value_of(variables, "purged")};
   // Commits that wait for a slave are in the binlog, but do not count as executed.
   if (!result.is_read_only)
     result.applied.add(without_owners(value_of(variables, "owned")));

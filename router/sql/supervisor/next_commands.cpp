@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "router/sql/supervisor/decisions.hpp"
 
 #include <algorithm>
@@ -14,6 +15,9 @@ using enum command_kind;
 constexpr auto start_after = duration{1s};
 
 constexpr auto restart_after = duration{3s};
+
+// Without it, only administrators may create triggers and functions while the binlog is on.
+constexpr auto trusts_creators = "log_bin_trust_function_creators";
 
 bool contains(const std::optional<server_ids>& x, member_id id) {
   return x && x->contains(id);
@@ -119,7 +123,15 @@ command_for_master(const observed_group& in, const member& x, time_point now) {
     return y.task == member_task::leave && !r.holders.contains(y.id)
            && !in.is_locked_out(y.id);
   });
-  if ((has_newcomer || has_intruder || has_leaver) && in.admitted != wanted)
+  const auto& server = *in.find(x.id);
+  const auto lacks_account
+    = now - server.admitted_at >= audit_interval
+      && std::ranges::any_of(wanted, [&](member_id id) {
+           return in.is_attached(r, id) && in.info_of(id)->is_denied;
+         });
+  if (
+    server.must_admit || lacks_account
+    || ((has_newcomer || has_intruder || has_leaver) && in.admitted != wanted))
     return server_command{.to = x.id, .what = admit, .slaves = wanted};
   return command_for_stalled(in, r, now);
 }
@@ -181,6 +193,16 @@ member_id donor_for(const observed_group& in, member_id id) {
   return in.info_of(r.master) != nullptr && is_free(r.master) ? r.master : 0;
 }
 
+std::optional<job>
+job_for_accounts(const observed_server& x, member_id id, time_point now) {
+  using step = account_watch::step;
+  const auto due = x.is_refused ? step::none : x.accounts.due(now);
+  if (due == step::use_socket || (due == step::repair && !x.info))
+    return job{id, server_job_kind::repair_account};
+
+  return std::nullopt;
+}
+
 } // namespace
 
 std::optional<server_command>
@@ -195,6 +217,9 @@ command_for(const observed_group& in, const member& x, time_point now) {
     in.pending || in.info_of(x.id) == nullptr || (may_wait && !takes_part)
     || !trusts_record(in, now))
     return std::nullopt;
+  const auto& server = *in.find(x.id);
+  if (server.accounts.due(now) == account_watch::step::repair && !server.job)
+    return server_command{.to = x.id, .what = repair};
   if (must_take_domain(in, x))
     return server_command{.to = x.id, .what = take_domain};
   if (in.record->former != 0)
@@ -206,9 +231,14 @@ command_for(const observed_group& in, const member& x, time_point now) {
                                            : command_for_slave(in, x))
     return found;
   if (
-    !in.info_of(x.id)->conforms && x.task == member_task::none
-    && now >= in.find(x.id)->conform_at)
+    !in.info_of(x.id)->conforms && x.task == member_task::none && now >= server.conform_at
+    && server.job != server_job_kind::repair_account)
     return server_command{.to = x.id, .what = conform};
+  // The options have it too, but a server of an earlier release may not have been restarted.
+  if (
+    x.task == member_task::none
+    && is_same_setting(find_or(server.info->globals, std::string{trusts_creators}), "0"))
+    return server_command{.to = x.id, .what = adopt, .globals = {{trusts_creators, "1"}}};
   return std::nullopt;
 }
 
@@ -246,6 +276,8 @@ std::optional<job> job_for(const observed_group& in, const member& x, time_point
     return std::nullopt;
   if (must_start)
     return job{x.id, start};
+  if (const auto found = job_for_accounts(server, x.id, now))
+    return found;
   const auto* info = in.info_of(x.id);
   if (info == nullptr || server.busy || in.pending)
     return std::nullopt;
@@ -260,6 +292,8 @@ std::optional<job> job_for(const observed_group& in, const member& x, time_point
                     && r.wanted != r.master;
   if (is_served && server.cuts_log != cuts)
     return job{x.id, cuts ? cut_log : keep_log};
+  if (is_served && server.accounts.due(now) == account_watch::step::check_login)
+    return job{x.id, check_login};
   return std::nullopt;
 }
 

@@ -21,6 +21,12 @@ constexpr auto hurried_interval = duration{20ms};
 // A master counts a slave that has left until it sends something to it.
 constexpr auto stranger_after = duration{std::chrono::seconds{10}};
 
+// A slave that confirms writes receives each one much sooner.
+constexpr auto lone_after = duration{10s};
+
+// For so long, a server that only refuses the login does not count as down.
+constexpr auto repair_time_max = duration{10s};
+
 void note_outage(std::optional<time_point>& since, bool is_out, time_point now) {
   since = is_out ? std::optional{since.value_or(now)} : std::nullopt;
 }
@@ -96,6 +102,7 @@ void observed_group::note_connected(member_id id, time_point now) {
   x.is_controlled = x.is_refused = x.is_fresh = x.is_beating = false;
   x.is_replayed = x.cannot_replay = false;
   x.forget_writes();
+  x.accounts.forget_table();
   x.connected_in = catalog_operations;
   x.answered_at = x.check_at = now;
   x.info.reset();
@@ -125,8 +132,10 @@ void observed_group::note_check(member_id id, member_info info, time_point now) 
     x.check_at = now + count_interval;
   watch_commits(id, info, now);
   pass_on_globals(id, info);
-  if (record && id == record->master)
+  if (record && id == record->master) {
     compare_positions(info);
+    watch_lone_writes(info, now);
+  }
   x.checked_at = x.asked_at;
   x.info = std::move(info);
   x.is_fresh = true;
@@ -141,6 +150,21 @@ void observed_group::note_check(member_id id, member_info info, time_point now) 
   }
   if (!x.start && x.info->receives)
     x.start = x.info->received;
+}
+
+void observed_group::note_audit(member_id id, const server_audit& audit, time_point now) {
+  const auto* member = record ? record->find(id) : nullptr;
+  // Other servers get their accounts with their data, or may belong to somebody else.
+  if (
+    member == nullptr || record->is_outdated
+    || (member->task != member_task::none && member->task != member_task::restart))
+    return;
+  auto& x = servers[id];
+  x.accounts.audited(audit, now);
+  if (audit.is_denied && x.accounts.damaged_at() > now - repair_time_max)
+    x.answered_at = now;
+  if (id == record->master && record->former == 0)
+    x.unlogged = audit.unlogged;
 }
 
 void observed_group::note_command_start(const server_command& x, time_point now) {
@@ -174,8 +198,15 @@ void observed_group::note_command_end(
     x.start.reset();
   if (what == command_kind::close)
     (failure ? x.has_refused_close : x.has_ended_clients) = true;
-  if (what == command_kind::admit || what == command_kind::open)
+  if (what == command_kind::admit || what == command_kind::open) {
     admitted = failure ? std::nullopt : std::exchange(admitting, std::nullopt);
+    x.must_admit = x.must_admit && failure;
+    x.admitted_at = now;
+  }
+  if (what == command_kind::repair) {
+    x.accounts.ended(account_watch::step::repair, x.failure, now);
+    x.must_admit = true;
+  }
 }
 
 void observed_group::note_heartbeat_end(member_id id, const error& failure) {
@@ -190,6 +221,17 @@ void observed_group::note_job_end(
   const sql::job& job, const error& failure, time_point now) {
   auto& x = servers[job.to];
   x.job.reset();
+  if (job.what == server_job_kind::check_login) // A dead or older node cannot tell.
+    return x.accounts.ended(
+      account_watch::step::check_login,
+      failure == ec::unauthorized ? sentence_of(failure) : "", now);
+  if (job.what == server_job_kind::repair_account)
+    return x.accounts.ended(
+      account_watch::step::use_socket,
+      failure == ec::invalid_argument ? "its node cannot restore it; upgrade the node"
+      : failure                       ? sentence_of(failure)
+                                      : "",
+      now);
   if (job.what == server_job_kind::copy)
     x.forget_writes();
   x.job_failure = failure ? sentence_of(failure) : std::string{};
@@ -258,6 +300,27 @@ void observed_group::compare_positions(const member_info& master) {
   for (auto& [_, x] : servers)
     if (const auto had = std::exchange(x.had, std::nullopt))
       x.has_own_writes = !master.applied.covers(*had);
+}
+
+/// Finds transactions that replication passes over, such as those from `SET gtid_purged`. Slaves
+/// that are down or receive nothing have alerts of their own.
+void observed_group::watch_lone_writes(const member_info& master, time_point now) {
+  auto& x = servers[record->master];
+  const auto is_shared
+    = !x.unshared || std::ranges::any_of(servers, [&](const auto& each) {
+        const auto& info = each.second.info;
+        return each.first != record->master && info && info->received.covers(*x.unshared);
+      });
+  if (is_shared) {
+    x.unshared = master.applied;
+    x.has_lone_writes = false;
+  }
+  // The commit of a large transaction waits while the slaves receive it.
+  if (
+    is_shared || x.stalled_since || !has_confirming_slave(*record)
+    || is_short_of_disk(record->master))
+    x.unshared_since = now;
+  x.has_lone_writes = x.has_lone_writes || now - x.unshared_since >= lone_after;
 }
 
 /// Notes after a check whether the master may have acknowledged commits that no holder has.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/sql/supervisor/accounts.hpp"
 #include "router/sql/supervisor/record.hpp"
 #include "router/sql/supervisor/server_command.hpp"
 
@@ -72,6 +73,15 @@ struct observed_server {
   std::optional<time_point> unconfirmed_at;
   std::optional<time_point> stranger_since; // A slave confirms that is no member.
 
+  account_watch accounts;
+  bool must_admit = false; // A repair has dropped the accounts of its slaves.
+  time_point admitted_at{};
+  std::string unlogged; // From the last audit of it as the master.
+
+  std::optional<position> unshared; // What it had as the master at `unshared_since`.
+  time_point unshared_since{};
+  bool has_lone_writes = false; // No slave has got `unshared`, although it is old.
+
   std::optional<position> had; // Its GTIDs when the master's check was sent.
   bool has_own_writes = false; // That check showed that the master lacks some of `had`.
 
@@ -89,7 +99,9 @@ struct observed_server {
   void forget_writes() {
     had.reset();
     unconfirmed.reset();
-    has_own_writes = false;
+    unshared.reset();
+    unlogged.clear();
+    has_own_writes = has_lone_writes = false;
   }
 };
 
@@ -123,6 +135,7 @@ public:
   void note_connected(member_id id, time_point now);
   void note_lost(member_id id, bool is_refused, std::string why, time_point now);
   void note_check(member_id id, member_info info, time_point now);
+  void note_audit(member_id id, const server_audit& audit, time_point now);
   void note_command_start(const server_command& x, time_point now);
   void note_command_end(member_id id, const error& failure, time_point now);
   void note_heartbeat_end(member_id id, const error& failure);
@@ -171,6 +184,7 @@ private:
   void note_positions();
   void compare_positions(const member_info& master);
   void watch_confirmations(member_id id, time_point now);
+  void watch_lone_writes(const member_info& master, time_point now);
   void watch_commits(member_id id, const member_info& info, time_point now);
   [[nodiscard]] bool awaits_disk_of_master(const member_info& slave) const;
   [[nodiscard]] bool lacks_master() const;

@@ -24,6 +24,8 @@ relay-log = troupe-relay
 # Only troupe starts replication and events, and makes a master writable.
 event-scheduler = OFF
 read-only = 1
+# The binlog has rows, so triggers and functions need no administrator.
+loose-log-bin-trust-function-creators = 1
 )";
 
 constexpr auto mariadb_server_options = R"(skip-slave-start = 1

@@ -58,6 +58,32 @@ std::vector<outage> risks_at(const observed_group& in, member_id id, time_point 
           "slave, or add it to the group"
         : "has acknowledged commits that no slave had confirmed; it is replaced only when a slave "
           "has them");
+  if (x->has_lone_writes)
+    add(
+      "sql_lone_transactions", true,
+      "has transactions that no slave gets, so the next master would lack them; give the slaves a "
+      "copy of it: 'sql remove' all of them, and then 'sql add --overwrite'");
+  if (const auto& session = in.record->find(id)->unlogged; !session.empty())
+    add(
+      "sql_unlogged_session", false,
+      fmt::format(
+        "had the {}, whose writes the slaves may lack; compare the servers, and end this "
+        "alert with 'sql rejoin'",
+        session));
+  if (!x->accounts.failure().empty())
+    add(
+      "sql_accounts_damaged", true,
+      "lacks an account that troupe needs: " + x->accounts.failure());
+  else if (x->accounts.is_damaged() || x->accounts.damaged_at() > now - risk_shown_for)
+    add(
+      "sql_accounts_changed", false,
+      "has got other accounts, as from a dump of all databases; troupe restores its own");
+  if (x->info && !x->info->version.empty())
+    if (const auto text = text_for_untested(in.record->dialect, x->info->version);
+        !text.empty())
+      add(
+        "sql_untested_version", false,
+        fmt::format("is {}; try a failover with your load", text));
   return result;
 }
 

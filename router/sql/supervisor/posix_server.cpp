@@ -395,10 +395,11 @@ expected<std::string> run_client(
     "--socket=" + (x.socket.starts_with('/') ? x.socket : x.data + x.socket),
     "--batch",
     has_names ? "--column-names" : "--skip-column-names",
-    "--binary-mode",
-    "--loose-skip-print-query-on-error"}; // The statement may have a password.
-  if (x.dialect == sql_dialect::mariadb)
+    "--binary-mode"};
+  if (x.dialect == sql_dialect::mariadb) { // The statement may have a password.
+    command.emplace_back("--loose-skip-print-query-on-error");
     return actors::run_program({.command = command}, statements, deadline);
+  }
   const auto user = own_user();
   command.insert(command.end(), {"--default-character-set=utf8mb4", "--user=" + user});
   auto result = actors::run_program({.command = command}, statements, deadline);
@@ -536,8 +537,13 @@ error start_server(const process& x) {
 }
 
 error await_server(const process& x) {
+  // A dump may have replaced the node's account. The server can rejoin without it.
+  const auto answers = [&x] {
+    const auto why = execute_locally(x, "SELECT 1");
+    return !why || is_refused_login(why);
+  };
   auto silent = duration{0};
-  for (auto left = start_deadline; !query_locally(x, "SELECT 1"); left -= poll_time) {
+  for (auto left = start_deadline; !answers(); left -= poll_time) {
     silent = is_running(x) ? duration{0} : silent + poll_time;
     if (left <= duration{0} || silent > duration{30s})
       return fail(

@@ -2,6 +2,7 @@
 
 #include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
+#include "router/sql/supervisor/accounts.hpp"
 #include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/relay_log.hpp"
@@ -91,6 +92,27 @@ error install(const member& on, std::uint32_t domain, const sql::owner& owner) {
                   + "; ALTER USER " + account + " IDENTIFIED BY "
                   + quote_text(owner.password) + "; GRANT ALL ON *.* TO " + account
                   + " WITH GRANT OPTION;" + create_tables());
+}
+
+error check_socket_login(const member& on) {
+  const auto dialect = on.process.dialect;
+  const auto found = query_locally(on.process, socket_login_query(dialect));
+  if (!found && !is_refused_login(found.error()))
+    return found.error();
+  if (found && found->starts_with('1'))
+    return {};
+  return explain_refusal(
+    dialect, on.own_port,
+    found
+      ? fail(ec::unauthorized, "Access denied after the next FLUSH PRIVILEGES or restart")
+      : found.error());
+}
+
+error repair_through_socket(const member& on, const sql::owner& owner) {
+  const auto dialect = on.process.dialect;
+  const auto why
+    = execute_locally(on.process, account_repair(dialect, owner.user, owner.password));
+  return why && is_refused_login(why) ? explain_refusal(dialect, on.own_port, why) : why;
 }
 
 // -- the relay log of a server that was restarted
@@ -307,6 +329,10 @@ error run_server_job(
     case keep_log:
       return write_options(
         on.process, {on.id, domain, on.process.binlog, what == cut_log});
+    case repair_account:
+      return repair_through_socket(on, owner);
+    case check_login:
+      return check_socket_login(on);
     case copy:
       break;
   }

@@ -71,6 +71,8 @@ struct member {
   /// MySQL only: writes that only this former master has were never acknowledged, so a copy may
   /// replace them without an operator. Cleared when the server is known to have none.
   bool was_master = false;
+  /// A session that may have written past the binlog. Then only an operator orders a copy.
+  std::string unlogged{};
   bool operator==(const member&) const = default;
 };
 

@@ -45,6 +45,7 @@ void to_wire(const member& x, GroupMember& out) {
   out.set_task(static_cast<GroupMember::Task>(x.task));
   out.set_why(x.why);
   out.set_was_master(x.was_master);
+  out.set_unlogged(x.unlogged);
   to_wire(x.process, *out.mutable_process());
 }
 
@@ -57,7 +58,8 @@ member from_wire(const GroupMember& x) {
     static_cast<member_task>(x.task()),
     x.why(),
     from_wire(x.process()),
-    x.was_master()};
+    x.was_master(),
+    x.unlogged()};
 }
 
 std::string encode(const record& x) {

@@ -131,6 +131,11 @@ error apply_change(const observed_group& in, const group_change& x, record& next
   }
   if (member == nullptr)
     return fail(ec::not_found, "no such server in the group");
+  if (
+    x.what == rejoin && member->task == member_task::none && !member->unlogged.empty()) {
+    member->unlogged.clear();
+    return {};
+  }
   const auto name = to_string(member->address);
   if (member->id == next.master || next.former != 0)
     return refuse(

@@ -56,6 +56,9 @@ struct member_info {
   std::uint64_t confirming_slaves = 0;   ///< Semi-sync slaves, including non-members.
   std::uint64_t unconfirmed_commits = 0; ///< Increases when a wait ends without a slave.
   bool has_given_up = false; ///< Semi-sync is enabled but off, as after a timeout.
+  position purged{};         ///< MySQL's GTIDs that are in none of its binlogs.
+  bool is_denied = false;    ///< Its master refuses its login.
+  std::string version{};
 };
 
 enum class command_kind : std::uint8_t {
@@ -76,6 +79,7 @@ enum class command_kind : std::uint8_t {
   /// Set the group's GTID domain. Disconnects clients, whose sessions would keep the old one.
   take_domain,
   conform, ///< Undo changes of settings on which supervision and moves depend.
+  repair, ///< Restore troupe's account, and drop those of the slaves until `admit` or `open`.
 };
 
 [[nodiscard]] std::string_view to_string(command_kind x);
@@ -104,7 +108,9 @@ enum class server_job_kind : std::uint8_t {
   copy,    ///< Replace its data by those of another server.
   /// Configure restarts to drop unconfirmed commits, for a semi-sync master. MySQL keeps them.
   cut_log,
-  keep_log, ///< Configure restarts to keep all writes.
+  keep_log,       ///< Configure restarts to keep all writes.
+  repair_account, ///< Restore troupe's account through the socket.
+  check_login,    ///< Fail unless the node can use the socket, also after a restart.
 };
 
 [[nodiscard]] std::string_view to_string(server_job_kind x);

@@ -27,6 +27,7 @@ using receiver = parts::receiver<parts::shown>;
 
 constexpr auto accept_loss_flag = std::string_view{"--accept-loss"};
 constexpr auto overwrite_flag = std::string_view{"--overwrite"};
+constexpr auto untested_flag = std::string_view{"--untested"};
 
 // -- status
 
@@ -165,6 +166,7 @@ expected<FoundGroup> ask_init(const parts::invocation& x) {
   auto query = FoundGroup{};
   query.set_group(x.arguments[1]);
   query.mutable_servers()->Assign(x.arguments.begin() + 2, x.arguments.end());
+  query.set_untested(x.has_flag(untested_flag));
   query.set_overwrite(x.has_flag(overwrite_flag));
   return query;
 }
@@ -189,6 +191,7 @@ expected<ChangeGroup> ask_change(const parts::invocation& x) {
   query.set_action(Action);
   if (count == 3)
     query.set_server(x.arguments[2]);
+  query.set_untested(x.has_flag(untested_flag));
   query.set_accept_loss(x.has_flag(accept_loss_flag));
   query.set_overwrite(x.has_flag(overwrite_flag));
   return query;
@@ -217,7 +220,7 @@ actions group_actions() {
      "GROUP NODE:PORT",
      "adds a server, with a copy of the data",
      showing_text(ask_change<ChangeGroup::ADD>),
-     {{overwrite_flag}}},
+     {{overwrite_flag}, {untested_flag}}},
     {"remove", "GROUP SERVER", "removes a slave",
      showing_text(ask_change<ChangeGroup::REMOVE>)},
     {"domain", "GROUP", "gives a group a GTID domain of its own",
@@ -274,7 +277,7 @@ std::string help_of_actions() {
   return result
          + "With --accept-loss, 'switchover' goes on although a server with newer writes "
            "may be missing. With --overwrite, 'init' and 'add' replace databases that a "
-           "server has.";
+           "server has. With --untested, they accept a major version that troupe is not tested with.";
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/text.hpp"
+#include "router/sql/supervisor/accounts.hpp"
 #include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
@@ -174,6 +175,9 @@ command_script mariadb_script_of(const server_command& x, const command_context&
           in.group->domain),
         end_clients_script()};
       break;
+    case repair:
+      all = repair_accounts(in);
+      break;
     case conform:
       correct_settings(x, result);
       break;
@@ -225,7 +229,7 @@ queries queries_of(sql_dialect x) {
     return mysql_queries();
   return {
     std::string{session_settings}, mariadb_variables_query(), "SHOW SLAVE STATUS",
-    heartbeat_script()};
+    heartbeat_script(), next_heartbeat_script()};
 }
 
 member_info read_info(
@@ -283,6 +287,18 @@ std::string binlog_request(const binlog_place& place) {
   return result + std::string{1, 0, 0, 0, 0, 0} + place.file;
 }
 
+// DROP USER also removes an account that is only in the tables, or only in memory. Its connections
+// stay.
+std::vector<std::string> repair_accounts(const command_context& in) {
+  auto result = std::vector{
+    limit_lock_waits(in), account_repair(in.group->dialect, in.user, in.password)};
+  for (const auto& x : in.group->members)
+    result.push_back(
+      fmt::format("DROP USER IF EXISTS {}@'%'", replication_user(in, x.id)));
+  result.emplace_back("SET SESSION sql_log_bin = 1");
+  return result;
+}
+
 void correct_settings(const server_command& x, command_script& out) {
   auto values = global_values{};
   for (const auto& each : x.wrong_settings)
@@ -333,6 +349,7 @@ member_info read_common_info(const sql_row& variables) {
   result.unconfirmed_commits = count("unconfirmed_commits");
   result.has_given_up
     = result.waits_for_slaves && value_of(variables, "waits_now") == "OFF";
+  result.version = value_of(variables, "version");
   result.globals = read_globals(variables);
   return result;
 }
@@ -350,6 +367,9 @@ bool read_slave_status(
   const auto io = value_of(row, slave + "_IO_Running");
   out.receives = io != "No";
   out.is_connected = io == "Yes";
+  out.is_denied
+    = !out.is_connected
+      && is_account_error(number_of<std::uint16_t>(row, "Last_IO_Errno").value_or(0));
   out.read_up_to = {
     value_of(row, master + "_Log_File"),
     number_of<std::uint64_t>(row, "Read_" + master + "_Log_Pos").value_or(0)};

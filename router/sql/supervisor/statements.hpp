@@ -51,6 +51,9 @@ struct queries {
   std::string variables; ///< The first query of a health check, for `read_info`.
   std::string slave;     ///< Its second query: the slave status.
   std::string heartbeat; ///< Commits a write that is replicated.
+  /// Does the same after a heartbeat that has changed a row, but creates neither tables nor that
+  /// row. A dump that has just dropped them would fail if they were back.
+  std::string next_heartbeat;
 };
 
 [[nodiscard]] queries queries_of(sql_dialect x);
@@ -90,6 +93,9 @@ count_refused(const server_command& x, const command_context& in);
 
 /// Returns a COM_BINLOG_DUMP payload. From a semi-sync slave, it acknowledges all before `place`.
 [[nodiscard]] std::string binlog_request(const binlog_place& place);
+
+/// Returns the statements of `command_kind::repair`.
+[[nodiscard]] std::vector<std::string> repair_accounts(const command_context& in);
 
 /// Adds the statements that correct `x.wrong_settings`.
 void correct_settings(const server_command& x, command_script& out);

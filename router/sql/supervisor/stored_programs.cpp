@@ -42,6 +42,16 @@ END)",
     create_tables(), update_event_list);
 }
 
+std::string next_heartbeat_script() {
+  return fmt::format(
+    R"(BEGIN NOT ATOMIC
+IF @@global.read_only = 0 THEN {}
+  UPDATE mysql.troupe_heartbeat SET beats = beats + 1 WHERE id = 1;
+END IF;
+END)",
+    update_event_list);
+}
+
 std::string list_events() {
   return fmt::format(
     R"(BEGIN NOT ATOMIC

@@ -36,6 +36,9 @@ inline constexpr auto own_tables = std::to_array<own_table>(
 /// Commits a replicated write, and updates the table of disabled events. A no-op if read-only.
 [[nodiscard]] std::string heartbeat_script();
 
+/// Does the same, but only if the tables and the row of the heartbeat exist.
+[[nodiscard]] std::string next_heartbeat_script();
+
 /// Only updates the table of disabled events, and ignores errors.
 [[nodiscard]] std::string list_events();
 

@@ -23,6 +23,8 @@ constexpr auto requests_max = std::size_t{100};
 void finish_tasks(const observed_group& in, record& next) {
   for (auto& x : next.members)
     if (const auto* server = in.find(x.id); server && server->finished == x.task) {
+      if (x.task == member_task::copy)
+        x.unlogged.clear();
       x.task = member_task::none;
       x.why.clear();
     }
@@ -132,6 +134,12 @@ supervisor::lost(member_id id, bool is_refused, std::string why, time_point now)
 
 supervisor::output supervisor::checked(member_id id, member_info info, time_point now) {
   observed_.note_check(id, std::move(info), now);
+  return tick(now);
+}
+
+supervisor::output
+supervisor::audited(member_id id, const server_audit& x, time_point now) {
+  observed_.note_audit(id, x, now);
   return tick(now);
 }
 

@@ -85,6 +85,9 @@ public:
   lost(member_id id, bool is_refused, std::string why, time_point now);
   [[nodiscard]] output checked(member_id id, member_info info, time_point now);
 
+  /// Reports an audit of the accounts, or a denied login. The caller plans the audits.
+  [[nodiscard]] output audited(member_id id, const server_audit& x, time_point now);
+
   /// Reports the end of a command other than a health check, whose result goes to `checked`.
   [[nodiscard]] output command_ended(member_id id, const error& failure, time_point now);
 

@@ -66,7 +66,8 @@ class ShardedGroups:
             self.start_nodes()
             for group in [self.init_group(each) for each in members]:
                 self.wait_until_whole(group)
-            self.sql("create user app@'127.0.0.1' identified by 'a'", user="admin")
+            if self.groups:
+                self.sql("create user app@'127.0.0.1' identified by 'a'", user="admin")
             self.cleanup = cleanup.pop_all()
         return self
 

@@ -254,7 +254,7 @@ class WholeDatabases(GroupsTest):
         self.cluster.kill_master("g2")
         answer, = session.read_results()
         self.cluster.wait_until_whole("g2")
-        self.assertEqual(answer[0], "error")
+        self.assertEqual(answer[0], "error", f"the groups have {self.halves(20)} rows")
         if self.halves(20) != ["0", "0"]:
             self.assertEqual(self.halves(20), ["1", "0"])
             self.assertRegex(answer[2], "^#08007.*(g1.*g2|g2.*g1)")

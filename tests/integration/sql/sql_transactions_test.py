@@ -25,6 +25,8 @@ DEFINITIONS = [
     "create table users (id int primary key)",
     "create function note(x int) returns int deterministic "
     "begin if x then update notes set v = x; end if; return x; end",
+    "create view noting as select note(1) as n",
+    "create view nested as select n from noting",
     "create procedure undoes() rollback",
     "create procedure handles() begin declare exit handler for sqlexception rollback; "
     "signal sqlstate '45000'; end"]
@@ -251,6 +253,39 @@ class SqlTransactions(unittest.TestCase):
         client.prepare("s", "select note(?)")
         self.assertEqual([client.execute("s", x)[-1][0] for x in (0, 1, 0)],
                          ["rows", "error", "rows"])
+
+    def test_the_write_of_a_function_in_a_view_counts(self) -> None:
+        self.compare("begin", "update logs set v = 1", "!select * from nested", "commit")
+        self.compare("begin", "select * from noting", "!update logs set v = 1", "commit")
+
+    def test_an_earlier_id_that_is_given_is_not_the_last_one(self) -> None:
+        for table, other in ("notes", "orders"), ("logs", "orders"), ("notes", "logs"):
+            client = self.execute(self.connect(), f"insert into {other} values (9000, 1, 0)",
+                                  f"delete from {other} where id = 9000")
+            earlier, last = (client.query(f"insert into {x} (k) values (1)")[0][1]["id"]
+                             for x in (table, other))
+            self.execute(client, f"replace into {table} values ({earlier}, 1, 1)")
+            self.assertEqual(int(client.values("select last_insert_id()")[0][0]), last)
+
+    def test_a_late_insert_writes_no_id_twice(self) -> None:
+        """Its client or its node is gone while it waits for a lock."""
+        running = "select info from information_schema.processlist where info like 'insert%'"
+        away = self.connect(self.away_port)
+        slot = f"shop__0{zlib.crc32(b'%d' % self.far[0]) % SLOTS}"
+        for value, is_node_gone in ("null", False), ("null", True), ("-7", True):
+            self.execute(away, "begin", f"select * from {slot}.orders for update")
+            client = Session(self.cluster.port, "admin", "b", "shop")
+            client.send(f"\3insert orders values ({value}, {self.far[0]}, 1)".encode())
+            (text,), = wait_until(lambda: away.values(running), "an insert that waits")
+            number = int(text.split(b"(")[-1].split(b",")[0])
+            if is_node_gone:
+                self.cluster.restart_node(0)
+            client.close()
+            self.cluster.sql(f"insert orders values ({number}, {self.near[0]}, 1)", "shop")
+            self.execute(away, "rollback")
+            wait_until(lambda: not away.values(running), "the end of the insert")
+            self.assertEqual(
+                self.cluster.sql(f"select count(*) from orders where id = {number}", "shop"), "1")
 
     def test_a_refused_write_counts_for_nothing(self) -> None:
         for table in "notes", "logs":

@@ -150,7 +150,12 @@ class SupervisedServers:
         return int(words[-1]) if words else None
 
     def signal(self, server, what):
-        os.kill(self.pid(server), what)
+        pid = self.pid(server)
+        os.kill(pid, what)
+        # The other threads work on until the first one has been scheduled, and has seen the signal.
+        if what == signal.SIGSTOP:
+            wait_until(lambda: "\nState:\tT" in Path(f"/proc/{pid}/status").read_text("utf-8"),
+                       f"the stop of server {server}")
 
     def isolate(self, server, is_cut):
         self.relay_processes[server].send_signal(signal.SIGSTOP if is_cut else signal.SIGCONT)

@@ -4,6 +4,7 @@ troupe_test(RING unit
     compression_test.cpp
     group_test.cpp
     gtid_test.cpp
+    guard_test.cpp
     known_tables_test.cpp
     login_test.cpp
     mysql_login_test.cpp

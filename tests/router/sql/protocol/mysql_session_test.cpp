@@ -39,7 +39,7 @@ TEST_CASE("sql mysql: checks find the master and its slave") {
     REQUIRE(position != nullptr);
     CHECK_FALSE(position->empty());
     CHECK(*position == group.position(0));
-    CHECK(server.rows(mysql_definitions_query()).size() == 5);
+    CHECK(server.rows(mysql_definitions_query()).size() == 6);
     CHECK(
       value_of(server.rows(defaults_query(sql_dialect::mysql)).at(0), "gtids") == "OFF");
     server.log_in("1 troupe t");

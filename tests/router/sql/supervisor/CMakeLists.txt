@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     domains_test.cpp
+    dumps_sim_test.cpp
     group_world.cpp
     mysql_sim_test.cpp
     mysql_statements_test.cpp

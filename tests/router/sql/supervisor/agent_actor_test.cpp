@@ -15,7 +15,8 @@ namespace troupe::test {
 using namespace std::chrono_literals;
 
 TEST_CASE("sql agent: it outlives the worker of a copy that nobody reads any more") {
-  auto environment = sql::agent_environment{.has_threads = false};
+  auto environment
+    = sql::agent_environment{.owner = {}, .read_part = {}, .has_threads = false};
   auto system = deterministic_system{};
   auto context = test_context{system};
   environment.context = &context;
@@ -43,8 +44,8 @@ TEST_CASE("sql agent: it outlives the worker of a copy that nobody reads any mor
 }
 
 TEST_CASE("sql agent: the next one knows the term and the work of one that has ended") {
-  auto environment
-    = sql::agent_environment{.read_part = [](auto&&...) {}, .has_threads = false};
+  auto environment = sql::agent_environment{
+    .owner = {}, .read_part = [](auto&&...) {}, .has_threads = false};
   auto system = deterministic_system{};
   auto context = test_context{system};
   environment.context = &context;

@@ -142,10 +142,16 @@ void group_world::step_node(std::size_t i) {
     }
     if (channel.number != 0 && (!x.is_up || x.controller != channel.number))
       lose(i, x.id(), false);
+    if (!x.has_account && x.answers() && !x.is_isolated && now_ >= channel.audit_at) {
+      channel.audit_at = now_ + (channel.number != 0 ? audit_interval : 200ms);
+      tell(i, [this, id = x.id()](sql::supervisor& y) {
+        return y.audited(id, {.is_denied = true}, now_);
+      });
+    }
     if (channel.number != 0 || now_ < channel.again_at)
       continue;
     channel.again_at = now_ + 200ms;
-    if (x.answers() && !x.is_isolated) {
+    if (x.answers() && !x.is_isolated && x.has_account) {
       x.controller = channel.number = ++last_connection_;
       tell(i, [this, id = x.id()](sql::supervisor& y) { return y.connected(id, now_); });
     } else {
@@ -296,7 +302,9 @@ error group_world::do_job(const sql::job& x, const sql::record& group) {
   if (auto why = begin_job(x, group))
     return why;
   auto& to = server(x.to);
-  if (x.what != start && x.what != replay)
+  if (
+    x.what != start && x.what != replay && x.what != repair_account
+    && x.what != check_login)
     to.domain_in_options = group.domain;
   switch (x.what) {
     case install:
@@ -330,6 +338,12 @@ error group_world::do_job(const sql::job& x, const sql::record& group) {
       to.copy(server(x.from));
       to.cuts_log = false;
       break;
+    case repair_account:
+    case check_login:
+      if (!to.answers() || !to.admits_node)
+        return fail(ec::unauthorized, "its node cannot log in");
+      to.has_account = to.has_account || x.what == repair_account;
+      break;
     case cut_log:
     case keep_log:
       to.cuts_log = x.what == cut_log;
@@ -361,8 +375,10 @@ void group_world::visit_of_release() {
 void group_world::set_back(sql::record to, bool is_marked) {
   events_.clear();
   opened_.clear();
-  for (auto& x : servers_)
+  for (auto& x : servers_) {
     x.controller = x.newest_term = 0;
+    x.has_account = true; // With a distrusted record, only an operator restores it.
+  }
   to.cluster = is_marked ? "former" : "";
   stored_ = {std::move(to), stored_.version + 1};
   start_nodes();
@@ -378,7 +394,7 @@ void group_world::fault() {
   const auto id = static_cast<member_id>(1 + random_.below(servers_.size()));
   auto& x = server(id);
   const auto node = random_.below(nodes_.size());
-  switch (random_.below(9)) {
+  switch (random_.below(10)) {
     case 0:
     case 1:
       if (x.is_up)
@@ -408,6 +424,10 @@ void group_world::fault() {
       tell(node, [this, domain = 1001 + id](sql::supervisor& y) {
         return y.ask({.what = group_change::kind::domain, .domain = domain}, now_);
       });
+      break;
+    case 8:
+      for (auto& each : servers_)
+        each.lose_accounts();
       break;
     default:
       tell(node, [this](sql::supervisor& y) { return y.ask({}, now_); });

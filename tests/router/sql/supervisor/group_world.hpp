@@ -84,6 +84,7 @@ private:
   struct control_channel {
     std::uint64_t number = 0; // 0: not connected.
     time_point again_at{};
+    time_point audit_at{};
   };
 
   struct supervising_node {

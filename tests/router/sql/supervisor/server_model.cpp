@@ -110,14 +110,25 @@ void modelled_server::become_master(const server_command& x) {
     commit(log_.size());
 }
 
-bool modelled_server::execute(const server_command& x, const sql::record& group) {
+/// The effects that several commands have in common.
+void modelled_server::prepare_for(const server_command& x, const sql::record& group) {
   using enum command_kind;
   if (x.what == open || x.what == follow || x.what == take_domain)
     server_id_ = server_id_of(group.domain, id_, group.epoch);
+  if (x.what == open || x.what == admit || x.what == repair) {
+    has_slave_accounts = x.what != repair;
+    has_account = has_account || x.what == repair;
+  }
   if (x.what == follow || x.what == go_alone)
     has_given_up_ = false;
+}
+
+bool modelled_server::execute(const server_command& x, const sql::record& group) {
+  using enum command_kind;
+  prepare_for(x, group);
   switch (x.what) {
     case check:
+    case repair:
       return true;
     case seal:
       receives_ = is_connected_ = false;
@@ -210,6 +221,10 @@ member_info modelled_server::info(time_point now) {
     result.received = gtid_set_of(all);
   else // After a restart, MariaDB does not know what its relay log has.
     result.received = applies_ ? position_of(all) : result.applied;
+  result.purged = purged;
+  result.applied.add(purged);
+  result.received.add(purged);
+  result.is_denied = is_denied_;
   result.read_up_to = {"binlog", read_};
   result.transactions = counted_transactions_;
   result.waiting_commits = log_.size() - committed_;
@@ -243,6 +258,8 @@ void modelled_server::erase() {
 }
 
 void modelled_server::copy(const modelled_server& from) {
+  purged = from.purged;
+  has_account = from.has_account;
   uuid_ += 100;
   last_number_ = 0;
   log_ = from.log_;
@@ -319,7 +336,8 @@ void modelled_server::receive(modelled_server& master, random_source& random) {
     is_connected_ = false;
     return;
   }
-  if (!is_connected_ && !connect_to(master))
+  is_denied_ = !is_connected_ && !master.has_slave_accounts;
+  if (is_denied_ || (!is_connected_ && !connect_to(master)))
     return;
   const auto count = read_;
   if (is_deaf)

@@ -77,6 +77,13 @@ public:
   /// An administrator writes at a MySQL slave, without `super_read_only`.
   void write_at_slave(std::uint64_t id);
 
+  /// A dump of all databases, and FLUSH PRIVILEGES. Connections stay.
+  void lose_accounts() { has_account = has_slave_accounts = false; }
+  bool has_account = true;
+  bool has_slave_accounts = true;
+  bool admits_node = true; ///< Through its socket.
+  sql::position purged{};  ///< From a dump that was loaded past the binlog.
+
   std::uint64_t transactions = 0; ///< Of clients, in progress.
   bool runs_events = false;
   global_values globals{};
@@ -109,6 +116,7 @@ public:
 private:
   void commit(std::size_t count);
   bool append(std::uint64_t id);
+  void prepare_for(const server_command& x, const sql::record& group);
   void become_master(const server_command& x);
   void end_clients();
   void stop_threads();
@@ -134,6 +142,7 @@ private:
   bool receives_ = false;
   bool is_connected_ = false;
   bool applies_ = false;
+  bool is_denied_ = false;
   bool has_diverged_ = false;
   bool has_administrators_ = false;
   std::size_t to_confirm_ = 0; // What has arrived on the present connection ends here.
