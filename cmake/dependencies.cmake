@@ -45,6 +45,12 @@ set_target_properties(RocksDB::rocksdb PROPERTIES
   IMPORTED_LOCATION "${TROUPE_ROCKSDB_LIBRARY}"
   INTERFACE_INCLUDE_DIRECTORIES "${TROUPE_ROCKSDB_HEADERS}"
   INTERFACE_LINK_LIBRARIES "snappy;z;bz2;lz4;zstd")
+# RocksDB 7.8 drops some errors of reads. With this option, storage/store/rocksdb_read_watch.cpp
+# sees each call of the constructor of rocksdb::Status. Without it, that file does not link.
+# The constructor has two names: g++ calls the first one, and clang the second one.
+target_link_options(RocksDB::rocksdb INTERFACE
+  "LINKER:--wrap=_ZN7rocksdb6StatusC1ENS0_4CodeENS0_7SubCodeERKNS_5SliceES5_NS0_8SeverityE"
+  "LINKER:--wrap=_ZN7rocksdb6StatusC2ENS0_4CodeENS0_7SubCodeERKNS_5SliceES5_NS0_8SeverityE")
 
 # Makes an imported target NAME of the pkg-config module MODULE.
 function(troupe_pkg_config NAME MODULE)

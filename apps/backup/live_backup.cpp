@@ -125,6 +125,21 @@ private:
     return {};
   }
 
+  /// If all replicas are damaged, waiting does not help.
+  [[nodiscard]] static error lack_of_master(const storage::v1::ShardRow& x) {
+    auto text = fmt::format("shard {} has no master", x.shard());
+    auto damaged_count = 0;
+    for (const auto& replica : x.replicas())
+      if (replica.progress() == "damaged") {
+        ++damaged_count;
+        text += fmt::format(
+          "; its replica on {} is damaged ({})", replica.node(), replica.why());
+      }
+    return damaged_count > 0 && damaged_count == x.replicas_size()
+             ? fail(ec::corrupt, text + "; see docs/operate/damage.md")
+             : fail(ec::unreachable, text);
+  }
+
   error make_copies() {
     const auto cluster = find_shards(*client_, order_->deadline);
     if (!cluster)
@@ -132,7 +147,7 @@ private:
     auto shards = std::vector<shard_id>{};
     for (const auto& x : cluster->shards.shards()) {
       if (!x.has_master())
-        return fail(ec::unreachable, fmt::format("shard {} has no master", x.shard()));
+        return lack_of_master(x);
       shards.emplace_back(x.shard());
     }
     if (shards.size() < 2)

@@ -1,5 +1,6 @@
 #include "apps/kit/entity_service.hpp"
 
+#include "actors/base/marks.hpp"
 #include "actors/base/noncopyable.hpp"
 #include "apps/kit/entity_object.hpp"
 #include "apps/kit/entity_timers.hpp"
@@ -25,6 +26,10 @@ namespace {
 
 // For the reads of a method.
 constexpr auto row_read_time = duration{std::chrono::seconds{10}};
+
+// For `buggify`. With a late write, a call still takes effect within a second after its deadline,
+// which workloads rely on.
+constexpr auto arrival_delay_max = duration{std::chrono::milliseconds{550}};
 
 entity_object& object_of(const router::active_entity& x) {
   return static_cast<entity_object&>(*x.object);
@@ -232,12 +237,20 @@ router::service_definition define_entities(
         return object;
       };
       // The handlers refer to `outer`, so they keep it alive.
-      const auto take = [outer](
+      const auto take = [outer, &runtime](
                           service& object, std::size_t method,
                           std::shared_ptr<const detail::Message> request,
                           const router::invocation& x, const router::responder& to) {
-        static_cast<entity_service&>(object).entities().take(
-          x, {method, std::move(request), detail::host_of(object).answering()}, to);
+        auto& entities = static_cast<entity_service&>(object).entities();
+        auto asked = router::entity_request{
+          method, std::move(request), detail::host_of(object).answering()};
+        const auto delay
+          = buggify_delay<"entities: a call is held up on its way">(arrival_delay_max);
+        if (delay == duration::zero())
+          return entities.take(x, std::move(asked), to);
+        runtime.after(delay, [&entities, x, late = std::move(asked), to] {
+          entities.take(x, router::entity_request{late}, to);
+        });
       };
       auto table = define_service(*outer, create, place, take).make_methods(runtime);
       made->entities().complete(table);

@@ -1,5 +1,6 @@
 #include "apps/kit/entity_timers.hpp"
 
+#include "actors/base/marks.hpp"
 #include "apps/kit/scheduled_calls.hpp"
 #include "apps/kit/service_object.hpp"
 #include "router/actors/entities/entity_rows.hpp"
@@ -55,8 +56,10 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
           self->done(entity.error());
         else if (router::is_stored(self->change, entity->state.timers))
           self->write_job();
-        else
+        else {
+          mark<"jobs: a change is outdated">();
           self->done({});
+        }
       });
   }
 
@@ -77,8 +80,10 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
                         : jobs::order_job_late(wanted->spec, present, now, with.zones);
     if (!next)
       return done(next.error());
-    if (next->what == present && is_finished(*present))
+    if (next->what == present && is_finished(*present)) {
+      mark<"jobs: a change is repeated after its run">();
       return done({}); // This change has been performed. The row keeps its expiry.
+    }
     const auto version = found ? std::optional{found->version} : std::nullopt;
     auto request = jobs::write_of(name(), version, encode(next->what), next->expires);
     request.mode = storage::ack_mode::quorum; // The entity forgets the change afterwards.
@@ -87,6 +92,8 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
       [self = shared_from_this()](const expected<router::data_reply>& x) {
         if (!x)
           self->done(x.error());
+        else if (buggify<"jobs: the answer to a change is lost">())
+          self->done(troupe::fail(ec::deadline_exceeded, "the shard has not answered"));
         else if (x->reply == router::write_done)
           self->done({});
         else

@@ -5,7 +5,7 @@
 set -euo pipefail
 
 output=$1
-trap 'rm -f "$output".{ld,all,weak}' EXIT
+trap 'rm -f "$output".{ld,all,weak,short}' EXIT
 
 # Of each template, the first copy stays. Then functions need no sections of their own.
 cat > "$output.ld" << 'END'
@@ -22,4 +22,8 @@ ld -r --force-group-allocation -T "$output.ld" -o "$output.all" "${@:2}"
 # unoptimised app replaces them, and the archive's index needs none of their long names.
 readelf --syms --wide "$output.all" \
   | awk '$4 == "FUNC" && $5 == "WEAK" && $7 != "UND" { print $8 }' > "$output.weak"
-objcopy --localize-symbols="$output.weak" "$output.all" "$output"
+
+# Names are a third of the object. Nobody reads the end of the longest ones, which are templates.
+awk 'length > 1000 { print $0, substr($0, 1, 200) "." NR }' "$output.weak" > "$output.short"
+cut -d ' ' -f 2 "$output.short" >> "$output.weak"
+objcopy --redefine-syms="$output.short" --localize-symbols="$output.weak" "$output.all" "$output"

@@ -5,6 +5,8 @@
 #include "storage/model/store_rows.hpp"
 #include "storage/store/directory.hpp"
 #include "storage/store/rocksdb_failure.hpp"
+#include "storage/store/rocksdb_iterator.hpp"
+#include "storage/store/rocksdb_read_watch.hpp"
 #include "storage/store/store_wire.hpp"
 
 #include <memory>
@@ -12,8 +14,8 @@
 #include <utility>
 
 #include <rocksdb/db.h>
-#include <rocksdb/iterator.h>
 #include <rocksdb/options.h>
+#include <rocksdb/snapshot.h>
 #include <rocksdb/write_batch.h>
 
 namespace troupe::migration {
@@ -60,18 +62,13 @@ private:
   using row_taker = error (store_copier::*)(std::string_view key, std::string_view value);
 
   [[nodiscard]] error for_each(rocksdb::DB& rows, row_taker taker) {
-    auto when = rocksdb::ReadOptions{};
-    when.fill_cache = false;
-    const auto i = std::unique_ptr<rocksdb::Iterator>{rows.NewIterator(when)};
-    for (i->SeekToFirst(); i->Valid(); i->Next()) {
-      if (
-        auto failure = (this->*taker)(i->key().ToStringView(), i->value().ToStringView()))
+    auto before = rocksdb::ManagedSnapshot{&rows};
+    const auto visit = [&](std::string_view key, std::string_view value) {
+      if (auto failure = (this->*taker)(key, value))
         return failure;
-      if (batch_.GetDataSize() >= written_batch_bytes)
-        if (auto failure = write())
-          return failure;
-    }
-    if (auto failure = to_error(i->status(), rows.GetName()))
+      return batch_.GetDataSize() >= written_batch_bytes ? write() : error{};
+    };
+    if (auto failure = storage::visit_all_rows(rows, before.snapshot(), visit))
       return failure;
     return write();
   }
@@ -164,7 +161,7 @@ private:
 expected<storage::position> migrate_rocksdb_store(
   const storage::rocksdb_engine& engine, const std::string& from, const std::string& to,
   conversion& rules, const std::function<error()>& go_on) {
-  auto reading = rocksdb::Options{};
+  auto reading = storage::watched_options();
   reading.max_open_files = 256;
   rocksdb::DB* opened = nullptr;
   if (auto failure = to_error(rocksdb::DB::OpenForReadOnly(reading, from, &opened), from))

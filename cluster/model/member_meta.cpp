@@ -11,6 +11,7 @@ namespace {
 
 constexpr auto inject_word = std::string_view{"inject"};
 constexpr auto clocks_word = std::string_view{"clocks"};
+constexpr auto order_word = std::string_view{"order"};
 constexpr auto zone_word = std::string_view{"zone="};
 constexpr auto roles_word = std::string_view{"roles="};
 constexpr auto resp_word = std::string_view{"resp_cluster="};
@@ -62,6 +63,8 @@ std::string encode(const member_meta& x) {
     words.push_back(std::string{roles_word} + print_value(x.roles));
   if (x.compares_clocks)
     words.emplace_back(clocks_word);
+  if (x.checks_order)
+    words.emplace_back(order_word);
   if (x.resp_cluster_port)
     words.push_back(std::string{resp_word} + std::to_string(*x.resp_cluster_port));
   for (const auto& [set, where] : x.resp_ports)
@@ -78,6 +81,8 @@ member_meta decode_member_meta(std::string_view text) {
       result.inject = true;
     else if (word == clocks_word)
       result.compares_clocks = true;
+    else if (word == order_word)
+      result.checks_order = true;
     else if (word.starts_with(zone_word))
       result.zone = word.substr(zone_word.size());
     else if (word.starts_with(roles_word))

@@ -3,19 +3,23 @@
 // A cut has two rounds. First the masters of all shards pause their requests. When all have
 // confirmed that, each marks the end of its log, goes on, and copies its store as of the mark. A
 // node runs the rounds, so that they do not depend on the program or its network.
+#include "actors/base/marks.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/backups/backups.pb.h"
 #include "router/backups/entries.hpp"
+#include "router/backups/late_step.hpp"
 #include "router/backups/rpcs.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/snapshot_cell.hpp"
 #include "storage/checkpoint/copy_source_actor.hpp"
 #include "storage/checkpoint/copy_wire.hpp"
 #include "storage/repository/sealer.hpp"
+#include "storage/shards/known_damage.hpp"
 #include "storage/shards/scrubber_actor.hpp"
 
 #include <algorithm>
@@ -68,7 +72,18 @@ void copy_store(
       to.failed());
 }
 
-void make_own_cut(
+void mark_refusal(cut_step step, const error& why) {
+  if (step == cut_step::pause && why == ec::busy)
+    mark<"backups: a busy master refuses to pause">();
+  else if (step == cut_step::pause && why == ec::unreachable)
+    mark<"backups: a former or new master refuses to pause">();
+  else if (step == cut_step::copy && why == ec::deadline_exceeded)
+    mark<"backups: a pause has ended before the copy">();
+  else if (step == cut_step::copy)
+    mark<"backups: a master fails to commit or copy its cut">();
+}
+
+void take_cut_step(
   const parts::rpc_context& in, const v1::MakeOwnCut& x,
   const parts::answer<v1::MakeOwnCut>& to) {
   const auto shard = shard_id{x.shard()};
@@ -84,13 +99,29 @@ void make_own_cut(
   in.self->request(replica, in.deadline, request)
     .then(
       [to, shard, request](const storage::cut_reply& made) {
+        if (request.step == cut_step::pause)
+          mark<"backups: a master pauses">();
         auto reply = v1::MakeOwnCut::Reply{};
         if (request.step == cut_step::copy)
           to_wire(
             storage::copy_answer{shard, request.cut, made.copy}, *reply.mutable_list());
         to(std::move(reply));
       },
-      to.failed());
+      [to, request](const error& why) {
+        mark_refusal(request.step, why);
+        to.fail(why);
+      });
+}
+
+void make_own_cut(
+  const parts::rpc_context& in, const v1::MakeOwnCut& x,
+  const parts::answer<v1::MakeOwnCut>& to) {
+  const auto longest = pause_of(x.pause_max_ms()) * 3 / 2;
+  const auto delay
+    = x.step() == static_cast<std::uint32_t>(cut_step::copy)
+        ? buggify_delay<"backups: the order to copy arrives late">(longest)
+        : buggify_delay<"backups: the order to pause or cancel arrives late">(longest);
+  run_late(in, delay, [in, x, to] { take_cut_step(in, x, to); });
 }
 
 /// One cut, at the node that runs it.
@@ -118,6 +149,8 @@ void ask_masters(
     cluster::ask_peer<v1::MakeOwnCut>(
       cut.in, master.second, query, deadline,
       [all, node = master.second](expected<v1::MakeOwnCut::Reply> x) {
+        if (x && buggify<"backups: the answer of a master is lost">())
+          x = fail(ec::link_lost, "the link to a master has ended");
         if (x) {
           auto& copy = *all->state.reply.add_copies();
           copy.set_node(to_string(node));
@@ -147,6 +180,7 @@ void copy_paused(const running_cut& cut, const parts::answer<v1::MakeCut>& to) {
   const auto time_ms = storage::to_wall_ms(cut.in.node->context.clock->wall_time());
   ask_masters(cut, cut_step::copy, cut.in.deadline * 3 / 4, [=](cut_round& x) {
     if (x.why) {
+      mark<"backups: a cut fails in its second round">();
       remove_copies(cut);
       return to.fail(x.why);
     }
@@ -155,9 +189,22 @@ void copy_paused(const running_cut& cut, const parts::answer<v1::MakeCut>& to) {
   });
 }
 
+/// The caller repeats a cut after `ec::unreachable`. But nobody repairs the replica of a lone node.
+void refuse_without_master(
+  const parts::rpc_context& in, std::uint32_t shard, bool is_alone,
+  const parts::answer<v1::MakeCut>& to) {
+  mark<"backups: a shard has no master for a cut">();
+  const auto plain = fmt::format("shard {} has no master", shard);
+  storage::add_known_damage(in, plain, [=](const std::string& text) {
+    to.fail(fail(is_alone && text != plain ? ec::corrupt : ec::unreachable, text));
+  });
+}
+
 void make_cut(
   const parts::rpc_context& in, const v1::MakeCut& x,
-  const parts::answer<v1::MakeCut>& to) {
+  const parts::answer<v1::MakeCut>& asker) {
+  const auto to = parts::answer<v1::MakeCut>{
+    storage::naming_damage<v1::MakeCut::Reply>(in, or_fail(asker, asker))};
   const auto* locator = in.get<const snapshot_cell*>();
   if (locator == nullptr)
     return to.fail(parts::not_joined());
@@ -168,13 +215,14 @@ void make_cut(
   for (const auto shard : x.shards()) {
     const auto master = map->master_of(shard_id{shard});
     if (!master)
-      return to.fail(fail(ec::unreachable, fmt::format("shard {} has no master", shard)));
+      return refuse_without_master(in, shard, map->nodes().size() == 1, asker);
     cut.masters.emplace(shard_id{shard}, *master);
   }
   const auto deadline = pause_of(x.pause_max_ms()) + pause_timeout;
   ask_masters(cut, cut_step::pause, deadline, [cut, to, deadline](cut_round& paused) {
     if (!paused.why)
       return copy_paused(cut, to);
+    mark<"backups: a cut is cancelled in its first round">();
     // A pause also ends by itself, so the answers do not matter.
     ask_masters(cut, cut_step::cancel, deadline, [](cut_round&) {});
     to.fail(paused.why);

@@ -3,6 +3,7 @@
 // The shards decide who may write to them (storage/shards/restore_gate.hpp). The entry of the
 // catalog numbers the restores, and tells people and the next attempt how far the last one is.
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
@@ -10,6 +11,7 @@
 #include "router/backups/backups.pb.h"
 #include "router/backups/entries.hpp"
 #include "router/backups/entry_restore.hpp"
+#include "router/backups/late_step.hpp"
 #include "router/backups/rpcs.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/data/snapshot_cell.hpp"
@@ -39,6 +41,8 @@ constexpr auto restore_deadline = duration{std::chrono::seconds{10}};
 // A node that takes longer is not asked for its version. Its shards get other masters.
 constexpr auto version_deadline = duration{std::chrono::seconds{2}};
 
+constexpr auto late_part_delay_max = duration{std::chrono::seconds{1}};
+
 using error_receiver = std::function<void(const error&)>;
 
 /// Goes on with `next`, unless there is an error: that is the answer.
@@ -58,8 +62,11 @@ void write_all(
   const auto client = in.get<restore_client>().actor;
   if (!client && !writes.empty())
     return done(parts::not_joined());
-  const auto all
-    = parts::gathering<error>::make(writes.size() + 1, [done](error& why) { done(why); });
+  const auto all = parts::gathering<error>::make(writes.size() + 1, [done](error& why) {
+    if (!why && buggify<"backups: the answer to a write of a restore is lost">())
+      why = fail(ec::deadline_exceeded, "a shard has not answered");
+    done(why);
+  });
   for (auto& x : writes) {
     const auto is_setting = x.shard == storage::catalog_shard;
     x.mode = storage::ack_mode::quorum;
@@ -67,11 +74,13 @@ void write_all(
     ask_data(
       in.self, client, std::move(x),
       [all, is_setting](const expected<data_reply>& reply) {
-        if (!reply)
+        if (!reply) {
+          mark<"backups: a write of a restore fails">();
           all->state = reply.error();
-        else if (is_setting)
+        } else if (is_setting) {
           if (const auto put = catalog_reply_of(reply); !put)
             all->state = put.error();
+        }
         all->one_less();
       });
   }
@@ -109,10 +118,10 @@ void change_restore(
       = put_at_version(restore_entry_key, parts::serialize(x->entry), x->version);
     catalog_for_backups(in, restore_deadline)
       .write(restore_entry_key, put, [done, entry = x->entry](const catalog_written& y) {
-        if (y.why)
-          done(y.why);
-        else
-          done(entry);
+        if (!y.why)
+          return done(entry);
+        mark<"backups: the entry of a restore is not written">();
+        done(y.why);
       });
   });
 }
@@ -120,6 +129,7 @@ void change_restore(
 error check_latest(const RestoreEntry& x, std::uint64_t number) {
   if (x.number() == number)
     return {};
+  mark<"backups: a superseded restore is cancelled">();
   return fail(
     ec::cancelled,
     fmt::format("{} has begun or abandoned a restore meanwhile", x.author()));
@@ -350,8 +360,13 @@ void write_rows(
 void continue_restore(
   const parts::rpc_context& in, const v1::RestorePart& x,
   const parts::answer<v1::RestorePart>& to) {
-  if (!x.pulse())
+  if (!x.pulse()) {
+    const auto delay
+      = buggify_delay<"backups: a part of a restore arrives late">(late_part_delay_max);
+    if (delay > duration{}) // Only this case copies the rows.
+      return run_late(in, delay, [=] { write_rows(in, x.rows(), x.number(), to); });
     return write_rows(in, x.rows(), x.number(), to);
+  }
   change_restore(
     in,
     [number = x.number()](RestoreEntry& entry) { return check_latest(entry, number); },
@@ -381,6 +396,7 @@ void begin_opening(
   const auto is_abandoned = x.number() == 0;
   const auto end = [=, author = parts::author_of(in, x.author())](RestoreEntry& entry) {
     if (is_abandoned) {
+      mark<"backups: a restore is abandoned">();
       entry.set_number(entry.number() + 1);
       entry.clear_backup();
     } else if (auto why = check_latest(entry, x.number())) {
@@ -412,10 +428,11 @@ void end_restore(
     if (
       found->entry.number() == x.number()
       && found->entry.stage() == RestoreEntry::WRITING)
-      restore_entries(
+      return restore_entries(
         in, x.settings(), parts::author_of(in, x.author()), or_fail(to, open));
-    else
-      begin_opening(in, x, to);
+    if (found->entry.number() == x.number())
+      mark<"backups: the end of a restore is repeated">();
+    begin_opening(in, x, to);
   });
 }
 

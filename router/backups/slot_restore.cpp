@@ -1,6 +1,7 @@
 #include "router/backups/slot_restore.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
 #include "router/actors/outbox/outgoing_message.hpp"
 #include "router/actors/outbox/receipts.hpp"
@@ -208,8 +209,10 @@ private:
 
   void delete_leftovers(space in) {
     scan(*what_->present, in, [&](std::string_view key, const row&) {
-      if (is_replaced(in, key) && !is_in_backup(in, key))
+      if (is_replaced(in, key) && !is_in_backup(in, key)) {
+        mark<"backups: a restore deletes a row that the backup lacks">();
         add({std::string{key}, std::nullopt, in}, false);
+      }
     });
   }
 

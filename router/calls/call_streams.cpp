@@ -110,7 +110,8 @@ call_streams::verdict call_streams::broken(
     may_have_run, stream_kind_of(call.request) == stream_kind::unlimited};
 }
 
-// Every stream without an end of its own is cancelled or cut at last. That is no failure.
+// An unlimited stream can only end by being cancelled or cut off, so the statistics do not count
+// such an end as a failure.
 void call_streams::close(
   pending_call& call, const call_id& id, const expected<std::string>& result,
   time_point now, call_output& out) {

@@ -8,8 +8,9 @@ namespace troupe::router {
 
 namespace {
 
-// Others repeat a call with a key, and a stream has no reply. A call that is idempotent for its
-// caller counts, because the entity keeps its reply unless the method says so, too.
+// Returns whether the entity keeps the reply only for this caller. That excludes a call with a key,
+// which any node may repeat, and a stream, which has no stored reply. It includes a call that only
+// the caller marks as idempotent, because the entity goes by the declaration of the method.
 bool only_its_caller_repeats(const call_request& x) { return !x.id && !x.each; }
 
 } // namespace

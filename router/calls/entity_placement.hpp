@@ -3,8 +3,9 @@
 ///
 /// A call also tells the entity which calls have ended (`invocation::answered_below`), so that it
 /// can trim their replies. A provider of release 0.2 does not see such replies, and would execute
-/// a retry again. So a call carries the number only if no such provider is known, and then never
-/// goes to one. See docs/internals/decisions/0021-replies-of-entities.md.
+/// a retry again. Therefore the caller sets `answered_below` only while it knows no provider of
+/// that release, and it never sends a call with this field to such a provider.
+/// See docs/internals/decisions/0021-replies-of-entities.md.
 ///
 /// Each `call_table` owns one. Does no I/O. Not thread-safe.
 #pragma once

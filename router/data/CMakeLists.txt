@@ -2,6 +2,8 @@ troupe_library(NAME router_data
   SOURCES
     snapshot_cell.cpp
     call.cpp
+    call_chains.cpp
+    call_order.cpp
     calls.cpp
     catalog_request.cpp
     data_client_actor.cpp
@@ -15,9 +17,12 @@ troupe_library(NAME router_data
   COLD
     catalog_access.cpp
     data_part.cpp
+    lost_case.cpp
+    lost_export.cpp
     lost_records_actor.cpp
     lost_records_part.cpp
     lost_replay.cpp
+    lost_witnesses.cpp
     operations.proto
     operations_part.cpp
     order_nodes.cpp

@@ -35,6 +35,11 @@ struct data_call {
   bool older_without_master = false;
 
   std::uint64_t tag = 0; ///< Chosen by the caller, and returned with the outcome.
+
+  /// An earlier call to the same slot, which this one must not overtake. Set by `call_order`.
+  data_call_id after{};
+  /// The caller slows down while `data_calls::is_full`, so the call is not refused for that.
+  bool is_paced = false;
 };
 
 /// How a call ended.

@@ -1,6 +1,7 @@
 #include "router/data/calls.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -28,7 +29,13 @@ constexpr auto read_timeout = 3;
 // A write that leaves again before its refusal is read would count as possibly executed.
 constexpr auto after_these_answers = time_point::min();
 
+// Pacing does not hold back clients that go away and connect again.
+constexpr auto paced_excess_max = std::size_t{4};
+
 constexpr auto requests_at_first = std::size_t{16};
+
+// A few round trips of a simulated network.
+constexpr auto short_time_max = duration{std::chrono::milliseconds{80}};
 
 template <class T>
 void prefetch_object(const T& x) {
@@ -36,6 +43,19 @@ void prefetch_object(const T& x) {
   const auto bytes = std::as_bytes(std::span{&x, 1});
   for (std::size_t i = 0; i < bytes.size(); i += line_bytes)
     __builtin_prefetch(&bytes[i]);
+}
+
+/// Whether the shard has dealt with a call, instead of letting it time out.
+bool is_answered(data_status x) {
+  return x == data_status::done || x == data_status::disk_full
+         || x == data_status::too_large;
+}
+
+std::uint64_t request_number_of(const data_call& x) {
+  if (const auto* write = std::get_if<storage::data_write>(&x.what))
+    return write->request.number;
+  const auto* read = std::get_if<storage::data_read>(&x.what);
+  return read != nullptr && read->order ? read->order->request.number : 0;
 }
 
 } // namespace
@@ -49,10 +69,12 @@ const std::vector<config_key>& data_calls_config::keys() {
     key(
       "calls_max", &c::calls_max, {1, 10'000'000},
       "Largest number of requests to shards that each data loop of the RESP port, or one "
-      "actor, may have in progress. Further requests fail with 'busy'."),
+      "actor, may have in progress. The port then takes only one command at a time from "
+      "each client, and further requests of an actor fail with 'busy'."),
     key(
       "bytes_max", &c::bytes_max, {kib(1), gib(64)},
-      "The same limit in bytes of keys and values."),
+      "The same limit in bytes of keys and values. At four times as much, the port refuses "
+      "commands too."),
     key(
       "request_max", &c::request_max, {kib(1), gib(64)},
       "Largest request to a shard. It becomes one record of the shard's log and travels "
@@ -92,22 +114,31 @@ data_calls::obstacle(const data_call& x, std::size_t bytes, time_point now) cons
     return data_refusal::too_large;
   if (x.deadline <= now)
     return data_refusal::too_late;
-  if (calls_.size() >= config_.calls_max || bytes_ + bytes > config_.bytes_max.bytes)
+  const auto room = config_.bytes_max.bytes * (x.is_paced ? paced_excess_max : 1);
+  if (
+    (!x.is_paced && (is_full() || buggify<"data: a client is full">()))
+    || bytes_ + bytes > room)
     return data_refusal::too_many;
   return std::nullopt;
 }
 
 data_call_id data_calls::call(data_call x, time_point now, output& out) {
+  if (const auto left
+      = buggify_delay<"data: a call has little time left">(short_time_max);
+      left > duration{})
+    x.deadline = std::min(x.deadline, now + left);
   auto bytes = bytes_of(x);
   if (auto why = obstacle(x, bytes, now)) {
     auto id = data_call_id{calls_.skip()};
-    out.endings.push_back({id, outcome_of(*why, x.shard, x.in), x.tag});
+    out.endings.push_back(
+      {id, outcome_of(*why, x.shard, x.in), x.tag, x.in, request_number_of(x)});
     return id;
   }
   auto [number, call] = calls_.add();
   call.number = number;
   call.tag = x.tag;
   call.asked = x.shard;
+  call.link.request_number = request_number_of(x);
   auto& request = call.request;
   request.in = x.in;
   std::visit([&request](auto& what) { request.what = std::move(what); }, x.what);
@@ -118,14 +149,32 @@ data_call_id data_calls::call(data_call x, time_point now, output& out) {
   call.bytes = bytes;
   bytes_ += bytes;
   place(call);
-  route(call, now, out);
+  if (auto* previous = calls_.find(x.after.value())) {
+    previous->link.next = number;
+    call.link.previous = previous->number;
+    call.link.time_limit = x.deadline - now;
+    if (!send_behind(call, *previous, now, out))
+      queue(call);
+  } else {
+    route(call, now, out);
+  }
   return data_call_id{number};
 }
 
 void data_calls::end(pending& x, data_outcome outcome, output& out) {
+  if (x.link.previous != 0) {
+    queue(x);
+    x.stage = stage::answered;
+    x.link.outcome = std::make_unique<data_outcome>(std::move(outcome));
+    return;
+  }
   if (x.stage == stage::held)
     leave_hold(x);
-  out.endings.push_back({data_call_id{x.number}, std::move(outcome), x.tag});
+  if (x.link.next != 0)
+    leave_chain(x, is_answered(outcome.status));
+  out.endings.push_back(
+    {data_call_id{x.number}, std::move(outcome), x.tag, x.request.in,
+     x.link.request_number});
   bytes_ -= x.bytes;
   calls_.erase(x.number);
 }
@@ -141,6 +190,8 @@ bool data_calls::place(pending& x) {
   const auto owner = x.asked ? x.asked : map_->shard_of(x.request.in);
   if (x.shard == owner)
     return false;
+  if (x.is_write() && (x.may_be_done || x.unresolved))
+    mark<"moves: a write in doubt follows its slot">();
   x.earlier_shard = x.attempts_elsewhere == 0 ? x.shard : std::nullopt;
   x.shard = owner;
   x.attempts_elsewhere = x.attempt;
@@ -163,6 +214,9 @@ bool data_calls::reachable(const node_id& node) const {
 
 /// Sends `x` to the master of its shard, or holds it until there is one.
 void data_calls::route(pending& x, time_point now, output& out) {
+  if (x.link.previous != 0)
+    return queue(x);
+  x.link.after = 0;
   if (x.by_slaves && x.shard && map_->find(*x.shard) != nullptr) {
     route_read(x, now, out);
     return;
@@ -172,6 +226,7 @@ void data_calls::route(pending& x, time_point now, output& out) {
     = x.deadline - now <= (x.attempt == 0 ? duration{0} : duration{config_.retry_min})
       && x.is_write() && !x.may_be_done && !x.unresolved;
   if (is_late && x.stage == stage::backing_off) {
+    mark<"data: a refused write is too late for another attempt">();
     set_due(x, x.deadline);
     return;
   }
@@ -187,12 +242,17 @@ void data_calls::send(pending& x, const node_id& to, time_point now, output& out
   x.stage = stage::in_flight;
   x.node = to;
   x.sent_at = now;
+  x.link.sent = ++send_count_;
   ++x.attempt;
   x.may_be_done = x.may_be_done || x.unresolved;
   x.unresolved = true;
   // Another replica can answer a read for slaves at once.
   auto timeout = config_.resend_after * (x.is_write() || x.by_slaves ? 1 : read_timeout);
   set_due(x, std::min(x.deadline, now + timeout));
+  if (const auto soon
+      = buggify_delay<"data: a request is repeated early">(short_time_max);
+      soon > duration{})
+    set_due(x, std::min(x.due, now + soon));
   x.request.id = x.number << attempt_bits | x.attempt;
   x.request.time_left = x.deadline - now;
   auto group = std::ranges::find_if(out.dispatches, [&](const dispatch& each) {
@@ -204,10 +264,12 @@ void data_calls::send(pending& x, const node_id& to, time_point now, output& out
   if (
     requests.size() == requests.capacity()) // Requests are large, so moving them is slow.
     requests.reserve(std::max(requests_at_first, 4 * requests.size()));
-  requests.push_back(x.request);
+  name_predecessor(x, requests.emplace_back(x.request));
 }
 
 void data_calls::hold(pending& x) {
+  if (x.link.previous != 0)
+    return queue(x);
   x.stage = stage::held;
   set_due(x, x.deadline);
   auto& list = x.shard ? shards_[*x.shard].held : unplaced_;
@@ -257,6 +319,7 @@ void data_calls::answered(
     for (auto& [id, shard] : shards_)
       if (shard.opens_at == after_these_answers)
         release(shard, now, out);
+  advance_chains(now, out);
   drop_idle_timers();
 }
 
@@ -264,10 +327,13 @@ void data_calls::answered(
 // latest one decides what to do next, and only if the call still waits for it.
 void data_calls::take(
   pending& x, storage::data_answer& answer, time_point now, output& out) {
+  const auto attempt = static_cast<std::uint16_t>(answer.id);
+  if (
+    x.stage == stage::answered
+    || (x.link.stale_attempts > 0 && attempt <= x.link.stale_attempts))
+    return;
   // The position in an answer means nothing without its shard.
-  const auto is_from_before
-    = x.attempts_elsewhere > 0
-      && static_cast<std::uint16_t>(answer.id) <= x.attempts_elsewhere;
+  const auto is_from_before = x.attempts_elsewhere > 0 && attempt <= x.attempts_elsewhere;
   if (is_from_before && !x.earlier_shard)
     return;
   if (answer.status == answer_status::ok) {
@@ -277,22 +343,33 @@ void data_calls::take(
       shard.refusal_count = 0;
       note_speed(x, answer, now);
     }
+    if (is_from_before)
+      mark<"moves: the former shard of a slot answers a call">();
     auto outcome = data_outcome{
       data_status::done, is_from_before ? x.earlier_shard : x.shard,
       std::move(answer.reply)};
     outcome.at = answer.at;
     outcome.at_most = answer.at_most;
     outcome.version = answer.version_base + answer.at.seq.value();
+    // The first attempt left before all later calls. Of other old attempts, that is not known.
+    if (attempt != x.attempt) {
+      mark<"data: an earlier attempt succeeds">();
+      x.link.sent = attempt == 1 ? 0 : ++send_count_;
+    }
     end(x, std::move(outcome), out);
     return;
   }
-  if (static_cast<std::uint16_t>(answer.id) != x.attempt)
+  if (attempt != x.attempt) {
+    mark<"data: an earlier attempt is refused">();
     return;
+  }
   x.refusal = answer.status;
   x.unresolved
     = answer.status == answer_status::unknown || answer.status == answer_status::answered;
   if (x.stage != stage::in_flight)
     return;
+  if (x.may_be_done && x.is_write())
+    mark<"data: a write in doubt is refused">();
   switch (answer.status) {
     case answer_status::answered: // The session has given it up. It may be executed.
       finish(x, data_refusal::unknown, out);
@@ -317,6 +394,14 @@ void data_calls::take(
 
 void data_calls::refused(
   pending& x, const storage::data_answer& answer, time_point now, output& out) {
+  if (x.link.previous != 0)
+    return queue(x);
+  if (answer.status == answer_status::busy && x.link.after != 0) {
+    mark<"data: a refused call may have missed its predecessor">();
+    queue(x); // It may only have missed its predecessor, so it needs no pause.
+    new_heads_.push_back(x.number);
+    return;
+  }
   if (answer.status == answer_status::busy || answer.status == answer_status::moved) {
     x.stage = stage::backing_off;
     set_due(x, std::min(x.deadline, now + wait_after(++x.refusal_count)));
@@ -324,6 +409,7 @@ void data_calls::refused(
   }
   auto& shard = shards_[*x.shard];
   if (follow(shard, x, answer.master)) {
+    mark<"data: calls follow a hint to another master">();
     // Later calls must not overtake those whose refusal is still on its way.
     for (const auto number : calls_.numbers())
       if (
@@ -381,6 +467,7 @@ void data_calls::lost_if(
     auto& x = *calls_.find(number);
     if (x.stage != stage::in_flight || x.node != node || (shard && x.shard != shard))
       continue;
+    mark<"data: a call is lost with its link">();
     has_failed(x, now);
     route(x, now, out);
   }
@@ -401,6 +488,7 @@ void data_calls::map_is(data_map_ptr map, time_point now, output& out) {
   if (map->version() <= map_->version())
     return;
   auto before = std::exchange(map_, std::move(map));
+  checking_node_.reset();
   for (auto& [id, state] : shards_) {
     const auto* here = map_->find(id);
     const auto* there = before->find(id);
@@ -427,6 +515,9 @@ void data_calls::map_is(data_map_ptr map, time_point now, output& out) {
       case stage::in_flight:
         if (place(x) || superseded(x, *before))
           route(x, now, out);
+        break;
+      case stage::queued:
+      case stage::answered:
         break;
     }
   }
@@ -493,9 +584,12 @@ void data_calls::tick(time_point now, output& out) {
       if (auto* x = calls_.find(number); x != nullptr && x->due == due.when)
         is_due(*x, now, out);
   }
+  advance_chains(now, out);
 }
 
 void data_calls::is_due(pending& x, time_point now, output& out) {
+  if (x.link.previous != 0)
+    return queue(x);
   if (x.deadline <= now) {
     expire(x, out);
     return;
@@ -520,7 +614,9 @@ void data_calls::expire(pending& x, output& out) {
     why = data_refusal::unknown;
   else if (x.refusal == answer_status::restoring)
     why = data_refusal::restoring;
-  else if (x.stage == stage::held)
+  else if (x.stage == stage::queued && x.refusal == answer_status::busy)
+    why = data_refusal::busy;
+  else if (x.stage == stage::held || (x.stage == stage::queued && !x.unresolved))
     why = !x.shard                                ? data_refusal::no_owner
           : x.refusal == answer_status::no_quorum ? data_refusal::no_quorum
                                                   : data_refusal::no_master;
@@ -528,6 +624,10 @@ void data_calls::expire(pending& x, output& out) {
     why = x.refusal == answer_status::moved  ? data_refusal::moved
           : x.refusal == answer_status::busy ? data_refusal::busy
                                              : data_refusal::too_old;
+  if (why == data_refusal::unknown)
+    mark<"data: a write ends in doubt">();
+  else if (x.is_write() && x.attempt > 0)
+    mark<"data: a write that was sent ends as not executed">();
   finish(x, why, out);
 }
 
@@ -548,8 +648,10 @@ void data_calls::route_read(pending& x, time_point now, output& out) {
   // The slot has moved. Only the master of its new shard surely has what the client saw.
   const auto has_moved = terms.seen && terms.seen->shard != *x.shard
                          && terms.seen->at != storage::position{};
-  if (has_moved)
+  if (has_moved) {
+    mark<"moves: a session reads a slot that has moved">();
     read.level = read_level::lease;
+  }
   terms.is_last_try = false;
   if (!has_moved && !terms.wants_master)
     if (const auto to = choice_.choose(*x.shard, *map_, terms.tried, now)) {

@@ -12,7 +12,14 @@
 /// Does no I/O. Not thread-safe: each actor, and each thread that serves clients, owns one.
 /// Order: calls to one shard leave in the order in which they were made, and held calls
 /// leave before later ones. When a slot moves, its calls go to the new owner in that
-/// order, too. Only a call that the shard refuses as busy may be overtaken.
+/// order, too. But a call that is refused or lost may be overtaken.
+///
+/// Calls that name each other with `data_call::after` form a *chain*, and take effect and end
+/// strictly in their order. Only the first call of a chain retries and times out. The others
+/// follow it without waiting, as long as all goes well. One that is refused or lost is sent again
+/// when its predecessor has ended. So is a read that left before the last attempt of an earlier
+/// call, because its reply may be too old.
+///
 /// Cost: a call and an answer O(log shards), without allocating more than a copy of the
 /// request; a new map or a lost node O(calls).
 /// Source: docs/internals/decisions/0007-data-requests.md.
@@ -31,6 +38,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -80,6 +88,8 @@ public:
     data_call_id id;
     data_outcome outcome;
     std::uint64_t tag = 0; ///< Tag of the call.
+    slot in{};
+    std::uint64_t request_number = 0; ///< Its number in its session; 0 if it has none.
   };
 
   /// What the caller must do, in this order. Methods append, so several can share one `output`.
@@ -117,12 +127,36 @@ public:
   [[nodiscard]] time_point wake_at() const;
 
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
+  [[nodiscard]] bool is_under_way(data_call_id x) const {
+    return calls_.find(x.value()) != nullptr;
+  }
+
+  /// Whether `calls_max` or `bytes_max` is reached.
+  [[nodiscard]] bool is_full() const {
+    return calls_.size() >= config_.calls_max || bytes_ >= config_.bytes_max.bytes;
+  }
 
 private:
   enum class stage : std::uint8_t {
     held,        // Until its shard is known and has a master.
     in_flight,   // To `node`.
     backing_off, // Refused as busy or moved; waits by itself.
+    queued,      // Until the earlier calls of its chain have ended.
+    answered,    // The same, but it has its outcome.
+  };
+
+  /// The place of a call in its chain. Times are values of `send_count_`.
+  struct chain_link {
+    std::uint64_t previous = 0; // The numbers of its neighbours; 0: none.
+    std::uint64_t next = 0;
+    std::uint64_t request_number = 0; // In its session; 0 for a read that is not logged.
+    std::uint64_t after = 0;          // The predecessor that its last attempt named.
+    std::uint64_t sent = 0;           // When it last left.
+    std::uint64_t earlier_sent = 0;   // When one of the ended calls before it last left.
+    duration time_limit{};
+    std::uint16_t stale_attempts = 0; // The answers to these attempts of a read are void.
+    bool follows_success = false;     // Its predecessor has ended with a reply.
+    std::unique_ptr<data_outcome> outcome; // In the stage `answered`.
   };
 
   /// A read that slaves may answer.
@@ -155,6 +189,7 @@ private:
     std::size_t bytes = 0;
     time_point sent_at;
     std::optional<slave_read> by_slaves; // None: only the master may answer.
+    chain_link link;
 
     [[nodiscard]] bool is_write() const {
       return std::holds_alternative<storage::data_write>(request.what);
@@ -204,6 +239,17 @@ private:
   follow(shard_state& shard, const pending& x, const std::optional<node_id>& hint);
   [[nodiscard]] bool superseded(const pending& x, const data_map& before) const;
 
+  // Chains.
+  [[nodiscard]] bool checks_order(const node_id& node);
+  [[nodiscard]] bool
+  send_behind(pending& x, const pending& previous, time_point now, output& out);
+  void name_predecessor(const pending& x, storage::data_request& sent);
+  static void queue(pending& x);
+  static void read_anew(pending& x);
+  void leave_chain(const pending& x, bool is_done);
+  void advance_chains(time_point now, output& out);
+  void resend_chain(pending& first, time_point now, output& out);
+
   // Reads that slaves may answer.
   void route_read(pending& x, time_point now, output& out);
   [[nodiscard]] std::optional<node_id> open_master(const pending& x) const;
@@ -233,6 +279,10 @@ private:
   replica_choice choice_;
   numbered_table<pending> calls_;
   std::size_t bytes_ = 0; // Size of their requests.
+
+  std::uint64_t send_count_ = 0;
+  std::vector<std::uint64_t> new_heads_; // First in their chains now, and not in flight.
+  std::optional<node_id> checking_node_; // The last one that `checks_order`.
 
   std::map<shard_id, shard_state> shards_;
   waiting unplaced_;

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/config.hpp"
+#include "actors/base/marks.hpp"
 #include "router/data/call.hpp"
 
 #include <algorithm>
@@ -18,6 +19,7 @@ using namespace std::chrono_literals;
 using storage::answer_status;
 
 constexpr auto local_deadline = 10s;
+constexpr auto answer_delay_max = duration{800ms};
 
 // Size of a message to another node, unless a single request is larger. Other requests
 // would have to wait behind larger messages.
@@ -54,7 +56,8 @@ std::vector<storage::data_request> take_chunk(std::vector<storage::data_request>
   auto bytes = std::size_t{0};
   auto end = std::ranges::find_if(x, [&](const auto& each) {
     bytes += bytes_of(each);
-    return bytes > chunk_bytes;
+    return bytes > chunk_bytes
+           || (x.size() > 1 && buggify<"data: requests travel in separate messages">());
   });
   if (end == x.end())
     return std::exchange(x, {});
@@ -202,6 +205,7 @@ void data_router_state::on(forward& x) {
     self_->send(environment_->links, cluster::pin_link{x.node, true});
   // Refusing now tells the caller that nothing was done.
   if (cut_off_.contains(x.node)) {
+    mark<"data: a request to a node without a link is refused">();
     metrics_->refused.add(x.requests.size());
     refuse(x, answer_status::not_master);
     return;
@@ -243,7 +247,12 @@ void data_router_state::send(
       >= actors::batch_link_version;
   self_->request(known.replica, deadline, std::move(requests))
     .then(
-      [this, batch] { forwards_->taken(batch); },
+      [this, where, batch] {
+        if (buggify<"data: the receipt of forwarded requests is lost">())
+          return failed(
+            where, batch, fail(ec::deadline_exceeded, "no receipt has arrived"));
+        forwards_->taken(batch);
+      },
       [this, where, batch](const error& why) { failed(where, batch, why); });
 }
 
@@ -292,12 +301,17 @@ void data_router_state::failed(
       }
   }
   if (refused) {
+    mark<"data: forwarded requests have not arrived">();
     metrics_->refused.add(refused->answers.size());
     refused->to->take(refused->shard, std::move(refused->answers));
   }
 }
 
 void data_router_state::on(storage::remote_answers& x) {
+  if (const auto delay
+      = buggify_delay<"moves: answers are slower than a move">(answer_delay_max);
+      delay > duration{})
+    return environment_->context->clock->after(self_, delay, std::move(x));
   for (auto& each : forwards_->answered(std::move(x.answers)))
     each.to->take(each.shard, std::move(each.answers));
 }

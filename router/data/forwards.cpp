@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -39,6 +40,8 @@ std::optional<forwards::batch_id> forwards::add(
   const auto moves_slots
     = std::holds_alternative<storage::slot_request>(requests[0].what);
   if ((too_many || too_large) && !moves_slots)
+    return std::nullopt;
+  if (!moves_slots && buggify<"data: too many requests are forwarded">())
     return std::nullopt;
   auto id = last_ + 1;
   auto& made = batches_[id];

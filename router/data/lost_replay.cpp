@@ -1,9 +1,12 @@
 #include "router/data/lost_replay.hpp"
 
-#include "storage/model/families.hpp"
-#include "storage/model/patch.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/model/record_view.hpp"
+#include "storage/replica/lost_writes.hpp"
 
-#include <algorithm>
+#include <array>
 #include <utility>
 
 namespace troupe::router {
@@ -12,124 +15,145 @@ using namespace storage;
 
 namespace {
 
-// The owner of an ended family is another row of the same record.
-bool names_a_row(const effect& x) { return !ends_family(x) && x != removal_mark(); }
+constexpr auto verdict_texts
+  = std::array<std::pair<std::string_view, std::string_view>, 10>{{
+    {"replayable", "can be replayed"},
+    {"no_data", "not needed: it changes no data"},
+    {"has_run", "not needed: its request has run since"},
+    {"unacknowledged", "not needed: it was never acknowledged"},
+    {"not_redis", "kept back: it is not a plain write of Redis keys"},
+    {"changed", "kept back: its slot has been written since"},
+    {"no_history", "kept back: this node lacks the log since then"},
+    {"superseded", "kept back: a node has lost later records, or does not answer"},
+    {"entangled", "kept back: it depends on a record that is not replayed"},
+    {"too_large", "kept back: the lost writes of its slot are too large"},
+  }};
 
-bool puts_an_owner(const effect& x) {
-  return x.space == space::keys && x.value && owns_family(x.value->type);
+void add_slots(std::bitset<slot_count>& to, const std::optional<slot_range>& slots) {
+  if (slots)
+    for (std::size_t i = slots->first.value(); i <= slots->last.value(); ++i)
+      to.set(i);
 }
 
-bool puts_the_last_id(const effect& x) {
-  return x.space == space::fields && x.value && x.key == last_family_key;
-}
-
-bool changes_a_family(const write_record& x) {
-  return std::ranges::any_of(x.effects, [](const effect& e) {
-    return (e.space == space::fields && e != removal_mark()) || puts_an_owner(e);
-  });
-}
-
-/// Returns the family that the row owns or belongs to; empty if there is none.
-std::string_view family_at(const effect& place, const row& value) {
-  if (place.space == space::keys)
-    return family_of(value);
-  return place.space == space::fields && place.key.size() > family_id_bytes
-           ? std::string_view{place.key}.substr(0, family_id_bytes)
-           : std::string_view{};
-}
-
-/// Whether a row would come back without the rest of its family.
-bool revives_a_family(
-  const std::vector<effect>& changes, const std::vector<std::optional<row>>& found) {
-  auto alive = std::set<std::string_view>{};
-  // Set if the record creates families: the highest id in use before it.
-  auto last_id = std::optional<std::string_view>{};
-  auto next = found.begin();
-  for (const auto& e : changes) {
-    if (!names_a_row(e))
-      continue;
-    const auto& present = *next++;
-    if (puts_the_last_id(e)) {
-      last_id = present ? std::string_view{present->bytes} : std::string_view{};
-      // A restore takes all its ids at once, and repeats the last one while it fills them.
-      if (last_id == e.value->bytes)
-        return false;
-    } else if (present) {
-      alive.insert(family_at(e, *present));
-    }
-  }
-  return std::ranges::any_of(changes, [&](const effect& e) {
-    const auto id = e.value ? family_at(e, *e.value) : std::string_view{};
-    return !id.empty() && !alive.contains(id) && (!last_id || id <= *last_id);
-  });
+void mark_verdict(lost_verdict x) {
+  if (x == lost_verdict::not_redis)
+    mark<"replay: a record that is no plain write is kept back">();
+  else if (x == lost_verdict::changed)
+    mark<"replay: a record of a changed slot is kept back">();
+  else if (x == lost_verdict::no_history)
+    mark<"replay: a record without history is kept back">();
+  else if (x == lost_verdict::superseded)
+    mark<"replay: a record that may not be the latest loss is kept back">();
+  else if (x == lost_verdict::entangled)
+    mark<"replay: a record that depends on another is kept back">();
 }
 
 } // namespace
 
-std::vector<row_place> lost_replay::rows_of(const write_record& x) {
-  auto result = std::vector<row_place>{};
-  for (const auto& e : x.effects)
-    if (names_a_row(e))
-      result.push_back({{x.in, e.space}, e.key});
-  return result;
+std::string_view to_string(lost_verdict x) {
+  return verdict_texts.at(static_cast<std::size_t>(x)).first;
 }
 
-bool lost_replay::needs_bytes(const write_record& x) {
-  return std::ranges::any_of(x.effects, [](const effect& e) {
-    return e.patch || puts_an_owner(e) || puts_the_last_id(e);
-  });
+std::string_view explanation_of(lost_verdict x) {
+  return verdict_texts.at(static_cast<std::size_t>(x)).second;
 }
 
-std::optional<conditional_write> lost_replay::again(
-  const write_record& x, lsn at, const std::vector<std::optional<row>>& found) const {
-  const auto was_left_out = [this](const row_place& y) { return left_out_.contains(y); };
-  if (changes_a_family(x) && std::ranges::any_of(rows_of(x), was_left_out))
-    return std::nullopt;
-  auto result = conditional_write{};
-  // The versions in the record show the version base of its slot. A record that only deletes
-  // has none; then rows of a slot that has moved count as changed.
-  auto unchanged_max = common_.value();
-  for (const auto& e : x.effects)
-    if (e.value && e.value->version >= at.value())
-      unchanged_max = e.value->version - at.value() + common_.value();
-  result.effects = x.effects;
-  auto next = found.begin();
-  for (auto& e : result.effects) {
-    if (!names_a_row(e))
-      continue;
-    auto present = *next++;
-    auto& condition = result.when.emplace_back(precondition{e.key, is_absent{}, e.space});
-    if (present) {
-      condition.what = has_version{present->version};
-      const auto own = own_.find({{x.in, e.space}, e.key});
-      if (own != own_.end() && own->second.now == present->version)
-        present->version = own->second.lost; // Which a patch names.
-      else if (present->version > unchanged_max)
-        return std::nullopt;
-    }
-    if (!e.patch)
-      continue;
-    if (!present || !apply_patch(e, *present))
-      return std::nullopt;
-    e.value = std::move(present);
-    e.patch.reset();
+lost_replay::lost_replay(const lost_range& range)
+    : first_{range.first},
+      is_catalog_{range.of.shard == catalog_shard}, has_gap_{range.is_partial} {}
+
+void lost_replay::add(const record& lost) {
+  if (entries_.empty())
+    begins_epoch_ = lost.get_if<epoch_start_record>() != nullptr;
+  has_config_ = has_config_ || lost.get_if<shard_config>() != nullptr;
+  auto& added = entries_.emplace_back(entry{lost.at});
+  const auto write = write_in(lost);
+  if (!write || write->reply == flush_mark)
+    add_slots(entangled_, slots_disturbed_by(lost));
+  if (!changes_data(lost))
+    return keep_back(added, lost_verdict::no_data);
+  if (!write)
+    return keep_back(added, lost_verdict::not_redis);
+  requests_.emplace(write->request, lost.at.seq);
+  // The writes of a restore have no reply. They make sense only with the rest of that restore.
+  auto is_plain = !write->reply.empty() || is_masters_own(write->request);
+  for (const auto& x : write->effects)
+    if (!is_catalog_ && (x.space == space::keys || x.space == space::fields))
+      added.redis_slot = write->in;
+    else
+      is_plain = false;
+  if (!is_plain)
+    keep_back(added, lost_verdict::not_redis);
+  else if (has_config_) // Its rows may need a format that the shard does not have.
+    keep_back(added, lost_verdict::entangled);
+  else
+    bytes_[write->in] += bytes_of(lost);
+}
+
+void lost_replay::keep_back(entry& x, lost_verdict why) {
+  x.alone = why;
+  if (x.redis_slot)
+    entangled_.set(x.redis_slot->value());
+}
+
+void lost_replay::settle(lsn seq, lost_fate fate) {
+  keep_back(
+    entries_.at(seq.value() - first_.seq.value()),
+    fate == lost_fate::has_run ? lost_verdict::has_run : lost_verdict::unacknowledged);
+}
+
+void lost_replay::refuse(slot in) { bytes_[in] = replay_bytes_max + 1; }
+
+lsn lost_replay::next_to_see() const {
+  return seen_ == position{} ? before(first_.seq) : seen_.seq.next();
+}
+
+void lost_replay::see(const record& x) {
+  has_gap_ = has_gap_ || x.at.seq != next_to_see();
+  seen_ = x.at;
+  if (x.at.seq < first_.seq) {
+    // Otherwise the logs have parted earlier, and the range is only the rest of a loss.
+    const auto is_common = begins_epoch_ ? x.at.at < first_.at : x.at.at == first_.at;
+    has_gap_ = has_gap_ || !is_common;
+    return;
   }
-  if (revives_a_family(result.effects, found))
-    return std::nullopt;
-  result.reply = "written";
-  result.refusal = "changed";
+  if (const auto index = x.at.seq.value() - first_.seq.value();
+      index < entries_.size() && entries_[index].at == x.at) {
+    has_gap_
+      = true; // The replica has not given the record up, so its log proves nothing.
+    return;
+  }
+  add_slots(changed_, slots_disturbed_by(x));
+  if (const auto write = write_in(x))
+    if (const auto* lost = find_or_null(requests_, write->request)) {
+      mark<"replay: the request of a lost record has run since">();
+      settle(*lost, lost_fate::has_run);
+    }
+}
+
+lost_verdict lost_replay::verdict_of(const entry& x) const {
+  if (x.alone != lost_verdict::replayable)
+    return x.alone;
+  const auto in = x.redis_slot.value();
+  if (changed_.test(in.value()))
+    return lost_verdict::changed;
+  if (has_gap_ || awaits_history())
+    return lost_verdict::no_history;
+  if (!is_latest_)
+    return lost_verdict::superseded;
+  if (entangled_.test(in.value()))
+    return lost_verdict::entangled;
+  return bytes_.at(in) > replay_bytes_max ? lost_verdict::too_large : x.alone;
+}
+
+std::map<slot, std::vector<lsn>> lost_replay::replayable() const {
+  auto result = std::map<slot, std::vector<lsn>>{};
+  for (const auto& x : entries_)
+    if (const auto verdict = verdict_of(x); verdict == lost_verdict::replayable)
+      result[*x.redis_slot].push_back(x.at.seq);
+    else
+      mark_verdict(verdict);
   return result;
-}
-
-void lost_replay::written(const write_record& x, std::uint64_t version) {
-  for (const auto& e : x.effects)
-    if (e.value)
-      own_.insert_or_assign({{x.in, e.space}, e.key}, own_row{e.value->version, version});
-}
-
-void lost_replay::left_out(const write_record& x) {
-  for (auto& place : rows_of(x))
-    left_out_.insert(std::move(place));
 }
 
 } // namespace troupe::router

@@ -1,64 +1,109 @@
-/// Decides how *lost records* are written again: writes that a failover has cut from a replica's
-/// log (`storage/log/lost_records.hpp`).
+/// Decides which *lost records* may be written again: writes that a failover has cut from a
+/// replica's log (`storage/log/lost_records.hpp`).
 ///
-/// A row is written only if nobody has changed it since the records were lost. The versions of
-/// rows show that: a row that was last written by a record which all replicas have is as old as
-/// that record. If one row of a record has changed, the whole record is left out, because its
-/// rows may depend on each other. A row that does not exist counts as unchanged, although it
-/// may have been deleted since. A patch (a delta to a row) is written as a whole row, and only if
-/// its base row is there. The rows of a family, such as the fields of a hash, fit only together, so
-/// a record that changes one is also left out if it shares a row with an earlier skipped record,
-/// or if the family has been deleted. Records of a restore skip the check for deleted families.
-/// For each record in log order: read its `rows_of`, send the write that `again` returns, then call
-/// `written` or `left_out`. Does no I/O and is not thread-safe.
+/// A command reads and writes one hash slot. So if the surviving log has no write to a slot since
+/// the two logs parted, the lost commands would have the same results now. The rows cannot prove
+/// that, because an absent row may have been deleted since. The records of a slot are written
+/// together or not at all: a push without its pop would bring back a job that was done.
+///
+/// Call `add` for each lost record, then `see` for the committed records from `next_to_see` on.
+/// Does no I/O and is not thread-safe. Cost: about 150 bytes for each lost record.
 #pragma once
 
-#include "storage/model/evaluator.hpp"
-#include "storage/model/record.hpp"
+#include "storage/log/lost_records.hpp"
 
+#include <bitset>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
+#include <string_view>
 #include <vector>
 
 namespace troupe::router {
 
+enum class lost_verdict : std::uint8_t {
+  replayable,
+  // Nothing is missing:
+  no_data,
+  has_run,
+  unacknowledged,
+  // Something may be missing, but a replay is not provably safe:
+  not_redis,
+  changed,
+  no_history,
+  superseded,
+  entangled,
+  too_large,
+};
+
+/// Returns the word for scripts, and the explanation for people.
+[[nodiscard]] std::string_view to_string(lost_verdict x);
+[[nodiscard]] std::string_view explanation_of(lost_verdict x);
+
+[[nodiscard]] constexpr bool needs_no_replay(lost_verdict x) {
+  return x >= lost_verdict::no_data && x <= lost_verdict::unacknowledged;
+}
+
 class lost_replay {
 public:
-  /// `common` is the log sequence number (LSN) of the last record before the lost ones.
-  explicit lost_replay(lsn common) : common_{common} {}
-
-  /// Returns the rows whose versions must be known before the record can be written again.
-  [[nodiscard]] static std::vector<storage::row_place>
-  rows_of(const storage::write_record& x);
-
-  /// Whether `again` needs the bytes of the rows, too.
-  [[nodiscard]] static bool needs_bytes(const storage::write_record& x);
-
-  /// Returns the lost write `x`, ready to be sent again, or none if one of its rows has
-  /// changed since. `at` is the LSN of the lost write. `found` are the present `rows_of(x)`,
-  /// none for those that do not exist. They have their bytes if `needs_bytes`.
-  [[nodiscard]] std::optional<storage::conditional_write> again(
-    const storage::write_record& x, lsn at,
-    const std::vector<std::optional<storage::row>>& found) const;
-
-  /// The record was written again, with this version. Later ones may change the same rows.
-  void written(const storage::write_record& x, std::uint64_t version);
-
-  /// The record was not written again.
-  void left_out(const storage::write_record& x);
-
-private:
-  /// The versions of a row that was written again.
-  struct own_row {
-    std::uint64_t lost = 0;
-    std::uint64_t now = 0;
+  struct entry {
+    storage::position at;
+    std::optional<slot> redis_slot{}; ///< Set if the record changes Redis keys.
+    /// What is known of the record itself, without regard to its slot.
+    lost_verdict alone = lost_verdict::replayable;
   };
 
-  lsn common_;
-  std::map<storage::row_place, own_row> own_;
-  std::set<storage::row_place> left_out_;
+  explicit lost_replay(const storage::lost_range& range);
+
+  /// Adds the next record of the range.
+  void add(const storage::record& lost);
+
+  /// Notes that nobody misses the record. @pre it was added.
+  void settle(lsn seq, storage::lost_fate fate);
+
+  /// Takes a record of the surviving log. After a gap, nothing is replayable.
+  void see(const storage::record& x);
+  void give_up_history() { has_gap_ = true; }
+  [[nodiscard]] lsn next_to_see() const;
+  [[nodiscard]] storage::position seen() const { return seen_; }
+
+  /// Whether `see` has not reached the records that have replaced the lost ones.
+  [[nodiscard]] bool awaits_history() const {
+    return !has_gap_ && seen_.seq < first_.seq;
+  }
+
+  /// Only the shard's latest loss is replayed (`is_latest_loss`).
+  void set_latest(bool x) { is_latest_ = x; }
+
+  /// Whether a lost record has changed the shard's members or settings.
+  [[nodiscard]] bool has_config() const { return has_config_; }
+
+  [[nodiscard]] const std::vector<entry>& entries() const { return entries_; }
+  [[nodiscard]] lost_verdict verdict_of(const entry& x) const;
+
+  /// Returns the records to write, by slot.
+  [[nodiscard]] std::map<slot, std::vector<lsn>> replayable() const;
+
+  /// Keeps the records of a slot back, because its master finds their rows too large.
+  void refuse(slot in);
+
+private:
+  using slot_set = std::bitset<storage::slot_count>;
+
+  void keep_back(entry& x, lost_verdict why);
+
+  storage::position first_;
+  bool is_catalog_;
+  bool has_gap_;
+  bool begins_epoch_ = false;
+  bool has_config_ = false;
+  bool is_latest_ = false;
+  storage::position seen_{};
+  std::vector<entry> entries_;
+  std::map<storage::request_id, lsn> requests_;
+  std::map<slot, std::size_t> bytes_;
+  slot_set changed_;
+  slot_set entangled_;
 };
 
 } // namespace troupe::router

@@ -127,11 +127,13 @@ void data_map_builder::member(const cluster::member_news& x) {
     case suspected:
     case refuted:
     case died:
-    case left:
-      nodes_[about.node.id] = {
-        about.node.name, about.node.incarnation, about.endpoints, present(about.state),
-        cluster::decode_member_meta(about.meta).resp_cluster_port};
+    case left: {
+      const auto meta = cluster::decode_member_meta(about.meta);
+      nodes_[about.node.id]
+        = {about.node.name,      about.node.incarnation, about.endpoints,
+           present(about.state), meta.resp_cluster_port, meta.checks_order};
       break;
+    }
     case reclaimed:
       nodes_.erase(about.node.id);
       break;

@@ -1,5 +1,7 @@
 #include "router/data/slot_mover_actor.hpp"
 
+#include "actors/base/marks.hpp"
+#include "actors/engine/in_worker.hpp"
 #include "storage/catalog/placement_wire.hpp"
 
 #include <algorithm>
@@ -16,6 +18,8 @@ using namespace std::chrono_literals;
 
 // How exactly the pauses and deadlines of requests are kept.
 constexpr auto mover_tick_period = 5ms;
+
+constexpr auto step_delay_max = duration{200ms};
 
 // A later answer of this node's registry means that the process is stuck.
 constexpr auto mover_subscription_deadline = 10s;
@@ -90,8 +94,18 @@ void slot_mover_state::perform(storage::slot_mover::output out) {
     read();
   if (out.write)
     write(*out.write);
-  if (out.ask)
-    ask(std::move(*out.ask));
+  if (out.ask) {
+    const auto delay = buggify_delay<"moves: a mover is slow">(step_delay_max);
+    if (delay == duration{})
+      ask(std::move(*out.ask));
+    else
+      in_.data->context->clock->schedule(
+        self_->ctrl(), delay,
+        caf::make_message(actors::continuation{[this, x = std::move(*out.ask)] {
+          ask(x);
+          perform({});
+        }}));
+  }
   alarm_.plan(
     self_, *in_.data->context->clock,
     client_->calls_count() > 0 ? now() + mover_tick_period : out.wake_at);
@@ -117,6 +131,8 @@ void slot_mover_state::write(const storage::slot_mover::plan_write& x) {
     in_.config.step_max, [this](const expected<catalog_answer>& y) {
       if (!y)
         return failed(y.error());
+      if (buggify<"moves: the answer of the catalog is lost">())
+        return failed(fail(ec::deadline_exceeded, "the catalog did not answer in time"));
       // The answer to a repeated write does not name the version.
       if (y->reply.status != storage::catalog_status::ok || y->at.seq == lsn{0})
         return failed(fail(ec::wrong_state, "the catalog must be read again"));
@@ -129,6 +145,8 @@ void slot_mover_state::ask(storage::slot_mover::question x) {
     x.to, std::move(x.what), in_.config.step_max, [this](const data_outcome& y) {
       auto reply = y.status == data_status::done ? storage::decode_slot_reply(y.reply)
                                                  : error_of(y);
+      if (reply && buggify<"moves: the answer of a shard is lost">())
+        reply = fail(ec::deadline_exceeded, "the shard did not answer in time");
       if (reply)
         perform(core_->answered(std::move(*reply), y.at, now()));
       else

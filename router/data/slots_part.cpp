@@ -12,6 +12,7 @@
 #include "storage/model/key_slot.hpp"
 #include "storage/model/record_wire.hpp"
 #include "storage/shards/admin.pb.h"
+#include "storage/shards/known_damage.hpp"
 #include "storage/shards/parts.hpp"
 
 #include <algorithm>
@@ -244,12 +245,17 @@ moves_left(const storage::slot_plan& plan, const storage::slot_map& wanted) {
 void list_slot_moves(
   const parts::rpc_context& in, const SlotMovesQuery&,
   const parts::answer<SlotMovesQuery>& to) {
-  read_slot_entries(in, [to](const expected<storage::slot_entries>& x) {
+  read_slot_entries(in, [in, to](const expected<storage::slot_entries>& x) {
     if (!x)
       return to.fail(x.error());
     auto reply = SlotMovesQuery::Reply{};
     *reply.mutable_left() = moves_left(x->plan, x->wanted.value_or(storage::slot_map{}));
-    to(std::move(reply));
+    if (x->plan.failure.empty())
+      return to(std::move(reply));
+    storage::add_known_damage(in, x->plan.failure, [to, reply](std::string text) mutable {
+      reply.mutable_left()->set_trouble(std::move(text));
+      to(std::move(reply));
+    });
   });
 }
 

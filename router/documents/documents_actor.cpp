@@ -204,6 +204,41 @@ std::uint64_t documents_state::version_of(const std::string& document) const {
   return found != followed_.end() && found->second.shows_use ? found->second.used : 0;
 }
 
+caf::result<caf::ok_atom> documents_state::on(const await_document& x) {
+  auto result = self_->make_response_promise<caf::ok_atom>();
+  look_for({x, result});
+  return result;
+}
+
+void documents_state::look_for(awaited_version x) {
+  constexpr auto pause = std::chrono::milliseconds{5};
+  const auto time_left = x.what.until - context_->clock->now();
+  if (time_left < pause) {
+    x.done.deliver(caf::ok_atom_v);
+    return;
+  }
+  const auto found
+    = [this, x, pause](const std::vector<registry::view_entry>& all) mutable {
+        const auto is_it = [&x](const registry::view_entry& y) {
+          return y.owner.is_catalog() && y.written.number >= x.what.version;
+        };
+        if (std::ranges::any_of(all, is_it))
+          x.done.deliver(caf::ok_atom_v);
+        else if (awaited_.push_back(x); awaited_.size() == 1)
+          context_->clock->after(self_, pause, caf::update_atom_v);
+      };
+  self_
+    ->request(
+      locator_->get<registry::registry_actor>(), time_left,
+      registry::lookup{registry::entry_kind::config, x.what.name})
+    .then(found, [x](const error& why) mutable { x.done.deliver(why); });
+}
+
+void documents_state::look_for_awaited() {
+  for (auto& x : std::exchange(awaited_, {}))
+    look_for(std::move(x));
+}
+
 documents_actor::behavior_type make_documents(
   documents_actor::stateful_pointer<documents_state> self,
   const actors::actor_context* context, parts::locator* locator) {
@@ -216,6 +251,8 @@ documents_actor::behavior_type make_documents(
       return state->version_of(document);
     },
     [state](caf::join_atom) { return state->await_rules(); },
+    [state](const await_document& x) { return state->on(x); },
+    [state](caf::update_atom) { state->look_for_awaited(); },
     [state](const document_applied& x) { state->on(x); },
     [state](caf::get_atom) { state->read_catalog(); },
     [state](caf::flush_atom, std::uint64_t number) { state->stored(number); },

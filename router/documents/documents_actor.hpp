@@ -46,6 +46,13 @@ struct document_applied {
   error why; ///< None: the version is in use.
 };
 
+/// Waits until this node has heard of a version of a document, or of a later one.
+struct await_document {
+  std::string name;
+  std::uint64_t version = 0;
+  time_point until;
+};
+
 using documents_actor = caf::typed_actor<
   // Catalog changes, which the registry distributes. Answered with the push's number.
   caf::replies_to<registry::push>::with<std::uint64_t>,
@@ -53,6 +60,10 @@ using documents_actor = caf::typed_actor<
   caf::replies_to<caf::get_atom, std::string>::with<std::uint64_t>,
   // Answers when the copied documents are applied after a start, or the wait has timed out.
   caf::replies_to<caf::join_atom>::with<caf::ok_atom>,
+  // Answers when the version is in this node's registry, or the time is over.
+  caf::replies_to<await_document>::with<caf::ok_atom>,
+  // Private: looks at the registry again for those requests.
+  caf::reacts_to<caf::update_atom>,
   // Private: a part has tried to use a version.
   caf::reacts_to<document_applied>,
   // Private, in this order: read the catalog again; a file write is over; the start-up wait ends.
@@ -71,6 +82,8 @@ public:
   void on(const document_applied& x);
   [[nodiscard]] std::uint64_t version_of(const std::string& document) const;
   caf::result<caf::ok_atom> await_rules();
+  caf::result<caf::ok_atom> on(const await_document& x);
+  void look_for_awaited();
   void read_catalog();
   void stored(std::uint64_t number); ///< The file write `number` has ended or timed out.
   void end_wait();
@@ -83,6 +96,12 @@ private:
     std::optional<storage::catalog_entry> passed{}; // From the copy.
   };
 
+  struct awaited_version {
+    await_document what;
+    caf::typed_response_promise<caf::ok_atom> done;
+  };
+
+  void look_for(awaited_version x);
   void subscribe(std::string_view entries);
   void pass_on(const storage::catalog_entry& x);
   void store_copy();
@@ -100,6 +119,7 @@ private:
   std::uint64_t store_count_ = 0;
   bool has_passed_copy_ = false;
   std::vector<caf::typed_response_promise<caf::ok_atom>> waiting_;
+  std::vector<awaited_version> awaited_;
 };
 
 /// @pre `context` and `locator` outlive the actor. The locator has the registry, the
@@ -111,3 +131,4 @@ documents_actor::behavior_type make_documents(
 } // namespace troupe::router
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::document_applied)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::await_document)

@@ -431,6 +431,21 @@ void document_versions(
     });
 }
 
+/// Lets the next command on this node see the version. It is written, so `then` runs in any case.
+void when_known_here(
+  const parts::rpc_context& in, const std::string& name, std::uint64_t version,
+  const std::function<void()>& then) {
+  constexpr auto wait_max = duration{std::chrono::seconds{1}};
+  const auto follower = in.get<documents_actor>();
+  if (!follower)
+    return then();
+  in.self
+    ->request(
+      follower, 2 * wait_max,
+      await_document{name, version, in.node->context.clock->now() + wait_max})
+    .then([then](caf::ok_atom) { then(); }, [then](const error&) { then(); });
+}
+
 void write_document(
   const parts::rpc_context& in, const parts::document& what,
   const apps::v1::SetDocument& x, std::string text,
@@ -447,7 +462,7 @@ void write_document(
     auto result = apps::v1::SetDocument::Reply{};
     result.set_version(version);
     result.mutable_warnings()->Add(warnings.begin(), warnings.end());
-    to(std::move(result));
+    when_known_here(in, std::string{what.name}, version, [to, result] { to(result); });
   };
   put_document(in, std::move(put), or_fail(to, written));
 }

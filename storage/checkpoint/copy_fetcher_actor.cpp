@@ -1,5 +1,6 @@
 #include "storage/checkpoint/copy_fetcher_actor.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/checkpoint/copy_source_actor.hpp"
 #include "storage/store/directory.hpp"
 
@@ -85,6 +86,8 @@ void copy_fetcher_state::on(const cluster::peer_identity& from, const copy_answe
     return;
   if (const auto* refused = std::get_if<copy_refused>(&x.what))
     give_up(refused->why, true);
+  else if (buggify<"storage: slaves depend on unreliable copies">())
+    give_up("the other replica does not answer", true);
   else if (const auto why = take(x))
     give_up(sentence_of(why), false);
 }
@@ -180,6 +183,7 @@ copy_fetcher_state::open(const std::string& directory, store_number number) cons
 
 /// Ends the transfer. The next one goes on with its files, unless they may be damaged.
 void copy_fetcher_state::give_up(const std::string& why, bool keeps_files) {
+  mark<"storage: the transfer of a copy fails">();
   auto ended = std::move(*under_way_);
   under_way_.reset();
   in_.context->log.warn(

@@ -4,6 +4,7 @@
 #include "actors/base/text.hpp"
 #include "storage/model/block.hpp"
 #include "storage/model/record_bytes.hpp"
+#include "storage/model/record_view.hpp"
 
 #include <algorithm>
 #include <array>
@@ -18,10 +19,13 @@ namespace troupe::storage {
 namespace {
 
 constexpr auto record_ending = std::string_view{".rec"};
-constexpr auto replayed_ending = std::string_view{".done"};
 constexpr auto note_ending = std::string_view{".cut"};
 constexpr auto dismissal_ending = std::string_view{".seen"};
 constexpr auto lost_file_bytes_max = std::size_t{16} << 20;
+
+std::string_view ending_of(lost_fate x) {
+  return x == lost_fate::has_run ? ".ran" : ".unacked";
+}
 
 std::string lost_path(const std::string& directory) { return directory + "/lost+found"; }
 
@@ -84,19 +88,14 @@ error add_ranges(
   const auto names = files.list(directory);
   if (!names)
     return names.error() == ec::not_found ? error{} : names.error();
-  struct entry {
-    bool is_lost = false;
-    bool ends_range = false;
-  };
-  auto found = std::map<position, entry>{};
+  auto found = std::map<position, bool>{}; // True for the last record of a range.
   for (const auto& name : *names) {
     if (const auto record = position_in(name, record_ending))
-      found[*record].is_lost = true;
+      found.try_emplace(*record);
     else if (const auto last = position_in(name, note_ending))
-      found[*last] = {.is_lost = true, .ends_range = true};
-    else if (const auto replayed = position_in(name, replayed_ending))
-      found.try_emplace(*replayed);
+      found[*last] = true;
   }
+  const auto is_partial = has_element(*names, keep_store_name);
   auto range = std::optional<lost_range>{};
   const auto end_range = [&] {
     if (!range)
@@ -105,23 +104,14 @@ error add_ranges(
       = std::ranges::binary_search(*names, lost_name(range->last, dismissal_ending));
     result.push_back(*std::exchange(range, std::nullopt));
   };
-  auto origin = position{};
-  auto next = std::optional<lsn>{}; // A record with this number has the same origin.
-  for (const auto& [at, x] : found) {
-    if (std::exchange(next, at.seq.next()) != at.seq) {
+  for (const auto& [at, ends_range] : found) {
+    if (range && range->last.seq.next() != at.seq)
       end_range();
-      origin = at;
-    }
-    if (!x.is_lost) {
-      end_range();
-      continue;
-    }
     if (!range)
-      range = lost_range{.of = of, .first = at, .last = at, .origin = origin};
+      range = lost_range{.of = of, .first = at, .last = at, .is_partial = is_partial};
     range->last = at;
-    if (!x.ends_range)
+    if (!ends_range)
       continue;
-    next.reset();
     range->cut_ms = time_in(files, directory + "/" + lost_name(at, note_ending));
     end_range();
   }
@@ -225,17 +215,67 @@ expected<std::vector<record_ptr>> read_lost_range(
   return result;
 }
 
-bool may_have_rows(
-  disk& files, const std::string& shards_folder, const lost_range& range) {
-  for (auto seq = range.first.seq; seq <= range.last.seq; seq = seq.next()) {
-    const auto one = read_lost_range(files, shards_folder, range, seq, 1);
-    if (
-      !one || one->front()->is_write()
-      || one->front()->get_if<slot_move_record>() != nullptr)
-      return true;
+expected<record_ptr> read_lost_record(
+  disk& files, const std::string& shards_folder, const lost_range& range, lsn seq) {
+  const auto one = read_lost_range(files, shards_folder, range, seq, 1);
+  return one ? expected<record_ptr>{one->at(0)} : one.error();
+}
+
+bool changes_data(const record& x) {
+  const auto write = write_in(x);
+  if (!write)
+    return x.get_if<slot_move_record>() != nullptr;
+  const auto is_clean_up = is_masters_own(write->request);
+  auto result = false;
+  for (const auto& e : write->effects) {
+    const auto is_metric = e.space == space::app && e.key.starts_with('m');
+    // Later records of the slot may build on the expiry of a Redis key.
+    const auto is_redis = e.space == space::keys || e.space == space::fields;
+    result = result || is_redis || !(is_metric || is_clean_up);
   }
-  const auto names = files.list(lost_path_of(shards_folder, range.of));
-  return !names || has_element(*names, keep_store_name);
+  return result;
+}
+
+error note_lost_fates(
+  disk& files, const std::string& shards_folder, const log_key& of,
+  const lost_fates& added) {
+  const auto directory = lost_path_of(shards_folder, of);
+  for (const auto& [at, fate] : added)
+    if (auto file = files.create(directory + "/" + lost_name(at, ending_of(fate))); !file)
+      return std::move(file.error());
+  return added.empty() ? error{} : files.sync_directory(directory);
+}
+
+expected<lost_fates>
+read_lost_fates(disk& files, const std::string& shards_folder, const log_key& of) {
+  const auto names = files.list(lost_path_of(shards_folder, of));
+  if (!names)
+    return names.error();
+  auto result = lost_fates{};
+  for (const auto& name : *names)
+    for (const auto fate : {lost_fate::has_run, lost_fate::unacknowledged})
+      if (const auto at = position_in(name, ending_of(fate)))
+        result.emplace(*at, fate);
+  return result;
+}
+
+std::uint64_t
+count_missed(disk& files, const std::string& shards_folder, const lost_range& range) {
+  if (range.dismissed)
+    return 0;
+  const auto fates = read_lost_fates(files, shards_folder, range.of);
+  if (!fates || range.is_partial)
+    return range.size();
+  auto result = std::uint64_t{0};
+  for (auto seq = range.first.seq; seq <= range.last.seq; seq = seq.next()) {
+    const auto one = read_lost_record(files, shards_folder, range, seq);
+    if (const auto write = one ? write_in(**one) : std::nullopt;
+        write && is_masters_own(write->request))
+      continue; // The next master deletes expired keys by itself.
+    if (!one || (changes_data(**one) && !fates->contains((*one)->at)))
+      ++result;
+  }
+  return result;
 }
 
 error dismiss_lost_range(
@@ -245,38 +285,8 @@ error dismiss_lost_range(
     files, directory + "/" + lost_name(range.last, dismissal_ending), {});
 }
 
-error remove_lost_record(
-  disk& files, const std::string& shards_folder, const log_key& of,
-  const position& which) {
-  const auto directory = lost_path_of(shards_folder, of);
-  // The note of a range goes with its last record.
-  for (const auto ending : {dismissal_ending, note_ending})
-    if (auto failure = files.remove(directory + "/" + lost_name(which, ending)))
-      return failure;
-  return files.rename(
-    directory + "/" + lost_name(which, record_ending),
-    directory + "/" + lost_name(which, replayed_ending));
-}
-
-error delete_replayed_records(
-  disk& files, const std::string& shards_folder, shard_id shard) {
-  const auto replicas = files.list(shards_folder);
-  if (!replicas)
-    return replicas.error();
-  for (const auto& replica : *replicas) {
-    const auto of = replica_of_directory(replica);
-    if (!of || of->shard != shard)
-      continue;
-    const auto directory = lost_path_of(shards_folder, *of);
-    const auto names = files.list(directory);
-    if (!names)
-      continue; // They only take space.
-    for (const auto& name : *names)
-      if (name.ends_with(replayed_ending))
-        if (auto failure = files.remove(fmt::format("{}/{}", directory, name)))
-          return failure;
-  }
-  return {};
+std::string lost_export_path(const std::string& shards_folder, const lost_range& range) {
+  return lost_path_of(shards_folder, range.of) + "/" + lost_name(range.last, ".jsonl");
 }
 
 } // namespace troupe::storage

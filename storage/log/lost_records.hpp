@@ -10,6 +10,9 @@
 #include "storage/model/record.hpp"
 
 #include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -45,9 +48,11 @@ struct lost_range {
   position last;
   std::uint64_t cut_ms = 0; ///< Time of removal, in ms since 1970; 0 if unknown.
   bool dismissed = false;   ///< An operator has dealt with them.
-  /// The first record that was removed with them. Before `first` if some were written again.
-  position origin = first;
+  bool is_partial = false;  ///< The replica has lost more, which only its database has.
 
+  [[nodiscard]] std::uint64_t size() const {
+    return last.seq.value() - first.seq.value() + 1;
+  }
   friend bool operator==(const lost_range&, const lost_range&) = default;
 };
 
@@ -60,22 +65,43 @@ list_lost_records(disk& files, const std::string& shards_directory);
   disk& files, const std::string& shards_directory, const lost_range& range, lsn first,
   std::size_t count_max);
 
-/// Whether the range may contain user data. False only if all its records are internal ones.
-[[nodiscard]] bool
-may_have_rows(disk& files, const std::string& shards_directory, const lost_range& range);
+/// Returns one record. @pre the range has it.
+[[nodiscard]] expected<record_ptr> read_lost_record(
+  disk& files, const std::string& shards_directory, const lost_range& range, lsn seq);
+
+/// Whether a master has made the request by itself, for example to delete expired rows.
+[[nodiscard]] inline bool is_masters_own(const request_id& x) {
+  return x.client.connection == std::numeric_limits<std::uint64_t>::max();
+}
+
+/// Whether the record changes data of users. Stored metrics and clean-ups do not count.
+[[nodiscard]] bool changes_data(const record& x);
+
+/// Why nobody misses a lost record.
+enum class lost_fate : std::uint8_t {
+  has_run,        ///< The shard has executed its request since, or it was replayed.
+  unacknowledged, ///< No client was told that it is written.
+};
+using lost_fates = std::map<position, lost_fate>;
+
+/// Adds fates durably. The records stay.
+[[nodiscard]] error note_lost_fates(
+  disk& files, const std::string& shards_directory, const log_key& of,
+  const lost_fates& added);
+
+[[nodiscard]] expected<lost_fates>
+read_lost_fates(disk& files, const std::string& shards_directory, const log_key& of);
+
+/// Counts the records that change data, and have no fate. Unreadable ones count, dismissed ones not.
+[[nodiscard]] std::uint64_t
+count_missed(disk& files, const std::string& shards_directory, const lost_range& range);
 
 /// Notes that an operator has dealt with a range, durably. Its records stay.
 [[nodiscard]] error dismiss_lost_range(
   disk& files, const std::string& shards_directory, const lost_range& range);
 
-/// Takes a record out of its range, because its content was written again.
-[[nodiscard]] error remove_lost_record(
-  disk& files, const std::string& shards_directory, const log_key& of,
-  const position& which);
-
-/// Deletes the files of a shard's replayed records.
-/// @pre all its lost writes are replayed, because `lost_range::origin` needs these files.
-[[nodiscard]] error
-delete_replayed_records(disk& files, const std::string& shards_directory, shard_id shard);
+/// Returns where `shard lost export` writes a range.
+[[nodiscard]] std::string
+lost_export_path(const std::string& shards_directory, const lost_range& range);
 
 } // namespace troupe::storage

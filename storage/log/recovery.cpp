@@ -1,5 +1,7 @@
 #include "storage/log/recovery.hpp"
 
+#include "actors/base/marks.hpp"
+
 #include <algorithm>
 
 namespace troupe::storage {
@@ -31,6 +33,8 @@ bool log_recovery::finish(std::uint64_t synced) {
   const auto is_short = synced > 0 && next_number_ <= synced;
   synced_ = std::max(synced_, synced);
   settle();
+  if (!waiting_.empty())
+    mark<"storage: a log ends with an incomplete write">();
   if (is_short && next_number_ <= synced_) {
     note_missing_frames();
     next_number_ = synced_ + 1; // The gap stays, so that later starts find it, too.
@@ -93,6 +97,7 @@ void log_recovery::note_damage(const candidate& x) {
 
 void log_recovery::note_missing_frames() {
   using condition = found_log::condition;
+  mark<"storage: synced frames of a log are missing">();
   for (auto& [key, log] : logs_)
     if (log.frames == condition::whole)
       log.frames = condition::uncertain;

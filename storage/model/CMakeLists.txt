@@ -14,6 +14,7 @@ troupe_library(NAME storage_model
     record_bytes.cpp
     record_view.cpp
     record_wire.cpp
+    row_census.cpp
     row_fetch.cpp
     row_scan.cpp
     shard_config.cpp

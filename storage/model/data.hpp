@@ -22,6 +22,9 @@ struct data_write {
   std::uint64_t answered_below = 0; ///< All lower request numbers were answered.
   std::variant<conditional_write, command> what;
   std::optional<ack_mode> mode; ///< Required durability. None: the shard's default.
+  /// If set, the master checks the order of the session's requests to this slot: the request with
+  /// this number must be in its log (0: none), and no request with a higher number than this write.
+  std::optional<std::uint64_t> after{};
 };
 
 /// Reads rows, all as of the same moment.
@@ -31,6 +34,7 @@ struct data_read {
   std::variant<command, row_fetch> what;
   position seen{};    ///< The newest record that the client has seen.
   duration lag_max{}; ///< The staleness that `read_level::slave` allows.
+  std::optional<read_order> order{};
 };
 
 /// Waits until `replica_count` slaves have the log on disk up to `at`, or until

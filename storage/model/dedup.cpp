@@ -1,5 +1,7 @@
 #include "storage/model/dedup.hpp"
 
+#include "actors/base/marks.hpp"
+
 #include <algorithm>
 #include <bit>
 
@@ -77,11 +79,32 @@ dedup_table::look_up(const request_id& request, const dedup_limits& limits) cons
   const auto& row = found->second.row;
   if (request.number < row.answered_below)
     return {verdict::answered, {}};
-  if (auto reply = row.replies.find(request.number); reply != row.replies.end())
+  const auto reply = row.replies.lower_bound(request.number);
+  if (reply != row.replies.end() && reply->first == request.number)
     return {
       reply->second.dropped ? verdict::dropped : verdict::stored, reply->second.bytes};
   return {
-    row.replies.size() < limits.reply_count_max ? verdict::fresh : verdict::full, {}};
+    row.replies.size() < limits.reply_count_max ? verdict::fresh : verdict::full,
+    {},
+    reply == row.replies.end()};
+}
+
+bool dedup_table::has_ended(const request_id& request) const {
+  const auto found = clients_.find(request.client);
+  if (found == clients_.end())
+    return false;
+  const auto& row = found->second.row;
+  return request.number < row.answered_below || row.replies.contains(request.number);
+}
+
+bool dedup_table::has_later(const request_id& request, slot in) const {
+  const auto found = clients_.find(request.client);
+  if (found == clients_.end())
+    return false;
+  const auto& replies = found->second.row.replies;
+  return std::any_of(
+    replies.upper_bound(request.number), replies.end(),
+    [in](const auto& x) { return x.second.in == in; });
 }
 
 void dedup_table::restore(const client_id& client, client_row row) {
@@ -195,6 +218,8 @@ void dedup_table::apply_moved(const moved_client& x, lsn at, touched_rows& touch
   auto* entry = enter_client(x.id, x.answered_below, touched);
   if (entry == nullptr)
     return;
+  if (!x.replies.empty())
+    mark<"moves: replies arrive with their slots">();
   for (const auto& [number, in, bytes] : x.replies)
     if (number >= entry->second.row.answered_below)
       keep(*entry, number, bytes ? reply_of(*bytes, at, in) : no_reply(in));

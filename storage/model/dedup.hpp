@@ -99,11 +99,18 @@ public:
   struct answer {
     verdict what;
     std::string reply;
+    bool is_latest = true; ///< For `fresh`: the client has no reply with a higher number.
   };
 
   /// Returns whether `request` was executed, or may be now. The master asks before each write.
   [[nodiscard]] answer
   look_up(const request_id& request, const dedup_limits& limits) const;
+
+  /// Whether `request` was executed, or its client has given it up.
+  [[nodiscard]] bool has_ended(const request_id& request) const;
+
+  /// Whether a later request of the same client was executed in this slot. Cost: O(its replies).
+  [[nodiscard]] bool has_later(const request_id& request, slot in) const;
 
   /// Applies records in their order, and returns the rows that they have changed.
   [[nodiscard]] dedup_changes apply(std::span<const record_ptr> records);

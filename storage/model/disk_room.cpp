@@ -53,6 +53,10 @@ void disk_room::store_changed(
   const auto lock = std::lock_guard{mutex_};
   auto& x = stores_[shard];
   x.may_have_garbage = x.may_have_garbage || has_deleted || x.rows.expired();
+  if (
+    x.rows.owner_before(rows)
+    || rows.owner_before(x.rows)) // A copy has replaced the store.
+    x.is_ordered = std::exchange(x.is_compacting, false) || x.is_ordered;
   x.rows = rows;
   x.has_changed = true;
   x.has_deleted = x.has_deleted || has_deleted;
@@ -78,6 +82,31 @@ std::shared_ptr<store> disk_room::take_store_to_compact(time_point now) {
   return nullptr;
 }
 
+std::optional<shard_id> disk_room::compaction_ended(const store& rows, const error& why) {
+  auto alive
+    = std::vector<std::shared_ptr<store>>{}; // No store is closed under the lock.
+  const auto lock = std::lock_guard{mutex_};
+  for (auto& [shard, x] : stores_)
+    if (alive.emplace_back(x.rows.lock()).get() == &rows) {
+      x.is_compacting = false;
+      x.failure = why;
+      return shard;
+    }
+  return std::nullopt;
+}
+
+std::optional<error> disk_room::outcome_of_compaction(shard_id shard) {
+  const auto lock = std::lock_guard{mutex_};
+  const auto found = stores_.find(shard);
+  if (found == stores_.end() || (found->second.rows.expired() && !found->second.failure))
+    return fail(
+      ec::wrong_state, "the replica of shard " + to_string(shard) + " has ended");
+  const auto& x = found->second;
+  if ((x.is_ordered || x.is_compacting) && !x.rows.expired())
+    return std::nullopt;
+  return x.failure;
+}
+
 // Without deletes, a compaction frees only overwritten rows and the garbage from before the start.
 // That is worth the work only while writes are refused.
 std::shared_ptr<store> disk_room::take_urgent_store() {
@@ -94,7 +123,7 @@ std::shared_ptr<store> disk_room::take_urgent_store() {
   if (found == stores_.end())
     return nullptr;
   last_compacted_ = found->first;
-  found->second = {.rows = found->second.rows};
+  found->second = {.rows = found->second.rows, .is_compacting = true};
   return found->second.rows.lock();
 }
 

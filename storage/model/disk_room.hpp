@@ -86,6 +86,12 @@ public:
   /// or has deleted rows is asked for its garbage a minute later. That may block.
   [[nodiscard]] std::shared_ptr<store> take_store_to_compact(time_point now);
 
+  /// Reports how the compaction of a store has ended. Returns its shard, if it still has one.
+  std::optional<shard_id> compaction_ended(const store& rows, const error& why);
+
+  /// Returns how the ordered compaction of a shard has ended; none while it waits or runs.
+  [[nodiscard]] std::optional<error> outcome_of_compaction(shard_id shard);
+
   // -- a disk that hangs
 
   /// Reports since when `who` waits for the disk; none when it does not.
@@ -105,6 +111,8 @@ private:
     bool is_ordered = false;
     bool may_have_garbage = false; // Since it was last asked.
     time_point ask_at = time_point::max();
+    bool is_compacting = false;
+    error failure{}; // Of its last compaction.
   };
 
   [[nodiscard]] std::shared_ptr<store> take_urgent_store();

@@ -66,6 +66,8 @@ struct memory_read {
 };
 
 class row_iterator;
+struct row_census;
+struct row_span;
 
 /// The rows that an evaluation can read. Reading may throw `unreadable_row`.
 class row_view : public noncopyable {
@@ -105,6 +107,9 @@ public:
 
   /// Returns an iterator over the rows. The view must outlive it, and must not change meanwhile.
   [[nodiscard]] virtual std::unique_ptr<row_iterator> iterate() const;
+
+  /// Counts rows, to confirm a scan. A snapshot of a store reads them in another way than `scan`.
+  [[nodiscard]] virtual row_census census(const row_span& of) const;
 };
 
 /// The changes of a write, and the reply to its client. The replica sets `row::version` later.

@@ -9,6 +9,7 @@
 #include "storage/model/store.hpp"
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -63,6 +64,19 @@ struct write_request {
   std::uint64_t wall_ms = 0;    ///< Time of day, in milliseconds since 1970.
   std::optional<ack_mode> mode; ///< Required durability. None: the shard's default.
   time_point deadline = time_point::max();
+  std::optional<std::uint64_t> after{};      ///< As in `data_write`.
+  time_point stamped_at = time_point::max(); ///< When `wall_ms` was read, if known.
+};
+
+/// The place of a read among the writes of its session.
+struct read_order {
+  request_id request; ///< The number is 0 unless a write may follow before the answer.
+  std::uint64_t answered_below = 0;
+  std::uint64_t after = 0; ///< As in `data_write`.
+  /// The master logs a reply up to this size, so that a retry does not see the later writes.
+  std::uint32_t logged_bytes_max = 0;
+
+  friend bool operator==(const read_order&, const read_order&) = default;
 };
 
 /// The consistency of a read, strongest first.
@@ -112,6 +126,8 @@ struct read_request {
   time_point deadline = time_point::max();
   position seen{};    ///< As in `read_terms`.
   duration lag_max{}; ///< As in `read_terms`.
+  std::optional<read_order> order{};
+  time_point stamped_at = time_point::max(); ///< When `wall_ms` was read, if known.
 
   [[nodiscard]] read_terms terms() const { return {level, seen, lag_max}; }
 };
@@ -141,6 +157,16 @@ using client_request = std::variant<write_request, read_request>;
 }
 [[nodiscard]] inline time_point deadline_of(const client_request& request) {
   return std::visit([](const auto& x) { return x.deadline; }, request);
+}
+
+/// Returns the time of day at `now`, for a write or read that may have waited since it arrived.
+template <class Request>
+[[nodiscard]] std::uint64_t wall_ms_at(const Request& x, time_point now) {
+  if (now <= x.stamped_at)
+    return x.wall_ms;
+  return x.wall_ms
+         + static_cast<std::uint64_t>(
+           (now - x.stamped_at) / std::chrono::milliseconds{1});
 }
 
 /// Returns the request's command; null for a conditional write or a fetch.

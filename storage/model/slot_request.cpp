@@ -3,6 +3,8 @@
 #include "storage/model/byte_fields.hpp"
 #include "storage/model/record_bytes.hpp"
 
+#include <algorithm>
+
 namespace troupe::storage {
 
 namespace {
@@ -11,22 +13,37 @@ namespace {
 constexpr auto page_item_bytes = std::size_t{32};
 
 template <class Out>
+void put_row_place(Out& out, const row_place& x) {
+  out.number(x.in.slot.value());
+  out.number(static_cast<std::uint8_t>(x.in.space));
+  out.text(x.key);
+}
+
+bool get_row_place(byte_reader& in, row_place& out) {
+  out.in.slot = slot{in.number<std::uint16_t>()};
+  out.in.space = static_cast<space>(in.number<std::uint8_t>());
+  out.key = in.text();
+  return out.in.space >= space::keys && out.in.space <= space::fields;
+}
+
+template <class Out>
 void put_cursor(Out& out, const export_cursor& x) {
   out.number(x.after.value());
-  out.number(x.row.in.slot.value());
-  out.number(static_cast<std::uint8_t>(x.row.in.space));
-  out.text(x.row.key);
+  put_row_place(out, x.row);
   put_client(out, x.client);
 }
 
 bool get_cursor(byte_reader& in, export_cursor& out) {
   out.after = lsn{in.number<std::uint64_t>()};
-  out.row.in.slot = slot{in.number<std::uint16_t>()};
-  out.row.in.space = static_cast<space>(in.number<std::uint8_t>());
-  out.row.key = in.text();
+  const auto has_place = get_row_place(in, out.row);
   out.client = get_client(in);
-  return out.after <= lsn_limit && out.row.in.space >= space::keys
-         && out.row.in.space <= space::fields;
+  return out.after <= lsn_limit && has_place;
+}
+
+bool get_row_span(byte_reader& in, row_span& out) {
+  out.version_end = in.number<std::uint64_t>();
+  return get_row_place(in, out.from) && get_row_place(in, out.end) && in.done()
+         && out.from < out.end && out.end <= row_place{slot{slot_count}, {}};
 }
 
 /// The last field of a request. It is left out if it is 0, as earlier versions expect it.
@@ -53,6 +70,12 @@ bool get_export(byte_reader& in, slot_export& out) {
 
 } // namespace
 
+row_span span_of(const slot_reply& page, const slot_range& slots, const row_place& from) {
+  return {
+    std::max(from, row_place{slots.first, {}}),
+    page.more ? page.next.row : row_place{slots.last.next(), {}}};
+}
+
 std::string encode(const slot_request& x) {
   const auto* step = std::get_if<slot_move_record>(&x);
   const auto head = written_by([&x](auto& out) {
@@ -65,6 +88,10 @@ std::string encode(const slot_request& x) {
       put_last_format(out, wanted->target_format);
     } else if (const auto* prepare = std::get_if<prepare_move>(&x)) {
       put_last_format(out, prepare->format);
+    } else if (const auto* census = std::get_if<slot_census>(&x)) {
+      out.number(census->rows.version_end);
+      put_row_place(out, census->rows.from);
+      put_row_place(out, census->rows.end);
     }
   });
   return step != nullptr ? head + encode_body(*step) : head;
@@ -77,7 +104,8 @@ expected<slot_request> decode_slot_request(std::string_view bytes) {
   if (
     (kind == 1 && get_last_format(in, result.emplace<prepare_move>().format))
     || (kind == 2 && get_export(in, result.emplace<slot_export>()))
-    || (kind == 3 && decode_body(in.rest(), result.emplace<slot_move_record>())))
+    || (kind == 3 && decode_body(in.rest(), result.emplace<slot_move_record>()))
+    || (kind == 4 && get_row_span(in, result.emplace<slot_census>().rows)))
     return result;
   return fail(ec::malformed, "not a valid request for a move of slots");
 }
@@ -99,7 +127,7 @@ expected<slot_reply> decode_slot_reply(std::string_view bytes) {
   result.more = in.number<std::uint8_t>() != 0;
   result.version_max = in.number<std::uint64_t>();
   if (
-    result.status >= slot_status::done && result.status <= slot_status::overtaken
+    result.status >= slot_status::done && result.status <= slot_status::incomplete
     && get_cursor(in, result.next) && decode_body(in.rest(), result.page))
     return result;
   return fail(ec::malformed, "not a valid reply about a move of slots");

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "storage/model/record_view.hpp"
+#include "storage/model/row_census.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -54,14 +55,23 @@ struct slot_export {
   friend bool operator==(const slot_export&, const slot_export&) = default;
 };
 
+/// Asks the target for a census of the rows that it has stored. See `slot_reply::offers_census`.
+struct slot_census {
+  row_span rows{};
+
+  friend bool operator==(const slot_census&, const slot_census&) = default;
+};
+
 /// A `slot_move_record` is a step of the move, which the master logs, applies and then answers.
-using slot_request = std::variant<prepare_move, slot_export, slot_move_record>;
+using slot_request
+  = std::variant<prepare_move, slot_export, slot_move_record, slot_census>;
 
 enum class slot_status : std::uint8_t {
   done = 1,
   refused = 2,    ///< The request contradicts the shard's log.
   old_format = 3, ///< Not all replicas, or not the target, are known to have the level.
   overtaken = 4,  ///< The master no longer has the changes after the cursor.
+  incomplete = 5, ///< A census contradicts the page that the source has read.
 };
 
 struct slot_reply {
@@ -80,8 +90,18 @@ struct slot_reply {
     return static_cast<std::uint32_t>(version_max);
   }
 
+  /// After the step `receive`: whether the master can read a `slot_census`. Release 0.4 cannot.
+  [[nodiscard]] bool offers_census() const { return more; }
+
+  /// After a `slot_census`: its `row_census::digest`.
+  [[nodiscard]] std::uint64_t digest() const { return version_max; }
+
   friend bool operator==(const slot_reply&, const slot_reply&) = default;
 };
+
+/// Returns the rows that a `page` claims to have, if the export of `slots` continued at `from`.
+[[nodiscard]] row_span
+span_of(const slot_reply& page, const slot_range& slots, const row_place& from);
 
 /// Decoding fails with ec::malformed.
 [[nodiscard]] std::string encode(const slot_request& x);

@@ -14,6 +14,7 @@ troupe_library(NAME storage_replica
     inbox.cpp
     log_tail.cpp
     long_job.cpp
+    lost_writes.cpp
     membership.cpp
     pending_requests.cpp
     protocol.cpp

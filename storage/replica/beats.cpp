@@ -1,5 +1,6 @@
 #include "storage/replica/beats.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/replica/commit.hpp"
 #include "storage/replica/election.hpp"
 #include "storage/replica/following.hpp"
@@ -73,6 +74,7 @@ time_point transfer_deadline(const turn& t) {
 /// may stand: a replica votes only once in an epoch.
 void try_next_slave(turn& t) {
   auto& handover = t.s.master->handover;
+  mark<"storage: a handover fails">();
   handover->failed.insert(handover->to);
   auto next = handover->to_any ? best_slave(t, handover->failed) : std::nullopt;
   if (!next) {
@@ -123,6 +125,7 @@ void send_beats(turn& t, bool for_read) {
 void on(turn& t, replica_id from, const beat& m) {
   if (quarantine_if_rolled_back(t, m.acked))
     return;
+  t.s.running_since = t.s.running_since.value_or(t.s.at);
   follow(t, from);
   t.s.keep_from = std::max(t.s.keep_from, m.keep_from);
   learn_commit(t, m.commit);
@@ -181,10 +184,14 @@ time_point lease_end(const replica_state& s) {
 void master_tick(turn& t) {
   auto& m = *t.s.master;
   if (!is_fresh(t.s, t.now)) {
+    mark<"storage: a master loses its majority">();
     step_down(t);
     return;
   }
-  if (m.unsynced_since && t.now >= *m.unsynced_since + t.s.self.disk_stall) {
+  const auto is_settled = t.now >= m.since + t.s.timing().election_timeout;
+  if (
+    m.unsynced_since
+    && (t.now >= *m.unsynced_since + t.s.self.disk_stall || (is_settled && buggify<"storage: a sync takes too long for a master">()))) {
     if (auto to = best_slave(t))
       hand_over(t, *to);
     step_down(t);
@@ -196,6 +203,8 @@ void master_tick(turn& t) {
     raise_format(t);
     advance_members(t);
     leave_to_willing_slave(t);
+    if (is_settled && !m.handover && buggify<"storage: a master is asked to hand over">())
+      start_transfer(t, std::nullopt);
     send_beats(t, false);
   }
 }

@@ -1,6 +1,7 @@
 #include "storage/replica/commit.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/following.hpp"
 #include "storage/replica/format_level.hpp"
@@ -12,10 +13,13 @@
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 namespace troupe::storage {
 
 namespace {
+
+constexpr auto apply_delay_max = duration{std::chrono::milliseconds{500}};
 
 /// How far the promise of each acknowledgement mode is kept.
 struct reached {
@@ -98,6 +102,7 @@ void plan_apply(turn& t, lsn last) {
   else if (t.now < t.s.apply_at || !batch_may_grow(t.s, last))
     return;
   t.s.apply_at = t.now + t.s.self.apply_after;
+  t.s.apply_at += buggify_delay<"storage: the store gets a batch late">(apply_delay_max);
   ++t.s.apply_intervals;
 }
 
@@ -156,6 +161,8 @@ void apply_more(turn& t) {
     bytes = load_before - t.s.log.load_after(t.s.applying.next());
     batch.records.push_back(*next);
     t.s.applying = t.s.applying.next();
+    if (t.s.applying < last && buggify<"storage: the store gets a part of a batch">())
+      break;
   }
   batch.dedup = t.s.dedup.apply(batch.records);
   t.out.apply = std::move(batch);
@@ -210,6 +217,11 @@ void release_more(turn& t) {
   const auto keeps_nothing
     = t.s.master ? t.s.master->peers.empty() : t.s.disk == disk_level::exhausted;
   auto last = keeps_nothing ? t.s.flushed : std::min(t.s.flushed, t.s.keep_from);
+  // The same seeds flush early and let copies fail, because those places have this name too.
+  if (
+    t.s.flushed > std::max(last, t.s.released)
+    && buggify<"storage: slaves depend on unreliable copies">())
+    last = t.s.flushed;
   if (last <= t.s.released)
     return;
   t.s.released = last;

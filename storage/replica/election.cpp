@@ -1,6 +1,7 @@
 #include "storage/replica/election.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
 #include "storage/replica/reply_rows.hpp"
@@ -33,9 +34,12 @@ void start_asking(turn& t) {
 void become_master(turn& t) {
   t.s.candidate.reset();
   t.s.known_master = t.s.id();
+  t.s.running_since = t.s.running_since.value_or(t.s.at);
   auto& m = t.s.master.emplace(*t.s.stored, t.s.self.row_bytes_max, ~t.s.self.seed);
   m.since = t.now;
   m.start = t.s.log.end().seq.next();
+  if (t.s.commit < t.s.log.end().seq && t.s.log.end().at > epoch{1})
+    mark<"storage: a new master inherits uncommitted records">();
   for (const auto& x : t.s.config().members) {
     if (x.replica != t.s.id())
       m.peers.emplace(x.replica, peer{});
@@ -135,6 +139,7 @@ void on(turn& t, replica_id from, const pre_vote_reply& m) {
       t.s.election_at = std::min(t.s.election_at, t.now + m.sticky_for + some_beats(t));
       return;
     case vote_refusal::behind:
+      mark<"storage: a candidate lacks records of a voter">();
       ask_to_stand(t, from);
       return;
     case vote_refusal::none:
@@ -159,6 +164,8 @@ void on(turn& t, replica_id from, const vote& m) {
     restart_election_timer(t);
     persist(t);
   }
+  if (!granted)
+    mark<"storage: a vote is refused">();
   send(t, from, vote_reply{granted});
 }
 

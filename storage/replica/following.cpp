@@ -1,6 +1,7 @@
 #include "storage/replica/following.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/replica/commit.hpp"
 #include "storage/replica/election.hpp"
 #include "storage/replica/format_level.hpp"
@@ -37,6 +38,7 @@ std::size_t stated_credit(turn& t) {
 
 void truncate_after(turn& t, lsn last) {
   TROUPE_ASSERT(!t.out.truncate_after && t.out.append.empty());
+  mark<"storage: a slave cuts off records">();
   t.s.log.truncate_after(last);
   t.s.durable = std::min(t.s.durable, last);
   ++t.s.cut;
@@ -89,6 +91,7 @@ void on(turn& t, replica_id from, const ship& m) {
   if (t.s.copying)
     return;
   if (!t.s.log.has(m.prev)) {
+    mark<"storage: shipped records do not continue the log">();
     subscribe_unless_open(t);
     return;
   }

@@ -1,5 +1,6 @@
 #include "storage/replica/inbox.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/election.hpp"
 #include "storage/replica/following.hpp"
@@ -43,6 +44,7 @@ void receive(turn& t, const message& m) {
   auto asks = std::holds_alternative<pre_vote>(m.body);
   auto answers_asking = std::holds_alternative<pre_vote_reply>(m.body);
   if (m.at < t.s.at && !asks && !answers_asking) {
+    mark<"storage: a message has a stale epoch">();
     if (!std::holds_alternative<stale>(m.body))
       send(t, m.from, stale{});
     return;

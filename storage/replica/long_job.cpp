@@ -57,7 +57,9 @@ job_result run_long_job(
     = waiting_rows{stored, watch, x.deadline, [&x] { return !x.lock.expired(); }};
   const auto in = slot_of(x.what);
   const auto& what = *command_of(x.what);
-  const auto wall_ms = std::visit([](const auto& y) { return y.wall_ms; }, x.what);
+  const auto now = watch ? x.deadline + watch(x.deadline) : time_point::min();
+  const auto wall_ms
+    = std::visit([now](const auto& y) { return wall_ms_at(y, now); }, x.what);
   if (std::holds_alternative<read_request>(x.what))
     if (auto reply = commands.query(what, in, rows, wall_ms))
       return {{{}, *std::move(reply)}, false};

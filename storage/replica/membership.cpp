@@ -1,6 +1,7 @@
 #include "storage/replica/membership.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/writes.hpp"
 
@@ -108,6 +109,8 @@ bool may_change_config(const turn& t) {
 
 void change_config(turn& t, shard_config next) {
   TROUPE_ASSERT(may_change_config(t));
+  if (next.majority() != t.s.config().majority())
+    mark<"moves: the voters of a shard change">();
   append_own(t, std::move(next));
   auto& peers = t.s.master->peers;
   const auto& now = t.s.config();

@@ -16,18 +16,18 @@ std::size_t pending_requests::client_hash::operator()(const client_id& x) const 
   return static_cast<std::size_t>((end + x.connection) * golden_ratio >> 32U);
 }
 
-void pending_requests::add(const request_id& request, lsn seq) {
+void pending_requests::add(const request_id& request, slot in, lsn seq) {
   auto& [highest, all] = clients_[request.client];
   if (all.empty()) {
     constexpr auto usual_count = std::size_t{16};
     all.reserve(usual_count);
   }
   if (highest < request.number)
-    all.push_back({request.number, seq});
+    all.push_back({request.number, seq, in});
   else
     all.insert(
       std::ranges::lower_bound(all, request.number, {}, &entry::number),
-      {request.number, seq});
+      {request.number, seq, in});
   highest = std::max(highest, request.number);
 }
 
@@ -38,6 +38,15 @@ lsn pending_requests::find(const request_id& request) const {
   const auto& all = client->second.entries;
   const auto found = std::ranges::lower_bound(all, request.number, {}, &entry::number);
   return found != all.end() && found->number == request.number ? found->seq : lsn{0};
+}
+
+bool pending_requests::has_later(const request_id& request, slot in) const {
+  const auto client = clients_.find(request.client);
+  if (client == clients_.end() || client->second.highest <= request.number)
+    return false;
+  return std::ranges::any_of(client->second.entries, [&](const entry& x) {
+    return x.number > request.number && x.in == in;
+  });
 }
 
 void pending_requests::stored(lsn last) {

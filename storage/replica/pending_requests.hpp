@@ -17,10 +17,13 @@ namespace troupe::storage {
 class pending_requests {
 public:
   /// Notes that `request` was logged at the index `seq`. @pre the request is not pending.
-  void add(const request_id& request, lsn seq);
+  void add(const request_id& request, slot in, lsn seq);
 
   /// Returns the log index of the request; 0 if it is not pending.
   [[nodiscard]] lsn find(const request_id& request) const;
+
+  /// Whether a later request of the same client to this slot is pending.
+  [[nodiscard]] bool has_later(const request_id& request, slot in) const;
 
   /// Forgets the requests up to the log index `last`, which are now applied.
   void stored(lsn last);
@@ -31,6 +34,7 @@ private:
   struct entry {
     std::uint64_t number = 0;
     lsn seq;
+    slot in;
   };
 
   struct of_client {

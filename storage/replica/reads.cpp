@@ -1,6 +1,7 @@
 #include "storage/replica/reads.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/model/row_scan.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/row_loads.hpp"
@@ -47,6 +48,8 @@ answer_status obstacle_to(const turn& t, const read_request& request) {
     m.reads.size() >= t.s.self.waiting_count_max
     || m.read_bytes >= t.s.self.reading_bytes_max || m.rows.is_congested())
     return answer_status::busy;
+  if (buggify<"storage: too many reads wait at a master">())
+    return answer_status::busy;
   return answer_status::ok;
 }
 
@@ -82,13 +85,14 @@ hold_read(turn& t, const read_request& request, std::string reply, lsn newest_re
 
 } // namespace
 
-std::optional<std::string>
-read_rows(const replica_state& s, const read_request& request, const row_view& rows) {
+std::optional<std::string> read_rows(
+  const replica_state& s, const read_request& request, const row_view& rows,
+  time_point now) {
   if (const auto* fetch = std::get_if<row_fetch>(&request.what))
     return fetch_rows(*fetch, request.in, request.keys, rows);
   TROUPE_ASSERT(s.commands != nullptr);
   return s.commands->query(
-    std::get<command>(request.what), request.in, rows, request.wall_ms);
+    std::get<command>(request.what), request.in, rows, wall_ms_at(request, now));
 }
 
 void take_read(turn& t, const read_request& request, const rows_at_hand& rows) {
@@ -96,25 +100,36 @@ void take_read(turn& t, const read_request& request, const rows_at_hand& rows) {
     t.out.answers.push_back({request.from, why, {}, {}, t.s.known_master});
     return;
   }
+  if (request.order && !is_next_read(t, request, rows))
+    return;
   if (const auto* x = std::get_if<command>(&request.what); x != nullptr && is_scan(*x)) {
     if (const auto newest = begin_scan(t, request))
       hold_read(t, request, {}, *newest).scanning = true;
     return;
   }
-  auto reply = read_rows(t.s, request, rows);
+  auto reply = read_rows(t.s, request, rows, t.now);
   if (rows.lacks_rows())
     return;
   if (!reply) {
     delete_expired(t, request, rows);
     return;
   }
-  hold_read(t, request, std::move(*reply), rows.newest());
+  if (!request.order || !log_reply(t, request, *reply))
+    hold_read(t, request, std::move(*reply), rows.newest());
+}
+
+bool is_still_next(turn& t, const read_request& request) {
+  const auto rows = rows_at_hand{t.s};
+  const auto result = !request.order || is_next_read(t, request, rows);
+  if (rows.lacks_rows())
+    refuse(t, request.from, answer_status::busy);
+  return result;
 }
 
 void take_reply(turn& t, const read_request& request, std::string reply) {
   if (const auto why = obstacle_to(t, request); why != answer_status::ok)
     refuse(t, request.from, why);
-  else
+  else if (is_still_next(t, request))
     hold_read(t, request, std::move(reply), t.s.commit);
 }
 
@@ -160,6 +175,7 @@ void expire_reads(turn& t) {
   std::erase_if(t.s.master->reads, [&](const pending_read& x) {
     if (t.now < x.deadline)
       return false;
+    mark<"storage: a read expires before its proof">();
     t.s.master->read_bytes -= x.reply.size();
     t.out.answers.push_back({x.from, answer_status::no_quorum, {}, {}, t.s.known_master});
     return true;

@@ -31,12 +31,16 @@ namespace troupe::storage {
 class rows_at_hand;
 
 /// Evaluates a read. Returns none if a command has found a row that has expired.
-[[nodiscard]] std::optional<std::string>
-read_rows(const replica_state& s, const read_request& request, const row_view& rows);
+[[nodiscard]] std::optional<std::string> read_rows(
+  const replica_state& s, const read_request& request, const row_view& rows,
+  time_point now);
 
 /// Evaluates a read on the rows in memory, and queues its reply. Does nothing if `rows` lacks one.
 /// @pre this replica is the master, and the first record of its epoch is applied.
 void take_read(turn& t, const read_request& request, const rows_at_hand& rows);
+
+/// Like `is_next_read`, for any read that a worker thread has evaluated. It answers all others.
+[[nodiscard]] bool is_still_next(turn& t, const read_request& request);
 
 /// Queues the reply of a read that a worker thread has evaluated on committed records only.
 void take_reply(turn& t, const read_request& request, std::string reply);

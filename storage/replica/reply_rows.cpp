@@ -1,5 +1,6 @@
 #include "storage/replica/reply_rows.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/slot_locks.hpp"
@@ -18,9 +19,6 @@
 namespace troupe::storage {
 
 namespace {
-
-/// A connection of the Redis port has at most so many replies with values under way.
-constexpr auto client_replies_max = std::uint64_t{64};
 
 constexpr auto counted_replies_max = std::size_t{16'384};
 constexpr auto reply_deletions_min = std::size_t{1'024};
@@ -47,7 +45,7 @@ bool shard_has_reply_room(replica_state& s, std::size_t bytes) {
 bool claim_client_room(
   replica_state& s, const write_request& request, std::size_t bytes) {
   const auto bytes_max = s.self.dedup.replies.client_bytes_max;
-  if (bytes <= bytes_max / client_replies_max)
+  if (bytes <= bytes_max / s.self.dedup.reply_count_max)
     return true;
   auto& sizes = s.master->replies.sizes;
   if (sizes.size() >= counted_replies_max) // Most are of connections that have closed.
@@ -102,6 +100,8 @@ void place_reply(turn& t, const write_request& request, evaluation& done) {
   if (!may_become_row(t.s, request))
     return;
   const auto bytes = done.reply.size();
+  if (buggify<"storage: a reply needs a row of its own">())
+    return make_reply_row(t, request, done);
   if (!shard_has_reply_room(t.s, bytes) || !claim_client_room(t.s, request, bytes))
     return make_reply_row(t, request, done);
   auto& x = t.s.master->replies;

@@ -1,5 +1,6 @@
 #include "storage/replica/rests.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -17,6 +18,11 @@ constexpr auto rest_length = std::chrono::milliseconds{1};
 } // namespace
 
 void rest_if_late(turn& t) {
+  // No time passes during a simulated event.
+  if (const auto taken
+      = buggify_delay<"storage: a master rests after a slow request">(10 * rest_length);
+      taken > duration{})
+    t.s.master->rests_until = t.now + taken;
   if (!t.s.time_since)
     return;
   if (const auto taken = t.s.time_since(t.now); taken >= t.s.turn_budget())

@@ -1,6 +1,7 @@
 #include "storage/replica/resync.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/replica/election.hpp"
 #include "storage/replica/following.hpp"
 #include "storage/replica/format_level.hpp"
@@ -25,6 +26,7 @@ void on(turn& t, replica_id from, const needs_checkpoint& m) {
   // Everything that is committed or was acknowledged is in the master's log, too.
   t.s.copying = copying_state{std::max({m.common.seq, t.s.commit, t.s.verified})};
   t.s.stream = {};
+  mark<"storage: a slave needs a copy">();
   t.out.fetch = checkpoint_fetch{from};
 }
 
@@ -51,6 +53,7 @@ void install_if_idle(turn& t) {
   auto& x = t.s.copying;
   if (!x || !x->next || x->installing || t.s.applying != t.s.applied)
     return;
+  mark<"storage: a copy replaces log and store">();
   x->installing = true;
   t.out.install = checkpoint_install{x->next->at, x->common};
 }

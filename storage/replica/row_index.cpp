@@ -114,6 +114,14 @@ struct row_index::segment {
     }
     return nullptr;
   }
+
+  /// Like `search`, for the owner, who always leaves cells free.
+  template <class Predicate>
+  [[nodiscard]] cell& place_for(std::uint32_t hash, const Predicate& is_wanted) {
+    auto* result = search(hash, is_wanted);
+    TROUPE_ASSERT(result != nullptr);
+    return *result;
+  }
 };
 
 struct row_index::directory {
@@ -228,7 +236,7 @@ std::size_t row_index::longest_search() const {
 
 const row_block& row_index::put(std::uint32_t hash, row_block::pointer x) {
   auto& home = segment_of(hash);
-  auto& place = *home.search(hash, [&](const cell&, const row_block& other) {
+  auto& place = home.place_for(hash, [&](const cell&, const row_block& other) {
     return other.in() == x->in() && other.key() == x->key();
   });
   auto* old = place.load();
@@ -261,7 +269,7 @@ void row_index::split(segment& full, std::uint32_t hash) {
       continue;
     const auto its_hash = x.hash.load(relaxed);
     auto& half = *halves.at(its_hash >> cell_bits >> full.bits & 1U);
-    half.search(its_hash, [](const cell&, const row_block&) { return false; })->take(x);
+    half.place_for(its_hash, [](const cell&, const row_block&) { return false; }).take(x);
     ++half.size;
   }
   halves[0]->bits = halves[1]->bits = full.bits + 1;

@@ -1,6 +1,7 @@
 #include "storage/replica/row_loads.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/replica/rests.hpp"
 #include "storage/replica/row_index.hpp"
 #include "storage/replica/slot_locks.hpp"
@@ -90,6 +91,8 @@ void remember_rows(waiting_lane& waiting, const finished_load& x) {
 void fill_table(mastership& m, const waiting_lane& waiting) {
   for (const auto& [place, x] : waiting.rows) {
     const auto is_valid = x.has_arrived && x.load > x.watch->second.outdated_loads;
+    if (x.has_arrived && !is_valid)
+      mark<"storage: a row has changed during its load">();
     if (is_valid && m.rows.find(place.in, place.key) == nullptr)
       m.rows.keep(place.in, place.key, x.value);
   }
@@ -141,6 +144,7 @@ void resume_lane(turn& t, lane_id lane) {
       break;
     auto& request = waiting.requests.front();
     if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows)) {
+      mark<"storage: a resumed request lacks further rows">();
       if ((rows.is_overtaxed() || has_loaded_enough(waiting)) && suits_worker(request))
         lock_slot(t, std::move(request));
       else if (waiting.row_bytes < loaded_bytes_max)
@@ -151,6 +155,8 @@ void resume_lane(turn& t, lane_id lane) {
     waiting.requests.pop_front();
     drop_asked_rows(m, waiting);
   }
+  if (!waiting.requests.empty())
+    mark<"storage: requests change their queue after a load">();
   put_in_front(is_locked(m, in) ? m.locks.at(in).waiting : m.deferred, waiting.requests);
   drop_asked_rows(m, waiting); // All requests may have expired.
   m.loads.erase(lane);
@@ -282,8 +288,10 @@ void on_rows_loaded(turn& t, const finished_load& x) {
   auto& m = *t.s.master;
   // A load of an earlier mastership may have missed changes since then.
   const auto lane = m.lane_of_load.extract(x.asked.number);
-  if (lane.empty())
+  if (lane.empty()) {
+    mark<"storage: nobody waits for a finished load">();
     return;
+  }
   auto& waiting = m.loads.at(lane.mapped());
   remember_rows(waiting, x);
   fill_table(m, waiting);
@@ -305,6 +313,7 @@ bool must_hold(
 }
 
 void hold_lane(turn& t, client_request&& request) {
+  mark<"storage: a request is held back for an earlier one">();
   auto& m = *t.s.master;
   const auto lane = lane_of(t.s, request);
   m.deadline = std::min(m.deadline, deadline_of(request));
@@ -342,6 +351,7 @@ void forget_loads(mastership& m, const slot_range& slots) {
   m.held.erase(m.held.lower_bound(slots.first), m.held.upper_bound(slots.last));
   auto i = m.loads.lower_bound({slots.first, 0});
   for (; i != m.loads.end() && i->first.first <= slots.last; i = m.loads.erase(i)) {
+    mark<"moves: a step interrupts a load">();
     m.lane_of_load.erase(i->second.load);
     drop_asked_rows(m, i->second);
     std::ranges::move(i->second.requests, std::back_inserter(m.early));

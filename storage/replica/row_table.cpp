@@ -1,6 +1,7 @@
 #include "storage/replica/row_table.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "actors/base/random.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
@@ -132,6 +133,9 @@ void row_table::forget(const slot_range& slots) {
 }
 
 void row_table::settle() {
+  // The name is that of `fetch`, so that the same seeds evict rows and miss them.
+  if (may_shrink_ && buggify<"storage: rows must be loaded from a slow disk">())
+    static_cast<void>(index_->shrink(0, stored_));
   if (may_shrink_)
     may_shrink_ = index_->shrink(bytes_max_, stored_);
   index_->collect();
@@ -161,6 +165,8 @@ const row_block* row_table::find(slot_space in, std::string_view key) const {
 }
 
 const row_block* row_table::fetch(slot_space in, std::string_view key) {
+  if (buggify<"storage: rows must be loaded from a slow disk">())
+    return nullptr;
   const auto is_key = in.space == space::keys;
   if (
     is_key && cold_surplus_ >= cold_surplus_to_skip

@@ -1,5 +1,6 @@
 #include "storage/replica/shipping.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
 #include "storage/replica/spare_slaves.hpp"
@@ -41,6 +42,8 @@ std::vector<record_ptr> next_batch(const turn& t, lsn first, lsn last) {
         std::min<std::size_t>(last.value() + 1 - first.value(), usual_count_max));
     bytes += bytes_of(**found);
     result.push_back(*found);
+    if (seq < last && buggify<"storage: records are shipped in small batches">())
+      break;
   }
   return result;
 }
@@ -72,6 +75,7 @@ void fill(turn& t, replica_id to, outgoing_stream& stream) {
     auto first = stream.sent.next();
     auto records = next_batch(t, first, last);
     if (records.empty()) {
+      mark<"storage: records for a slave are read from disk">();
       stream.reading = true;
       t.out.reads.push_back({to, stream.id, first, t.s.self.batch_bytes});
       return;
@@ -163,6 +167,7 @@ void resend_if_stuck(turn& t, replica_id to) {
   auto is_complete = p.match == t.s.log.end().seq;
   if (stream.in_flight.empty() && (is_complete || stream.reading))
     return;
+  mark<"storage: records are shipped again">();
   stream.in_flight.clear();
   stream.in_flight_bytes = 0;
   stream.reading = false;

@@ -1,5 +1,6 @@
 #include "storage/replica/slave_reads.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/model/row_scan.hpp"
 #include "storage/replica/following.hpp"
 #include "storage/replica/slot_moves.hpp"
@@ -36,6 +37,8 @@ public:
       return std::nullopt;
     }
     auto found = stored_->try_get(in, key);
+    if (buggify<"storage: a slave must read a row from disk">())
+      found = {.is_cold = true};
     lacks_rows_ = found.is_cold;
     return std::move(found.value);
   }
@@ -164,6 +167,7 @@ void take_slave_read(turn& t, read_request&& request) {
   }
   const auto until
     = std::min(request.deadline, t.now + timeout_beats * t.s.timing().beat);
+  mark<"storage: a read waits for a slave that is behind">();
   late.wake_at = std::min(late.wake_at, until);
   late.waiting.emplace_back(std::move(request), until);
 }

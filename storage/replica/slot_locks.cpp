@@ -1,5 +1,6 @@
 #include "storage/replica/slot_locks.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/model/row_scan.hpp"
 #include "storage/replica/commit.hpp"
 #include "storage/replica/full_disk.hpp"
@@ -46,8 +47,10 @@ bool joins_waiting_write(turn& t, slot_lock& lock, const client_request& x) {
     index = lock.waiting.size();
     return false;
   }
+  mark<"storage: a repeated write joins its attempt behind a lock">();
   refuse(t, std::exchange(earlier->from, write->from), answer_status::unknown);
   earlier->deadline = write->deadline;
+  earlier->after = write->after;
   return true;
 }
 
@@ -62,10 +65,13 @@ bool advance_lock(turn& t, slot_lock& lock) {
     if (t.now < lock.due)
       return true;
     lock.due = t.now + pause_between_parts;
+    if (buggify<"storage: a record enters the row table in parts">())
+      return !t.s.master->rows.add_part(*lock.adding, 1);
     return !t.s.master->rows.add_part(*lock.adding, t.s.self.effects_at_once_max);
   }
   if (t.now < lock.due)
     return true;
+  mark<"storage: a lock expires before its command ends">();
   refuse(t, ticket_of(lock.job->what), answer_status::busy);
   return false;
 }
@@ -90,7 +96,7 @@ void lock_slot(turn& t, client_request&& request) {
 void wait_for_lock(turn& t, client_request&& request) {
   auto& m = *t.s.master;
   auto& lock = m.locks.at(slot_of(request));
-  // The sender of a read takes the answer to any attempt.
+  // The sender of a read takes the answer to the earlier attempt, or asks again.
   if (repeats_read(t, lock, request))
     return refuse(t, ticket_of(request), answer_status::busy);
   m.deadline = std::min(m.deadline, deadline_of(request));
@@ -99,8 +105,10 @@ void wait_for_lock(turn& t, client_request&& request) {
 }
 
 void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result) {
-  if (job.lock.expired())
+  if (job.lock.expired()) {
+    mark<"storage: a worker ends after its lock">();
     return;
+  }
   const auto in = slot_of(job.what);
   if (!result) {
     auto& lock = t.s.master->locks.at(in);
@@ -152,6 +160,7 @@ lsn last_whole_record(const replica_state& s) {
 void forget_locks(mastership& m, const slot_range& slots) {
   auto i = m.locks.lower_bound(slots.first);
   for (; i != m.locks.end() && i->first <= slots.last; i = m.locks.erase(i)) {
+    mark<"moves: a step interrupts a command on a worker">();
     m.early.push_back(i->second.job->what);
     m.deadline = std::min(m.deadline, deadline_of(m.early.back()));
     std::ranges::move(i->second.waiting, std::back_inserter(m.early));

@@ -1,5 +1,6 @@
 #include "storage/replica/slot_moves.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/model/record_view.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/format_level.hpp"
@@ -35,6 +36,8 @@ public:
   /// Counts the bytes if they fit. The first item always does.
   [[nodiscard]] bool has_room_for(std::size_t bytes) {
     reply.more = bytes_ > 0 && bytes_ + bytes > bytes_max_;
+    if (bytes_ > 0 && buggify<"moves: a page ends early">())
+      reply.more = true;
     bytes_ += bytes;
     return !reply.more;
   }
@@ -52,12 +55,6 @@ private:
   std::uint64_t bytes_max_;
   std::uint64_t bytes_ = 0;
 };
-
-slot_space space_after(slot_space x) {
-  if (x.space == space::fields)
-    return {x.slot.next(), space::keys};
-  return {x.slot, static_cast<space>(static_cast<std::uint8_t>(x.space) + 1)};
-}
 
 /// Replaces patches by stored rows.
 ///
@@ -178,6 +175,9 @@ slot_reply export_stored_rows(const slot_export& x, const row_view& rows) {
         page.reply.next.row = {from.in, std::move(copy.key)};
       return !page.reply.more;
     });
+  const auto claimed = span_of(page.reply, x.slots, x.from.row);
+  if (rows.census(claimed) != census_of(page.reply.page.data, claimed.version_end))
+    return {.status = slot_status::incomplete};
   return std::move(page.reply);
 }
 
@@ -191,6 +191,18 @@ void reply_to(turn& t, ticket to, const slot_reply& x) {
 
 void keep_changes(turn& t, lsn after) {
   t.s.master->exporting = {after, t.now + export_timeout * t.s.timing().election_timeout};
+}
+
+void read_for_move(turn& t, move_request&& request) {
+  t.out.cold_reads.push_back(
+    {nullptr, t.s.log.position_of(t.s.applied), std::nullopt,
+     std::make_shared<const move_request>(std::move(request))});
+}
+
+void take_census(turn& t, move_request&& request) {
+  if (!t.s.slots.is_moving(std::get<slot_census>(request.what).rows.from.in.slot))
+    return reply_to(t, request.from, {.status = slot_status::refused});
+  read_for_move(t, std::move(request));
 }
 
 void take_export(turn& t, move_request&& request) {
@@ -208,28 +220,32 @@ void take_export(turn& t, move_request&& request) {
     return reply_to(t, request.from, export_clients(t.s, x));
   if (x.what == export_kind::changes) {
     request.changes = find_changes(t.s, x);
-    if (!request.changes)
+    if (!request.changes) {
+      mark<"moves: the changes have left the memory">();
       return reply_to(t, request.from, {.status = slot_status::overtaken});
+    }
     if (!has_patches(*request.changes))
       return reply_to(t, request.from, export_changes(x, *request.changes, nullptr));
+    mark<"moves: exported changes have patches">();
   }
-  t.out.cold_reads.push_back(
-    {nullptr, t.s.log.position_of(t.s.applied), std::nullopt,
-     std::make_shared<const move_request>(std::move(request))});
+  read_for_move(t, std::move(request));
 }
 
 void confirm_step(turn& t, ticket to, const slot_range& slots) {
   reply_to(
     t, to,
     {.next = {.after = t.s.applied},
+     .more = t.s.slots.last.step == move_step::receive, // See `offers_census`.
      .version_max = t.s.slots.version_max(slots, t.s.applied)});
 }
 
 void take_step(turn& t, ticket from, slot_move_record&& x) {
   switch (t.s.slots.judge(x)) {
     case slot_ownership::verdict::refused:
+      mark<"moves: a step of a former mover is refused">();
       return reply_to(t, from, {.status = slot_status::refused});
     case slot_ownership::verdict::repeated:
+      mark<"moves: a step is repeated">();
       return confirm_step(t, from, x.slots);
     case slot_ownership::verdict::next:
       if (
@@ -273,6 +289,8 @@ void on_move_request(turn& t, move_request&& request) {
     return take_step(t, request.from, std::move(*step));
   if (std::holds_alternative<slot_export>(request.what))
     return take_export(t, std::move(request));
+  if (std::holds_alternative<slot_census>(request.what))
+    return take_census(t, std::move(request));
   keep_changes(t, t.s.applied);
   reply_to(
     t, request.from,
@@ -302,6 +320,8 @@ void evict_records(turn& t) {
   auto unneeded = t.s.applied;
   if (t.s.master && t.now < t.s.master->exporting.until)
     unneeded = std::min(unneeded, t.s.master->exporting.after);
+  if (buggify<"storage: applied records leave the memory at once">())
+    t.s.log.evict(t.s.applied, 0);
   t.s.log.evict(unneeded, t.s.self.tail_bytes);
   t.s.log.evict(t.s.applied, std::max(t.s.self.tail_bytes, t.s.self.move_tail_bytes));
   if (t.s.master)
@@ -312,6 +332,10 @@ void evict_records(turn& t) {
 
 answer
 export_rows(const move_request& request, const position& at, const row_view& rows) {
+  if (const auto* wanted = std::get_if<slot_census>(&request.what)) {
+    const auto reply = slot_reply{.version_max = rows.census(wanted->rows).digest};
+    return {request.from, answer_status::ok, encode(reply), at, {}};
+  }
   const auto& x = std::get<slot_export>(request.what);
   const auto page = request.changes ? export_changes(x, *request.changes, &rows)
                                     : export_stored_rows(x, rows);

@@ -28,7 +28,7 @@ void step_may_end(turn& t);
 /// within the limits of `replica_config`.
 void evict_records(turn& t);
 
-/// Returns a page of exported rows. `rows` is a database snapshot with at least the log up to `at`.
+/// Returns a page of exported rows, or a census. `rows` is a snapshot with at least the log up to `at`.
 [[nodiscard]] answer
 export_rows(const move_request& request, const position& at, const row_view& rows);
 

@@ -98,6 +98,7 @@ struct replica_state {
   lsn commit;
   lsn verified; ///< The log equals that of this epoch's master up to here.
   std::optional<replica_id> known_master;
+  std::optional<epoch> running_since; ///< See `replica_status::running_since`.
   std::optional<campaign> asking;
   std::optional<candidacy> candidate;
   std::optional<mastership> master;

@@ -48,7 +48,10 @@ replica_status status_of(const replica& x) {
     .members = s.log.config_at(s.commit).members,
     .joining = !s.quarantined && !s.config().is_voter(s.id()),
     .copying = s.copying.has_value(),
-    .peers = {}};
+    .peers = {},
+    .running_since = s.running_since,
+    .config_at = s.log.config_lsn(),
+    .ack = s.timing().ack};
   if (s.master) {
     for (const auto& member : s.config().members)
       result.peers.push_back(status_of(s, member));

@@ -66,6 +66,10 @@ struct replica_status {
   /// Only from a master: the slaves that avoid becoming master.
   std::vector<replica_id> reluctant{};
   bool rolled_back = false; ///< It is quarantined because its disk has lost data.
+  /// The first epoch in which it has heard or been a master since its node has started.
+  std::optional<epoch> running_since{};
+  lsn config_at{};                 ///< Index of the last CONFIG in its log.
+  ack_mode ack = ack_mode::quorum; ///< The shard's default, by that CONFIG.
 };
 
 [[nodiscard]] replica_status status_of(const replica& x);

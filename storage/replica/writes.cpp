@@ -1,11 +1,13 @@
 #include "storage/replica/writes.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/model/patch.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/group_commit.hpp"
+#include "storage/replica/lost_writes.hpp"
 #include "storage/replica/reads.hpp"
 #include "storage/replica/reply_rows.hpp"
 #include "storage/replica/rests.hpp"
@@ -49,10 +51,14 @@ answer_status obstacle(turn& t, slot in) {
   t.is_fresh = t.is_fresh || is_fresh(t.s, t.now);
   if (!t.is_fresh)
     return answer_status::no_quorum;
-  // After Busy, each write would wait for a time of its own, and a pipeline would lose its order.
-  if (t.s.master->handover)
+  // After Busy, each write would wait for a time of its own, instead of for the next master.
+  if (t.s.master->handover) {
+    mark<"storage: a write is refused in a handover">();
     return answer_status::not_master;
+  }
   if (is_full(t.s) || t.s.master->rows.is_congested())
+    return answer_status::busy;
+  if (buggify<"storage: the log is too full for a write">())
     return answer_status::busy;
   return answer_status::ok;
 }
@@ -90,7 +96,7 @@ evaluate_now(const turn& t, const write_request& request, const row_view& rows) 
   TROUPE_ASSERT(t.s.commands != nullptr);
   return t.s.commands->evaluate_at_level(
     t.s.config().format, std::get<command>(request.what), request.in, rows,
-    request.wall_ms);
+    wall_ms_at(request, t.now));
 }
 
 /// Returns the version of the rows that the next record writes.
@@ -114,7 +120,7 @@ const record_ptr& append_to_log(turn& t, const write_record& write) {
   auto& m = *t.s.master;
   const auto at = next_position(t.s);
   auto made = m.records.add(at, write);
-  m.requests.add(write.request, at.seq);
+  m.requests.add(write.request, write.in, at.seq);
   outdate_loads(t.s, write);
   return append_to_log(t, std::move(made));
 }
@@ -163,15 +169,20 @@ void keep_flushed_pages_whole(
 }
 
 void execute(turn& t, const write_request& request, const row_view& rows) {
-  auto done = evaluate_now(t, request, rows);
+  auto done = is_replay(request) ? replay_lost_writes(t, request, rows)
+                                 : evaluate_now(t, request, rows);
   if (rows.lacks_rows() || (request.from == no_client && done.effects.empty()))
     return;
+  if (buggify<"storage: a full disk refuses a write">() && !only_deletes(done.effects))
+    return refuse(t, request.from, answer_status::disk_full);
   if (is_any_disk_short(t)) {
     mark_if_removal(
       done.effects, t.s.commands, std::get_if<command>(&request.what), request.in, rows);
     const auto why = room_for(t, done.effects, adds_data(done.effects, request.in, rows));
-    if (why != answer_status::ok)
+    if (why != answer_status::ok) {
+      mark<"storage: a full disk refuses a write">();
       return refuse(t, request.from, why);
+    }
   } else {
     keep_flushed_pages_whole(t.s, done, request.in, rows);
   }
@@ -206,6 +217,7 @@ void answer_again(turn& t, ticket to, std::string&& reply) {
 }
 
 void answer_from_row(turn& t, const write_request& request, const row_view& rows) {
+  mark<"storage: a repeated write needs its reply row">();
   if (!owns(t.s, request.in))
     return refuse(t, request.from, answer_status::moved);
   if (auto found = rows.get({request.in, space::app}, reply_row_key(request.request)))
@@ -214,10 +226,37 @@ void answer_from_row(turn& t, const write_request& request, const row_view& rows
     refuse(t, request.from, answer_status::too_large);
 }
 
-/// If the request was executed before, answers it with the first reply, unless `rows` lack that.
+/// Refuses a request whose predecessor is not in the log. Its node sends it again behind that one.
+bool has_predecessor(turn& t, ticket from, const request_id& previous) {
+  const auto result = previous.number == 0 || t.s.master->requests.find(previous) > lsn{0}
+                      || t.s.dedup.has_ended(previous);
+  if (!result) {
+    mark<"storage: a request arrives before its predecessor">();
+    refuse(t, from, answer_status::busy);
+  }
+  return result;
+}
+
+/// Refuses a request that would break the order of its session in its slot. Every ordered request
+/// passes here right before its execution, so it does not matter in which queues it has waited.
+bool is_in_order(turn& t, const write_request& x, const dedup_table::answer& found) {
+  if (
+    t.s.master->requests.has_later(x.request, x.in)
+    || (!found.is_latest && t.s.dedup.has_later(x.request, x.in))) {
+    mark<"storage: a request arrives behind its successor">();
+    refuse(
+      t, x.from, answer_status::answered); // Its client has given it up, and gone on.
+    return false;
+  }
+  return has_predecessor(t, x.from, {x.request.client, *x.after});
+}
+
+/// Returns whether to execute the request now, and otherwise answers it. If it was executed
+/// before, it gets the first reply, unless `rows` lack that.
 bool is_new_request(turn& t, const write_request& request, const row_view& rows) {
   using verdict = dedup_table::verdict;
   if (auto seq = t.s.master->requests.find(request.request); seq > lsn{0}) {
+    mark<"storage: a repeated write finds its record in the log">();
     wait_for(t, request, seq);
     advance_commit(t); // The record may already be as durable as this request demands.
     return false;
@@ -227,6 +266,7 @@ bool is_new_request(turn& t, const write_request& request, const row_view& rows)
     case verdict::fresh:
       break;
     case verdict::stored:
+      mark<"storage: a repeated write finds its stored reply">();
       if (found.reply == reply_row_mark)
         answer_from_row(t, request, rows);
       else
@@ -236,20 +276,33 @@ bool is_new_request(turn& t, const write_request& request, const row_view& rows)
       refuse(t, request.from, answer_status::too_large);
       return false;
     case verdict::answered:
+      mark<"storage: a write arrives after its client has gone on">();
       refuse(t, request.from, answer_status::answered);
       return false;
     case verdict::expired:
+      mark<"storage: a write arrives after its session has closed">();
       refuse(t, request.from, answer_status::session_expired);
       return false;
     case verdict::full:
       refuse(t, request.from, answer_status::busy);
       return false;
   }
-  return true;
+  return !request.after || is_in_order(t, request, found);
+}
+
+/// Returns the write without changes that keeps the reply to a numbered read.
+write_request write_for(const read_request& x) {
+  return {x.from,        x.order->request, x.order->answered_below, x.in,
+          command{},     x.wall_ms,        ack_mode::quorum,        x.deadline,
+          x.order->after};
 }
 
 void postpone(turn& t, client_request&& request) {
   auto& m = *t.s.master;
+  if (t.s.applied < m.start)
+    mark<"storage: a request waits for the first commit of a master">();
+  else
+    mark<"moves: a request waits for a frozen slot">();
   if (m.early.size() >= t.s.self.waiting_count_max) {
     refuse(t, ticket_of(request), answer_status::busy);
     return;
@@ -259,6 +312,8 @@ void postpone(turn& t, client_request&& request) {
 }
 
 bool counts_as_long(replica_state& s, const client_request& request) {
+  if (buggify<"storage: a command runs on a slow worker">())
+    return suits_worker(request) && owns(s, slot_of(request));
   return s.self.long_ratio > 0 && suits_worker(request) && owns(s, slot_of(request))
          && s.random.chance(s.self.long_ratio);
 }
@@ -339,6 +394,7 @@ void expire(turn& t, std::deque<client_request>& waiting) {
   std::erase_if(waiting, [&](const client_request& x) {
     if (t.now < deadline_of(x))
       return false;
+    mark<"storage: a request expires in a queue">();
     refuse(t, ticket_of(x), answer_status::busy);
     return true;
   });
@@ -349,6 +405,7 @@ void expire_writes(turn& t) {
   std::erase_if(m.waiters, [&](const write_waiter& x) {
     if (t.now < x.deadline)
       return false;
+    mark<"storage: a write expires before its commit">();
     t.out.answers.push_back(
       {x.from, answer_status::unknown, {}, t.s.log.position_of(x.seq), t.s.known_master});
     return true;
@@ -388,6 +445,24 @@ bool attempt(turn& t, const client_request& request, const rows_at_hand& rows) {
   return !rows.lacks_rows();
 }
 
+bool is_next_read(turn& t, const read_request& read, const row_view& rows) {
+  const auto& order = *read.order;
+  return order.request.number == 0
+           ? has_predecessor(t, read.from, {order.request.client, order.after})
+           : is_new_request(t, write_for(read), rows);
+}
+
+bool log_reply(turn& t, const read_request& read, std::string& reply) {
+  if (
+    read.order->request.number == 0 || reply.size() > read.order->logged_bytes_max
+    || (is_any_disk_short(t) && reply.size() > short_reply_bytes)
+    || obstacle(t, read.in) != answer_status::ok)
+    return false;
+  auto done = evaluation{{}, std::move(reply)};
+  t.s.master->rows.add(*append_write(t, write_for(read), done));
+  return true;
+}
+
 record_ptr append_result(turn& t, const client_request& request, job_result&& result) {
   auto write = write_request{};
   write.from = ticket_of(request);
@@ -401,12 +476,16 @@ record_ptr append_result(turn& t, const client_request& request, job_result&& re
   if (asked != nullptr && write.from != no_client) {
     write.request = asked->request;
     write.answered_below = asked->answered_below;
+    write.after = asked->after;
     if (const auto rows = rows_at_hand{t.s}; !is_new_request(t, write, rows)) {
+      mark<"storage: the result of a worker is not new">();
       if (rows.lacks_rows())
         refuse(t, write.from, answer_status::unknown);
       return nullptr;
     }
   } else {
+    if (asked == nullptr && !is_still_next(t, std::get<read_request>(request)))
+      return nullptr;
     number_own(t, write);
   }
   auto& done = result.done;
@@ -445,7 +524,7 @@ void delete_expired(turn& t, const read_request& read, const row_view& rows) {
   write.from = read.from;
   write.in = read.in;
   write.what = std::get<command>(read.what); // Others do not look at the time.
-  write.wall_ms = read.wall_ms;
+  write.wall_ms = wall_ms_at(read, t.now);
   write.mode = ack_mode::quorum;
   write.deadline = read.deadline;
   execute_own(t, std::move(write), rows);
@@ -535,10 +614,14 @@ void expire_clients(turn& t) {
 
 void fail_waiting_clients(turn& t) {
   auto& m = *t.s.master;
+  if (!m.waiters.empty())
+    mark<"storage: a master steps down with writes in doubt">();
   auto hint = t.s.known_master == t.s.id() ? std::nullopt : t.s.known_master;
   for (const auto& x : m.waiters)
     t.out.answers.push_back(
       {x.from, answer_status::unknown, {}, t.s.log.position_of(x.seq), hint});
+  if (!m.loads.empty() || !m.locks.empty() || !m.deferred.empty())
+    mark<"storage: a master steps down with queued requests">();
   const auto turn_away = [&](const client_request& x) {
     if (ticket_of(x) != no_client)
       t.out.answers.push_back({ticket_of(x), answer_status::not_master, {}, {}, hint});
@@ -550,8 +633,10 @@ void fail_waiting_clients(turn& t) {
     m, [&](const auto& waiting) { std::ranges::for_each(waiting, turn_away); });
   for (const auto& x : m.reads)
     t.out.answers.push_back({x.from, answer_status::not_master, {}, {}, hint});
-  if (m.moving)
+  if (m.moving) {
+    mark<"moves: a master steps down during a step">();
     t.out.answers.push_back({m.moving->from, answer_status::not_master, {}, {}, hint});
+  }
 }
 
 } // namespace troupe::storage

@@ -21,6 +21,15 @@ void on_request(turn& t, client_request&& request);
 [[nodiscard]] bool
 attempt(turn& t, const client_request& request, const rows_at_hand& rows);
 
+/// Returns whether it is the turn of an ordered read. Otherwise refuses it, or answers with its
+/// logged reply unless `rows` lack that. @pre `read.order` is set.
+[[nodiscard]] bool is_next_read(turn& t, const read_request& read, const row_view& rows);
+
+/// Takes the reply to an ordered read into the log, and answers when it is committed. If it returns
+/// false instead, the writes behind the read are refused until their node has the reply.
+/// @pre `is_next_read`.
+[[nodiscard]] bool log_reply(turn& t, const read_request& read, std::string& reply);
+
 /// Appends the result of a slow command that a worker thread has run, or rejects the request and
 /// returns null. The caller must add the record to the row cache.
 [[nodiscard]] record_ptr

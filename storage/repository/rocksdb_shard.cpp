@@ -3,6 +3,8 @@
 #include "storage/model/store_rows.hpp"
 #include "storage/repository/shard_rows.hpp"
 #include "storage/store/rocksdb_failure.hpp"
+#include "storage/store/rocksdb_iterator.hpp"
+#include "storage/store/rocksdb_read_watch.hpp"
 #include "storage/store/store_wire.hpp"
 
 #include <memory>
@@ -40,18 +42,6 @@ error add_position_and_slots(rocksdb::DB& copy, stored_shard& x) {
     x.shard != catalog_shard) // Its slot is not the one of that number for clients' keys.
     x.slots = book->ranges();
   return {};
-}
-
-error visit_rows_of(rocksdb::DB& copy, const raw_row_visitor& visit) {
-  auto how = rocksdb::ReadOptions{};
-  how.fill_cache = false;
-  const auto i = std::unique_ptr<rocksdb::Iterator>{copy.NewIterator(how)};
-  for (i->SeekToFirst(); i->Valid(); i->Next())
-    if (
-      auto why
-      = visit({i->key().data(), i->key().size()}, {i->value().data(), i->value().size()}))
-      return why;
-  return to_error(i->status(), copy.GetName());
 }
 
 /// Adds ascending rows to a database as whole table files, which need neither a log nor merges.
@@ -95,7 +85,7 @@ private:
 expected<stored_shard> upload_copy(
   const repository& to, const backup_run& run, shard_id shard, const std::string& path) {
   // A node has few descriptors to spare, and the index of a large file takes much memory.
-  auto options = rocksdb::Options{};
+  auto options = watched_options();
   options.max_open_files = 32;
   options.table_cache_numshardbits = 0;
   rocksdb::DB* opened = nullptr;
@@ -103,7 +93,7 @@ expected<stored_shard> upload_copy(
     return why;
   const auto copy = std::unique_ptr<rocksdb::DB>{opened};
   auto result = upload_rows(to, run, shard, [&](const raw_row_visitor& visit) {
-    return visit_rows_of(*copy, visit);
+    return visit_all_rows(*copy, nullptr, visit);
   });
   if (auto why = result ? add_position_and_slots(*copy, *result) : error{})
     return why;
@@ -113,7 +103,7 @@ expected<stored_shard> upload_copy(
 error download_copy(
   const repository& from, const backup_list& of, const stored_shard& shard,
   const std::string& path, const download_progress& progress) {
-  auto options = rocksdb::Options{};
+  auto options = watched_options();
   options.create_if_missing = true;
   options.error_if_exists = true;
   options.disable_auto_compactions = true;

@@ -4,6 +4,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/noncopyable.hpp"
 #include "actors/base/sip_hash.hpp"
+#include "storage/model/store_rows.hpp"
 #include "storage/objects/sha256.hpp"
 #include "storage/repository/cipher.hpp"
 #include "storage/repository/series.hpp"
@@ -492,15 +493,29 @@ error download_rows(
   auto rows
     = merged_layers{readers_of(own, shard.shard, *index, &row_layer::rows, progress)};
   auto summary = rows_summary{};
+  // Releases up to 0.4 could upload only a part of the rows, with a checksum of that part. They
+  // have read the position and the slots of the list separately, and these rows are the last ones.
+  auto awaited = std::vector<std::string>{};
+  if (shard.at.seq > lsn{0})
+    awaited.push_back(own_key(own_row::applied));
+  if (shard.at.seq > lsn{0} && !shard.slots.empty())
+    awaited.push_back(own_key(own_row::slots));
   for (;;) {
     if (auto why = rows.next())
       return why;
     if (rows.row() == nullptr)
       break;
     summary.add(rows.row()->key(), rows.row()->value());
+    std::erase(awaited, rows.row()->key());
     if (auto why = visit(rows.row()->key(), rows.row()->value()))
       return why;
   }
+  if (!awaited.empty())
+    return fail(
+      ec::corrupt,
+      fmt::format(
+        "shard {} in the backup {} is incomplete: it lacks the row of its position or slots",
+        shard.shard.value(), of.name));
   if (summary.count == shard.row_count && summary.checksum.finish() == shard.rows_sha256)
     return {};
   return fail(

@@ -23,7 +23,9 @@ troupe_library(NAME storage_shards
     waiting_answers.cpp
   COLD
     admin.proto
+    compaction_wait_part.cpp
     damage_alarm.cpp
+    known_damage.cpp
     mend_replica.cpp
     placement_part.cpp
     replica_reconciler.cpp

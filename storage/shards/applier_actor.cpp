@@ -1,6 +1,7 @@
 #include "storage/shards/applier_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/model/record_view.hpp"
 #include "storage/shards/background_actor.hpp"
 
@@ -138,6 +139,8 @@ void applier_state::count_dirty(entry& x) {
 void applier_state::flush_if_due(shard_id shard, entry& x) {
   if (x.flushing || x.dirty_since == time_point::max())
     return;
+  if (buggify<"storage: slaves depend on unreliable copies">())
+    return flush(shard, x);
   auto due = x.dirty_since + config_.flush_after;
   if (config_.room != nullptr && config_.room->is_tight())
     due = std::min(due, x.dirty_since + tight_flush_after);

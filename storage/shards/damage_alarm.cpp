@@ -40,6 +40,17 @@ void damage_alarm::replica_is(shard_id shard, const std::optional<std::string>& 
      true});
 }
 
+void damage_alarm::tell_losses_to(std::function<void()> auditor) {
+  const auto lock = std::scoped_lock{auditor_mutex_};
+  auditor_ = std::move(auditor);
+}
+
+void damage_alarm::records_may_be_lost() {
+  const auto lock = std::scoped_lock{auditor_mutex_};
+  if (auditor_)
+    auditor_();
+}
+
 void damage_alarm::look_for_lost_records() {
   const auto lock = std::scoped_lock{looking_};
   const auto ranges = list_lost_records(*files_, shards_folder_);
@@ -48,8 +59,7 @@ void damage_alarm::look_for_lost_records() {
   auto counts = std::map<shard_id, std::uint64_t>{};
   auto total = std::uint64_t{0};
   for (const auto& x : *ranges)
-    if (!x.dismissed && may_have_rows(*files_, shards_folder_, x)) {
-      const auto count = x.last.seq.value() - x.first.seq.value() + 1;
+    if (const auto count = count_missed(*files_, shards_folder_, x); count > 0) {
       counts[x.of.shard] += count;
       total += count;
     }
@@ -58,11 +68,11 @@ void damage_alarm::look_for_lost_records() {
   alerts_->raise(
     {records_lost, node_,
      fmt::format(
-       "{0} has moved {1} record{2} of {3} to lost+found. After a failover, that is usual for "
-       "writes that were not acknowledged. See them with 'shard lost show {4}'. Then write them "
-       "again with 'shard lost replay {4}', or end this with 'shard lost dismiss {4}'.",
+       "{0} has moved {1} record{2} of {3} to lost+found. Clients may have been told that "
+       "these writes were done. 'shard lost show {4}' says what they contain and what you can "
+       "do. 'shard lost dismiss {4}' ends this alert.",
        node_, total, total == 1 ? "" : "s", shards_in(counts),
-       counts.begin()->first.value()),
+       counts.size() == 1 ? to_string(counts.begin()->first) : "SHARD"),
      false});
 }
 

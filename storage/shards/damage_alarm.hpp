@@ -7,6 +7,7 @@
 #include "actors/base/ids.hpp"
 #include "actors/parts/alerts.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -28,8 +29,12 @@ public:
   /// Updates `replica_damaged`. `damage` says why the replica is out of service; none: healthy.
   void replica_is(shard_id shard, const std::optional<std::string>& damage);
 
-  /// Raises `records_lost` if `lost+found` has records that nobody has dismissed, or else clears
-  /// it. Blocks on the disk. If the folder cannot be read, the alert stays as it is.
+  /// Sets who examines new lost records, and then calls `look_for_lost_records`. It must not block.
+  void tell_losses_to(std::function<void()> auditor);
+  void records_may_be_lost();
+
+  /// Raises `records_lost` if `lost+found` has records that somebody may miss, or else clears it.
+  /// Blocks on the disk. If the folder cannot be read, the alert stays as it is.
   void look_for_lost_records();
 
 private:
@@ -39,6 +44,8 @@ private:
   std::string shards_folder_;
   std::mutex damaged_mutex_;
   std::map<shard_id, std::string> damaged_;
+  std::mutex auditor_mutex_;
+  std::function<void()> auditor_;
   std::mutex looking_; // So that an older look never overwrites a newer one.
 };
 

@@ -14,6 +14,8 @@ constexpr auto flat_mark = std::uint16_t{0x0100}; // A zero, and then the format
 
 constexpr auto flat_write = std::uint8_t{1};
 constexpr auto flat_read = std::uint8_t{2};
+constexpr auto flat_ordered_write = std::uint8_t{3};
+constexpr auto flat_ordered_read = std::uint8_t{4};
 
 // -- to bytes. `Out` is a `byte_counter` or a `byte_writer`.
 
@@ -25,7 +27,9 @@ void put_flat(Out& out, const position& x) {
 
 template <class Out>
 void put_flat(Out& out, const data_write& x) {
-  out.number(flat_write);
+  out.number(x.after ? flat_ordered_write : flat_write);
+  if (x.after)
+    out.number(*x.after);
   put_client(out, x.request.client);
   out.number(x.request.number);
   out.number(x.answered_below);
@@ -34,8 +38,19 @@ void put_flat(Out& out, const data_write& x) {
 }
 
 template <class Out>
+void put_flat(Out& out, const read_order& x) {
+  put_client(out, x.request.client);
+  out.number(x.request.number);
+  out.number(x.answered_below);
+  out.number(x.after);
+  out.number(x.logged_bytes_max);
+}
+
+template <class Out>
 void put_flat(Out& out, const data_read& x) {
-  out.number(flat_read);
+  out.number(x.order ? flat_ordered_read : flat_read);
+  if (x.order)
+    put_flat(out, *x.order);
   out.number(static_cast<std::uint8_t>(x.level));
   put_flat(out, x.seen);
   out.number(static_cast<std::uint64_t>(x.lag_max.count()));
@@ -90,6 +105,14 @@ duration get_flat_duration(byte_reader& in) {
   return duration{static_cast<duration::rep>(in.number<std::uint64_t>())};
 }
 
+read_order get_flat_order(byte_reader& in) {
+  return {
+    {get_client(in), in.number<std::uint64_t>()},
+    in.number<std::uint64_t>(),
+    in.number<std::uint64_t>(),
+    in.number<std::uint32_t>()};
+}
+
 bool get_flat(byte_reader& in, data_write& out) {
   out.request = {get_client(in), in.number<std::uint64_t>()};
   out.answered_below = in.number<std::uint64_t>();
@@ -119,9 +142,16 @@ bool get_flat(byte_reader& in, data_request& out) {
   const auto kind = in.number<std::uint8_t>();
   if (out.in >= slot{slot_count})
     return false;
-  if (kind == flat_write)
-    return get_flat(in, std::get<data_write>(out.what));
-  return kind == flat_read && get_flat(in, out.what.emplace<data_read>());
+  if (kind == flat_write || kind == flat_ordered_write) {
+    auto& write = std::get<data_write>(out.what);
+    if (kind == flat_ordered_write)
+      write.after = in.number<std::uint64_t>();
+    return get_flat(in, write);
+  }
+  auto& read = out.what.emplace<data_read>();
+  if (kind == flat_ordered_read)
+    read.order = get_flat_order(in);
+  return (kind == flat_read || read.order) && get_flat(in, read);
 }
 
 bool get_flat(byte_reader& in, data_answer& out) {

@@ -48,6 +48,14 @@ void put_terms(const data_read& x, v1::DataRead& out) {
   terms.set_lag_max_ns(x.lag_max.count());
 }
 
+void put_order(const read_order& x, v1::ReadOrder& out) {
+  storage::put(x.request.client, *out.mutable_client());
+  out.set_request(x.request.number);
+  out.set_answered_below(x.answered_below);
+  out.set_after(x.after);
+  out.set_logged_bytes_max(x.logged_bytes_max);
+}
+
 struct request_writer {
   v1::DataRequest& request;
 
@@ -56,6 +64,8 @@ struct request_writer {
     storage::put(x.request.client, *out.mutable_client());
     out.set_request(x.request.number);
     out.set_answered_below(x.answered_below);
+    if (x.after)
+      out.set_after(*x.after);
     if (x.mode)
       out.set_mode(static_cast<v1::Config::Ack>(*x.mode));
     if (const auto* plain = std::get_if<conditional_write>(&x.what))
@@ -69,6 +79,8 @@ struct request_writer {
       put_terms(x, out);
     else
       out.set_level(static_cast<v1::DataRead::Level>(x.level));
+    if (x.order)
+      put_order(*x.order, *out.mutable_order());
     for (const auto& key : x.keys)
       out.add_keys(key);
     if (const auto* fetch = std::get_if<row_fetch>(&x.what)) {
@@ -137,6 +149,8 @@ bool get(v1::DataWrite& in, data_write& out) {
     return false;
   out.request.number = in.request();
   out.answered_below = in.answered_below();
+  if (in.has_after())
+    out.after = in.after();
   if (in.mode() != v1::Config::ACK_UNSPECIFIED)
     out.mode = static_cast<ack_mode>(in.mode());
   switch (in.what_case()) {
@@ -170,11 +184,18 @@ bool get(const v1::SlaveRead& in, data_read& out) {
   return out.lag_max >= duration::zero() && out.lag_max <= lag_max_limit;
 }
 
+bool get(const v1::ReadOrder& in, read_order& out) {
+  out = {{{}, in.request()}, in.answered_below(), in.after(), in.logged_bytes_max()};
+  return storage::get(in.client(), out.request.client);
+}
+
 bool get(v1::DataRead& in, data_read& out) {
   if (in.level() < v1::DataRead::MASTER || in.level() > v1::DataRead::LEASE)
     return false;
   out.level = static_cast<read_level>(in.level());
   if (in.has_for_slaves() && !get(in.for_slaves(), out))
+    return false;
+  if (in.has_order() && !get(in.order(), out.order.emplace()))
     return false;
   for (auto& key : *in.mutable_keys())
     out.keys.push_back(std::move(key));

@@ -430,14 +430,7 @@ void log_rounds::report_damage() {
       "damage was found in the log, in records that the database has; the log begins behind them",
       "shard", key.shard, "why", render(why));
   if (in_.alarm && round_->may_lose_records())
-    self_->send(
-      worker_, log_work{
-                 [alarm = in_.alarm] {
-                   alarm->look_for_lost_records();
-                   return error{};
-                 },
-                 {},
-                 listener()});
+    in_.alarm->records_may_be_lost();
 }
 
 // -- between rounds

@@ -27,6 +27,9 @@
 
 namespace troupe::storage {
 
+/// The name of the log writer among the actors of its node.
+inline constexpr auto log_writer_name = "shards/log-writer";
+
 struct log_writer_config {
   /// Interval at which a summary of the log's content is appended after changes. It lets recovery
   /// tell corruption at the end from a torn write. Shorter costs a sync after each short pause.

@@ -1,5 +1,6 @@
 #include "storage/shards/outbox_actor.hpp"
 
+#include "actors/base/marks.hpp"
 #include "storage/shards/outbox_pages.hpp"
 
 #include <utility>
@@ -20,10 +21,14 @@ void announce_rows(
   const auto& pages = *self->state.shards.at(shard);
   for (auto from = std::optional{outbox_place{arrived.first, {}}};
        from && self->state.listener;) {
-    auto page = pages.read({shard, *from, page_count, page_bytes, arrived.last});
+    const auto count_max
+      = buggify<"messages: arrived rows are announced in pairs">() ? 2 : page_count;
+    auto page = pages.read({shard, *from, count_max, page_bytes, arrived.last});
     from = std::move(page.next);
-    if (!page.rows.empty())
+    if (!page.rows.empty()) {
+      mark<"messages: a slot arrives with rows">();
       self->send(self->state.listener, outbox_grew{shard, std::move(page.rows)});
+    }
   }
 }
 

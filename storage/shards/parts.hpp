@@ -47,6 +47,12 @@ struct shard_action {
 [[nodiscard]] std::vector<shard_action> maintenance_actions();
 [[nodiscard]] std::vector<parts::rpc> maintenance_rpcs();
 
+/// Runs `shard compact --wait`, which needs the rpc on all nodes.
+[[nodiscard]] error compact_and_wait(
+  const parts::rpc_context& in, const parts::invocation& call,
+  parts::receiver<parts::shown> done);
+[[nodiscard]] parts::rpc compaction_wait_rpc();
+
 /// Parses a shard number from a command's argument.
 [[nodiscard]] expected<std::uint32_t> shard_number(const std::string& text);
 

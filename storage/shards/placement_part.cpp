@@ -9,6 +9,7 @@
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/catalog/placer_actor.hpp"
 #include "storage/shards/admin.pb.h"
+#include "storage/shards/known_damage.hpp"
 #include "storage/shards/parts.hpp"
 #include "storage/shards/shards_actor.hpp"
 
@@ -317,6 +318,10 @@ error run_shard_action(
   const parts::rpc_context& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   const auto name = call.first_argument();
+  if (name == "compact")
+    done = naming_damage(in, std::move(done));
+  if (call.has_flag("--wait"))
+    return compact_and_wait(in, call, std::move(done));
   static const auto actions = shard_actions();
   for (const auto& x : actions)
     if (x.name == name)
@@ -330,7 +335,7 @@ std::vector<parts::rpc> placement_rpcs() {
   auto result = maintenance_rpcs();
   for (auto& x :
        {parts::read_only(plan), parts::read_only(await), parts::answering(transfer),
-        parts::among_nodes(parts::answering(transfer_own))})
+        parts::among_nodes(parts::answering(transfer_own)), compaction_wait_rpc()})
     result.push_back(x);
   return result;
 }
@@ -349,6 +354,7 @@ parts::part placement_part() {
     = {{.name = "shard",
         .parameters
         = {{"ACTION", "", true}, {"SHARD", "shard"}, {"ARGUMENT", "member", false, true}},
+        .flags = {{"--wait"}},
         .about = "do something with a single shard",
         .details
         = "shard transfer SHARD [NODE]   makes the replica on NODE the master, or the best "
@@ -358,12 +364,12 @@ parts::part placement_part() {
           "it has (storage.rejoin).\n"
           "shard digest [SHARD]          compares the rows of all replicas.\n"
           "shard compact [SHARD]         frees the disk space of deleted and overwritten rows "
-          "on all nodes, in the background.\n"
+          "on all nodes, in the background. With --wait, it reports how that has ended.\n"
           "shard lost list [SHARD]       lists records that were removed from the log of a "
           "replica, because its master did not have them.\n"
-          "shard lost show SHARD         shows what they contain.\n"
-          "shard lost replay SHARD       writes that again, except for keys that have changed "
-          "since.\n"
+          "shard lost show SHARD         shows what they contain, and which can be replayed.\n"
+          "shard lost export SHARD       writes them to files on their nodes, as JSON.\n"
+          "shard lost replay SHARD       writes those again for which that is provably safe.\n"
           "shard lost dismiss [SHARD]    ends the alert about them. They stay on the disk.",
         .effect = parts::command_effect::cluster,
         .run = run_shard_action}},

@@ -1,12 +1,14 @@
 #include "storage/shards/replica_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/shards/outbox_pages.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -19,6 +21,8 @@ namespace {
 /// Replicas that CONFIG does not list and whose nodes are remembered. They are the master of
 /// a shard that this replica joins, and members that were added while it was away.
 constexpr auto strangers_max = std::size_t{32};
+
+constexpr auto load_delay_max = duration{std::chrono::milliseconds{500}};
 
 /// Returns the last common record if the master says that this replica must give up all
 /// records behind it.
@@ -73,6 +77,10 @@ void replica_shell::start(
 }
 
 replica_shell::~replica_shell() {
+  if (
+    cut_ && cut_->promise.pending()) // Otherwise the backup would wait for its deadline.
+    cut_->promise.deliver(fail(
+      ec::unreachable, "the master of shard " + to_string(who_.shard) + " has ended"));
   if (environment_.reader)
     environment_.reader->close();
   if (core_ && environment_.observer != nullptr)
@@ -427,6 +435,7 @@ replica_actor::behavior_type make_replica(
   const replica_limits& limits, replica_config config, opened_replica opened) {
   actors::install_defaults(self, environment.context);
   auto* shell = &self->state;
+  auto* clock = environment.context->clock;
   shell->start(std::move(environment), limits, config, std::move(opened));
   // CAF tries the handlers in this order, so the frequent ones come first.
   return {
@@ -458,7 +467,14 @@ replica_actor::behavior_type make_replica(
     [shell](const batch_applied& x) { shell->handle(&replica::applied_to, x.seq); },
     [shell](const store_flushed& x) { shell->handle(&replica::flushed_to, x.seq); },
     [shell](const expired_rows& x) { shell->on(x); },
-    [shell](const rows_found& x) { shell->handle(&replica::rows_loaded, x.loads); },
+    [self, clock, shell](rows_found& x) {
+      const auto delay
+        = buggify_delay<"storage: rows must be loaded from a slow disk">(load_delay_max);
+      if (delay > duration{})
+        clock->after(self, delay, std::move(x));
+      else
+        shell->handle(&replica::rows_loaded, x.loads);
+    },
     [shell](read_answered& x) { shell->on(x); },
     [shell](actors::room_came x) { shell->on(x); },
     [shell](caf::tick_atom, std::uint64_t number) { shell->tick(number); },
@@ -494,6 +510,8 @@ void replica_shell::on(const cluster::peer_identity& from, const message& x) {
     metrics_->dropped.add();
     return;
   }
+  if (buggify<"storage: an overloaded replica drops a message">())
+    return;
   if (!must_wait(x))
     handle(&replica::received, x);
 }

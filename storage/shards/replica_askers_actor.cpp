@@ -1,5 +1,6 @@
 #include "storage/shards/replica_askers_actor.hpp"
 
+#include "actors/base/marks.hpp"
 #include "actors/remote/remote.hpp"
 
 #include <algorithm>
@@ -19,6 +20,9 @@ public:
 
   void take(shard_id from, std::vector<data_answer> answers) override {
     shard_ = from;
+    std::erase_if(answers, [](const data_answer&) {
+      return buggify<"data: an answer finds no room in its link">();
+    });
     add(std::move(answers));
     if (!refused_)
       send();

@@ -1,15 +1,19 @@
 // The requests of clients, and the answers. Part of `replica_shell`.
+#include "actors/base/marks.hpp"
 #include "actors/base/noncopyable.hpp"
 #include "actors/engine/in_worker.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/shards/replica_actor.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace troupe::storage {
 
 namespace {
+
+constexpr auto job_delay_max = duration{std::chrono::milliseconds{300}};
 
 /// Counts answered requests and their latencies. Those that arrived together are counted in
 /// one step, because the metrics are atomic.
@@ -78,7 +82,8 @@ void replica_shell::take(
     auto from = waiting_client{to, x.id, since, false};
     const auto is_full
       = is_too_early || overloaded() || clients_.size() >= limits_.clients_max;
-    if (const auto why = is_full ? answer_status::busy : ask_gate(x);
+    const auto is_busy = is_full || buggify<"data: a replica has too many clients">();
+    if (const auto why = is_busy ? answer_status::busy : ask_gate(x);
         why != answer_status::ok)
       answer_now(from, {.id = x.id, .status = why, .reply = {}, .at = {}, .master = {}});
     else if (std::holds_alternative<data_write>(x.what))
@@ -100,20 +105,21 @@ void replica_shell::take(
 void replica_shell::take_write(
   waiting_client from, data_request& x, std::uint64_t wall_ms) {
   auto& what = std::get<data_write>(x.what);
-  const auto deadline = deadline_of(x, from.since);
+  const auto since = from.since;
   asked_.emplace_back(write_request{
     clients_.add(std::move(from)), what.request, what.answered_below, x.in,
-    std::move(what.what), wall_ms, what.mode, deadline});
+    std::move(what.what), wall_ms, what.mode, deadline_of(x, since), what.after, since});
 }
 
 void replica_shell::take_read(
   waiting_client from, data_request& x, std::uint64_t wall_ms) {
   auto& what = std::get<data_read>(x.what);
-  const auto deadline = deadline_of(x, from.since);
+  const auto since = from.since;
   from.is_read = true;
   asked_.emplace_back(read_request{
     clients_.add(std::move(from)), what.level, x.in, std::move(what.keys),
-    std::move(what.what), wall_ms, deadline, what.seen, what.lag_max});
+    std::move(what.what), wall_ms, deadline_of(x, since), what.seen, what.lag_max,
+    what.order, since});
 }
 
 void replica_shell::take_wait(const waiting_client& from, const data_wait& what) {
@@ -206,9 +212,19 @@ void replica_shell::run_job(const std::shared_ptr<const long_job>& x) {
                                : run_long_job(*x, *with.commands, *with.rows, with.watch);
     },
     [this, x](expected<job_result> y) {
-      enqueue(
-        core_->job_ended(*x, y ? std::optional{std::move(*y)} : std::nullopt, now()));
-      finish();
+      auto result = y ? std::optional{std::move(*y)} : std::nullopt;
+      if (buggify<"storage: the workers refuse a command">())
+        result.reset();
+      auto end = [this, x, result = std::move(result)]() mutable {
+        enqueue(core_->job_ended(*x, std::move(result), now()));
+        finish();
+      };
+      const auto delay
+        = buggify_delay<"storage: a command runs on a slow worker">(job_delay_max);
+      if (delay == duration{})
+        return end();
+      environment_.context->clock->schedule(
+        self_->ctrl(), delay, caf::make_message(actors::continuation{std::move(end)}));
     });
 }
 

@@ -1,5 +1,6 @@
 #include "storage/shards/restore_gate.hpp"
 
+#include "actors/base/marks.hpp"
 #include "actors/base/text.hpp"
 #include "storage/model/record_view.hpp"
 
@@ -87,8 +88,10 @@ restore_in(const row_view& rows, const slot_ownership& slots) {
 
 void restore_gate::reset(std::optional<std::uint64_t> closed_by) {
   changes_.clear();
-  if (closed_by)
-    changes_.push_back({lsn{0}, *closed_by, true});
+  if (!closed_by)
+    return;
+  mark<"backups: a replica starts with a closed store">();
+  changes_.push_back({lsn{0}, *closed_by, true});
 }
 
 void restore_gate::appended(const record& x, lsn applied) {
@@ -104,7 +107,8 @@ void restore_gate::appended(const record& x, lsn applied) {
 }
 
 void restore_gate::truncated(lsn last) {
-  std::erase_if(changes_, [&](const change& x) { return x.at > last; });
+  if (std::erase_if(changes_, [&](const change& x) { return x.at > last; }) > 0)
+    mark<"backups: a failover cuts off a mark of a restore">();
 }
 
 bool restore_gate::is_closed(lsn applied) const {
@@ -124,8 +128,13 @@ restore_gate::admit(const data_request& x, const replica_info& replica) const {
     return admit_restore(
       restore_number(std::string_view{write->refusal}.substr(restore_prefix.size())),
       *write, x.in, replica);
-  return !is_closed(replica.applied) || passes_closed_gate(x) ? answer_status::ok
-                                                              : answer_status::restoring;
+  if (!is_closed(replica.applied) || passes_closed_gate(x))
+    return answer_status::ok;
+  if (changes_.back().closes)
+    mark<"backups: a closed shard refuses a request">();
+  else
+    mark<"backups: a shard stays closed until its store has the restore">();
+  return answer_status::restoring;
 }
 
 answer_status restore_gate::admit_restore(
@@ -133,14 +142,22 @@ answer_status restore_gate::admit_restore(
   const replica_info& replica) const {
   const auto last = changes_.empty() ? change{} : changes_.back();
   const auto is_under_way = last.closes && last.restore == number;
-  if (!changes_mark(x.effects))
-    return is_under_way ? answer_status::ok : answer_status::session_expired;
-  const auto closes = x.effects.front().value.has_value();
-  if (number < last.restore || (closes && number == last.restore && !is_under_way))
+  if (!changes_mark(x.effects)) {
+    if (is_under_way)
+      return answer_status::ok;
+    mark<"backups: late rows of a restore are refused">();
     return answer_status::session_expired;
+  }
+  const auto closes = x.effects.front().value.has_value();
+  if (number < last.restore || (closes && number == last.restore && !is_under_way)) {
+    mark<"backups: a late mark of a restore is refused">();
+    return answer_status::session_expired;
+  }
   const auto& slots = *replica.slots;
-  if (!replica.slots_are_current || (closes && slots.last.is_open()))
+  if (!replica.slots_are_current || (closes && slots.last.is_open())) {
+    mark<"backups: a mark of a restore waits for a move or a new master">();
     return answer_status::busy;
+  }
   return !slots.owned.empty() && slots.owned.front().first == in ? answer_status::ok
                                                                  : answer_status::moved;
 }

@@ -1,6 +1,7 @@
 #include "storage/shards/row_loader_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "actors/engine/turn_end.hpp"
 #include "storage/replica/slave_reads.hpp"
 
@@ -32,7 +33,9 @@ rows_found load_some(const store& from, std::span<row_load>& asked) {
   places.reserve(asked.size());
   for (const auto& x : asked)
     places.insert(places.end(), x.rows.begin(), x.rows.end());
-  auto found = from.get_many(places, load_bytes_max);
+  const auto is_short
+    = places.size() > 1 && buggify<"storage: a load brings only its first rows">();
+  auto found = from.get_many(places, is_short ? 1 : load_bytes_max);
   auto result = rows_found{};
   result.loads.reserve(asked.size());
   for (auto rest = std::span{found}; !rest.empty(); asked = asked.subspan(1)) {

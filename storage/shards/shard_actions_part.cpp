@@ -334,31 +334,68 @@ parts::text_table view_lost(const v1::LostRangesQuery::Reply& x) {
        {"FROM", range.first()},
        {"TO", range.last()},
        {"RECORDS", range.last() - range.first() + 1,
-        range.dismissed() ? tone::faint : tone::warning}});
+        range.dismissed() ? tone::faint : tone::warning},
+       {"DISMISSED", range.dismissed() ? "yes" : "no"}});
   return text;
 }
 
-parts::text_table view_lost_rows(const v1::LostQuery::Reply& x) {
-  auto text = parts::empty_table("no lost records");
-  for (const auto& range : x.ranges())
-    for (const auto& row : range.rows())
-      text.add(
+void add_lost_range(const v1::LostRange& range, parts::text_table& to) {
+  struct shown_record {
+    std::string why; // A node of release 0.4 gives none.
+    std::vector<v1::LostRow> rows;
+  };
+  auto records = std::map<std::uint64_t, shown_record>{};
+  for (const auto& x : range.records())
+    records[x.lsn()].why = x.why();
+  for (const auto& x : range.rows())
+    records[x.lsn()].rows.push_back(x);
+  for (auto& [seq, x] : records) {
+    if (x.rows.empty())
+      x.rows.emplace_back().set_value("");
+    for (const auto& row : x.rows)
+      to.add(
         {{"NODE", range.node()},
-         {"RECORD", row.lsn()},
+         {"RECORD", seq},
          {"SPACE", row.space()},
          {"KEY", row.key()},
          {"VALUE", row.has_value() ? parts::table_cell{row.value()}
-                                   : parts::table_cell{"deleted", tone::faint}}});
+                                   : parts::table_cell{"deleted", tone::faint}},
+         {"REPLAY", std::exchange(x.why, {})}});
+  }
+  if (const auto more = range.last() - range.first() + 1 - records.size(); more > 0)
+    to.notes.push_back({fmt::format(
+      "{} has {} more; 'shard lost export {}' writes all to a file", range.node(), more,
+      range.shard())});
+  if (const auto count
+      = std::ranges::count(range.records(), "replayable", &v1::LostRecord::verdict);
+      count > 0)
+    to.notes.push_back({fmt::format(
+      "'shard lost replay {}' can write {} of these records of {} again", range.shard(),
+      count, range.node())});
+}
+
+parts::text_table view_lost_rows(const v1::LostQuery::Reply& x) {
+  auto text = parts::empty_table(x.ranges().empty() ? "no lost records" : "no lost rows");
+  for (const auto& range : x.ranges())
+    add_lost_range(range, text);
   return text;
 }
 
 parts::text_table view_replay(const v1::ReplayLost::Reply& x) {
   auto text = parts::one_line("wrote " + std::to_string(x.written()) + " records again");
+  if (x.needless() > 0)
+    text.rows.push_back({{std::to_string(x.needless()) + " need no replay"}});
   if (x.changed() > 0)
     text.rows.push_back(
-      {{std::to_string(x.changed())
-          + " were not written, because somebody has changed their rows since",
+      {{std::to_string(x.changed()) + " were kept back; 'shard lost show' says why",
         tone::warning}});
+  return text;
+}
+
+parts::text_table view_lost_files(const v1::ExportLost::Reply& x) {
+  auto text = parts::empty_table("no lost records");
+  for (const auto& file : x.files())
+    text.add({{"NODE", file.node()}, {"FILE IN ITS DATA DIRECTORY", file.path()}});
   return text;
 }
 
@@ -378,6 +415,8 @@ void ask_and_show(
     auto text = view(*x);
     for (const auto& node : x->silent_nodes())
       text.notes.push_back({node + " does not answer", tone::warning});
+    for (const auto& each : x->failures())
+      text.notes.push_back({each.node() + ": " + each.why(), tone::bad});
     done(parts::shown{parts::to_json(*x), std::move(text)});
   });
 }
@@ -387,11 +426,17 @@ error run_lost(
   parts::receiver<parts::shown> done) {
   const auto& words = call.arguments; // They begin with "lost".
   const auto action = words.size() < 2 ? std::string{"list"} : words[1];
-  if (action != "list" && action != "show" && action != "replay" && action != "dismiss")
+  if (
+    action != "list" && action != "show" && action != "replay" && action != "export"
+    && action != "dismiss")
     return fail(
       ec::invalid_argument,
       "say 'shard lost list', 'shard lost show SHARD' or 'shard lost replay SHARD'; "
-      "'shard lost dismiss' ends their alert");
+      "'shard lost export SHARD' writes them to files, and 'shard lost dismiss' ends their alert");
+  if (words.size() > 3 && (action == "replay" || action == "export"))
+    return fail(
+      ec::invalid_argument,
+      "'shard lost " + action + "' takes only a shard, and acts on all nodes");
   auto query = v1::LostRangesQuery{};
   if (words.size() > 2) {
     const auto shard = shard_number(words[2]);
@@ -412,6 +457,10 @@ error run_lost(
       order.set_shard(query.shard());
     order.set_author(call.user);
     ask_and_show(in, order, view_dismissal, std::move(done));
+  } else if (action == "export") {
+    auto order = v1::ExportLost{};
+    order.set_shard(query.shard());
+    ask_and_show(in, order, view_lost_files, std::move(done));
   } else if (action == "show") {
     auto rows = v1::LostQuery{};
     rows.set_shard(query.shard());
@@ -445,7 +494,7 @@ std::vector<shard_action> maintenance_actions() {
     {"digest", "shard digest [SHARD]",
      parts::showing(ask_about_shard<v1::DigestQuery>, view_digests)},
     {"compact", compact_usage, parts::showing(ask_compaction, view_compaction)},
-    {"lost", "shard lost [list | show | replay | dismiss] [SHARD]", run_lost}};
+    {"lost", "shard lost [list | show | export | replay | dismiss] [SHARD]", run_lost}};
 }
 
 } // namespace troupe::storage

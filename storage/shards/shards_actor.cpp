@@ -54,8 +54,6 @@ error shards_state::start(
   warn_of_differences();
   if (auto why = look_at_damage(*log))
     return why;
-  if (in_.alarm)
-    in_.alarm->look_for_lost_records();
   auto opened = opened_replicas{};
   if (auto why = open_existing(*log, opened))
     return why;
@@ -119,6 +117,8 @@ void shards_state::start_helpers(node_log_ptr log) {
     make_scrubber,
     scrubber_environment{in_.context, in_.files, log_directory, log_writer_},
     scrubber_config{duration{config_.scrub_interval}, config_.scrub_rate}));
+  in_.directory->put(
+    log_writer_name, caf::actor_cast<caf::strong_actor_ptr>(log_writer_));
   in_.directory->put(scrubber_name, caf::actor_cast<caf::strong_actor_ptr>(scrubber_));
   start_copying();
   beats_ = watched(self_->spawn(

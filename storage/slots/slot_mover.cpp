@@ -1,6 +1,7 @@
 #include "storage/slots/slot_mover.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/marks.hpp"
 #include "storage/model/record.hpp"
 
 #include <algorithm>
@@ -31,6 +32,9 @@ std::string reason_of(slot_status x, shard_id of) {
   if (x == slot_status::overtaken)
     return "the slots change faster than they are copied (storage.move_tail_bytes), or the "
            "master of their shard has changed";
+  if (x == slot_status::incomplete)
+    return "the master of " + shard
+           + " has read other rows than it counts; compare its replicas with 'shard digest'";
   return shard + " has refused a step, because another node has taken the move over";
 }
 
@@ -79,8 +83,11 @@ slot_mover::output slot_mover::entries_read(slot_entries x) {
   known_ = std::move(x);
   if (auto next = known_.plan; next.move) {
     moving_ = next.move->what;
-    if (next.move->stage != move_stage::copying)
+    if (next.move->stage != move_stage::copying) {
+      mark<"moves: a mover finds a decided move">();
       return release();
+    }
+    mark<"moves: a mover finds a move that was copying">();
     next.move->stage = move_stage::aborted; // Nobody knows how far it has come.
     return write(std::move(next), stage::releasing);
   }
@@ -136,6 +143,12 @@ slot_mover::answered(slot_reply x, const position& at, time_point now) {
     case stage::receiving:
       ++copied_.page_count;
       copied_.received_at = at;
+      if (copied_.kind == export_kind::rows && x.offers_census())
+        return ask(stage::counting, moving_.to, slot_census{copied_.counted});
+      return copy_more(now);
+    case stage::counting:
+      if (x.digest() != copied_.digest)
+        return give_up("the target has stored other rows than the source has sent", now);
       return copy_more(now);
     case stage::freezing:
       copied_.frozen_at = x.next.after;
@@ -155,6 +168,8 @@ slot_mover::answered(slot_reply x, const position& at, time_point now) {
 slot_mover::output slot_mover::failed(const std::string& why, time_point now) {
   if (!std::exchange(writing_, std::nullopt) && stage_ != stage::reading)
     return give_up(why, now);
+  if (copied_.frozen_at)
+    mark<"moves: the catalog fails while slots are frozen">();
   // The catalog may or may not have the write. Clients may be waiting for frozen slots.
   return copied_.frozen_at ? read() : rest(now);
 }
@@ -222,10 +237,33 @@ slot_mover::output slot_mover::raise_target(std::uint32_t format, time_point now
   if (format > target_format_max_) // It could not even read the request.
     return give_up(reason_of(slot_status::old_format, moving_.to), now);
   copied_.target_format = format;
+  mark<"moves: the target must raise its format level">();
   return ask(stage::raising_target, moving_.to, prepare_move{format});
 }
 
+// The target may have a row that has arrived as a change, and not yet its deletion. So the census
+// leaves out such versions.
+void slot_mover::plan_census(const slot_reply& x) {
+  if (copied_.kind == export_kind::rows) {
+    auto& span = copied_.counted;
+    span = span_of(x, moving_.slots, copied_.cursor.row);
+    for (const auto& [in, version] : copied_.changed_from)
+      if (span.from.in.slot <= in && in <= span.end.in.slot)
+        span.version_end = std::min(span.version_end, version);
+    copied_.digest = census_of(x.page.data, span.version_end).digest;
+    return;
+  }
+  for (const auto& each : x.page.data.rows)
+    for (const auto& change : each.effects)
+      if (change.value) {
+        auto& least = copied_.changed_from.try_emplace(each.in, change.value->version)
+                        .first->second;
+        least = std::min(least, change.value->version);
+      }
+}
+
 slot_mover::output slot_mover::exported(slot_reply x, time_point now) {
+  plan_census(x);
   copied_.cursor = std::move(x.next);
   copied_.more = x.more;
   if (copied_.kind == export_kind::rows) {
@@ -287,6 +325,8 @@ slot_mover::output slot_mover::give_up(const std::string& why, time_point now) {
   auto next = known_.plan;
   next.failure = to_string(moving_) + ": " + why;
   if (next.move && next.move->stage == move_stage::copying) {
+    if (copied_.frozen_at)
+      mark<"moves: a move is aborted while slots are frozen">();
     next.move->stage = move_stage::aborted;
     return write(std::move(next), stage::releasing);
   }

@@ -7,7 +7,7 @@
 /// 2. Their rows are copied page by page. After each page, the changes that clients have made
 ///    meanwhile are copied from the source's log. Changes are whole rows, so applying one to
 ///    a row that already has it does no harm. If the source has a higher format level than the
-///    target, the target raises its own first.
+///    target, the target raises its own first. A census of each shard confirms each page of rows.
 /// 3. The source freezes the slots. The last changes and the kept replies are copied.
 /// 4. One write to the catalog commits the move and changes the map.
 /// 5. The target takes the slots, the source drops them, and the catalog forgets the move.
@@ -28,6 +28,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -109,6 +110,7 @@ private:
     throttled,
     exporting,
     receiving,
+    counting, // The rows of the last page, at the target.
     freezing,
     releasing, // The shard that keeps or gets the slots serves them.
     dropping,
@@ -126,6 +128,9 @@ private:
     std::optional<lsn> frozen_at{};
     std::uint64_t version_max = 0;
     std::uint32_t target_format = 0; // The level that the target was asked for.
+    std::map<slot, std::uint64_t> changed_from{}; // The least version among its changes.
+    row_span counted{}; // Of the last page of rows, like `digest`.
+    std::uint64_t digest = 0;
   };
 
   output read();
@@ -137,6 +142,7 @@ private:
   output ask_page(export_kind what);
   output raise_target(std::uint32_t format, time_point now);
   output exported(slot_reply x, time_point now);
+  void plan_census(const slot_reply& x);
   output copy_more(time_point now);
   output commit();
   output release();

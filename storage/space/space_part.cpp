@@ -5,6 +5,7 @@
 #include "storage/model/disk_room.hpp"
 #include "storage/shards/parts.hpp"
 #include "storage/shards/reluctance.hpp"
+#include "storage/shards/scrubber_actor.hpp"
 #include "storage/space/posix_ballast.hpp"
 
 #include <algorithm>
@@ -14,6 +15,8 @@
 #include <memory>
 #include <utility>
 
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
 #include <fmt/format.h>
 
 namespace troupe::storage {
@@ -141,7 +144,7 @@ private:
 class store_compactor {
 public:
   explicit store_compactor(parts::environment& in)
-      : context_{in.context}, room_{*in.get<disk_room*>()},
+      : context_{in.context}, names_{in.names}, room_{*in.get<disk_room*>()},
         compactions_{in.context.metrics->make_counter(
           "troupe_limits_compactions_total",
           "Stores that were compacted to free disk space.")} {}
@@ -163,12 +166,22 @@ public:
     under_way_ = rows;
     if (next && from_.empty())
       compactions_.add();
+    if (from_.empty())
+      report_end(*rows, next ? error{} : next.error());
     // Half of the time at most, and less while clients can write.
     const auto rest = room_.level() == disk_level::ample ? 2 : 1;
     return std::max<duration>(rest * (context_.clock->now() - begin), 50ms);
   }
 
 private:
+  // Without the scrubber, a damaged replica would stay in service until its next write.
+  void report_end(const store& rows, const error& why) {
+    const auto shard = room_.compaction_ended(rows, why);
+    if (const auto scrubber = names_->find(scrubber_name);
+        scrubber && shard && why == ec::corrupt)
+      caf::anon_send(caf::actor_cast<scrubber_actor>(scrubber), scrub_next{*shard});
+  }
+
   std::shared_ptr<store> next_store() {
     began_ = context_.clock->now();
     const auto due = std::ranges::find_if(
@@ -184,6 +197,7 @@ private:
   }
 
   const actors::actor_context& context_;
+  const actors::directory* names_;
   disk_room& room_;
   counter& compactions_;
   std::weak_ptr<store> under_way_; // Weak, so that a removed replica can be deleted.

@@ -9,8 +9,10 @@ troupe_library(NAME storage_store
     rocksdb_expiry.cpp
     rocksdb_failure.cpp
     rocksdb_flush.cpp
+    rocksdb_iterator.cpp
     rocksdb_merges.cpp
     rocksdb_page_cache.cpp
+    rocksdb_read_watch.cpp
     rocksdb_rows.cpp
     rocksdb_store.cpp
     store_config.cpp

@@ -2,6 +2,8 @@
 
 #include "storage/model/store_rows.hpp"
 #include "storage/store/rocksdb_failure.hpp"
+#include "storage/store/rocksdb_iterator.hpp"
+#include "storage/store/rocksdb_read_watch.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "storage/store/store_wire.hpp"
 
@@ -17,7 +19,7 @@ namespace troupe::storage {
 namespace {
 
 expected<std::unique_ptr<rocksdb::DB>> open_copy(const std::string& path) {
-  auto options = rocksdb::Options{};
+  auto options = watched_options();
   options.max_open_files = 256;
   rocksdb::DB* opened = nullptr;
   if (auto failure = to_error(rocksdb::DB::OpenForReadOnly(options, path, &opened), path))
@@ -65,13 +67,11 @@ public:
     const auto bound = rocksdb::Slice{end};
     auto options = rocksdb::ReadOptions{};
     options.iterate_upper_bound = &bound;
-    const auto i = std::unique_ptr<rocksdb::Iterator>{copy_->NewIterator(options)};
-    for (i->Seek(row_key(in, from)); i->Valid(); i->Next())
-      if (!visit(
-            key_in_slot({i->key().data(), i->key().size()}),
-            row_of({i->value().data(), i->value().size()})))
+    auto i = checked_iterator{*copy_, options};
+    for (i.seek(row_key(in, from)); i.is_valid(); i.next())
+      if (!visit(key_in_slot(i.key()), row_of(i.value())))
         return;
-    check(i->status());
+    check(i.status());
   }
 
 private:
@@ -108,11 +108,18 @@ expected<store_copy> rocksdb_store::copy_to(const std::string& name) {
     return failure;
   // The store may be flushed again during the checkpoint, so read the position from the copy.
   const auto copy = open_copy(path);
-  if (!copy)
-    return copy.error();
-  const auto at = position_of(**copy, path);
-  if (!at)
+  const auto at = copy ? position_of(**copy, path) : copy.error();
+  if (!at) {
+    // The store shares the named file, but may have the damaged block in the cache. Without this, it
+    // would stay in service, and each copy would fail until the next scrub.
+    for (const auto& x : files())
+      if (
+        sentence_of(at.error()).find(x.path.substr(x.path.rfind('/')))
+        != std::string::npos)
+        if (auto damage = check_file(x); damage == ec::corrupt)
+          return failure_->note(std::move(damage));
     return at.error();
+  }
   result.at = *at;
   result.path = path;
   return result;
@@ -154,19 +161,17 @@ error read_copy(const std::string& path, const copied_row_visitor& visit) {
   if (!slots)
     return slots.error();
   const auto end = own_key(own_row::epochs);
-  const auto i = std::unique_ptr<rocksdb::Iterator>{(*copy)->NewIterator({})};
-  for (i->SeekToFirst(); i->Valid() && i->key().ToString() < end; i->Next()) {
-    auto value = row{};
-    const auto key = std::string_view{i->key().data(), i->key().size()};
-    const auto in = place_of(key);
-    if (!in || !read_row({i->value().data(), i->value().size()}, value))
-      return fail(ec::corrupt, path + ": a row is malformed");
-    if (!slots->serves(in->slot))
-      continue;
-    if (auto why = visit(*in, key_in_slot(key), std::move(value)))
-      return why;
-  }
-  return to_error(i->status(), path);
+  return visit_all_rows(
+    **copy, nullptr, [&](std::string_view key, std::string_view stored) {
+      if (key >= end)
+        return error{};
+      auto value = row{};
+      const auto in = place_of(key);
+      if (!in || !read_row(stored, value))
+        return fail(ec::corrupt, path + ": a row is malformed");
+      return slots->serves(in->slot) ? visit(*in, key_in_slot(key), std::move(value))
+                                     : error{};
+    });
 }
 
 error with_rows_of_copy(

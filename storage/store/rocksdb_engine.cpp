@@ -4,6 +4,7 @@
 #include "storage/store/directory.hpp"
 #include "storage/store/rocksdb_flush.hpp"
 #include "storage/store/rocksdb_page_cache.hpp"
+#include "storage/store/rocksdb_read_watch.hpp"
 #include "storage/store/rocksdb_store.hpp"
 
 #include <algorithm>
@@ -85,14 +86,15 @@ void fit_budgets(rocksdb::Options& out, const store_config& config) {
 
 rocksdb_engine::rocksdb_engine(const store_config& config, rocksdb::Env* env)
     : options_{std::make_unique<rocksdb::Options>()} {
-  env_ = make_page_cache_env(
-    *make_ingestion_env(env != nullptr ? *env : *rocksdb::Env::Default()));
+  env_ = make_watched_env(*make_page_cache_env(
+    *make_ingestion_env(env != nullptr ? *env : *rocksdb::Env::Default())));
   options_->env = env_.get();
   const auto sizes = config.following(memory_plan{});
   buffers_ = std::make_shared<buffer_budget>(sizes.write_buffer_bytes);
   share_cache(*options_, sizes.block_cache_bytes);
   share_threads(*options_, config);
   leave_durability_to_us(*options_);
+  watch_compactions(*options_);
   bound_files(*options_);
   fit_budgets(*options_, config);
 }

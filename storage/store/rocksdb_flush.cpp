@@ -10,7 +10,6 @@
 #include <vector>
 
 #include <rocksdb/file_system.h>
-#include <rocksdb/iterator.h>
 #include <rocksdb/sst_file_writer.h>
 
 namespace troupe::storage {
@@ -104,9 +103,8 @@ private:
   /// Deletes no row of the same file. RocksDB can cut a file only before a single key. So the range
   /// begins at its first row, which is also deleted singly (`rocksdb_merges.hpp`).
   void remove_range(std::string begin, const std::string& end) {
-    if (const auto i = seek(begin, single_rows_max);
-        i->Valid() && i->key().compare(end) < 0)
-      begin = i->key().ToString();
+    if (const auto i = seek(begin, single_rows_max); i.is_valid() && i.key() < end)
+      begin = i.key();
     ended_.insert(begin);
     check(file_.DeleteRange(begin, end));
     const auto range = rocksdb::Range{begin, end};
@@ -124,12 +122,12 @@ private:
       auto how = rocksdb::ReadOptions{};
       how.iterate_upper_bound = &family_bound_;
       how.max_skippable_internal_keys = 4 * single_rows_max; // Rows deleted earlier.
-      members_.reset(to_->files->NewIterator(how));
+      members_.emplace(*to_->files, how);
     }
     auto found = std::set<std::string>{};
-    for (members_->Seek(key); members_->Valid() && found.size() <= single_rows_max;
-         members_->Next()) {
-      found.insert(found.end(), members_->key().ToString());
+    for (members_->seek(key); members_->is_valid() && found.size() <= single_rows_max;
+         members_->next()) {
+      found.emplace_hint(found.end(), members_->key());
       result_.deleted_bytes += members_->key().size() + members_->value().size();
     }
     if (members_->status().IsIncomplete() || found.size() > single_rows_max) {
@@ -203,13 +201,12 @@ private:
 
   /// The result is invalid behind `skipped_max` deleted rows, and in a damaged file. Whoever needs a
   /// row of that file finds that out.
-  std::unique_ptr<rocksdb::Iterator>
-  seek(const std::string& key, std::size_t skipped_max) const {
+  checked_iterator seek(const std::string& key, std::size_t skipped_max) const {
     auto how = rocksdb::ReadOptions{};
     how.fill_cache = false;
     how.max_skippable_internal_keys = skipped_max;
-    auto result = std::unique_ptr<rocksdb::Iterator>{to_->files->NewIterator(how)};
-    result->Seek(key);
+    auto result = checked_iterator{*to_->files, how};
+    result.seek(key);
     return result;
   }
 
@@ -244,7 +241,7 @@ private:
 
   std::string family_end_;
   rocksdb::Slice family_bound_;
-  std::unique_ptr<rocksdb::Iterator> members_;
+  std::optional<checked_iterator> members_;
   std::set<std::string> ended_; // Rows of ended families and slots, still to delete.
 };
 
@@ -284,6 +281,14 @@ rocksdb::Status ingest_file(rocksdb::DB& into, const std::string& path) {
   auto how = rocksdb::IngestExternalFileOptions{};
   how.move_files = true;
   how.write_global_seqno = false; // A file never changes.
+  // The first file would get the sequence number 0, unless a snapshot exists. A compaction drops
+  // such rows while a snapshot has that number, too (docs/internals/rocksdb.md).
+  auto of_nothing = std::optional<rocksdb::ManagedSnapshot>{};
+  if (auto bytes = std::uint64_t{0};
+      into.GetLatestSequenceNumber() == 0
+      && into.GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)
+      && bytes == 0)
+    of_nothing.emplace(&into);
   is_ingesting = true;
   auto result = into.IngestExternalFile({path}, how);
   is_ingesting = false;

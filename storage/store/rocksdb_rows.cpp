@@ -1,14 +1,13 @@
 #include "storage/store/rocksdb_rows.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "storage/model/row_census.hpp"
 #include "storage/model/row_scan.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/rocksdb_page_cache.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <rocksdb/iterator.h>
 
 namespace troupe::storage {
 
@@ -121,13 +120,15 @@ void rocksdb_rows::get_many(
     files->MultiGet(
       how, files->DefaultColumnFamily(), asked_count, asked.data(), values.data(),
       statuses.data());
+    // Before any value is used: a failure can spoil the result for a repeated key.
+    for (const auto& x : std::span{statuses}.first(asked_count))
+      if (!x.ok() && !x.IsNotFound())
+        give_up(x, "reading a row");
     for (std::size_t i = 0, stored = 0; i < count; ++i) {
       auto value = buffered.at(i).bytes;
       if (!buffered.at(i).is_known) {
         if (statuses.at(stored).ok())
           value = values.at(stored).ToStringView();
-        else if (!statuses.at(stored).IsNotFound())
-          give_up(statuses.at(stored), "reading a row");
         ++stored;
       }
       if (!visit(first + i, value))
@@ -146,7 +147,7 @@ merged_iterator::merged_iterator(const rocksdb_rows& rows, rocksdb::ReadOptions 
   how.snapshot = rows.snapshot;
   // Without it, a search that finds nothing steps through all deleted rows behind it.
   how.iterate_upper_bound = &bound_;
-  stored_.reset(rows.files->NewIterator(how));
+  stored_.emplace(*rows.files, how);
 }
 
 bool merged_iterator::seek(std::string_view from, std::string end) {
@@ -154,7 +155,7 @@ bool merged_iterator::seek(std::string_view from, std::string end) {
   bound_ = end_;
   if (from >= end_)
     return false;
-  stored_->Seek(from);
+  stored_->seek(from);
   for (auto& x : cursors_)
     if (x.entries)
       x.index = change_buffer::lower_bound(*x.entries, from);
@@ -177,10 +178,10 @@ bool merged_iterator::settle() {
 }
 
 bool merged_iterator::find_least_key() {
-  if (!stored_->Valid() && !stored_->status().ok())
+  if (!stored_->is_valid() && !stored_->status().ok())
     rows_->give_up(stored_->status(), "scanning rows");
-  stored_is_at_key_ = stored_->Valid();
-  key_ = stored_is_at_key_ ? stored_->key().ToStringView() : std::string_view{end_};
+  stored_is_at_key_ = stored_->is_valid();
+  key_ = stored_is_at_key_ ? stored_->key() : std::string_view{end_};
   for (const auto& x : cursors_)
     if (const auto* entry = x.current(); entry != nullptr && entry->key() < key_) {
       key_ = entry->key();
@@ -200,7 +201,7 @@ std::optional<std::string_view> merged_iterator::value_at_key() const {
           found.is_known)
         return found.bytes;
   if (stored_is_at_key_)
-    return stored_->value().ToStringView();
+    return stored_->value();
   return std::nullopt;
 }
 
@@ -209,7 +210,7 @@ void merged_iterator::leave_key() {
     if (x.at_key != nullptr)
       ++x.index;
   if (stored_is_at_key_)
-    stored_->Next();
+    stored_->next();
 }
 
 // -- snapshots
@@ -232,6 +233,39 @@ void rocksdb_snapshot::scan(
 
 std::unique_ptr<row_iterator> rocksdb_snapshot::iterate() const {
   return std::make_unique<slot_iterator>(rows_);
+}
+
+// Without `merged_iterator`, whose result it confirms.
+row_census rocksdb_snapshot::census(const row_span& of) const {
+  const auto from = row_key(of.from.in, of.from.key);
+  const auto end = row_key(of.end.in, of.end.key);
+  auto result = row_census{};
+  if (from >= end)
+    return result;
+  auto newer = rocksdb_rows{}; // The buffers that are counted already.
+  const auto count = [&](std::string_view key, std::string_view value) {
+    if (
+      !newer.find_buffered(key).is_known
+      && rows_.row_of(value, false).version < of.version_end)
+      result.add(key, value);
+  };
+  for (std::size_t i = 0; i < rows_.buffers.size(); ++i) {
+    const auto& buffer = rows_.buffers.at(i);
+    if (!buffer.changes)
+      continue;
+    const auto entries = buffer.changes->in_order();
+    const auto behind = change_buffer::lower_bound(*entries, end);
+    for (auto at = change_buffer::lower_bound(*entries, from); at < behind; ++at) {
+      const auto* x = (*entries)[at].what;
+      if (const auto value = buffer.changes->value_of(x->key(), x, buffer.as_of).bytes)
+        count(x->key(), *value);
+    }
+    newer.buffers.at(i) = buffer;
+  }
+  if (const auto status = visit_backwards(*rows_.files, rows_.snapshot, from, end, count);
+      !status.ok())
+    rows_.give_up(status, "counting rows");
+  return result;
 }
 
 std::uint64_t rocksdb_snapshot::digest() const {

@@ -8,6 +8,7 @@
 #include "storage/model/evaluator.hpp"
 #include "storage/store/change_buffer.hpp"
 #include "storage/store/rocksdb_failure.hpp"
+#include "storage/store/rocksdb_iterator.hpp"
 
 #include <array>
 #include <cstddef>
@@ -103,7 +104,7 @@ private:
   std::array<cursor, 2> cursors_;
   std::string end_;
   rocksdb::Slice bound_;
-  std::unique_ptr<rocksdb::Iterator> stored_;
+  std::optional<checked_iterator> stored_;
   bool stored_is_at_key_ = false;
   std::string_view key_;
   std::string_view value_;
@@ -121,6 +122,7 @@ public:
   void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override;
   [[nodiscard]] std::unique_ptr<row_iterator> iterate() const override;
+  [[nodiscard]] row_census census(const row_span& of) const override;
 
   /// Hashes the rows that are equal on all replicas.
   [[nodiscard]] std::uint64_t digest() const;

@@ -13,7 +13,6 @@
 #include <system_error>
 
 #include <fmt/format.h>
-#include <rocksdb/iterator.h>
 #include <rocksdb/metadata.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
@@ -90,8 +89,25 @@ expected<std::shared_ptr<rocksdb_store>> rocksdb_store::open(
   result->open_all_files();
   return unless_unreadable([&]() -> expected<std::shared_ptr<rocksdb_store>> {
     result->expiring_spaces_ = result->expiries_.start(result->present_rows());
+    if (auto why = result->leave_sequence_zero())
+      return why;
     return result;
   });
+}
+
+// Releases up to 0.4 have given their first file the sequence number 0, which no snapshot of rows
+// may have (see `ingest_file`). A second file that overlaps it gets the number 1.
+error rocksdb_store::leave_sequence_zero() {
+  if (rows_->GetLatestSequenceNumber() > 0 || applied_.seq == lsn{0})
+    return {};
+  const auto key = own_key(own_row::applied);
+  const auto value = read_own(key);
+  if (!value)
+    return value.error();
+  put_own(key, *value);
+  publish();
+  const auto flushed = flush();
+  return flushed ? error{} : flushed.error();
 }
 
 // Flushes and merges open the files that they make, and RocksDB closes none while they fit its
@@ -106,9 +122,9 @@ void rocksdb_store::open_all_files() {
     auto how = rocksdb::ReadOptions{};
     how.fill_cache = false;
     how.max_skippable_internal_keys = 1;
-    const auto i = std::unique_ptr<rocksdb::Iterator>{rows_->NewIterator(how)};
+    auto i = checked_iterator{*rows_, how};
     for (const auto& x : tables)
-      i->Seek(x.smallestkey); // Whoever needs a row of a damaged file finds that out.
+      i.seek(x.smallestkey); // Whoever needs a row of a damaged file finds that out.
   }
   files_are_open_ = fits;
 }

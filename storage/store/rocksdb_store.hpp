@@ -106,7 +106,7 @@ private:
 class rocksdb_store final : public store {
 public:
   /// Opens the database `name` in `directory`. `options` say whether it may be created. `env` must
-  /// be `options.env`, made by `make_page_cache_env` over `make_ingestion_env`.
+  /// be `options.env`, with the layers that `rocksdb_engine` gives it.
   [[nodiscard]] static expected<std::shared_ptr<rocksdb_store>> open(
     rocksdb::Options options, std::shared_ptr<rocksdb::Env> env,
     std::shared_ptr<buffer_budget> budget, const std::string& directory,
@@ -160,6 +160,7 @@ private:
   [[nodiscard]] std::unique_ptr<rocksdb_snapshot> make_snapshot() const;
 
   [[nodiscard]] error load_first_rows();
+  [[nodiscard]] error leave_sequence_zero();
   [[nodiscard]] error load_dedup(dedup_table& out) const;
 
   /// Returns the value of one of the store's own rows in files; empty if there is none.

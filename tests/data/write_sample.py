@@ -280,7 +280,7 @@ def nodes_with_lost_records(nodes: BareNodes, writer: Writer, options: argparse.
     master = next(int(x["master"][1:]) for x in json.loads(ask(1, "shards")) if x["shard"] == 1)
     others = [x for x in nodes.numbers if x != master]
     nodes.kill(*others)
-    write(master, "lost", *(f"{{b}}lost:{i}" for i in range(10)), "{b}both")
+    write(master, "lost", *(f"{{f}}lost:{i}" for i in range(10)), "{b}both")
     nodes.kill(master)
     serve(*others)
     write(others[0], "newer", "{b}both")

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
 
 #include <algorithm>
@@ -97,7 +98,9 @@ error activation::obstacle(const entity_call& x, time_point now) const {
     return fail(
       ec::busy, describe(name_) + " is refused for a while, because it keeps failing: "
                   + last_exception_);
-  if (known_.size() >= config().waiting_max)
+  if (
+    known_.size() >= config().waiting_max
+    || buggify<"entities: the queue of calls is full">())
     return fail(ec::busy, "too many calls wait for " + describe(name_));
   return {};
 }
@@ -108,6 +111,7 @@ activation::output activation::ended(entity_result x, time_point now) {
   auto out = output{};
   auto call = *std::exchange(running_, std::nullopt);
   if (std::exchange(outdated_, false)) {
+    mark<"entities: a method ends on an outdated state">();
     waiting_.push_front({call});
   } else {
     exceptions_ = 0;
@@ -136,6 +140,7 @@ activation::output activation::threw(error why, time_point now) {
   if (std::exchange(outdated_, false)) {
     waiting_.push_front({call}); // The wrong state may be the cause.
   } else {
+    mark<"entities: a method throws">();
     last_exception_ = sentence_of(why);
     reply(out, call.id, std::move(why));
     if (is_new_exception(call.id) && ++exceptions_ >= config().exceptions_max) {
@@ -217,6 +222,7 @@ bool activation::is_erasing() const {
 }
 
 void activation::continue_erasing(output& out, time_point now) {
+  mark<"entities: an erasure needs another write">();
   sent_ = round{};
   sent_->changes = true;
   sent_->erases = true;
@@ -287,7 +293,11 @@ void activation::send_round(output& out) {
 void activation::write_round(output& out) {
   auto what = entity_write{
     copy_->version, copy_->bytes, sent_->rows, std::exchange(sent_->messages, {}), {}};
-  const auto terms = reply_terms{surroundings_->wall_ms(), config()};
+  auto terms = reply_terms{surroundings_->wall_ms(), config()};
+  for (const auto& x : sent_->calls)
+    if (
+      x.call.place() != reply_place::receipt) // A receipt stays as long as it is needed.
+      terms.repeated_for = std::max(terms.repeated_for, x.call.repeated_for);
   keep_replies(what, terms);
   if (!sent_->timer_rows.empty())
     what.timers = encode(copy_->timers);
@@ -325,8 +335,10 @@ void activation::keep_replies(entity_write& to, const reply_terms& terms) {
       continue;
     if (call.is_retry || !had_all_repeats) // Another attempt may have left only a row.
       to.unanswered.push_back(call.id);
-    if (!recent.add(call.id, call.answered_below, call.is_retry, text, terms))
+    if (!recent.add(call.id, call.answered_below, call.is_retry, text, terms)) {
+      mark<"entities: a reply needs a row of its own">();
       to.overflow.emplace_back(call.id, text);
+    }
   }
   to.recent = recent.encode();
   to.recent_expire_at_ms = recent.expire_at_ms(terms);
@@ -344,6 +356,7 @@ void activation::run_next(output& out, time_point now) {
   if (running_ || fetching_)
     return;
   while (!waiting_.empty() && first_is_too_late(now)) {
+    mark<"entities: a call has waited too long">();
     reply(
       out, waiting_.front().call.id,
       fail(ec::deadline_exceeded, "the call waited too long for " + describe(name_)));
@@ -369,6 +382,7 @@ bool activation::answer_instead(output& out, waiting_call& x) {
   if (x.may_be_stored)
     return false;
   if (overtakes(x.call)) {
+    mark<"messages: a message overtakes its predecessor">();
     reply(
       out, x.call.id,
       fail(
@@ -385,10 +399,12 @@ bool activation::answer_from(output& out, const recent_replies& known, waiting_c
     return false;
   const auto found = known.look_up(x.call.id);
   if (found.what == verdict::kept) {
+    mark<"entities: a retry gets a recent reply">();
     reply(out, x.call.id, std::string{found.reply});
     return true;
   }
   if (found.what == verdict::answered || x.was_executed) {
+    mark<"entities: an attempt comes after its reply was dropped">();
     reply(
       out, x.call.id,
       fail(
@@ -459,11 +475,16 @@ activation::output activation::fetched(
     if (x.call.place() == reply_place::receipt && !horizon_)
       horizon_ = state.horizon;
     if (!found->second && may_be_late(x.call, state.horizon)) {
+      mark<"messages: a receipt may have been deleted">();
       late.push_back(x.call); // Other calls do not wait for its sender's shard.
       return true;
     }
     if (!found->second)
       return answer_from(out, state.replies, x);
+    if (x.call.place() == reply_place::receipt)
+      mark<"messages: a repeat finds its receipt">();
+    else
+      mark<"entities: a retry finds the row of its reply">();
     note_stored(x.call);
     reply(out, x.call.id, std::move(*found->second));
     return true;
@@ -474,6 +495,8 @@ activation::output activation::fetched(
     copy_ = std::move(state);
     if (!copy_->version)
       copy_->life = entity_life::erased;
+    if (copy_->life == entity_life::erasing)
+      mark<"entities: an unfinished erasure is found">();
     erased_below_.clear();
     renewed_ = true;
   }
@@ -496,6 +519,8 @@ bool activation::may_be_late(const entity_call& x, const receipt_horizon& of) co
 activation::output activation::confirmed(
   const confirm& asked, const std::vector<sender_state>& states, time_point now) {
   auto out = output{};
+  if (has_element(states, sender_state::acknowledged))
+    mark<"messages: an attempt comes after its sender has finished">();
   auto state = states.begin();
   for (const auto& x : asked.calls)
     if (const auto found = *state++; found == sender_state::repeats)
@@ -519,6 +544,7 @@ activation::output activation::confirmed(
 // Calls that came later may still have time.
 activation::output activation::fetch_failed(const error& why, time_point now) {
   TROUPE_ASSERT(fetching_);
+  mark<"entities: a read of the state fails">();
   auto out = output{};
   const auto asked = *std::exchange(fetching_, std::nullopt);
   std::erase_if(waiting_, [&](const waiting_call& x) {
@@ -552,8 +578,10 @@ activation::written(std::optional<std::uint64_t> version, time_point now) {
 activation::output
 activation::checked(std::optional<std::uint64_t> version, time_point now) {
   TROUPE_ASSERT(sent_ && !sent_->changes);
-  if (version != copy_->version)
+  if (version != copy_->version) {
+    mark<"entities: a read has seen a stale state">();
     return refused(now);
+  }
   auto out = output{};
   answer_round(out);
   go_on(out, now);
@@ -577,6 +605,7 @@ activation::output activation::failed(const error& why, time_point now) {
   drop_copy();
   if (why == ec::too_large && lost.calls.size() > 1) {
     // Nothing was written. Only the call with the large change should fail.
+    mark<"entities: the calls of a large write run alone">();
     alone_ = lost.calls.size();
     run_again(std::move(lost), false);
   } else if (lost.calls.empty()) {
@@ -586,6 +615,7 @@ activation::output activation::failed(const error& why, time_point now) {
              ec::deadline_exceeded,
              describe(name_) + " is still being erased: " + sentence_of(why)));
   } else {
+    mark<"entities: a write or a check fails">();
     for (const auto& x : lost.calls)
       reply(out, x.call.id, why);
   }
@@ -606,6 +636,8 @@ const std::optional<std::string>* activation::changed_row(const std::string& key
 void activation::drop_copy() {
   copy_.reset();
   outdated_ = running_.has_value();
+  if (!ended_.calls.empty())
+    mark<"entities: later calls run again">();
   run_again(std::exchange(ended_, {}), false);
 }
 

@@ -1,3 +1,4 @@
+#include "actors/base/marks.hpp"
 #include "actors/engine/behavior.hpp"
 #include "router/actors/entities/config.hpp"
 #include "router/actors/entities/entity_host.hpp"
@@ -104,7 +105,8 @@ void receipts_state::tick() {
       own.push_back(slots);
   }
   whole_for_ = is_whole ? whole_for_ + receipts_tick : duration::zero();
-  if (own.empty() || now < sweep_at_)
+  if (
+    own.empty() || (now < sweep_at_ && !buggify<"messages: receipts are swept early">()))
     return;
   sweep_at_ = now + in_.retention / sweeps_in_retention;
   sweep_->begin(std::move(own), storage::to_wall_ms(wall));

@@ -35,7 +35,8 @@ entity_call entity_call_of(
     .after
     = kind == call_kind::message ? predecessor_in(x.attachments, x.id) : std::nullopt,
     .answered_below = std::min(x.answered_below, x.id.number),
-    .sender = sender ? std::make_shared<const sender_row>(std::move(*sender)) : nullptr};
+    .sender = sender ? std::make_shared<const sender_row>(std::move(*sender)) : nullptr,
+    .repeated_for = x.remaining};
 }
 
 std::string mark_of(const entity_name& x) {

@@ -40,6 +40,7 @@ struct entity_call {
   std::uint64_t answered_below = 0; ///< The caller's lower call numbers have all ended.
   /// The row that retries the call. Null unless the reply is a receipt.
   std::shared_ptr<const sender_row> sender{};
+  duration repeated_for{}; ///< For how long after this attempt its node may make others.
 
   /// Whether an earlier attempt may have run. Only of a plain call does one node make them all.
   [[nodiscard]] bool may_have_run() const { return is_retry || kind != call_kind::plain; }

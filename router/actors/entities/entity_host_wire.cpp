@@ -1,4 +1,5 @@
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "registry/entries.hpp"
 #include "router/actors/entities/entity_host.hpp"
 #include "router/actors/entities/entity_reply_wire.hpp"
@@ -73,6 +74,7 @@ void entity_host::take(
     with_.runtime.after(clean_period, [this] { clean_up(); });
   auto hash = has_client_key(arrived) ? hash_of_request(*request.content) : std::string{};
   if (auto* known = find_or_null(entity.asked, arrived.id)) {
+    mark<"entities: a repeat joins its running call">();
     auto& asked = *known;
     if (!hash.empty() && !asked.hash.empty() && asked.hash != hash)
       return reply_target.respond(key_reused());
@@ -190,8 +192,10 @@ void entity_host::run_timer(active_entity& in, const call_id& id) {
   const auto& due
     = static_cast<const v1::TimerCall&>(*in.asked.at(id).request.content).timer();
   auto result = entity_result{encode_reply(v1::TimerReply::default_instance())};
-  if (!is_stored(due, in.timers()))
+  if (!is_stored(due, in.timers())) {
+    mark<"timers: a timer arrives that has ended or was replaced">();
     return end_call(in, std::move(result));
+  }
   result.changes.timers.emplace(due.name(), std::nullopt);
   if (is_kind(due.name(), timer_kind::job))
     return code_.change_job(due, [this, &in, result](const error& why) {

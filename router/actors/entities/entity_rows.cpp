@@ -1,6 +1,7 @@
 #include "router/actors/entities/entity_rows.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/outgoing_message.hpp"
 #include "router/actors/timers/timer_rows.hpp"
 #include "router/data/table_key_mark.hpp"
@@ -82,6 +83,8 @@ void add_replies(
       }
       to.effects.push_back({std::move(key), std::move(value), space::app});
     }
+  if (!receipts.empty() && buggify<"messages: receipts have no retention">())
+    expire_at_ms = what.time_ms;
   if (!receipts.empty())
     to.effects.push_back(receipt_list(receipts, expire_at_ms));
   for (const auto& call : what.trimmed)

@@ -2,6 +2,7 @@
 /// entity. Idle ones are evicted after a while, or earlier if memory is short. Cost: O(1) per call.
 #pragma once
 
+#include "actors/base/marks.hpp"
 #include "actors/base/noncopyable.hpp"
 #include "actors/base/sip_hash.hpp"
 #include "actors/base/time.hpp"
@@ -56,13 +57,15 @@ public:
   void passivate(time_point now) {
     const auto& config = surroundings_.config;
     for (auto x = by_age_.begin(); x != by_age_.end();) {
-      const auto is_full = bytes_ > config.bytes_max.bytes;
+      const auto is_full
+        = bytes_ > config.bytes_max.bytes || buggify<"entities: memory is short">();
       if (now - x->moved < config.idle_after && !is_full)
         break;
       if (!x->idle(now) || (now - x->used < config.idle_after && !is_full)) {
         ++x;
         continue;
       }
+      mark<"entities: an entity leaves the memory">();
       bytes_ -= x->counted_bytes;
       by_key_.erase(x->name().key);
       x = by_age_.erase(x);

@@ -1,5 +1,6 @@
 #include "router/actors/entities/receipt_sweep.hpp"
 
+#include "actors/base/marks.hpp"
 #include "router/actors/entities/entity_rows.hpp"
 #include "router/data/messages.hpp"
 #include "storage/model/receipt_keys.hpp"
@@ -94,6 +95,8 @@ void receipt_sweep::delete_acknowledged(
         is_needed |= !x.sender.where.key.empty() || !with_.are_repeats_over();
     if (!is_needed)
       by_slot[list.at.in].push_back(list);
+    else
+      mark<"messages: a sweep keeps a receipt for its sender">();
   }
   steps_ += by_slot.size();
   for (auto& each : by_slot) {
@@ -138,8 +141,10 @@ void receipt_sweep::delete_lists(
      storage::ack_mode::quorum,
      sweep_request_time},
     [this, count = keys.size() - lists.size()](const expected<data_reply>& x) {
-      if (x && x->reply == write_done)
+      if (x && x->reply == write_done) {
+        mark<"messages: a sweep deletes receipts">();
         with_.deleted(count);
+      }
       step_ended();
     });
 }

@@ -3,6 +3,7 @@
 #include "storage/model/byte_fields.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <span>
 
 namespace troupe::router {
@@ -19,11 +20,21 @@ constexpr auto bytes_for_each_caller = std::size_t{256};
 constexpr auto short_recent_bytes = std::size_t{64};
 constexpr auto long_replies_part = std::size_t{4};
 
+// The last attempt of a call needs time to arrive, and the clocks of nodes differ.
+constexpr auto last_attempt_margin_max
+  = std::chrono::milliseconds{std::chrono::minutes{1}};
+
 std::uint64_t expiry_step_ms(const reply_terms& terms) {
-  return std::max<std::uint64_t>((terms.expire_at_ms() - terms.now_ms) / 16, 1);
+  return std::max<std::uint64_t>(terms.config.retention.count() / 16, 1);
 }
 
 } // namespace
+
+std::uint64_t reply_terms::expire_at_ms() const {
+  const auto repeats = std::chrono::ceil<std::chrono::milliseconds>(repeated_for);
+  const auto needed = repeats + std::min(repeats, last_attempt_margin_max);
+  return now_ms + static_cast<std::uint64_t>(std::max(config.retention, needed).count());
+}
 
 void recent_replies::expiry::renew(const reply_terms& terms) {
   at_ms = std::max(at_ms, terms.expire_at_ms());

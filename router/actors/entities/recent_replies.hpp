@@ -31,11 +31,11 @@ namespace troupe::router {
 struct reply_terms {
   std::uint64_t now_ms = 0; ///< Since 1970.
   const entity_config& config;
+  duration repeated_for{}; ///< For how long nodes may repeat the calls of this write.
 
-  /// When a reply of this write may be deleted.
-  [[nodiscard]] std::uint64_t expire_at_ms() const {
-    return now_ms + static_cast<std::uint64_t>(config.retention.count());
-  }
+  /// When a reply of this write may be deleted: after `entity.retention`, but never while a node
+  /// may repeat its call.
+  [[nodiscard]] std::uint64_t expire_at_ms() const;
 };
 
 class recent_replies {

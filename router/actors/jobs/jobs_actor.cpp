@@ -1,6 +1,7 @@
 #include "router/actors/jobs/jobs_actor.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "router/actors/entities/entity_options_wire.hpp"
 #include "router/actors/outbox/failed_messages.hpp"
 #include "router/actors/outbox/message_marks.hpp"
@@ -175,7 +176,8 @@ void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
   self_
     ->request(
       shards_.at(shard).reader, timeout,
-      storage::read_outbox{shard, from, page_count, page_bytes})
+      storage::read_outbox{
+        shard, from, buggify<"jobs: a page has two rows">() ? 2 : page_count, page_bytes})
     .then(
       [this, report, shard, mastership](storage::outbox_page& x) {
         report([&](shard_jobs& jobs, moment at) {
@@ -222,8 +224,10 @@ void jobs_state::find_timers(
 jobs_state::reporter jobs_state::report_to(shard_id shard) {
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
     auto* found = find_or_null(shards_, shard);
-    if (found == nullptr || found->mastership != mastership)
+    if (found == nullptr || found->mastership != mastership) {
+      mark<"jobs: an answer comes for an earlier mastership">();
       return;
+    }
     perform(shard, what(found->jobs, now()));
     plan_tick();
   };
@@ -269,7 +273,9 @@ void jobs_state::perform(shard_id shard, const shard_jobs::output& out) {
       rows_, wanted,
       [report = report_to(shard), wanted](const expected<std::optional<job_row>>& found) {
         report([&](shard_jobs& jobs, moment at) {
-          return found ? jobs.fetched(wanted, *found, at) : jobs.fetch_failed(wanted, at);
+          return found && !buggify<"jobs: a row cannot be read">()
+                   ? jobs.fetched(wanted, *found, at)
+                   : jobs.fetch_failed(wanted, at);
         });
       });
   for (const auto& x : out.requests)
@@ -283,6 +289,10 @@ void jobs_state::perform(shard_id shard, const shard_jobs::output& out) {
 void jobs_state::write(shard_id shard, const shard_jobs::write& x) {
   auto what = write_of(x.name, x.version, x.bytes, x.expires);
   what.shard = shard;
+  if (buggify<"jobs: a write times out">())
+    what.time_left = 1ms;
+  if (buggify<"jobs: a write is not executed">())
+    what.time_left = {};
   for (const auto& run : x.messages)
     std::get<storage::conditional_write>(what.what).effects.push_back(
       message_of(x.name, run, *x.spec));
@@ -311,6 +321,10 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
                                x.spec->service, x.spec->method}](const error& why) {
     const auto is_missing = why && !to.service.empty()
                             && kind_of_error(why, to) == router::delivery_error::missing;
+    if (buggify<"jobs: an answer is lost">())
+      return answer(
+        request_result::unknown,
+        fail(ec::deadline_exceeded, "the target has not answered"));
     answer(is_missing ? request_result::not_executed : result_of(why), why);
   };
   if (x.spec->action != job_action::call)

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -76,6 +77,7 @@ running_job::output running_job::written(std::uint64_t version, moment at) {
 }
 
 running_job::output running_job::refused() {
+  mark<"jobs: a write is refused">();
   writing_.reset();
   fetching_ = true;
   auto out = output{};
@@ -84,6 +86,7 @@ running_job::output running_job::refused() {
 }
 
 running_job::output running_job::write_failed(moment at) {
+  mark<"jobs: a write is in doubt">();
   writing_.reset();
   fetch_at_ = at.now + master_.config->retry_after;
   return {};
@@ -133,6 +136,7 @@ void running_job::adopt(const job_run& x, moment at, output& out) {
     ask(run, at, out);
     return;
   }
+  mark<"jobs: a master adopts a run">();
   // The clocks of two nodes are compared only if this one has just started.
   const auto silence
     = master_.vacancy.value_or(std::max(at.wall - x.began, duration::zero()));
@@ -227,6 +231,7 @@ void running_job::try_again(
   live_run& x, request_result what, std::string text, moment at) const {
   ++x.failures;
   if (what == request_result::unknown) {
+    mark<"jobs: a run is in doubt">();
     x.may_have_run = true;
     if (may_repeat(x, at))
       pause(x, at);
@@ -241,8 +246,10 @@ void running_job::try_again(
   x.what.text = std::move(text);
   if (what == request_result::failed || what_.spec.urls.size() > 1)
     x.next = at_next_server(x.what, what_.spec);
-  if (what == request_result::failed) // The target would only repeat its answer.
+  if (what == request_result::failed) { // The target would only repeat its answer.
+    mark<"jobs: a failed run gets another attempt">();
     ++x.next->attempt;
+  }
 }
 
 // -- what to do next
@@ -315,6 +322,7 @@ void running_job::take_overlapping(changes& to, wall_point since, moment at) con
     to.what.queued_until = std::chrono::ceil<std::chrono::milliseconds>(at.wall - delay_);
     return;
   }
+  mark<"jobs: a job is due while it runs">();
   auto skipped = job_run{.due = *next, .began = at.wall, .ended = at.wall};
   skipped.outcome = run_outcome::skipped;
   skipped.text = "the job was still running";

@@ -1,5 +1,7 @@
 #include "router/actors/jobs/shard_jobs.hpp"
 
+#include "actors/base/marks.hpp"
+
 #include <algorithm>
 #include <chrono>
 
@@ -47,8 +49,12 @@ shard_jobs::output shard_jobs::changed(std::vector<job_row> all, moment at) {
 void shard_jobs::keep_only(const std::function<bool(const std::string& name)>& is_here) {
   master_.vacancy.reset(); // It says nothing about the runs of another shard.
   for (auto next = jobs_.begin(); next != jobs_.end();)
-    if (const auto x = next++; !is_here(x->first))
+    if (const auto x = next++; !is_here(x->first)) {
+      mark<"jobs: a slot leaves with its jobs">();
+      if (x->second.running && x->second.running->is_changing())
+        orphans_.insert(x->first);
       forget(x);
+    }
 }
 
 void shard_jobs::take(jobs::iterator to, job_row x, moment at, output& out) {
@@ -69,6 +75,7 @@ void shard_jobs::take(jobs::iterator to, job_row x, moment at, output& out) {
     judge(to->first, *what);
     plan(to, is_ahead_at(*what, at) ? wall_point::min() : start_of(to->first, *what));
   } else if (auto when = schedule_for(to->first, *what, out)) {
+    mark<"jobs: a job is changed while it runs">();
     perform(
       to, entry.running->fetched(std::move(*what), x.version, std::move(*when), at), at,
       out);
@@ -130,6 +137,8 @@ void shard_jobs::start_due(moment at, output& out) {
 
 void shard_jobs::run(jobs::iterator x, moment at, output& out) {
   auto& [name, entry] = *x;
+  if (orphans_.contains(name))
+    return; // `end_orphan` plans it again.
   auto what = decode_job(entry.bytes);
   if (!what)
     return; // Has been reported.
@@ -230,20 +239,30 @@ shard_jobs::output shard_jobs::tell(
   return out;
 }
 
+/// Call it for each answer about a row. The job then does not run, so the answer reaches nobody.
+void shard_jobs::end_orphan(const std::string& name) {
+  if (const auto x = jobs_.find(name); orphans_.erase(name) > 0 && x != jobs_.end())
+    plan(x, wall_point::min());
+}
+
 shard_jobs::output
 shard_jobs::written(const std::string& name, std::uint64_t version, moment at) {
+  end_orphan(name);
   return tell(name, at, [&](auto& x) { return x.written(version, at); });
 }
 
 shard_jobs::output shard_jobs::refused(const std::string& name, moment at) {
+  end_orphan(name);
   return tell(name, at, [](auto& x) { return x.refused(); });
 }
 
 shard_jobs::output shard_jobs::write_failed(const std::string& name, moment at) {
+  end_orphan(name);
   return tell(name, at, [&](auto& x) { return x.write_failed(at); });
 }
 
 shard_jobs::output shard_jobs::fetch_failed(const std::string& name, moment at) {
+  end_orphan(name);
   return tell(name, at, [&](auto& x) { return x.fetch_failed(at); });
 }
 
@@ -256,10 +275,11 @@ shard_jobs::output shard_jobs::answered(
 
 shard_jobs::output
 shard_jobs::fetched(const std::string& name, std::optional<job_row> stored, moment at) {
-  auto out = output{};
+  end_orphan(name);
   const auto x = jobs_.find(name);
   if (x == jobs_.end() || !x->second.running)
-    return out;
+    return tick(at);
+  auto out = output{};
   auto what = stored ? decode_job(stored->bytes) : std::nullopt;
   auto when = what ? schedule_for(name, *what, out) : std::nullopt;
   if (when && !what->removed) {

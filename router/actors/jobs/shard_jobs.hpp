@@ -129,6 +129,7 @@ private:
   void note(jobs::iterator x, bool is_busy, time_point wake_at);
   void judge(const std::string& name, const job& x);
   void forget(jobs::iterator x);
+  void end_orphan(const std::string& name);
   [[nodiscard]] output tell(
     const std::string& name, moment at,
     const std::function<running_job::output(running_job&)>& event);
@@ -143,6 +144,9 @@ private:
   // The largest wall time minus monotonic time since all jobs were checked.
   std::optional<duration> skew_max_;
   std::map<std::string, std::string> failing_;
+  // Jobs that have left during a write or a read of their row. One that returns waits for that
+  // answer, which it would otherwise take for its own.
+  std::set<std::string> orphans_;
 };
 
 } // namespace troupe::jobs

@@ -1,6 +1,7 @@
 #include "router/actors/outbox/dispatcher_actor.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/actors/outbox/failed_messages.hpp"
@@ -27,6 +28,9 @@ static_assert(
 constexpr auto age_check_interval = duration{1s};
 
 constexpr auto split_done = std::string_view{"done"};
+
+// For `buggify`. Long enough for a sweep of receipts.
+constexpr auto late_attempt_max = duration{5s};
 
 // Time to store a call.
 constexpr auto store_deadline = duration{10s};
@@ -132,6 +136,9 @@ void dispatcher_state::on(const storage::outbox_owned& x) {
       perform(x.shard, found->queue->slots_moved(*x.slots_now, x.arrived, now()));
     return;
   }
+  if (const auto* ended = find_or_null(shards_, x.shard);
+      ended != nullptr && ended->queue->size() > 0)
+    mark<"messages: a mastership ends while messages wait">();
   shards_.erase(x.shard);
   count_messages();
   if (!x.owned)
@@ -166,7 +173,15 @@ void dispatcher_state::on(const delivery_results& x) {
   const auto at = now();
   for (const auto& [of, why] : x.all) {
     (why ? metrics_->failed : metrics_->delivered).add();
-    if (auto* queue = queue_of(of.shard, of.mastership))
+    auto* queue = queue_of(of.shard, of.mastership);
+    if (queue == nullptr)
+      mark<"messages: an answer comes for an earlier mastership">();
+    else if (buggify<"messages: an answer is lost">())
+      begin(
+        of.shard,
+        queue->failed(
+          of.row, fail(ec::deadline_exceeded, "the receiver has not answered"), at));
+    else
       begin(
         of.shard, why ? queue->failed(of.row, why, at) : queue->acknowledged(of.row, at));
   }
@@ -317,8 +332,23 @@ void dispatcher_state::deliver(shard_id shard, std::vector<outbox_queue::deliver
     if (x.follows)
       mark_predecessor(call.request.attachments, *call.request.id, previous);
     previous = *call.request.id;
+    if (x.message->to_entity)
+      maybe_repeat_late(sender_for(x.message->from).calls, call);
     sender_for(x.message->from).unsent.push_back(std::move(call));
   }
+}
+
+/// Lets `buggify` add an attempt of an earlier master, which was held up on its way.
+void dispatcher_state::maybe_repeat_late(
+  const delivery_actor& by, const delivery_call& x) {
+  const auto delay = buggify_delay<"messages: an attempt is held up">(late_attempt_max);
+  if (delay == duration::zero())
+    return;
+  auto late = delivery_calls{{x}, now() + environment_->config.deadline};
+  late.all.front().of.mastership = 0;
+  environment_->calls->context->clock->schedule(
+    caf::actor_cast<caf::strong_actor_ptr>(by), delay,
+    caf::make_message(std::move(late)));
 }
 
 void dispatcher_state::write(
@@ -327,7 +357,10 @@ void dispatcher_state::write(
   request.in = in; // Another shard may own the slot by now.
   request.what = std::move(what);
   request.mode = storage::ack_mode::quorum; // Later messages of the lane rely on it.
-  request.time_left = environment_->config.deadline;
+  request.time_left
+    = buggify<"messages: a write times out">() ? 1ms : environment_->config.deadline;
+  if (buggify<"messages: a write is not executed">())
+    request.time_left = {};
   ask_data(self_, environment_->data, std::move(request), done);
 }
 
@@ -377,13 +410,13 @@ void dispatcher_state::read(shard_id shard, const outbox_reading::page& what) {
       storage::read_outbox{
         shard,
         {what.from.in, what.from.key},
-        outbox_queue::page_count,
+        buggify<"messages: a page has two rows">() ? 2 : outbox_queue::page_count,
         outbox_queue::page_bytes,
         what.last})
     .then(
       [report](storage::outbox_page& x) {
         report([&](outbox_queue& queue, time_point at) {
-          if (x.may_lack_rows)
+          if (x.may_lack_rows || buggify<"messages: a page cannot be read">())
             return queue.page_failed(at);
           auto next = std::optional<outbox_queue::place>{};
           if (x.next)

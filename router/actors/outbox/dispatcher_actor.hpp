@@ -170,6 +170,7 @@ private:
   void end_event();
   void subscribe(storage::outbox_listener& known, const storage::outbox_listener& x);
   void deliver(shard_id shard, std::vector<outbox_queue::delivery>& all);
+  void maybe_repeat_late(const delivery_actor& by, const delivery_call& x);
   void write(slot in, storage::conditional_write what, const rows_answered& done);
   void
   remove(shard_id shard, std::vector<message_place> rows, storage::conditional_write how);

@@ -1,5 +1,6 @@
 #include "router/actors/outbox/failed_messages.hpp"
 
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/message_marks.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
 #include "router/actors/outbox/subscription.hpp"
@@ -112,6 +113,7 @@ storage::conditional_write setting_aside(
 
 storage::conditional_write
 retrying(const std::string& key, std::uint64_t version, outgoing_message what) {
+  mark<"messages: a dead letter is retried">();
   auto result = dropping(key, version);
   // A receiver remembers its refusal of a call, so the retry is another call, with another
   // key. But a call that has expired may have been executed, and must be recognised.

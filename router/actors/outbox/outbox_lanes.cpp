@@ -1,6 +1,7 @@
 #include "router/actors/outbox/outbox_lanes.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
 #include "router/actors/outbox/subscription.hpp"
 
@@ -33,8 +34,10 @@ outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
   const auto at = messages_.lower_bound(x.where);
   const auto* known
     = at != messages_.end() && at->first == x.where ? &at->second : nullptr;
-  if (known != nullptr && known->version >= x.version)
+  if (known != nullptr && known->version >= x.version) {
+    mark<"messages: a row is read again">();
     return nullptr;
+  }
   auto what = decode_message(x.bytes);
   const auto readable = what.has_value();
   auto message = std::move(what).value_or(outgoing_message{});
@@ -44,12 +47,14 @@ outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
   // The earlier row with this key is about to be forgotten.
   const auto must_wait = known != nullptr;
   if (to != nullptr && (must_wait || order >= to->missing_from)) {
+    mark<"messages: a message stays on the disk behind a gap">();
     note_missing(*to, order, now);
     return nullptr;
   }
   if (to == nullptr) {
     const auto in = x.where.in;
     if (must_wait || (wanted.ordered && reading_->may_lack_lane(in, wanted.service))) {
+      mark<"messages: a whole lane stays on the disk">();
       reading_->lane_left_on_disk(in, wanted.service, now);
       if (!reading_->is_pending(in))
         reading_->hurry(in);
@@ -133,7 +138,9 @@ outbox_lanes::changed outbox_lanes::make_room(time_point now) {
   const auto exceeds = [this](std::size_t count, std::size_t bytes) {
     return messages_.size() > 1 && (messages_.size() > count || bytes_ > bytes);
   };
-  const auto count_max = std::size_t{config_->messages_max};
+  const auto count_max = messages_.size() > 2 && buggify<"messages: memory is short">()
+                           ? 2
+                           : std::size_t{config_->messages_max};
   const auto bytes_max = std::size_t{config_->bytes_max.bytes};
   auto result = changed{};
   if (!exceeds(count_max, bytes_max))

@@ -1,6 +1,7 @@
 #include "router/actors/outbox/outbox_queue.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/failed_messages.hpp"
 #include "router/calls/entity_key.hpp"
 
@@ -81,6 +82,8 @@ outbox_queue::output outbox_queue::slots_moved(
   for (const auto& [where, x] : lanes_.messages())
     if (x.in != nullptr && !owns(where.in))
       left.push_back(x.in->name);
+  if (!left.empty())
+    mark<"messages: a slot leaves while its messages wait">();
   advance(left, now);
   return go_on(now);
 }
@@ -95,8 +98,10 @@ bool outbox_queue::owns(slot in) const {
 
 /// Its row is gone.
 void outbox_queue::forget(entry& x) {
-  if (reading_.is_reading())
+  if (reading_.is_reading()) {
+    mark<"messages: a row is deleted while a page is read">();
     gone_.insert(x.where);
+  }
   lanes_.forget(x);
 }
 
@@ -153,6 +158,7 @@ void outbox_queue::advance(lane& x, time_point now) {
   if (first.what.failure) {
     set_aside(first);
   } else if (first.order >= x.sure_below) {
+    mark<"messages: a lane waits for rows on the disk">();
     if (!reading_.is_pending(x.name.in))
       reading_.hurry(x.name.in);
   } else if (first.what.method.empty()) {
@@ -264,10 +270,12 @@ outbox_queue::failed(const place& what, const error& why, time_point now) {
   if (x.dropped) {
     finish(x);
   } else if (!x.leads && kind != delivery_error::refused) {
+    mark<"messages: a later message of a burst fails">();
     in.burst = 1; // Its predecessor may be the cause. It will lead a burst soon.
   } else if (is_hopeless(x, why, now)) {
     set_aside(x);
   } else {
+    mark<"messages: an attempt fails, and is repeated">();
     in.burst = 1;
     if (!x.what.event.empty())
       x.what.method.clear();            // Is looked up again.
@@ -297,6 +305,7 @@ bool outbox_queue::is_hopeless(entry& x, const error& why, time_point now) {
 // The lane waits for the write. Otherwise the next master could deliver the message after
 // those behind it.
 void outbox_queue::set_aside(entry& x) {
+  mark<"messages: a message is given up">();
   x.busy = true;
   ++x.in->busy;
   out_.set_aside.push_back({x.where, x.version, x.what});
@@ -352,6 +361,10 @@ outbox_queue::output outbox_queue::removed(const place& what, bool done, time_po
   auto* in = x.in;
   const auto length = config_->pause_after(++x.failures);
   x.busy = false;
+  if (!done && in == nullptr)
+    mark<"messages: a deletion is in doubt">();
+  else if (!done)
+    mark<"messages: giving up is in doubt">();
   if (done)
     forget(x);
   else if (in == nullptr)
@@ -435,6 +448,8 @@ outbox_queue::split_ended(const split& what, split_result how, time_point now) {
   --in.busy;
   if (how == split_result::failed)
     pause(in, config_->pause_after(++first.failures), now);
+  if (how == split_result::refused)
+    mark<"messages: an event is split already">();
   // After a refusal, some of the events are split already. Single attempts find out which.
   const auto are_gone = how == split_result::done
                         || (how == split_result::refused && what.events.size() == 1);

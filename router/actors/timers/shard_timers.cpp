@@ -1,5 +1,6 @@
 #include "router/actors/timers/shard_timers.hpp"
 
+#include "actors/base/marks.hpp"
 #include "router/data/messages.hpp"
 
 #include <algorithm>
@@ -20,6 +21,8 @@ std::function<void(const shard_timers::event&)> shard_timers::reporter() {
     if (const auto self = weak.lock()) {
       self->perform(what(self->queue_, self->with_.now()));
       self->with_.changed();
+    } else {
+      mark<"timers: an answer comes for an earlier mastership">();
     }
   };
 }
@@ -42,8 +45,9 @@ void shard_timers::read(const timer_queue::scan& x) {
       const auto page = reply ? storage::decode_page(reply->reply)
                               : expected<storage::row_page>{reply.error()};
       report([&](timer_queue& queue, moment at) {
-        return page ? queue.scanned(in, *page, at.now, at.wall)
-                    : queue.failed(in, at.now, at.wall);
+        return page && !buggify<"timers: a page cannot be read">()
+                 ? queue.scanned(in, *page, at.now, at.wall)
+                 : queue.failed(in, at.now, at.wall);
       });
     });
 }
@@ -53,16 +57,23 @@ void shard_timers::fire(timer_queue::write x) {
   asked.in = x.in;
   asked.what = std::move(x.what);
   asked.mode = storage::ack_mode::quorum; // The queue forgets what this write has done.
-  asked.time_left = timer_request_time;
+  asked.time_left = buggify<"timers: a firing times out">() ? std::chrono::milliseconds{1}
+                                                            : timer_request_time;
+  if (buggify<"timers: a firing is not executed">())
+    asked.time_left = {};
   with_.rows.write(
     std::move(asked),
     [this, report = reporter(), in = x.in,
      all_due_ms = std::move(x.due_ms)](const expected<data_reply>& reply) {
       report([&](timer_queue& queue, moment at) {
-        if (!reply)
+        if (!reply) {
+          mark<"timers: a firing is in doubt">();
           return queue.failed(in, at.now, at.wall);
-        if (reply->reply != write_done)
+        }
+        if (reply->reply != write_done) {
+          mark<"timers: a firing is refused">();
           return queue.refused(in, at.now, at.wall);
+        }
         const auto wall_ms = storage::to_wall_ms(at.wall);
         for (const auto due_ms : all_due_ms)
           with_.lateness.record(

@@ -1,6 +1,7 @@
 #include "router/actors/timers/timer_queue.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
 #include "router/actors/timers/timer_rows.hpp"
 #include "router/data/row_tools.hpp"
@@ -25,7 +26,7 @@ storage::row_scan scan_from(slot in, std::uint64_t due_ms) {
     .last = in,
     .prefix = std::string(1, timer_mark),
     .from = first_timer_key(due_ms),
-    .count_max = timer_page_rows,
+    .count_max = buggify<"timers: a page has one row">() ? 1 : timer_page_rows,
     .bytes_max = timer_write_bytes};
 }
 
@@ -39,10 +40,13 @@ void timer_queue::plan(slot in, std::uint64_t due_ms) {
   known = std::min(known, due_ms);
   if (!busy_.contains(in))
     order_.emplace(known, in);
+  else
+    mark<"timers: a timer is set while its slot fires">();
 }
 
 void timer_queue::keep_only(const std::function<bool(slot)>& is_here) {
-  std::erase_if(due_, [&](const auto& x) { return !is_here(x.first); });
+  if (std::erase_if(due_, [&](const auto& x) { return !is_here(x.first); }) > 0)
+    mark<"timers: a slot leaves with its timers">();
   std::erase_if(order_, [&](const auto& x) { return !is_here(x.second); });
   for (auto& [in, x] : busy_)
     x.has_left = !is_here(in);

@@ -9,6 +9,7 @@
 #include "router/redis/databases/key_walk.hpp"
 #include "router/redis/databases/keyspace_tasks.hpp"
 #include "router/redis/databases/recent_count.hpp"
+#include "storage/replica/lost_writes.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -186,12 +187,38 @@ private:
     all->state.replies.resize(requests.size());
     for (auto i = std::size_t{0}; i < requests.size(); ++i)
       ask_shard(std::move(requests[i]), [all, i](expected<data_reply> x) {
-        if (auto why = x ? error_in_reply(x->reply) : x.error())
-          all->state.why = std::move(why);
-        else
+        auto why = x ? error_in_reply(x->reply) : x.error();
+        if (!why)
           all->state.replies[i] = std::move(x->reply);
+        else if (all->state.why != ec::deadline_exceeded) // No refusal hides a doubt.
+          all->state.why = std::move(why);
         all->one_less();
       });
+    all->one_less();
+  }
+
+  /// Keeps a replay of lost records from bringing back keys that the flush cannot see.
+  void mark_flush(
+    const std::vector<storage::slot_range>& slots,
+    const std::function<void(const error&)>& done) {
+    auto places = std::map<shard_id, slot>{};
+    const auto map = in_.locator->read()->map;
+    for (const auto& x : map->ranges())
+      if (std::ranges::any_of(
+            slots, [&](const auto& y) { return y.contains(x.slots.first); }))
+        places.emplace(x.shard, x.slots.first);
+    const auto all = parts::gathering<error>::make(places.size() + 1, done);
+    const auto mark
+      = storage::conditional_write{{}, {}, std::string{storage::flush_mark}, {}};
+    for (const auto& [shard, in] : places)
+      ask_data(
+        self_, in_.client,
+        data_write_request{{}, in, mark, {}, database_request_deadline},
+        [all](const expected<data_reply>& x) {
+          if (!x)
+            all->state = x.error();
+          all->one_less();
+        });
     all->one_less();
   }
 
@@ -257,10 +284,11 @@ private:
     auto& x = std::get<keyspace_command>(work);
     auto slots = slots_of(
       x.task.client.own_shards_only ? std::optional{x.task.own_shards} : std::nullopt);
+    auto mark = [this, slots](const auto& marked) { mark_flush(slots, marked); };
     run_keyspace_task(
       std::move(x.task),
       {client_until(deadline), in_.directory->list(), std::move(slots), &cursors_,
-       in_.reply_bytes_max, random_()},
+       in_.reply_bytes_max, random_(), std::move(mark)},
       [this, done = std::move(x.done)](std::string reply) {
         done(std::move(reply));
         task_ended();

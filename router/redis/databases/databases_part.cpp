@@ -27,6 +27,8 @@ void prepare_databases(parts::environment& in) {
         "the stored list of databases cannot be used; Redis clients with a key need the catalog",
         "why", why);
   in.locator->put(directory);
+  in.locator->put(
+    weak_databases_source{[directory] { return directory->weak_databases(); }});
 }
 
 std::vector<actors::child_spec> databases_children(parts::environment& in) {

@@ -132,12 +132,22 @@ void database_directory::set_config(
 
 bool database_directory::replace(database_list x, std::uint64_t entry_version) {
   const auto guard = std::lock_guard{mutex_};
+  for (const auto& [id, place] : x.changed())
+    if (const auto weak
+        = weak_database{place.home, place.ack.value_or(storage::ack_mode::quorum)};
+        weak.ack != storage::ack_mode::quorum && !has_element(weak_, weak))
+      weak_.push_back(weak);
   if (entry_version_ && entry_version <= *entry_version_)
     return false;
   list_ = std::make_shared<database_list>(std::move(x));
   entry_version_ = entry_version;
   ++version_;
   return true;
+}
+
+std::vector<weak_database> database_directory::weak_databases() const {
+  const auto guard = std::lock_guard{mutex_};
+  return weak_;
 }
 
 void database_directory::work_goes_to(std::function<void(database_work)> worker) {

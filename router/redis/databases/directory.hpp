@@ -6,6 +6,7 @@
 /// Thread-safe; no function blocks: a worker (`databases_actor`) does the slow work.
 #pragma once
 
+#include "router/data/lost_witnesses.hpp"
 #include "router/redis/commands/port_feature.hpp"
 #include "router/redis/databases/database_list.hpp"
 
@@ -19,6 +20,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 namespace troupe::router::redis {
 
@@ -101,6 +103,9 @@ public:
   /// Replaces the list and returns true if `entry_version`, its version in the catalog, is newer.
   bool replace(database_list x, std::uint64_t entry_version);
 
+  /// Returns the databases that have had a weaker `ack` in any list since the node has started.
+  [[nodiscard]] std::vector<weak_database> weak_databases() const;
+
   /// Sets the worker. Work fails at once while there is none.
   void work_goes_to(std::function<void(database_work)> worker);
   void release() { work_goes_to({}); }
@@ -111,6 +116,7 @@ private:
   mutable std::mutex mutex_; // Guards all but `version_`.
   std::shared_ptr<const database_list> list_ = std::make_shared<database_list>();
   std::optional<std::uint64_t> entry_version_;
+  std::vector<weak_database> weak_;
   std::function<void(database_work)> worker_;
   std::atomic<std::uint64_t> version_ = 0;
 };

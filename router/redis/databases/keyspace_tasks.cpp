@@ -315,6 +315,14 @@ private:
   }
 
   void flush_spread() {
+    if (!in_.mark_flush)
+      return delete_spread_keys();
+    in_.mark_flush([self = shared_from_this()](const error& why) {
+      why ? self->give_up(why) : self->delete_spread_keys();
+    });
+  }
+
+  void delete_spread_keys() {
     keys_.place = {};
     walk(
       "*",

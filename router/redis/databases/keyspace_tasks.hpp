@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -23,6 +24,8 @@ struct task_environment {
   spread_cursors* cursors = nullptr; ///< Cache of SCAN cursors; outlives the task.
   std::size_t reply_bytes_max = 0;   ///< A larger reply to KEYS becomes an error.
   std::uint64_t seed = 0;            ///< For RANDOMKEY.
+  /// Logs `storage::flush_mark` in the shards of `slots`, and calls back. Empty without shards.
+  std::function<void(std::function<void(const error&)>)> mark_flush{};
 };
 
 /// Starts the client's command `task`. Calls `done` once, now or later, with the RESP reply.

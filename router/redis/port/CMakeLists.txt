@@ -23,6 +23,7 @@ troupe_library(NAME router_redis_port
     port_io.cpp
     pubsub_session.cpp
     reply_queue.cpp
+    shard_calls.cpp
     sentinel.cpp
     port_job.cpp
     transaction.cpp

@@ -39,8 +39,8 @@ std::string peer_of(const tcp::socket& socket) {
 resp_clients::resp_clients(
   resp_shared& shared, actors::event_loop& loop, std::uint64_t seed)
     : shared_{shared}, loop_{loop}, poller_{loop_.sockets()}, timer_{loop_.sockets()},
-      memory_timer_{loop_.sockets()}, mailbox_{std::make_shared<resp_mailbox>(
-                                        [this] { loop_.post([this] { take_mail(); }); })},
+      pause_timer_{loop_.sockets()}, mailbox_{std::make_shared<resp_mailbox>(
+                                       [this] { loop_.post([this] { take_mail(); }); })},
       calls_{shared.settings.calls, random_source{seed}}, info_{shared},
       tally_{shared.metrics} {
   poller_.charge_to(shared.environment.account);
@@ -64,7 +64,7 @@ void resp_clients::close() {
   close_connections();
   poller_.close();
   timer_.cancel();
-  memory_timer_.cancel();
+  pause_timer_.cancel();
 }
 
 void resp_clients::leave() {
@@ -121,17 +121,17 @@ void resp_clients::refuse(tcp::socket socket) {
 }
 
 // Memory is full only until the connections that were chosen for it have closed.
-void resp_clients::waits_for_memory(resp_connection& x) {
+void resp_clients::pause(resp_connection& x) {
   paused_.push_back(x.weak_from_this());
   if (paused_.size() > 1 || closed_)
     return;
-  memory_timer_.expires_after(timer_grain);
-  memory_timer_.async_wait([this](boost::system::error_code cancelled) {
+  pause_timer_.expires_after(timer_grain);
+  pause_timer_.async_wait([this](boost::system::error_code cancelled) {
     if (cancelled || closed_)
       return;
     for (const auto& each : std::exchange(paused_, {}))
       if (const auto connection = each.lock())
-        actors::contain(*connection, [&] { connection->memory_may_be_free(); });
+        actors::contain(*connection, [&] { connection->pause_ended(); });
   });
 }
 
@@ -260,11 +260,17 @@ void resp_clients::send(data_calls::dispatch& what) {
 
 void resp_clients::call(
   resp_connection& sender, const resp_call& call, data_call&& what) {
+  expect(sender, call, what);
+  // The id is not needed: `settle` finds the caller by the tag.
+  static_cast<void>(calls_.call(std::move(what), call.since, out_));
+}
+
+void resp_clients::expect(
+  resp_connection& sender, const resp_call& call, data_call& what) {
   auto [tag, added] = callers_.add();
   added = {&sender, call};
   what.tag = tag;
-  // The id is not needed: `settle` finds the caller by the tag.
-  static_cast<void>(calls_.call(std::move(what), call.since, out_));
+  what.is_paced = true;
   need_turn_end();
 }
 
@@ -272,10 +278,10 @@ void resp_clients::settle(data_calls::ending& x, time_point now) {
   const auto* found = callers_.find(x.tag);
   TROUPE_ASSERT(found != nullptr);
   const auto [sender, call] = *found;
+  if (call.is_ordered && sender->order().awaits_fence())
+    return sender->order().ended(x, now);
   callers_.erase(x.tag);
-  actors::contain(*sender, [&, to = sender, of = &call] {
-    to->settled(*of, std::move(x.outcome), now);
-  });
+  actors::contain(*sender, [&, to = sender, of = &call] { to->settled(*of, x, now); });
   if (sender->enter_settled())
     settled_.push_back(sender);
 }

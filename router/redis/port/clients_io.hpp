@@ -8,7 +8,7 @@
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_server_io.hpp"
 #include "actors/net/socket_poller_io.hpp"
-#include "router/data/calls.hpp"
+#include "router/data/call_order.hpp"
 #include "router/data/messages.hpp"
 #include "router/data/snapshot_cell.hpp"
 #include "router/redis/port/direct_reader_io.hpp"
@@ -80,12 +80,13 @@ private:
 /// What a connection needs to know when its call has ended.
 struct resp_call {
   std::uint64_t ticket = 0; ///< Identifies the command in the connection's pipeline.
-  std::uint64_t write_number = 0;     ///< Numbers the connection's writes; 0 for others.
-  time_point since;                   ///< When the call was sent.
+  time_point since;         ///< When the call was sent.
   const command_spec* spec = nullptr; ///< For statistics; may be null.
-  std::optional<slot> takes_from{};   ///< Hash slot of a write that pops values.
-  std::uint16_t inquiry_count = 0;    ///< How often its lost reply was asked for.
-  std::uint16_t command_count = 1;    ///< More than 1 for joined writes.
+  bool is_ordered = false; ///< It belongs to the `call_order` of the connection.
+  bool writes = false;
+  bool takes = false;              ///< The write pops values.
+  std::uint16_t inquiry_count = 0; ///< How often its lost reply was asked for.
+  std::uint16_t command_count = 1; ///< More than 1 for joined writes.
 };
 
 /// Owns the connections of one loop. `shared` has the settings and state common to all loops.
@@ -159,6 +160,14 @@ public:
   /// of this turn at the earliest.
   void call(resp_connection& sender, const resp_call& call, data_call&& what);
 
+  /// Like `call`, but only prepares `what`, which the connection then adds to its `call_order`.
+  void expect(resp_connection& sender, const resp_call& call, data_call& what);
+  [[nodiscard]] call_order::environment for_order() {
+    return {
+      &calls_, &out_, shared_.environment.sessions, shared_.settings.calls.request_max};
+  }
+  [[nodiscard]] bool shards_are_full() const { return calls_.is_full(); }
+
   /// Calls `flush` of the connection at the end of the turn.
   void wants_turn_end(resp_connection& x);
 
@@ -170,8 +179,8 @@ public:
     return account->memory().is_full() ? memory_pressure::full : memory_pressure::tight;
   }
 
-  /// Calls `x.memory_may_be_free` soon. For a connection that has found the memory full.
-  void waits_for_memory(resp_connection& x);
+  /// Calls `x.pause_ended` soon. For a connection that has found the memory full, or has yielded.
+  void pause(resp_connection& x);
 
   /// Reports a client that is disconnected because it does not read its replies.
   void too_slow(const client_state& client, std::size_t unread_bytes);
@@ -203,8 +212,8 @@ private:
   actors::socket_poller poller_;
   boost::asio::steady_timer timer_;
   time_point armed_ = time_point::max();
-  boost::asio::steady_timer memory_timer_;
-  std::vector<std::weak_ptr<resp_connection>> paused_; // They wait for memory.
+  boost::asio::steady_timer pause_timer_;
+  std::vector<std::weak_ptr<resp_connection>> paused_;
 
   std::shared_ptr<resp_mailbox> mailbox_;
   resp_mailbox::content mail_;

@@ -431,6 +431,11 @@ void command_runner::ended(
   std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out) {
   if (outcome.reply.starts_with('-'))
     advise_on_script_error(outcome.reply, client_);
+  // The writes of a flush are not in the connection's session, so no fence can stop them.
+  if (std::exchange(is_flushing_, false) && leaves_doubt(outcome.reply)) {
+    has_quit_ = true;
+    pubsub_.reset();
+  }
   queue_.ended(ticket, std::move(outcome), out);
   is_stalled_ = false;
   awaits_all_ = awaits_all_ && !queue_.is_idle();
@@ -547,7 +552,7 @@ void command_runner::execute_at_port(const context& c) {
   if (c.spec.kind == command_kind::cluster && client_.is_standalone()) {
     answer(error_reply("ERR This instance has cluster support disabled"), c);
   } else if (c.in.feature_of(c.spec) != nullptr) {
-    start(task_for(c), c.to, c.out);
+    execute_task(c);
   } else if (is_pubsub_command(c.spec) || c.spec.id == id::monitor) {
     execute_pubsub(c);
   } else if (c.spec.group == "transactions") {
@@ -579,6 +584,12 @@ std::function<void(task_done)> command_runner::task_for(const context& c) const 
     task.own_shards = c.in.cluster.own_shards();
   return [feature = c.in.feature_of(c.spec), task = std::move(task)](
            task_done done) mutable { feature->run(std::move(task), std::move(done)); };
+}
+
+void command_runner::execute_task(const context& c) {
+  start(task_for(c), c.to, c.out);
+  is_flushing_ = is_flush(c.spec) && overlap() != overlap_mode::all;
+  c.out.tasks.back().needs_fence = is_flushing_;
 }
 
 /// WAIT count milliseconds

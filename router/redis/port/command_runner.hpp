@@ -73,6 +73,7 @@ public:
            && !queue_.is_muted() && !pubsub_.is_monitored();
   }
   [[nodiscard]] bool has_quit() const { return has_quit_; }
+  [[nodiscard]] overlap_mode overlap() const;
 
   /// The memory of pending commands, replies and the open transaction.
   [[nodiscard]] std::size_t held_bytes() const {
@@ -119,7 +120,6 @@ private:
   void send_write(storage::command&& what, slot in, const context& c);
   [[nodiscard]] bool redirect(slot in, bool writes, const context& c);
   [[nodiscard]] bool is_redirected() const;
-  [[nodiscard]] overlap_mode overlap() const;
   [[nodiscard]] std::uint64_t next_seed() { return (client_.id << 32) + ++seed_count_; }
 
   void answer(std::string_view reply, const context& c);
@@ -143,6 +143,7 @@ private:
   [[nodiscard]] bool needs_idle_queue(const context& c) const;
   void execute_at_port(const context& c);
   [[nodiscard]] std::function<void(task_done)> task_for(const context& c) const;
+  void execute_task(const context& c);
   void execute_wait(const context& c);
   void execute_call(const context& c);
   void set_reply_mode(const context& c);
@@ -166,6 +167,7 @@ private:
   bool is_stalled_ = false; // The next command waits until another has ended.
   bool awaits_all_ = false; // It waits until all have ended.
   bool has_quit_ = false;
+  bool is_flushing_ = false; // The task under way is FLUSHDB or FLUSHALL.
 
   std::vector<std::string> held_; // A command that has not begun.
   std::size_t held_bytes_ = 0;

@@ -18,9 +18,10 @@ public:
 
   /// Reports which command is unfinished at `now`, by a number that is unique in the connection.
   /// None: there is no unfinished command, or the port does not read from the client.
-  void sees(std::optional<std::uint64_t> command, time_point now) {
+  /// `grace` extends the timeout of a new command.
+  void sees(std::optional<std::uint64_t> command, time_point now, duration grace = {}) {
     if (command && command != command_)
-      late_at_ = now + timeout_;
+      late_at_ = now + timeout_ + grace;
     command_ = command;
   }
 

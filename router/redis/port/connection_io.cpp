@@ -6,6 +6,7 @@
 #include "router/redis/port/clients_io.hpp"
 #include "router/redis/port/joined_writes.hpp"
 #include "router/redis/port/reply_queue.hpp"
+#include "router/redis/port/shard_calls.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
@@ -53,7 +54,7 @@ void count_replies(
   const auto failure = is_done ? std::string{} : reply_of(data_outcome{outcome});
   for_each_joined_reply(
     is_done ? outcome.reply : failure, call.command_count, [&](std::string_view reply) {
-      (call.write_number != 0 ? tally.write_latency : tally.read_latency).add(took);
+      (call.writes ? tally.write_latency : tally.read_latency).add(took);
       if (call.spec == nullptr)
         return;
       tally.by_command.took(*call.spec, took);
@@ -69,6 +70,7 @@ resp_connection::resp_connection(
       pipeline_{
         clients.shared().settings.pipeline, id, std::move(peer),
         with_wake(std::move(terms))},
+      order_{clients.for_order()},
       watch_{clients.shared().settings.port.command_deadline}, timer_{clients.context()} {
 }
 
@@ -85,7 +87,17 @@ void resp_connection::start(boost::asio::ip::tcp::socket socket) {
 // -- input
 
 bool resp_connection::wants_input() const {
-  return phase_ == phase::leaving || (phase_ == phase::open && pipeline_.wants_input());
+  if (phase_ != phase::open)
+    return phase_ == phase::leaving;
+  if (pipeline_.wants_input())
+    return !pipeline_.has_yielded();
+  return stream_.unsent_bytes() > 0 && pipeline_.awaits_reader() && !is_flooded()
+         && clients_.pressure() != memory_pressure::full;
+}
+
+bool resp_connection::is_flooded() const {
+  return pipeline_.awaits_reader()
+         && pipeline_.input_bytes() >= clients_.shared().settings.port.unread_max.bytes;
 }
 
 void resp_connection::readable() {
@@ -154,7 +166,8 @@ void resp_connection::read_on() {
 
 void resp_connection::take_commands() {
   note_pressure();
-  if (notice_gone_client() || !pipeline_.is_drained()) {
+  const auto rests = is_paused_ && pipeline_.has_yielded();
+  if (notice_gone_client() || (!pipeline_.is_drained() && !rests)) {
     auto rows = clients_.reader();
     resp_pipeline::output out;
     pipeline_.resume(clients_.info(rows), out);
@@ -166,12 +179,18 @@ void resp_connection::take_commands() {
 void resp_connection::note_pressure() {
   const auto pressure = clients_.pressure();
   pipeline_.pressure_is(pressure);
-  if (pressure == memory_pressure::full && !std::exchange(waits_for_memory_, true))
-    clients_.waits_for_memory(*this);
+  pipeline_.shards_are_full(clients_.shards_are_full());
+  if (pressure == memory_pressure::full)
+    take_commands_later();
 }
 
-void resp_connection::memory_may_be_free() {
-  waits_for_memory_ = false;
+void resp_connection::take_commands_later() {
+  if (!std::exchange(is_paused_, true))
+    clients_.pause(*this);
+}
+
+void resp_connection::pause_ended() {
+  is_paused_ = false;
   if (phase_ == phase::closed)
     return;
   take_commands();
@@ -195,47 +214,37 @@ void resp_connection::perform(resp_pipeline::output& out) {
     clients_.too_slow(pipeline_.client(), pipeline_.reply_bytes());
     return close();
   }
+  if (pipeline_.has_yielded())
+    take_commands_later();
   count_as_blocked(pipeline_.is_waiting());
   for (auto& x : out.calls)
     ask(std::move(x));
   for (auto& x : out.tasks)
-    x.start(reply_to(x.ticket));
+    ask(std::move(x));
   if (out.requests.empty() && out.waits.empty())
     return;
   const auto now = clients_.recent();
-  for (auto& x : out.requests)
-    ask(x, now);
+  for (std::size_t i = 0; i < out.requests.size(); ++i)
+    ask(out.requests[i], order_terms_of(out, i, pipeline_), now);
   for (const auto& x : out.waits)
     ask(x, now);
 }
 
-void resp_connection::ask(pipeline_request& x, time_point now) {
-  const auto& shared = clients_.shared();
-  auto call = resp_call{x.ticket, 0, now, x.spec};
-  auto what = data_call{std::nullopt, x.in, {}, now + shared.settings.port.deadline};
-  if (x.writes) {
-    if (!writes_)
-      writes_.emplace(shared.environment.sessions->open());
-    const auto request = writes_->begin();
-    call.write_number = request.number;
-    call.command_count = x.command_count;
-    if (x.takes)
-      call.takes_from = x.in;
-    what.what
-      = storage::data_write{request, writes_->answered_below(), std::move(x.what), x.ack};
-  } else {
-    auto read = storage::data_read{
-      shared.settings.port.reads, std::move(x.keys), std::move(x.what)};
-    if (x.for_slaves) {
-      read.level = storage::read_level::slave;
-      read.lag_max = shared.settings.port.read_lag_max;
-      what.seen = x.seen;
-      what.older_without_master = true;
-    }
-    what.what = std::move(read);
-  }
+void resp_connection::ask(pipeline_request& x, order_terms terms, time_point now) {
+  const auto call = resp_call{
+    .ticket = x.ticket,
+    .since = now,
+    .spec = x.spec,
+    .is_ordered = !x.for_slaves,
+    .writes = x.writes,
+    .takes = x.takes,
+    .command_count = x.command_count};
+  auto what = take_call(x, clients_.shared().settings.port, now);
   ++call_count_;
-  clients_.call(*this, call, std::move(what));
+  if (!call.is_ordered)
+    return clients_.call(*this, call, std::move(what));
+  clients_.expect(*this, call, what);
+  order_.add(std::move(what), terms, now);
 }
 
 // Shards get less time than the port itself has, so that their answers arrive before its
@@ -248,7 +257,7 @@ void resp_connection::ask(const pipeline_wait& x, time_point now) {
   for (const auto& [shard, at] : x.written) {
     ++call_count_;
     clients_.call(
-      *this, {x.ticket, 0, now},
+      *this, {x.ticket, now},
       {shard, slot{}, storage::data_wait{at, x.replica_count, timeout}, now + deadline});
   }
 }
@@ -260,6 +269,22 @@ void resp_connection::ask(pipeline_call x) {
     environment.call(std::move(x), done);
   else
     done(error_reply("ERR this port calls no services"));
+}
+
+// Any write waits for the fences, so an empty one takes the place of the task until then.
+void resp_connection::ask(pipeline_task x) {
+  const auto doubt = order_.any_doubt();
+  if (!x.needs_fence || !doubt)
+    return x.start(reply_to(x.ticket));
+  const auto now = clients_.recent();
+  auto what = data_call{
+    std::nullopt, *doubt, storage::data_write{{}, 0, storage::conditional_write{}, {}},
+    now + clients_.shared().settings.port.deadline};
+  ++call_count_;
+  clients_.expect(
+    *this, {.ticket = x.ticket, .since = now, .is_ordered = true, .writes = true}, what);
+  behind_fence_ = std::make_unique<pipeline_task>(std::move(x));
+  order_.add(std::move(what), {}, now);
 }
 
 task_done resp_connection::reply_to(std::uint64_t ticket) {
@@ -317,28 +342,31 @@ void resp_connection::called(std::uint64_t ticket, std::string reply) {
 }
 
 // A call that has failed before its deadline would fail again at once.
-bool resp_connection::inquire(resp_call call, time_point now) {
+bool resp_connection::inquire(
+  resp_call call, const data_calls::ending& x, time_point now) {
   const auto deadline = clients_.shared().settings.port.deadline;
   const auto waited = ++call.inquiry_count * deadline;
   if (is_closed() || now < call.since + deadline || waited >= inquiry_time_max)
     return false;
   call.since = now;
   ++call_count_;
+  const auto& session = *order_.session();
   clients_.call(
     *this, call,
-    {std::nullopt, *call.takes_from,
-     inquiry_about({writes_->client(), call.write_number}, writes_->answered_below()),
+    {std::nullopt, x.in,
+     inquiry_about({session.client(), x.request_number}, session.answered_below()),
      now + deadline});
   return true;
 }
 
 void resp_connection::settled(
-  const resp_call& call, data_outcome&& outcome, time_point now) {
+  const resp_call& call, data_calls::ending& x, time_point now) {
   --call_count_;
-  if (call.takes_from) {
+  auto& outcome = x.outcome;
+  if (call.takes) {
     if (call.inquiry_count > 0)
-      outcome = outcome_after_inquiry(std::move(outcome), *call.takes_from);
-    if (outcome.status == data_status::unknown && inquire(call, now))
+      outcome = outcome_after_inquiry(std::move(outcome), x.in);
+    if (outcome.status == data_status::unknown && inquire(call, x, now))
       return;
     taken_bytes_ += outcome.reply.size();
   }
@@ -347,11 +375,14 @@ void resp_connection::settled(
   const auto wait = waits_.find(call.ticket);
   if (wait != waits_.end())
     return settled_wait(wait, std::move(outcome));
-  if (call.write_number != 0)
-    writes_->ended(call.write_number);
+  if (call.is_ordered)
+    order_.ended(x, now);
   count_replies(clients_, call, outcome, now - call.since);
   if (phase_ == phase::closed)
     return; // Nobody would read the reply.
+  if (const auto task = std::move(behind_fence_);
+      task && outcome.status == data_status::done)
+    return ask(std::move(*task));
   resp_pipeline::output out;
   pipeline_.ended(call.ticket, std::move(outcome), out);
   perform(out);
@@ -433,14 +464,27 @@ void resp_connection::send_replies() {
   }
 }
 
+// A client that floods the port may be blocked in sending, and would then never read.
+std::optional<std::uint64_t> resp_connection::awaited_command() const {
+  if (phase_ != phase::open)
+    return std::nullopt;
+  if (is_flooded()) // The time begins anew whenever the client reads.
+    return pipeline_.taken_count() - stream_.unsent_bytes();
+  return pipeline_.unfinished_command();
+}
+
+// Closing loses popped values, so they wait for their client as long as for their shard.
+duration resp_connection::grace_time() const {
+  return is_flooded() && taken_bytes_ > 0 ? duration{inquiry_time_max} : duration{};
+}
+
 // Only one timer runs, however many commands arrive in parts.
 void resp_connection::watch_command() {
-  const auto command
-    = phase_ == phase::open ? pipeline_.unfinished_command() : std::nullopt;
+  const auto command = awaited_command();
   if (!command && !watch_.late_at())
     return;
   const auto now = clients_.now();
-  watch_.sees(command, now);
+  watch_.sees(command, now, grace_time());
   if (command && !std::exchange(reminder_due_, true))
     remind(*watch_.late_at() - now, &resp_connection::look_at_command);
 }
@@ -461,8 +505,12 @@ void resp_connection::look_at_command() {
     return;
   const auto now = clients_.now();
   // The rest of the command may have arrived since the last turn ended.
-  watch_.sees(pipeline_.unfinished_command(), now);
+  watch_.sees(awaited_command(), now, grace_time());
   if (const auto late_at = watch_.late_at(); late_at && now >= *late_at) {
+    if (is_flooded()) {
+      clients_.too_slow(pipeline_.client(), pipeline_.reply_bytes());
+      return close();
+    }
     pipeline_.give_up_command();
     clients_.gave_up_command(pipeline_.client());
   }
@@ -471,7 +519,7 @@ void resp_connection::look_at_command() {
 
 // A client that has shut down its side still gets all replies.
 bool resp_connection::done() const {
-  if (stream_.unsent_bytes() > 0 || pipeline_.has_replies() || waits_for_memory_)
+  if (stream_.unsent_bytes() > 0 || pipeline_.has_replies() || is_paused_)
     return false;
   return pipeline_.finished() || (phase_ == phase::half_closed && pipeline_.is_idle());
 }
@@ -500,8 +548,8 @@ void resp_connection::close() {
 void resp_connection::leave_if_idle() {
   if (call_count_ > 0)
     return;
-  if (writes_)
-    clients_.shared().environment.sessions->close(writes_->client());
+  if (const auto& session = order_.session())
+    clients_.shared().environment.sessions->close(session->client());
   clients_.forget(*this);
 }
 

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "actors/net/socket_stream_io.hpp"
-#include "router/data/sessions.hpp"
+#include "router/data/call_order.hpp"
 #include "router/redis/port/command_watch.hpp"
 #include "router/redis/port/pipeline.hpp"
 
@@ -44,11 +44,11 @@ public:
   void take_ahead(const port_environment& in);
 
   /// Reports the outcome of a call to a shard. Call `resume` after the last of several.
-  void settled(const resp_call& call, data_outcome&& outcome, time_point now);
+  void settled(const resp_call& call, data_calls::ending& x, time_point now);
   void resume(); ///< Continues with the commands that have waited.
 
-  /// Resumes taking commands after a wait for memory (`resp_clients::waits_for_memory`).
-  void memory_may_be_free();
+  /// Resumes taking commands after `resp_clients::pause`.
+  void pause_ended();
 
   /// Sends the replies that are ready, and reads from the socket if the pipeline allows it.
   void flush();
@@ -61,6 +61,7 @@ public:
   /// Sends a Sentinel event if the client has subscribed and uses that `set` (database namespace).
   void announce(const std::string& set, const sentinel_event& x);
 
+  [[nodiscard]] call_order& order() { return order_; }
   [[nodiscard]] bool is_closed() const { return phase_ == phase::closed; }
   [[nodiscard]] const client_state& client() const { return pipeline_.client(); }
   [[nodiscard]] client_activity activity() const { return pipeline_.activity(); }
@@ -84,17 +85,23 @@ private:
   void broken() override { close(); }
 
   [[nodiscard]] bool wants_input() const;
+  /// Whether the client sends more commands than may wait for it to read its replies.
+  [[nodiscard]] bool is_flooded() const;
+  [[nodiscard]] std::optional<std::uint64_t> awaited_command() const;
+  [[nodiscard]] duration grace_time() const;
   void received(std::string_view bytes);
   void input_ended();
 
   /// Lets the pipeline go on with its input, as far as the node's memory allows.
   void take_commands();
+  void take_commands_later();
   void note_pressure();
   void report_memory();
   void perform(resp_pipeline::output& out);
-  void ask(pipeline_request& x, time_point now);
+  void ask(pipeline_request& x, order_terms terms, time_point now);
   void ask(const pipeline_wait& x, time_point now);
   void ask(pipeline_call x);
+  void ask(pipeline_task x);
   /// Returns a function that passes a reply to `called`, from any thread.
   [[nodiscard]] task_done reply_to(std::uint64_t ticket);
   void called(std::uint64_t ticket, std::string reply);
@@ -106,7 +113,7 @@ private:
   [[nodiscard]] bool notice_gone_client();
   void count_as_blocked(bool x);
   /// Asks the shard again for the lost reply to a write. Returns false if it gives up instead.
-  [[nodiscard]] bool inquire(resp_call call, time_point now);
+  [[nodiscard]] bool inquire(resp_call call, const data_calls::ending& x, time_point now);
   void settled_wait(
     std::map<std::uint64_t, replication_wait>::iterator which, data_outcome outcome);
 
@@ -128,9 +135,10 @@ private:
   resp_clients& clients_;
   actors::socket_stream stream_;
   resp_pipeline pipeline_;
-  std::optional<write_session> writes_;             // None before the first write.
+  call_order order_;
   std::map<std::uint64_t, replication_wait> waits_; // By ticket.
-  std::size_t call_count_ = 0;                      // Under way.
+  std::unique_ptr<pipeline_task> behind_fence_;
+  std::size_t call_count_ = 0;  // Under way.
   std::size_t taken_bytes_ = 0; // Bounds the unread replies with popped values.
 
   enum class phase : std::uint8_t {
@@ -143,7 +151,7 @@ private:
   command_watch watch_;
   boost::asio::steady_timer timer_; // For `remind`.
   bool reminder_due_ = false;       // `look_at_command` is scheduled.
-  bool waits_for_memory_ = false;
+  bool is_paused_ = false;
   bool is_counted_as_blocked_ = false;
   bool in_flushing_ = false;
   bool in_settled_ = false;

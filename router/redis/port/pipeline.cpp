@@ -14,6 +14,9 @@ constexpr std::size_t kept_argument_count_max = 1'024;
 /// What a connection may have under way while memory is tight, beside one command.
 constexpr std::size_t tight_bytes_max = std::size_t{64} << 10;
 
+/// Only input that has piled up behind unread replies has so many commands.
+constexpr std::uint64_t taken_at_once_max = 32'768;
+
 } // namespace
 
 resp_pipeline::resp_pipeline(
@@ -47,7 +50,12 @@ void resp_pipeline::resume(const port_environment& in, output& out) {
   ahead_ = {};
   is_drained_ = false;
   runner_.go_on(in, out);
+  has_yielded_ = false;
+  const auto count_before = taken_count_;
   while (may_take()) {
+    has_yielded_ = taken_count_ - count_before >= taken_at_once_max;
+    if (has_yielded_)
+      return;
     check_login(in);
     if (!take_batch(in, out) && !take_next(in, out))
       return;
@@ -164,6 +172,8 @@ bool resp_pipeline::may_take() const {
   if (
     pressure_ != memory_pressure::none
     && (pressure_ == memory_pressure::full || queue().request_bytes() + reply_bytes() + expected_reply_bytes() >= tight_bytes_max))
+    return false;
+  if (shards_are_full_ && !queue().is_idle())
     return false;
   return !is_closing() && !runner_.is_busy() && runner_.has_room();
 }

@@ -42,7 +42,6 @@ public:
     connection_terms terms = {});
 
   /// Returns a buffer for up to `bytes` of input.
-  /// @pre `wants_input()`.
   [[nodiscard]] std::span<char> space(std::size_t bytes) {
     ahead_ = {};
     return parser_.space(bytes);
@@ -108,6 +107,9 @@ public:
   /// Sets the memory pressure, which applies from the next `received` or `resume` on.
   void pressure_is(memory_pressure x) { pressure_ = x; }
 
+  /// While the node has no room for more requests to shards, one command is taken at a time.
+  void shards_are_full(bool x) { shards_are_full_ = x; }
+
   /// Frees all buffers, because the client is gone. Later reports are ignored.
   void abandon();
 
@@ -122,6 +124,22 @@ public:
 
   /// Whether to read from the socket.
   [[nodiscard]] bool wants_input() const { return may_take(); }
+
+  /// Whether only the client can make the pipeline go on, by reading replies. Many clients send all
+  /// their commands first, so the caller should go on reading, and the input waits here.
+  [[nodiscard]] bool awaits_reader() const {
+    return has_replies() && queue().is_idle() && !may_take() && !is_closing()
+           && !needs_login_;
+  }
+
+  /// Whether `resume` has left much input for a later call, so that the loop can do other work.
+  [[nodiscard]] bool has_yielded() const { return has_yielded_; }
+  [[nodiscard]] std::uint64_t taken_count() const { return taken_count_; }
+
+  /// The size of the input that has not been taken as commands.
+  [[nodiscard]] std::size_t input_bytes() const { return parser_.pending_bytes(); }
+  [[nodiscard]] bool has_writes() const { return queue().has_writes(); }
+  [[nodiscard]] overlap_mode overlap() const { return runner_.overlap(); }
 
   /// Stops taking commands, after the one that has arrived in part. Commands do not block any
   /// more. Call `resume` then.
@@ -175,9 +193,11 @@ private:
 
   parsed_commands ahead_;
   bool is_drained_ = false; // `resume` has taken all input.
+  bool has_yielded_ = false;
   std::uint64_t taken_count_ = 0;
 
   memory_pressure pressure_ = memory_pressure::none;
+  bool shards_are_full_ = false;
   bool stopping_ = false;
   // The last command to take after `stop`; counts like `taken_count_`.
   std::optional<std::uint64_t> last_command_;

@@ -58,6 +58,8 @@ struct pipeline_call {
 struct pipeline_task {
   std::uint64_t ticket = 0;
   std::function<void(task_done)> start;
+  /// It deletes keys, so no earlier write of the connection may be executed after its start.
+  bool needs_fence = false;
 };
 
 /// The pipeline appends to these lists; the connection performs them.

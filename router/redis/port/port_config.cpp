@@ -84,7 +84,8 @@ const std::vector<config_key>& resp_port_config::keys() {
       "unread_max", &c::unread_max, {kib(64), gib(64)},
       "Size of the unread replies after which a client is disconnected. It bounds the "
       "memory that a client can cost by sending commands without reading their replies. "
-      "Replies to pops, scripts and transactions do not count.")
+      "Replies to pops, scripts and transactions do not count. As many bytes of commands "
+      "may wait behind unread replies.")
       .with_alias("door.unread_max"),
     key(
       "keepalive", &c::keepalive, {1s, 24h},

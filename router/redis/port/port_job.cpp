@@ -213,6 +213,8 @@ public:
   void answered(std::string reply) override {
     reply_bytes_ += reply.size();
     if (todo_.front() != the_record) {
+      if (is_flush(*what_.commands()[todo_.front()].spec) && leaves_doubt(reply))
+        failure_ = reply; // It could delete what the further steps write.
       replies_[todo_.front()] = std::move(reply);
     } else if (const auto all = elements_of_reply(reply);
                all && all->size() == sent_.size()) {

@@ -39,8 +39,10 @@ void reply_queue::send(
   added.to = actual(to);
   added.in = x.in;
   added.bytes = bytes_of_request(x);
-  if (x.for_slaves)
+  if (x.for_slaves) {
     added.repeat = std::make_unique<pipeline_request>(x);
+    ++slave_read_count_;
+  }
   (x.writes ? write_replies_ : read_replies_).asked();
   write_count_ += x.writes ? 1 : 0;
   order_.began(what, x.in);
@@ -112,6 +114,8 @@ bool reply_queue::may_overtake(slot in, bool by_slave) const {
 bool reply_queue::must_wait(order_class what, slot in, overlap_mode mode) const {
   if (waiting_.empty())
     return false;
+  if (slave_read_count_ > 0 && what != order_class::read)
+    return true; // The slave could apply the write before it answers.
   if (const auto count = order_.count_of(what); what == order_class::take && count > 0) {
     const auto each = taken_replies_.each();
     if (each == 0 || count >= taking_count_max || (count + 1) * each > stored_bytes_max_)
@@ -193,6 +197,7 @@ void reply_queue::pass_on_answered(pipeline_output& out) {
     if (x.what)
       order_.ended(*x.what);
     write_count_ -= x.writes() ? 1 : 0;
+    slave_read_count_ -= x.repeat ? 1 : 0;
     request_bytes_ -= x.bytes;
     held_reply_bytes_ -= x.reply->size() + x.after.size();
     if (x.to == reply_route::inner)
@@ -216,7 +221,7 @@ void reply_queue::drop_ready() {
 void reply_queue::abandon() {
   first_ticket_ += waiting_.size();
   waiting_.clear();
-  request_bytes_ = held_reply_bytes_ = write_count_ = 0;
+  request_bytes_ = held_reply_bytes_ = write_count_ = slave_read_count_ = 0;
   order_ = {};
   std::string{}.swap(ready_);
   inner_.clear();

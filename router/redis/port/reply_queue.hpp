@@ -6,8 +6,8 @@
 ///
 /// After READONLY, slaves may answer reads. The client still sees all that it has written or
 /// read before: each read names the newest record that the client has seen. While writes are
-/// under way, reads go to the master behind them. If a slave's reply is older than one before
-/// it, which was on its way at the same time, the queue reads again. Rows can also be read
+/// under way, reads go to the master behind them, and a write waits for the reads at slaves.
+/// If a slave's reply is older than one before it, the queue reads again. Rows can also be read
 /// directly, without a request (`near_rows`). To keep the order, that happens only while the
 /// connection waits for no write, and for no read of the same slot.
 /// Does no I/O. Not thread-safe; each connection owns one.
@@ -181,6 +181,7 @@ private:
   std::size_t request_bytes_ = 0;           // Size of the requests in `waiting_`.
   std::size_t held_reply_bytes_ = 0;        // Size of the replies in `waiting_`.
   std::size_t write_count_ = 0;             // In `waiting_`.
+  std::size_t slave_read_count_ = 0;        // In `waiting_`.
   command_order order_;                     // Covers `waiting_`.
   reply_forecast read_replies_;             // For the reads in `waiting_`.
   reply_forecast write_replies_{0};         // For the writes; most replies are short.

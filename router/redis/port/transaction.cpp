@@ -1,6 +1,7 @@
 #include "router/redis/port/transaction.hpp"
 
 #include "router/redis/commands/command_rights.hpp"
+#include "router/redis/commands/database_commands.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/cross_slots.hpp"
 #include "router/redis/port/port_job.hpp"
@@ -53,6 +54,8 @@ std::string refusal_of_queued(const data_command& x, const client_state& client)
 bool is_keyspace_task(const command_spec& x, const port_environment& in) {
   return in.databases != nullptr && in.feature_of(x) == in.databases;
 }
+
+bool is_flush(const command_spec& x) { return x.id == flushdb_id || x.id == flushall_id; }
 
 void queued_transaction::spoil() { is_spoiled_ = is_open_; }
 

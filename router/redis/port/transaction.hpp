@@ -102,4 +102,11 @@ private:
 /// Whether the database directory answers `x` outside transactions, although masters can too.
 [[nodiscard]] bool is_keyspace_task(const command_spec& x, const port_environment& in);
 
+[[nodiscard]] bool is_flush(const command_spec& x); ///< FLUSHDB or FLUSHALL.
+
+/// Whether the command of this reply may still be executed.
+[[nodiscard]] inline bool leaves_doubt(std::string_view reply) {
+  return reply.starts_with("-UNKNOWN");
+}
+
 } // namespace troupe::router::redis

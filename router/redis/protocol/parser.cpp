@@ -92,7 +92,9 @@ std::span<char> resp_parser::space(std::size_t bytes) {
   if (needed > capacity_) {
     // Doubles the buffer, so that a large request is copied only a few times. Grows for
     // received bytes only, never for an announced length.
-    auto bound = std::max(needed, limits_.request_max.bytes + bytes);
+    auto bound = limits_.request_max.bytes + bytes;
+    if (needed > bound) // Many requests wait.
+      bound = needed + needed / 4;
     reallocate(std::min(std::max(needed, 2 * capacity_), bound));
   } else if (capacity_ / 8 > needed) {
     reallocate(needed);

@@ -4,8 +4,6 @@
 
 #include <doctest/doctest.h>
 
-using namespace troupe::router;
-
 TEST_CASE("sip_hash: gives the values of the paper's reference program") {
   const auto key = troupe::sip_key{0x0706050403020100, 0x0f0e0d0c0b0a0908};
   auto text = std::string{};

@@ -74,7 +74,7 @@ TEST_CASE("completion: actions are completed, and the names that follow them") {
     after("shard ") == words{"add", "compact", "digest", "lost", "rejoin", "transfer"});
   CHECK(after("shard transfer ") == words{"0", "1"});
   CHECK(after("shard transfer 1 n") == words{"n2", "n10"});
-  CHECK(after("shard lost ") == words{"dismiss", "list", "replay", "show"});
+  CHECK(after("shard lost ") == words{"dismiss", "export", "list", "replay", "show"});
   CHECK(after("shard lost list ") == words{"0", "1"});
   CHECK(after("jobs re") == words{"remove", "resume"});
   CHECK(after("rights unset ").empty());

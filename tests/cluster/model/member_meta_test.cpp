@@ -9,9 +9,9 @@ using namespace troupe::cluster;
 
 TEST_CASE("member_meta: text reads back, and defaults need none") {
   const auto samples = std::vector<std::pair<member_meta, std::string>>{
-    {{.resp_cluster_port = 0}, "resp_cluster=0"},
-    {{.resp_cluster_port = 64'501}, "resp_cluster=64501"},
-    {{.resp_ports = {{"", ":6400"}, {"shop", "[::1]:6380"}}},
+    {{.zone = "", .resp_cluster_port = 0}, "resp_cluster=0"},
+    {{.zone = "", .resp_cluster_port = 64'501}, "resp_cluster=64501"},
+    {{.zone = "", .resp_ports = {{"", ":6400"}, {"shop", "[::1]:6380"}}},
      "resp:=:6400 resp:shop=[::1]:6380"},
     {{}, ""},
     {{true, "", all_node_roles()}, "inject"},

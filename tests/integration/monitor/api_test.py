@@ -104,7 +104,8 @@ class Api(LocalClusterTest):
 
     def check_get_changes_nothing(self):
         slots = self.get("/api/slots")
-        self.assertEqual(self.get("/api/shard/lost/list"), {"ranges": [], "silent_nodes": []})
+        self.assertEqual(self.get("/api/shard/lost/list"),
+                         {"ranges": [], "silent_nodes": [], "failures": []})
         self.assertEqual(self.get("/api/slots/move/0-9/2?dry-run")["moves"],
                          [{"first": 0, "last": 9, "from": 1, "to": 2}])
         for dry_run in ("slots/rebalance", "slots/cancel", "rebalance"):
@@ -168,7 +169,8 @@ class Api(LocalClusterTest):
         self.assertEqual(curl(*change, *viewer)[0], 403)
         self.assertEqual(curl(*change, *app)[0], 200)
         self.assertEqual(curl(self.url("/api/shards"), *app)[0], 403)
-        self.assertEqual(self.get("/api/shard/lost/list", *viewer)["silent_nodes"], [])
+        lost = self.get("/api/shard/lost/list", *viewer)
+        self.assertEqual(lost["silent_nodes"] + lost["failures"], [])
         self.assertEqual(curl(self.url("/api/shard/lost/show/1"), *viewer)[0], 403)  # It is data.
         for order in ("drain/n1?undo", "maint/n1?end", "rebalance"):
             post = self.url(f"/api/{order}"), *JSON, *DELIBERATE, "-d", ""

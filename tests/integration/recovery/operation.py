@@ -42,7 +42,8 @@ class Replicas(Probe):
                 for shard in ask(node, "shards")], [NAMES] * (2 + self.world.cluster_number),
                "the replicas")
         expect([x for x in ask(node, "shard digest") if not x["equal"]], [], "unequal replicas")
-        expect(ask(node, "shard lost list")["silent_nodes"], [], "silent nodes")
+        lost = ask(node, "shard lost list")
+        expect(lost["silent_nodes"] + lost.get("failures", []), [], "silent or failing nodes")
 
 
 class Slots(Probe):

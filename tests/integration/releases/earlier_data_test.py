@@ -19,8 +19,8 @@ class EarlierDataTest(SampleTest):
             sorted(str(x.relative_to(SAMPLES)) for x in SAMPLES.glob("*/*.tar.xz")),
             ["0c2b9207/one-node.tar.xz", "14e2446e/receipts.tar.xz", "2ac48d97/one-node.tar.xz",
              "2d855e48/one-node.tar.xz", "357aeb56/lost-records.tar.xz", "4cff9560/messages.tar.xz",
-             "652a81e5/one-node.tar.xz", "7d9aa6a/one-node.tar.xz", "7d9aa6a/three-killed.tar.xz",
-             "a14a56d/one-node.tar.xz"])
+             "5922cd1b/lost-records.tar.xz", "652a81e5/one-node.tar.xz", "7d9aa6a/one-node.tar.xz",
+             "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
 
     def test_a_node_of_7d9aa6a_is_migrated_after_a_refused_start(self):
         nodes = self.unpack(SAMPLES / "7d9aa6a" / "one-node")
@@ -104,25 +104,35 @@ class EarlierDataTest(SampleTest):
         self.assertEqual([read("Receiver", "bob")[x] for x in ("sold", "confirmed")], [10, 10])
         self.assertEqual(self.ask(link, "outbox retry all")["count"], 2)
 
-    def test_lost_records_that_were_replayed_in_part_open(self):
-        nodes = self.unpack(SAMPLES / "357aeb56" / "lost-records", 3)
+    def open_lost_records(self, commit):
+        nodes = self.unpack(SAMPLES / commit / "lost-records", 3)
         for number in nodes.numbers:
             nodes.start(TROUPE, number, "--ack", "async")
         for number in nodes.numbers:
             nodes.wait_until_served(number)
         link = nodes.link(1)
+        wait_until(lambda: self.ask(link, "shard lost list 1")["ranges"], "the lost records")
+        return nodes, link
+
+    def test_lost_records_with_fates_open(self):
+        nodes, link = self.open_lost_records("5922cd1b")
+        [lost] = self.ask(link, "shard lost show 1")["ranges"]
+        self.assertEqual([x["verdict"] for x in lost["records"]].count("has_run"), 10)
+        self.check_contents(link, nodes.resp(1))
+
+    def test_lost_records_that_were_replayed_in_part_open(self):
+        nodes, link = self.open_lost_records("357aeb56")
 
         def replay():
             result = self.ask(link, "shard lost replay 1")
             return result["written"], result["changed"], len(list(self.folder.rglob("*.done")))
 
-        wait_until(lambda: self.ask(link, "shard lost list 1")["ranges"], "the lost records")
         self.assertEqual(replay(), (0, 1, 10))
         self.check_contents(link, nodes.resp(1))
         with Connection(nodes.resp(1)) as client:
-            client.command("DEL", "{b}both")  # Lets the last record be written.
-            self.assertEqual(replay(), (1, 0, 0))
-            self.assertEqual(client.command("GET", "{b}both"), "lost")
+            client.command("DEL", "{b}both")  # An absent key is not an unchanged one.
+            self.assertEqual(replay(), (0, 1, 10))
+            self.assertIsNone(client.command("GET", "{b}both"))
 
     def test_a_backup_of_format_1_is_restored(self):
         self.restore("0c2b9207")

@@ -5,14 +5,17 @@ troupe_script_test(slot_moves_test 3 30 LONG FOLDERS storage router/data router/
 troupe_script_test(kill_all_test 3 12 FOLDERS storage)
 troupe_script_test(durable_write_test 2 20 FOLDERS storage)
 troupe_script_test(damaged_replicas_test 1 35 LONG FOLDERS storage)
+troupe_script_test(flipped_bits_test 1 45 LONG FOLDERS storage router/backups apps/backup)
 troupe_script_test(lost_data_test 1 110 LONG
   FOLDERS storage cluster/link cluster/founding apps/node)
 troupe_script_test(lost_records_test 1 6 FOLDERS storage router/data)
+troupe_script_test(safe_replay_test 1 70 FOLDERS storage router/data router/actors/entities)
 troupe_script_test(resync_test 2 18 FOLDERS storage)
 
 troupe_script_case(slot_moves_test test_status_shows_a_move_until_it_ends 8)
 
 troupe_script_form(damaged_replicas_test 1 65)
+troupe_script_form(flipped_bits_test 1 400)
 troupe_script_form(kill_all_test ALONE 35)
 troupe_script_form(lost_data_test 1 160)
 troupe_script_form(resync_test 4 90)

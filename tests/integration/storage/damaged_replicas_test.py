@@ -14,22 +14,12 @@ from pathlib import Path
 
 from integration.lib import (LONG, Connection, LocalClusterTest, RespError, environment, main,
                              troupe, wait_until)
+from integration.storage.table_files import flip
 
 KEYS = 400
 SETTINGS = environment(
     TROUPE_STORAGE_SCRUB_INTERVAL="1 min" if LONG else "3s", TROUPE_STORAGE_FLUSH_AFTER="500ms")
 VALUE = "a value that can be found in the files " * 8
-
-
-def flip(path, offset):
-    """Flips a bit, as a failing disk does."""
-    with open(path, "r+b") as file:
-        file.seek(offset)
-        byte = file.read(1)[0]
-        file.seek(offset)
-        file.write(bytes([byte ^ 4]))
-        file.flush()
-        os.fsync(file.fileno())
 
 
 class DamagedReplicasTest(LocalClusterTest):

@@ -1,8 +1,10 @@
 """What a failed master had alone is kept, and can be written again."""
 
+import base64
 import json
 import os
 import sys
+from pathlib import Path
 
 from integration.backups.backed_up import send_all
 from integration.lib import TROUPE, Connection, LocalClusterTest, main, troupe, wait_until
@@ -69,6 +71,9 @@ class LostRecordsTest(LocalClusterTest):
         self.start(master)
         wait_until(lambda: (self.ask(others[0], "shard lost list") or {}).get("ranges"),
                    "the lost records are listed")
+        for action in "list", "show", "export", "replay", "dismiss":
+            typo = troupe("shell", "--connect", others[0]["link"], "-c", f"shard lost {action} 99")
+            self.assertIn("no shard 99", typo.stderr)
         listed = self.ask(others[0], "shard lost list 1")["ranges"]
         self.assertEqual([(x["node"], x["rows"]) for x in listed], [(name, [])])
         shown = self.ask(others[0], "shard lost show 1")["ranges"]
@@ -95,6 +100,20 @@ class LostRecordsTest(LocalClusterTest):
             for i in range(5):
                 self.assertEqual(client.command("GET", f"lost{i}"), str(i))
             self.assertEqual(client.command("GET", "both"), "newer")
+
+        # Also the replayed records stay.
+        (file,) = self.ask(others[0], "shard lost export 1")["files"]
+        path = Path(master["data_dir"], file["path"])
+        exported = [(base64.b64decode(x["key"]), base64.b64decode(x["value"]))
+                    for line in path.read_text(encoding="utf-8").splitlines()
+                    for x in json.loads(line)["rows"]]
+        self.assertEqual((len(exported), exported[0]), (len(rows), (b"lost0", b"0")))
+        self.assertTrue(any(b"element999" in value for _, value in exported))
+
+        next(path.parent.glob("*.rec")).write_bytes(b"damaged")
+        failed = self.ask(others[0], "shard lost replay 1")
+        self.assertEqual(([x["node"] for x in failed["failures"]], failed["silent_nodes"]),
+                         ([name], []))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,6 @@
 #include "router/actors/entities/entity_rows.hpp"
 #include "router/actors/outbox/outgoing_message.hpp"
 #include "router/backups/slot_restore.hpp"
-#include "router/data/lost_replay.hpp"
 #include "router/redis/values/database.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "router/redis/values/stored_hash.hpp"
@@ -180,27 +179,6 @@ TEST_CASE_FIXTURE(
   restore();
   CHECK(present.all.at({space::keys, "eve"}) == small);
   CHECK(present.names(space::fields, family(4)).empty());
-}
-
-TEST_CASE_FIXTURE(restored_slot, "slot_restore: its lost records are replayed in full") {
-  backup.put_hash("ann", 1, "mail");
-  backup.put_hash("bob", 2, "card");
-  const auto replay = lost_replay{lsn{0}};
-  for (const auto& effects : plan()) {
-    auto record = storage::write_record{};
-    record.effects = effects;
-    auto found = std::vector<std::optional<row>>{};
-    for (const auto& x : lost_replay::rows_of(record)) {
-      auto& each = found.emplace_back(present.get(x.in, x.key));
-      if (each && !lost_replay::needs_bytes(record))
-        each->bytes.clear();
-    }
-    const auto write = replay.again(record, lsn{1}, found);
-    REQUIRE(write);
-    present.apply(write->effects);
-  }
-  CHECK(present.names(space::fields, present.family_of("ann")) == "mail;");
-  CHECK(present.names(space::fields, present.family_of("bob")) == "card;");
 }
 
 TEST_CASE_FIXTURE(

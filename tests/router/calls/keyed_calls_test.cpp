@@ -74,7 +74,9 @@ TEST_CASE("keyed_calls: their number is bounded") {
 
 TEST_CASE("keyed_calls: a client's key with another request is refused") {
   auto calls = keyed_calls{{.retention = 10s}};
-  auto first = invocation{.id = id(1), .content = "a"};
+  auto first = invocation{};
+  first.id = id(1);
+  first.content = "a";
   first.keyed = true;
   auto other = first;
   other.content = "b";

@@ -1,5 +1,6 @@
 troupe_test(RING unit
   SOURCES
+    call_order_test.cpp
     calls_model_test.cpp
     calls_refusal_test.cpp
     calls_slaves_test.cpp
@@ -7,6 +8,7 @@ troupe_test(RING unit
     catalog_access_test.cpp
     forwards_test.cpp
     lost_replay_test.cpp
+    lost_witnesses_test.cpp
     map_builder_test.cpp
     map_test.cpp
     replica_choice_test.cpp

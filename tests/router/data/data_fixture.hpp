@@ -35,6 +35,7 @@ struct map_words {
   std::set<node_id> dead;
   std::uint16_t border = 8'192; ///< The first slot of shard 2.
   std::map<shard_id, storage::position> arrivals{};
+  std::set<node_id> of_earlier_release{};
 
   [[nodiscard]] router::data_map_ptr build() const {
     auto shards = std::map<shard_id, router::shard_route>{};
@@ -42,7 +43,13 @@ struct map_words {
       shards[shard] = {epoch{route.first}, route.second, {n1, n2, n3}};
     auto nodes = std::map<node_id, router::data_node>{};
     for (const auto& id : {n1, n2, n3})
-      nodes[id] = {node_name{"n"}, incarnation{1}, {}, !dead.contains(id)};
+      nodes[id] = {
+        node_name{"n"},
+        incarnation{1},
+        {},
+        !dead.contains(id),
+        {},
+        !of_earlier_release.contains(id)};
     auto slots = storage::slot_map{
       {{{slot{0}, slot{static_cast<std::uint16_t>(border - 1)}}, s1},
        {{slot{border}, slot{16'383}}, s2}},

@@ -1,152 +1,117 @@
 #include "router/data/lost_replay.hpp"
-#include "storage/model/families.hpp"
+#include "storage/replica/lost_writes.hpp"
 #include "tests/storage/model/records.hpp"
-
-#include <optional>
-#include <string>
-#include <vector>
 
 #include <doctest/doctest.h>
 
-namespace troupe::router {
+namespace troupe::router::test {
+
 namespace {
 
-using storage::end_of_family;
-using storage::has_version;
-using storage::is_absent;
-using storage::precondition;
-using storage::row;
-using storage::row_place;
-using storage::write_record;
+/// The logs have record 9 of epoch 2 in common. Epoch 3 begins with record 10.
+struct parted_logs {
+  static storage::write_record write_to(std::uint16_t in, std::uint64_t request) {
+    auto result = storage::write_in(*storage::test::make_write(2, request))->copy();
+    result.in = slot{in};
+    return result;
+  }
 
-constexpr auto last_common = std::uint64_t{10};
-constexpr auto lost_at = lsn{12};
+  [[nodiscard]] std::string verdicts() const {
+    auto core = lost_replay{range};
+    core.set_latest(is_latest);
+    auto seq = lsn{9};
+    for (const auto& x : lost)
+      core.add({{epoch{2}, seq = seq.next()}, x});
+    if (common)
+      core.see({{*common, lsn{9}}, write_to(7, 0)});
+    seq = lsn{9};
+    for (const auto& x : since)
+      core.see({{surviving, seq = seq.next()}, x});
+    auto result = std::string{};
+    for (const auto& x : core.entries())
+      result.append(result.empty() ? "" : " ").append(to_string(core.verdict_of(x)));
+    return result;
+  }
 
-/// Rows with these versions.
-std::vector<std::optional<row>>
-versions(const std::vector<std::optional<std::uint64_t>>& all) {
-  auto result = std::vector<std::optional<row>>{};
-  for (const auto& x : all)
-    result.push_back(x ? std::optional{row{1, *x, 0, "old"}} : std::nullopt);
-  return result;
-}
-
-/// Appends "v" to the three bytes of the row "a".
-write_record patch_of(std::uint64_t base_version) {
-  auto result = write_record{};
-  result.in = slot{7};
-  result.effects = {
-    {"a", row{1, lost_at.value() + 1, 9, "v"}, storage::space::keys,
-     storage::row_patch{base_version, 3, 0}}};
-  return result;
-}
-
-write_record set(const std::vector<std::string>& keys) {
-  auto result = write_record{};
-  result.in = slot{7};
-  for (const auto& key : keys)
-    result.effects.push_back({key, row{1, lost_at.value(), 0, "v"}});
-  return result;
-}
+  storage::lost_range range{{shard_id{1}, replica_id{1}}, {epoch{2}, lsn{10}}, {}};
+  std::optional<epoch> common = epoch{2};
+  epoch surviving{3};
+  bool is_latest = true;
+  std::vector<storage::record_payload> lost{write_to(7, 1), write_to(100, 2)};
+  std::vector<storage::record_payload> since{storage::epoch_start_record{}};
+};
 
 } // namespace
 
-TEST_CASE("lost_replay: a row that nobody has changed is written again") {
-  const auto core = lost_replay{lsn{last_common}};
-  const auto write
-    = core.again(set({"a", "b"}), lost_at, versions({last_common, std::nullopt}));
-  REQUIRE(write);
-  CHECK(write->effects == set({"a", "b"}).effects);
-  REQUIRE(write->when.size() == 2);
-  // In case that somebody changes it now.
-  CHECK(write->when[0].what == decltype(precondition::what){has_version{last_common}});
-  CHECK(write->when[1].what == decltype(precondition::what){is_absent{}});
-  CHECK(write->reply != write->refusal);
+TEST_CASE_FIXTURE(parted_logs, "lost_replay: only the latest loss is replayed") {
+  is_latest = false;
+  CHECK(verdicts() == "superseded superseded");
 }
 
-TEST_CASE("lost_replay: one changed row keeps the whole record back") {
-  const auto core = lost_replay{lsn{last_common}};
-  CHECK(!core.again(set({"a", "b"}), lost_at, versions({3, last_common + 1})));
+TEST_CASE_FIXTURE(parted_logs, "lost_replay: any later write keeps its slot back") {
+  CHECK(verdicts() == "replayable replayable");
+  auto later = write_to(7, 3);
+  SUBCASE("it has deleted the key") { later.effects.at(0).value.reset(); }
+  SUBCASE("it has found nothing to delete") { later.effects.clear(); }
+  SUBCASE("the lost command may have read its key") { later.effects.at(0).key = "other"; }
+  since.emplace_back(later);
+  CHECK(verdicts() == "changed replayable");
 }
 
-TEST_CASE("lost_replay: a family does not go on behind a record that was left out") {
-  auto core = lost_replay{lsn{last_common}};
-  auto later = set({"list", "page"});
-  later.effects[1].space = storage::space::fields;
-  core.left_out(set({"changed", "other"}));
-  CHECK(core.again(later, lost_at, versions({3, 3})));
-  core.left_out(set({"changed", "list"}));
-  CHECK(!core.again(later, lost_at, versions({3, 3})));
-  CHECK(core.again(set({"list"}), lost_at, versions({3}))); // A whole value.
+TEST_CASE_FIXTURE(parted_logs, "lost_replay: a lost flush keeps all slots back") {
+  auto mark = write_to(0, 3);
+  mark.effects.clear();
+  mark.reply = storage::flush_mark;
+  lost.emplace_back(mark);
+  CHECK(verdicts() == "entangled entangled no_data");
 }
 
-TEST_CASE("lost_replay: no part of a deleted collection comes back") {
-  const auto core = lost_replay{lsn{last_common}};
-  const auto owner = row{storage::owner_row, 3, 0, "family-2 head"};
-  const auto absent = std::nullopt;
-  auto record = set({"hash", "family-2 field"});
-  record.effects[0].value = row{owner.type, lost_at.value(), 0, owner.bytes};
-  record.effects[1].space = storage::space::fields;
-  CHECK(lost_replay::needs_bytes(record));
-  CHECK(core.again(record, lost_at, {owner, absent}));
-  CHECK(!core.again(record, lost_at, {absent, absent}));
-  SUBCASE("but one that the record has created") {
-    record.effects[1].key = storage::last_family_key;
-    CHECK(core.again(record, lost_at, {absent, absent}));
-    CHECK(core.again(record, lost_at, {absent, row{0, 3, 0, "family-1"}}));
-    CHECK(!core.again(record, lost_at, {absent, row{0, 3, 0, "family-2"}}));
+TEST_CASE_FIXTURE(parted_logs, "lost_replay: a slot that has moved is kept back") {
+  since.emplace_back(storage::test::some_page());
+  CHECK(verdicts() == "changed replayable");
+}
+
+TEST_CASE_FIXTURE(
+  parted_logs, "lost_replay: a request that has run since is not needed") {
+  since.push_back(lost.at(1));
+  CHECK(verdicts() == "replayable has_run");
+}
+
+TEST_CASE_FIXTURE(parted_logs, "lost_replay: only plain Redis writes are replayed") {
+  auto last = write_to(7, 3);
+  SUBCASE("an entity") { last.effects.push_back({"e", {}, storage::space::app}); }
+  SUBCASE("a message") { last.effects.push_back({"e", {}, storage::space::outbox}); }
+  SUBCASE("a restore") { last.reply.clear(); }
+  lost.emplace_back(last);
+  CHECK(verdicts() == "entangled replayable not_redis");
+  range.of.shard = shard_id{0};
+  CHECK(verdicts() == "not_redis not_redis not_redis");
+}
+
+TEST_CASE_FIXTURE(parted_logs, "lost_replay: a record without rows is not needed") {
+  std::get<storage::write_record>(lost.at(0)).effects.clear();
+  lost.emplace_back(storage::shard_config{});
+  lost.emplace_back(write_to(8, 3));
+  CHECK(verdicts() == "no_data replayable no_data entangled");
+}
+
+TEST_CASE_FIXTURE(parted_logs, "lost_replay: the records of a slot share a limit") {
+  auto large = write_to(7, 3);
+  large.effects.at(0).value->bytes.resize(storage::replay_bytes_max);
+  lost.emplace_back(large);
+  CHECK(verdicts() == "too_large replayable too_large");
+}
+
+TEST_CASE_FIXTURE(parted_logs, "lost_replay: without the whole log nothing is proved") {
+  SUBCASE("the log begins later") { common.reset(); }
+  SUBCASE("the replica has not caught up") { since.clear(); }
+  SUBCASE("an earlier release has replayed the first records") { common = surviving; }
+  SUBCASE("only the database has the first records") { range.is_partial = true; }
+  SUBCASE("the replica still has the lost records") {
+    surviving = epoch{2};
+    since = lost;
   }
-  SUBCASE("nor the index of a flushed database, whose owner the record lacks") {
-    record.effects[0].value->type = 1;
-    CHECK(core.again(record, lost_at, versions({absent, 3})));
-    CHECK(!core.again(record, lost_at, {absent, absent}));
-  }
-  SUBCASE("also not under a new name") {
-    record.effects[1] = {"old name", absent};
-    CHECK(core.again(record, lost_at, {absent, owner}));
-    CHECK(!core.again(record, lost_at, {absent, absent}));
-  }
+  CHECK(verdicts() == "no_history no_history");
 }
 
-TEST_CASE("lost_replay: versions count from the base of a slot that has moved") {
-  const auto core = lost_replay{lsn{last_common}};
-  auto record = set({"a"});
-  record.effects[0].value->version += 1'000;
-  CHECK(core.again(record, lost_at, versions({1'000 + last_common})));
-  CHECK(!core.again(record, lost_at, versions({1'001 + last_common})));
-}
-
-TEST_CASE("lost_replay: the next record may change a row that was written again") {
-  auto core = lost_replay{lsn{last_common}};
-  core.written(set({"a"}), 40);
-  CHECK(core.again(set({"a"}), lost_at, versions({40})));
-  CHECK(!core.again(set({"a"}), lost_at, versions({41})));
-  CHECK(!core.again(set({"b"}), lost_at, versions({40})));
-}
-
-TEST_CASE("lost_replay: a patch becomes a whole row, if its own row is there") {
-  auto core = lost_replay{lsn{last_common}};
-  const auto at = lost_at.next();
-  CHECK(lost_replay::needs_bytes(patch_of(3)));
-  CHECK(!lost_replay::needs_bytes(set({"a"})));
-  const auto write = core.again(patch_of(3), at, versions({3}));
-  REQUIRE(write);
-  CHECK(write->effects.at(0) == storage::effect{"a", row{1, at.value(), 9, "oldv"}});
-  CHECK(!core.again(patch_of(3), at, versions({std::nullopt})));
-  // It builds on a lost record that was left out.
-  CHECK(!core.again(patch_of(lost_at.value()), at, versions({3})));
-  core.written(set({"a"}), 40);
-  CHECK(core.again(patch_of(lost_at.value()), at, versions({40})));
-}
-
-TEST_CASE("lost_replay: the end of a family needs no condition of its own") {
-  const auto core = lost_replay{lsn{last_common}};
-  auto record = set({"h"});
-  record.effects.push_back(end_of_family("familyid"));
-  CHECK(lost_replay::rows_of(record) == std::vector<row_place>{{slot{7}, "h"}});
-  const auto write = core.again(record, lost_at, versions({3}));
-  REQUIRE(write);
-  CHECK(write->effects.size() == 2);
-}
-
-} // namespace troupe::router
+} // namespace troupe::router::test

@@ -57,7 +57,9 @@ TEST_CASE("slot_request: requests and replies come back as they were, and only w
     lsn{5}, {{slot{6}, space::app}, "key"}, {node_id{uuid{1, 2}}, incarnation{3}, 4}};
   const auto wanted
     = slot_export{export_kind::clients, {slot{5}, slot{9}}, cursor, 1'000};
-  for (const auto& x : std::vector<slot_request>{prepare_move{}, wanted, some_page()}) {
+  const auto census = slot_census{{cursor.row, {slot{slot_count}, {}}, 7}};
+  for (const auto& x :
+       std::vector<slot_request>{prepare_move{}, wanted, census, some_page()}) {
     const auto bytes = encode(x);
     CHECK(*decode_slot_request(bytes) == x);
     CHECK(!decode_slot_request(bytes + "x"));

@@ -84,32 +84,16 @@ TEST_CASE_FIXTURE(lost_records_fixture, "lost_records: a range is read in pieces
 }
 
 TEST_CASE_FIXTURE(
-  lost_records_fixture, "lost_records: a record that was written again is gone") {
-  lose("s/shard-1-3", {make_write(2, 9), make_write(2, 10)}, 1);
-  REQUIRE(!remove_lost_record(files, "s", one, lost_at(2, 9)));
-  CHECK(
-    all()
-    == std::vector<lost_range>{
-      {one, lost_at(2, 10), lost_at(2, 10), 1'000, false, lost_at(2, 9)}});
-  REQUIRE(!remove_lost_record(files, "s", one, lost_at(2, 10)));
-  CHECK(all().empty());
-  REQUIRE(!delete_replayed_records(files, "s", other.shard));
-  CHECK(!files.list("s/shard-1-3/lost+found")->empty());
-  REQUIRE(!delete_replayed_records(files, "s", one.shard));
-  CHECK(files.list("s/shard-1-3/lost+found")->empty());
-}
-
-TEST_CASE_FIXTURE(
-  lost_records_fixture, "lost_records: the parts of a range keep their origin") {
-  lose("s/shard-1-3", {make_write(2, 9), make_write(2, 10), make_write(3, 11)}, 1);
-  lose("s/shard-1-3", {make_write(4, 12)}, 2);
-  REQUIRE(!remove_lost_record(files, "s", one, lost_at(2, 10)));
-  CHECK(
-    all()
-    == std::vector<lost_range>{
-      {one, lost_at(2, 9), lost_at(2, 9), 0},
-      {one, lost_at(3, 11), lost_at(3, 11), 1'000, false, lost_at(2, 9)},
-      {one, lost_at(4, 12), lost_at(4, 12), 2'000}});
+  lost_records_fixture, "lost_records: a record with a fate stays, but is not missed") {
+  lose("s/shard-1-3", {make_write(2, 9), make_write(2, 10), make_write(2, 11)}, 1);
+  const auto range = all().at(0);
+  CHECK(count_missed(files, "s", range) == 3);
+  const auto fates = lost_fates{
+    {lost_at(2, 9), lost_fate::has_run}, {lost_at(2, 11), lost_fate::unacknowledged}};
+  REQUIRE(!note_lost_fates(files, "s", one, fates));
+  CHECK(*read_lost_fates(files, "s", one) == fates);
+  CHECK(all() == std::vector{range});
+  CHECK(count_missed(files, "s", range) == 1);
 }
 
 } // namespace troupe::storage::test

@@ -82,4 +82,25 @@ TEST_CASE("disk room: an order compacts a store once, whatever its garbage") {
 }
 
 } // namespace
+TEST_CASE("disk room: an order has the outcome of a compaction that began after it") {
+  auto room = disk_room{{}};
+  const auto shard = shard_id{1};
+  auto rows = std::make_shared<test::wrapped_store>();
+  room.store_changed(shard, rows, false);
+  REQUIRE(room.order_compaction(shard).size() == 1);
+  REQUIRE(room.take_store_to_compact({}) == rows);
+  CHECK(!room.outcome_of_compaction(shard).has_value());
+  REQUIRE(room.order_compaction(shard).size() == 1);
+  room.compaction_ended(*rows, {});
+  CHECK(!room.outcome_of_compaction(shard).has_value());
+  REQUIRE(room.take_store_to_compact({}) == rows);
+  auto expected = ec::corrupt;
+  SUBCASE("which fails") { room.compaction_ended(*rows, fail(ec::corrupt, "7.sst")); }
+  SUBCASE("whose replica ends") {
+    rows.reset();
+    expected = ec::wrong_state;
+  }
+  CHECK(code_of(room.outcome_of_compaction(shard).value()) == expected);
+}
+
 } // namespace troupe::storage

@@ -5,7 +5,6 @@
 #include <doctest/doctest.h>
 
 using namespace troupe;
-using namespace troupe::router;
 
 TEST_CASE("key_slot: the checksum is the one of the specification") {
   CHECK(storage::crc16("123456789") == 0x31c3);

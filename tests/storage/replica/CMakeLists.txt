@@ -8,6 +8,7 @@ troupe_test(RING unit
     full_disk_test.cpp
     group_commit_test.cpp
     log_tail_test.cpp
+    lost_writes_test.cpp
     master_test.cpp
     membership_test.cpp
     moves_test.cpp
@@ -16,6 +17,7 @@ troupe_test(RING unit
     reluctance_test.cpp
     replica_wire_test.cpp
     reply_rows_test.cpp
+    request_order_test.cpp
     rests_test.cpp
     slot_locks_test.cpp
     resync_test.cpp

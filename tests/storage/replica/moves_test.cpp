@@ -1,5 +1,6 @@
 #include "storage/replica/direct_reads.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/store/short_scans.hpp"
 #include "tests/storage/replica/replica_fixture.hpp"
 
 #include <cstdint>
@@ -255,6 +256,34 @@ TEST_CASE_FIXTURE(moving_master, "slot moves: the new owner knows replies and ve
   CHECK(
     target.store.get(slot{0}, "k")->version
     == 500 + target.answers.back().at.seq.value());
+}
+
+TEST_CASE_FIXTURE(moving_master, "slot moves: a scan that ends early yields no page") {
+  write(1, "a");
+  write(2, "b");
+  settle();
+  ask(slot_export{export_kind::rows, moving_slots, reply_to(prepare_move{}).next, 1'000});
+  const auto status_with = [&](std::size_t count) {
+    const auto rows = short_scans{store.snapshot(), count};
+    return decode_slot_reply(read_as_of(out.cold_reads.at(0), nullptr, rows).reply)
+      ->status;
+  };
+  CHECK(status_with(0) == slot_status::incomplete);
+  CHECK(status_with(1) == slot_status::incomplete);
+  CHECK(status_with(2) == slot_status::done);
+}
+
+TEST_CASE_FIXTURE(moving_master, "slot moves: a target counts what it has received") {
+  reply_to(slot_move_record{1, move_step::freeze, moving_slots});
+  reply_to(slot_move_record{1, move_step::drop, moving_slots});
+  const auto wanted = slot_census{{{slot{0}, {}}, {slot{10}, {}}, 6}};
+  CHECK(reply_to(wanted).status == slot_status::refused);
+  auto page = slot_move_record{2, move_step::receive, moving_slots};
+  page.data.rows = {{slot{3}, {{"a", row{1, 5, 0, "old"}}, {"b", row{1, 6, 0, "new"}}}}};
+  CHECK(reply_to(page).offers_census());
+  auto old = row_census{};
+  old.add(slot{3}, "a", row{1, 5, 0, "old"});
+  CHECK(reply_to(wanted).digest() == old.digest);
 }
 
 } // namespace troupe::storage::test

@@ -1,3 +1,4 @@
+#include "storage/model/store_rows.hpp"
 #include "storage/repository/repository.hpp"
 #include "storage/repository/series.hpp"
 #include "tests/storage/repository/small_repository.hpp"
@@ -134,6 +135,21 @@ TEST_CASE_FIXTURE(
   const auto why = verify_shard(one.in, list, list.shards[1]);
   REQUIRE(why == ec::corrupt);
   CHECK(sentence_of(why).starts_with("memory/" + name + " " + said));
+}
+
+TEST_CASE_FIXTURE(
+  repository_fixture, "repository: a shard without its last rows is damaged") {
+  const auto verify = [&] {
+    REQUIRE(!one.back_up(rows));
+    auto list = one.newest();
+    list.shards[1].at = {epoch{1}, lsn{9}};
+    return verify_shard(one.in, list, list.shards[1]);
+  };
+  for (const auto own : {storage::own_row::applied, storage::own_row::slots}) {
+    CHECK(verify() == ec::corrupt);
+    rows[own_key(own)] = "x";
+  }
+  CHECK(!verify());
 }
 
 TEST_CASE_FIXTURE(repository_fixture, "repository: no changed byte goes unnoticed") {

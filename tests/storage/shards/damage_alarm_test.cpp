@@ -60,7 +60,10 @@ TEST_CASE_FIXTURE(damage_alarm_fixture, "damage_alarm: records without rows rais
   const auto lose = [this](const record_ptr& x) {
     REQUIRE(!save_lost_records(files, "shards/shard-1-2", {&x, 1}));
   };
-  lose(make_record(2, 5, epoch_start_record{}));
+  lose(make_record(2, 4, epoch_start_record{}));
+  auto without_rows = std::get<write_record>(make_write(2, 5)->payload());
+  without_rows.effects.clear();
+  lose(make_record(2, 5, without_rows));
   alarm.look_for_lost_records();
   CHECK(standing->list().empty());
   SUBCASE("a write follows") { lose(make_write(2, 6)); }

@@ -43,6 +43,21 @@ TEST_CASE("data_bytes: flat requests say the same as those in Protobuf") {
   CHECK(encode(*back) == encode(sent));
 }
 
+TEST_CASE("data_bytes: both forms keep the order of requests") {
+  auto sent = flat_requests();
+  const auto order = read_order{{{node_number(7), incarnation{1}, 2}, 6}, 3, 5, 1'000};
+  std::get<data_write>(sent.requests[0].what).after = 4;
+  std::get<data_read>(sent.requests[1].what).order = order;
+  for (const auto flat : {true, false}) {
+    sent.is_flat = flat;
+    const auto back = decode_requests(encode(sent));
+    REQUIRE(back);
+    CHECK(std::get<data_write>(back->requests[0].what).after == 4);
+    CHECK(std::get<data_read>(back->requests[1].what).order == order);
+    CHECK(!std::get<data_write>(back->requests[2].what).after);
+  }
+}
+
 TEST_CASE("data_bytes: flat answers come back as they were") {
   const auto bytes = encode(flat_answers());
   CHECK(is_flat(bytes));

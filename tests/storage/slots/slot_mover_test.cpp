@@ -12,7 +12,7 @@
 namespace troupe::storage::test {
 namespace {
 
-/// A mover with a catalog, and two shards without rows that do all that they are asked.
+/// A mover with a catalog, and two shards that do all that they are asked.
 struct mover_fixture {
   slot_entries catalog{{initial_slots(2)}, 1};
   slot_mover core{mover_config{}};
@@ -21,7 +21,9 @@ struct mover_fixture {
   std::string steps;                   ///< "2 receive, 1 freeze, "
   std::optional<move_step> unanswered; ///< The shard fails at this step, once.
   std::uint32_t source_format = 0;
-  std::uint32_t format_max = 0; ///< That masters say they support.
+  std::uint32_t format_max = 0;               ///< That masters say they support.
+  slot_data rows;                             ///< Of the source.
+  std::optional<std::uint64_t> target_digest; ///< None: the target offers no census.
 
   void want(std::uint16_t last, std::uint32_t shard) {
     catalog.wanted
@@ -45,6 +47,11 @@ struct mover_fixture {
     if (const auto* wanted = std::get_if<slot_export>(&x.what);
         wanted != nullptr && wanted->target_format < source_format)
       reply = {.status = slot_status::old_format, .version_max = source_format};
+    else if (wanted != nullptr && wanted->what == export_kind::rows)
+      reply.page.data = rows;
+    reply.more = target_digest && std::holds_alternative<slot_move_record>(x.what);
+    if (std::holds_alternative<slot_census>(x.what))
+      reply.version_max = target_digest.value();
     return core.answered(reply, {epoch{1}, lsn{++answer_count}}, now);
   }
 
@@ -125,6 +132,20 @@ TEST_CASE_FIXTURE(mover_fixture, "slot_mover: it ends the move of its predecesso
     CHECK(steps == "2 own, 1 drop, ");
   }
   CHECK(!catalog.plan.move);
+}
+
+TEST_CASE_FIXTURE(mover_fixture, "slot_mover: the target confirms each page of rows") {
+  want(9, 2);
+  rows.rows = {{slot{3}, {{"a", row{1, 5, 0, "v"}}}}};
+  auto expected = std::string{"2 receive, 1 freeze, 2 receive, 2 own, 1 drop, "};
+  SUBCASE("unless it has an earlier version") {}
+  SUBCASE("with the same digest") { target_digest = census_of(rows, 6).digest; }
+  SUBCASE("or the source keeps its slots") {
+    target_digest = row_census{}.digest;
+    expected = "2 receive, 1 thaw, 2 drop, ";
+  }
+  run(core.mastership(true));
+  CHECK(steps == expected);
 }
 
 } // namespace troupe::storage::test

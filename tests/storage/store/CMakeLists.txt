@@ -12,6 +12,7 @@ troupe_test(RING integration
     faulty_file_system.cpp
     rocksdb_buffer_test.cpp
     rocksdb_faults_test.cpp
+    rocksdb_iterator_test.cpp
     rocksdb_merges_test.cpp
     rocksdb_space_test.cpp
     rocksdb_store_test.cpp

@@ -1,5 +1,6 @@
 /// The changes that a store has in memory only.
 #include "actors/base/random.hpp"
+#include "storage/model/row_census.hpp"
 #include "storage/store/memory_store.hpp"
 #include "tests/storage/store/contract.hpp"
 #include "tests/storage/store/rocksdb_world.hpp"
@@ -57,6 +58,7 @@ public:
       compare_expired(random_.below(12));
     }
     compare_rows();
+    compare_census();
   }
 
 private:
@@ -111,6 +113,18 @@ private:
       const auto [in, key] = some_place(slot_number(random_.below(mixed_slot_count)));
       REQUIRE(t_.rows().get(in, key) == model_.get(in, key));
     }
+  }
+
+  void compare_census() {
+    auto span = row_span{};
+    span.from = some_place(slot_number(random_.below(mixed_slot_count)));
+    span.end = some_place(slot_number(random_.below(mixed_slot_count)));
+    if (span.end < span.from)
+      std::swap(span.from, span.end);
+    span.version_end = random_.below(2 * count_ + 1);
+    REQUIRE(t_.rows().snapshot()->census(span) == model_.census(span));
+    if (earlier_) // The base class counts by a scan.
+      REQUIRE(earlier_->census(span) == earlier_->row_view::census(span));
   }
 
   void compare_expired(std::uint64_t wall_ms) {

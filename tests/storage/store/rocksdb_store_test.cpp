@@ -269,6 +269,16 @@ TEST_CASE("rocksdb_store: a block that rotted is never read as rows") {
   CHECK(code_of_open(t.world) == ec::corrupt);
 }
 
+TEST_CASE("rocksdb_store: damage that only a copy meets ends the store, too") {
+  auto t = flushed_store{};
+  t.world.start();
+  const auto file = file_of_rows(t.world.directory());
+  flip_a_bit(file, static_cast<std::streamoff>(std::filesystem::file_size(file) - 1));
+  REQUIRE(t.rows().get(here, "a"));
+  CHECK(!t.rows().copy_to("copy"));
+  CHECK(code_of(t.rows().apply({{make_write(1, 2)}, {}})) == ec::corrupt);
+}
+
 TEST_CASE("rocksdb_engine: a store that lost a file is damaged") {
   auto t = flushed_store{};
   auto directory = std::filesystem::path{t.world.directory()};

@@ -40,6 +40,17 @@ struct recent_fixture {
 } // namespace
 
 TEST_CASE_FIXTURE(
+  recent_fixture, "recent_replies: a reply outlives the repeats of its call") {
+  config.retention = std::chrono::seconds{2};
+  terms.repeated_for = std::chrono::milliseconds{500};
+  CHECK(terms.expire_at_ms() == terms.now_ms + 2'000);
+  terms.repeated_for = std::chrono::seconds{8};
+  CHECK(terms.expire_at_ms() == terms.now_ms + 16'000);
+  terms.repeated_for = std::chrono::hours{1};
+  CHECK(terms.expire_at_ms() == terms.now_ms + 3'660'000);
+}
+
+TEST_CASE_FIXTURE(
   recent_fixture, "recent_replies: a reply stays until its caller has all up to it") {
   CHECK(store(call_number(7), 5, "seven"));
   CHECK(store(call_number(5), 3, "five"));

@@ -26,10 +26,12 @@ struct outbox_fixture {
 
   static outbox_queue::stored_message mail(const std::string& key) {
     return {
-      place(key), encode({.service = "shop.Mail", .method = "Send", .content = key})};
+      place(key),
+      encode(outgoing_message{.service = "shop.Mail", .method = "Send", .content = key})};
   }
   static outbox_queue::stored_message event(const std::string& key) {
-    return {place(key), encode({.content = key, .event = "shop.Sold"}), 3};
+    return {
+      place(key), encode(outgoing_message{.content = key, .event = "shop.Sold"}), 3};
   }
 
   /// From one entity to the entity `to`. The keys of later ones sort before those of earlier.
@@ -162,7 +164,8 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   outbox_fixture, "outbox_queue: each attempt uses the present method of a subscriber") {
-  add({place("a"), encode({.service = "shop.Mail", .event = "shop.Sold"})});
+  add(
+    {place("a"), encode(outgoing_message{.service = "shop.Mail", .event = "shop.Sold"})});
   out = queue.subscriptions_read(std::nullopt, now); // The catalog cannot be read.
   CHECK(out.removals.empty());
   wait(100ms);
@@ -189,7 +192,7 @@ TEST_CASE_FIXTURE(
   wait(1s);
   CHECK(out.deliveries.size() == 1); // Tries it again.
   const auto probe = out.deliveries.at(0).what;
-  add({place("x"), encode({.service = "shop.Desk", .method = "Order"})});
+  add({place("x"), encode(outgoing_message{.service = "shop.Desk", .method = "Order"})});
   CHECK(delivered() == "shop.Desk.Order() ");
   out = queue.failed(probe, fail(ec::unreachable, "no"), now);
   wait(10s);

@@ -206,7 +206,10 @@ TEST_CASE_FIXTURE(
 TEST_CASE("front groups: the same authorities can have different depths") {
   auto kept = std::vector<std::shared_ptr<const tls_client>>{};
   for (const auto depth : {0U, 2U}) {
-    kept.push_back(*tls_client::of({.tls = true, .tls_verify_depth = depth}));
+    auto config = group_config{};
+    config.tls = true;
+    config.tls_verify_depth = depth;
+    kept.push_back(*tls_client::of(config));
     auto* session = kept.back()->begin("a.test", {});
     CHECK(SSL_get_verify_depth(session) == static_cast<int>(depth));
     SSL_free(session);

@@ -39,6 +39,13 @@ TEST_CASE("command_watch: each command has a time of its own") {
   CHECK_FALSE(watch.late_at());
 }
 
+TEST_CASE("command_watch: a grace time extends the timeout once") {
+  auto watch = command_watch{30s};
+  watch.sees(1, watch_start, 5min);
+  watch.sees(1, watch_start + 1min, 5min);
+  CHECK(watch.late_at() == watch_start + 5min + 30s);
+}
+
 TEST_CASE("command_watch: while the client is not read no time counts") {
   auto watch = command_watch{30s};
   watch.sees(1, watch_start);

@@ -92,6 +92,11 @@ void fake_rows::fall_silent() {
   silent_ = true;
 }
 
+void fake_rows::answer_again() {
+  auto lock = std::lock_guard{mutex_};
+  silent_ = false;
+}
+
 std::vector<storage::read_level> fake_rows::read_levels() const {
   auto lock = std::lock_guard{mutex_};
   return read_levels_;

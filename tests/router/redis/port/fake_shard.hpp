@@ -40,6 +40,7 @@ public:
 
   /// From now on it keeps what it is asked, unanswered.
   void fall_silent();
+  void answer_again();
 
   /// How many requests each message brought.
   [[nodiscard]] std::vector<std::size_t> batches() const;

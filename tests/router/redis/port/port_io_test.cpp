@@ -1,5 +1,7 @@
+#include "router/redis/databases/directory.hpp"
 #include "tests/router/redis/port/resp_port_fixture.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <numeric>
 #include <string>
@@ -79,6 +81,38 @@ TEST_CASE("resp_port: a shard that is silent until the deadline is named") {
   const auto write = std::string_view{"-UNKNOWN shard 1 did not answer in time; "
                                       "the write may be executed, now or later\r\n"};
   CHECK(client.ask("SET b 1\r\n", write) == write);
+}
+
+TEST_CASE("resp_port: no write and no flush overtakes a write in doubt") {
+  auto flush_count = std::atomic<std::size_t>{0};
+  auto databases = database_directory{};
+  databases.work_goes_to([&flush_count](const database_work& x) {
+    ++flush_count;
+    std::get<keyspace_command>(x).done("+OK\r\n");
+  });
+  auto t = resp_port_fixture{impatient(), 1, &databases};
+  t.here->fall_silent();
+  auto client = t.connect();
+  const auto doubt = std::string_view{"-UNKNOWN shard 1 did not answer in time; "
+                                      "the write may be executed, now or later\r\n"};
+  REQUIRE(client.ask("SET b 1\r\n", doubt) == doubt);
+  auto later = std::string_view{};
+  SUBCASE("a write to another shard") { later = "SET a 2\r\n"; }
+  SUBCASE("a flush") { later = "FLUSHALL\r\n"; }
+  const auto refusal
+    = std::string_view{"-TRYAGAIN shard 1 did not answer in time, and an earlier write "
+                       "of this connection may still be executed there\r\n"};
+  CHECK(client.ask(later, refusal) == refusal);
+  CHECK(t.forwards().size() + flush_count == 0);
+  t.here->answer_again();
+  // A busy machine can miss the short deadline.
+  CHECK(t.comes_true([&] {
+    auto reply = client.ask(later, "+OK\r\n");
+    while (!reply.empty() && !reply.ends_with('\n'))
+      reply += client.receive(1);
+    return reply == "+OK\r\n";
+  }));
+  CHECK(t.forwards().size() + flush_count > 0);
 }
 
 TEST_CASE("resp_port: a shard without master is named at the deadline") {

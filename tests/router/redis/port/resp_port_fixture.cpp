@@ -12,13 +12,19 @@ constexpr auto shard_here = shard_id{1};
 constexpr auto shard_elsewhere = shard_id{2};
 
 data_node node_called(std::string name, std::string resp) {
-  return {node_name{std::move(name)}, incarnation{1}, {"", std::move(resp), ""}, true};
+  return {node_name{std::move(name)},
+          incarnation{1},
+          {"", std::move(resp), ""},
+          true,
+          {},
+          true};
 }
 
 } // namespace
 
 resp_port_fixture::resp_port_fixture(
-  const resp_port_settings& settings, std::size_t loop_count)
+  const resp_port_settings& settings, std::size_t loop_count,
+  database_directory* databases)
     : loops{loop_count + 1, loop_count} {
   publish(self, other);
   auto more_loops = std::vector<actors::event_loop*>{};
@@ -35,7 +41,8 @@ resp_port_fixture::resp_port_fixture(
      .forward_to = [this](forward x) { forward_to(std::move(x)); },
      .log = {},
      .version = "0.0.0",
-     .seed = 1});
+     .seed = 1,
+     .databases = databases});
   REQUIRE(opened);
   listening = std::move(*opened);
 }

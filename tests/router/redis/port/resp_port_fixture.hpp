@@ -61,7 +61,8 @@ private:
 class resp_port_fixture {
 public:
   explicit resp_port_fixture(
-    const resp_port_settings& settings = {}, std::size_t loop_count = 1);
+    const resp_port_settings& settings = {}, std::size_t loop_count = 1,
+    database_directory* databases = nullptr);
   ~resp_port_fixture();
   resp_port_fixture(const resp_port_fixture&) = delete;
   resp_port_fixture& operator=(const resp_port_fixture&) = delete;

@@ -155,6 +155,20 @@ TEST_CASE_FIXTURE(
   CHECK(pipeline.take_replies().ends_with("*2\r\n+DONE\r\n:1\r\n"));
 }
 
+TEST_CASE_FIXTURE(served_fixture, "transaction: no write follows a flush in doubt") {
+  serve_keyspace();
+  SUBCASE("in a transaction") { receive("MULTI\r\nFLUSHALL\r\nINCR a\r\nEXEC\r\n"); }
+  SUBCASE("in a pipeline") { receive("FLUSHALL\r\nINCR a\r\n"); }
+  REQUIRE(out.tasks.size() == 1);
+  auto doubt = data_outcome{};
+  doubt.reply = "-UNKNOWN no answer\r\n";
+  pipeline.ended(out.tasks.front().ticket, std::move(doubt), out);
+  receive("INCR a\r\n");
+  CHECK(request_count() == 0);
+  CHECK(pipeline.take_replies().ends_with("-UNKNOWN no answer\r\n"));
+  CHECK(pipeline.finished());
+}
+
 TEST_CASE_FIXTURE(
   served_fixture, "transaction: a feature's refusal is one of its replies") {
   auto feature = noting_feature{{"decr"}};
