@@ -16,6 +16,9 @@ endif()
 # Each library that is loaded slows down the search for the symbols of all others.
 add_link_options(LINKER:--as-needed)
 
+# Templates and RocksDB bring much code that nothing calls.
+add_link_options(LINKER:--gc-sections)
+
 # The order is the layering: each folder may use those before it (tests/tidy/layering.py).
 # Folders between two empty lines are a group, whose sources are compiled together.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/folders.txt)

@@ -2,7 +2,7 @@
 
 # Only what an app links to is built, and nothing is installed.
 set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
-list(REMOVE_ITEM TROUPE_FOLDERS apps/mall apps/troupe)
+list(REMOVE_ITEM TROUPE_FOLDERS apps/ledger apps/mall apps/troupe)
 
 # The app's settings are meant for its own code. troupe has batches of its own, and joins them
 # into one object, which link-time optimisation does not survive.

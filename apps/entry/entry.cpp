@@ -98,7 +98,10 @@ int run(int argc, char** argv, const app& app) {
     protos_command(),
     report_command(app.name, [&app] { return own_log_files(app.name); }),
     key_command({key_ca_command(), key_list_command(), key_rotate_command()}),
-    lab::sim_command(typed, app.services, app.workload),
+    app.test_app.features.empty()
+      ? lab::sim_command(typed, app.services, app.workload)
+      : lab::sim_command(
+        typed, app.test_app.services, app.test_app.workload, app.test_app.features),
     lab::chaos_command(typed, app.workload)};
   commands.push_back(version_command(app.name));
   use_own_node_by_default(commands, app.name);

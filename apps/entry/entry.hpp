@@ -23,6 +23,14 @@ struct app {
   /// Creates the test load and its checks for the fault-testing commands `sim` and `chaos`. Empty:
   /// troupe's own load. The app's services run in both cases.
   lab::workload_maker workload{};
+
+  /// For a program without services: an app that only `sim` runs, in the seeds that focus on one of
+  /// its `features`. It tests what troupe does for apps.
+  struct {
+    std::vector<std::string> features{};
+    service_maker services{};
+    lab::workload_maker workload{};
+  } test_app{};
 };
 
 /// Runs the command that the arguments name. Errors go to stderr. Returns the exit code:

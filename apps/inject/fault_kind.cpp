@@ -78,6 +78,8 @@ constexpr auto faults = [] {
     {shard_outage, "shard_outage", "",
      "The same for a majority of one shard's replicas."},
     {set_back, "set_back", "", "A backup is taken, and the catalog is set back to it."},
+    {buggify, "buggify", "",
+     "Some places in the code delay, refuse or evict without need. Only runs with a focus have it."},
   });
 }();
 

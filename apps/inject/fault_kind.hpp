@@ -67,6 +67,7 @@ enum class fault_kind : std::uint8_t {
   majority_outage, ///< An `outage` of a majority of the machines.
   shard_outage,    ///< An `outage` of a majority of one shard's replicas.
   set_back,        ///< The cluster's metadata (shard 0) is reset to a backup.
+  buggify,         ///< Some places in the code take a legal but unusual path.
 };
 
 using fault_kinds = std::vector<fault_kind>;

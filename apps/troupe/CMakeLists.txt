@@ -1,4 +1,4 @@
-troupe_program(NAME troupe SOURCES main.cpp optimised_strings.cpp DEPS troupe::entry)
+troupe_program(NAME troupe SOURCES main.cpp optimised_strings.cpp DEPS troupe::ledger)
 
 set(fact_DESCRIPTION "runtime for stateful services on a fault-tolerant cluster")
 set(fact_LICENSE "${PROJECT_SOURCE_DIR}/LICENSE")

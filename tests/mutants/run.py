@@ -55,7 +55,7 @@ PROPERTY = re.compile(r'"(I\d+|[a-z+]+): ')
 REPORTS = re.compile(r"violat|\bmust\(")
 OUTCOMES = {"fails", "refused", "repeated", "unknown"}  # They look like properties.
 CHECK_WORDS_MAX = 7
-SECONDS_MAX = 1_200  # Of each step; 500 seeds of whole nodes take up to half of it.
+SECONDS_MAX = 2_400  # Of each step; 500 seeds of whole nodes take 600 s on an idle machine.
 
 
 class Failure(Exception):

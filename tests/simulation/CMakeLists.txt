@@ -37,8 +37,10 @@ troupe_sim_test("cores, 50 seeds" troupe 20 "${cores}"
   --cores-only --seeds 1..50 --seconds 30 --twice --jobs 1)
 foreach(program IN ITEMS troupe mall)
   troupe_sim_test("nodes of ${program}, 2 seeds" ${program} 12 "${nodes};apps/${program}"
-    --seeds 1..2 --seconds 30 --twice --jobs 1)
+    --seeds 1..2 --seconds 30 --focus none --twice --jobs 1)
 endforeach()
+troupe_sim_test("nodes, a seed of each focus" troupe 50 "${nodes};apps/ledger"
+  --seeds 1..10 --twice --jobs 1)
 
 # More of the cores. With another TROUPE_SEEDS each range is as long as it says.
 set(TROUPE_SEEDS 200 CACHE STRING "Seeds of each range of simulations")
@@ -68,12 +70,14 @@ foreach(seed_and_seconds IN ITEMS 95,30 113,30 94,60)
   list(GET seed_and_seconds 0 seed)
   list(GET seed_and_seconds 1 seconds)
   troupe_sim_test("nodes, found by seed ${seed}" troupe 5 "${nodes}"
-    --seed ${seed} --seconds ${seconds} --nodes 5)
+    --seed ${seed} --seconds ${seconds} --nodes 5 --focus none)
 endforeach()
 troupe_sim_test("nodes, disks that fail just before all faults end" troupe 50 "${nodes}"
   --seeds 1..40 --scenario "${CMAKE_CURRENT_SOURCE_DIR}/regressions/late_disk_failure.toml")
 troupe_sim_test("nodes, a rolled-back node that only one member refuses" troupe 2 "${nodes}"
-  --seed 51 --seconds 10 --faults lost_end,rollback,disk_fills,wall_jump,kill,partition)
+  --seed 51 --seconds 10 --faults lost_end,rollback,disk_fills,wall_jump,kill,partition --focus none)
+troupe_sim_test("nodes, a job that returns to its shard during a write" troupe 3 "${nodes}"
+  --seed 172 --focus jobs,storage)
 foreach(seed IN ITEMS 2000008 2000282 4000084)
   troupe_sim_test("cores, found by seed ${seed}" troupe 1 "${cores}"
     --cores-only --seed ${seed} --seconds 30)

@@ -91,6 +91,31 @@ TEST_CASE("nodes: without faults each stubborn call is executed once, and answer
   }
 }
 
+TEST_CASE("nodes: with the focus backups each run checks many cuts, and restores one") {
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    auto request = request_of(seed);
+    request.focus = {"backups"};
+    const auto result = make_nodes_simulator().run(request);
+    CHECK(first_violation(result).empty());
+    CHECK(result.counters.at("cuts checked") > 1);
+    CHECK(result.counters.at("backups restored") == 1);
+  }
+}
+
+// Not each run loses records, so the test counts those of several.
+TEST_CASE("nodes: with the focus replay lost records are written again") {
+  auto replayed = std::uint64_t{0};
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    auto request = request_of(seed);
+    request.focus = {"replay"};
+    request.fault_kinds = {fault_kind::isolate, fault_kind::halves, fault_kind::buggify};
+    const auto result = make_nodes_simulator().run(request);
+    CHECK(first_violation(result).empty());
+    replayed += result.counters.at("records replayed");
+  }
+  CHECK(replayed > 0);
+}
+
 TEST_CASE("nodes: a run that is cut short is a beginning of the whole one") {
   auto request = request_of(7);
   request.until = 5s;

@@ -31,7 +31,8 @@ extern "C" void say_seed(int) {
   auto length = std::snprintf(
     text, sizeof text, "aborted: troupe sim --cores-only --seed %d\n",
     static_cast<int>(current_seed));
-  static_cast<void>(::write(STDERR_FILENO, text, static_cast<std::size_t>(length)));
+  [[maybe_unused]] const auto written
+    = ::write(STDERR_FILENO, text, static_cast<std::size_t>(length));
   std::signal(SIGABRT, SIG_DFL);
   std::abort();
 }
@@ -72,7 +73,7 @@ TEST_CASE("replication: what should happen under all faults does") {
        {"quorum writes", "weak writes", "lease reads", "master reads", "truncations",
         "replies found again", "messages lost", "histories judged", "given up", "refused",
         "repeated: ok", "repeated: answered", "repeated: session_expired",
-        "writes gathered"})
+        "writes gathered", "short scans"})
     wanted.emplace_back(what);
   for (const auto& what : wanted)
     CHECK_MESSAGE(total[what] > 0, "never happened: ", what);

@@ -4,6 +4,7 @@ troupe_library(NAME apps_lab_check LEVEL 1
     high_water.cpp
     history.cpp
     history_file.cpp
+    ledger.cpp
     linearizability.cpp
     lists.cpp
     lost_records.cpp

@@ -469,6 +469,7 @@ sim_result run(const sim_request& request) {
   result.client_count = options.client_count;
   if (request.until == duration::zero())
     return result;
+  auto marks = mark_tally{};
   auto world = replication_world{options, request.trace};
   try {
     world.run(request.until);
@@ -476,6 +477,7 @@ sim_result run(const sim_request& request) {
     result.violations.emplace_back(x.what());
   }
   world.tell(result);
+  result.marks = marks.counts();
   return result;
 }
 

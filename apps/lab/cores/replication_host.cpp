@@ -9,6 +9,7 @@
 #include "storage/replica/direct_reads.hpp"
 #include "storage/replica/reply_rows.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/store/short_scans.hpp"
 
 #include <algorithm>
 #include <array>
@@ -297,6 +298,7 @@ void replication_host::fail_disk_after_removal(std::uint64_t changes, crash_kind
 
 void replication_host::heal() {
   hiccups_ = shortens_log_ = false;
+  short_scans_left_ = 0;
   slow_until_ = slow_apply_until_ = {};
   fail_after_removal_.reset();
   disk_.recover();
@@ -338,8 +340,9 @@ void replication_host::retire() {
 }
 
 std::optional<direct_reply> replication_host::read_directly(const read_request& x) {
-  const auto query
-    = [&](const row_view& rows) { return storage::read_rows(core_->state(), x, rows); };
+  const auto query = [&](const row_view& rows) {
+    return storage::read_rows(core_->state(), x, rows, local_now());
+  };
   auto batch = read_batch{local_now(), actors::wall_trust{}};
   auto rows = direct_rows{batch, {&reader_, x.in}, x.terms()};
   if (!rows.is_open())
@@ -624,7 +627,12 @@ void replication_host::perform_loads(std::vector<row_load> asked) {
 }
 
 void replication_host::perform_read(cold_read asked) {
-  const auto rows = std::shared_ptr<const row_view>{store().snapshot()};
+  auto rows = std::shared_ptr<const row_view>{store().snapshot()};
+  if (asked.exported && short_scans_left_ > 0 && in_.random->chance(0.2)) {
+    --short_scans_left_;
+    in_.count("short scans");
+    rows = std::make_shared<short_scans>(rows, in_.random->below(3));
+  }
   later(sync_latency(), [this, rows, asked = std::move(asked)] {
     in_.answer(read_as_of(asked, core_->state().commands, *rows));
   });

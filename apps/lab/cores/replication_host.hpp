@@ -195,6 +195,7 @@ private:
 
   time_point paused_until_;
   bool hiccups_ = false;
+  int short_scans_left_ = 1; // Each aborts a move, and most moves should get further.
   bool shortens_log_ = false;
   duration slow_sync_{};
   time_point slow_until_;

@@ -2,6 +2,8 @@ troupe_library(NAME apps_lab_plan LEVEL 1
   SOURCES
     log_damage.cpp
     fault_plan.cpp
+    focus.cpp
+    mark_tally.cpp
     memory_file.cpp
     node_usage.cpp
     run_trace.cpp

@@ -43,6 +43,8 @@ std::string to_string(const planned_fault& x) {
     result += " of " + *x.target;
   if (x.length)
     result += " for " + seconds_text(*x.length);
+  if (x.awaits_mark)
+    result += ", at a mark";
   return result;
 }
 

@@ -26,6 +26,8 @@ struct planned_fault {
   std::uint64_t seed = 0; ///< Draws what is not fixed.
   std::optional<std::string> target{}; ///< A node, "n2", or shard 1's "master:1".
   std::optional<duration> length{};    ///< Until it is undone.
+  bool awaits_mark
+    = false; ///< It strikes the node that reaches a mark, at `at` or later.
 
   bool operator==(const planned_fault&) const = default;
 };

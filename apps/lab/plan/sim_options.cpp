@@ -25,6 +25,8 @@ sim_request request_of(const sim_options& options, std::uint64_t seed) {
   result.seed = seed;
   if (options.scenario)
     result.plan = plan_of(*options.scenario, seed);
+  if (!options.rotation.empty())
+    result.focus = focus_of_seed(options.rotation, seed);
   return result;
 }
 
@@ -128,6 +130,8 @@ std::string replay_line(
     result += " --scenario " + shell_quoted(options.scenario_file);
   else
     result += " --faults " + shell_quoted(options.faults);
+  if (!options.cores_only && (options.scenario_file.empty() || !request.focus.empty()))
+    result += " --focus " + print_focus(request.focus);
   if (request.kept)
     result += " --keep-faults " + print_kept(*request.kept);
   if (request.until)

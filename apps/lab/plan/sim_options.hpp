@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::lab {
 
@@ -29,6 +30,9 @@ struct sim_options {
   std::optional<lab::scenario> scenario{}; ///< Read from `scenario_file`.
   std::string trace_file{};                ///< Empty: none.
   std::size_t job_count = 1;               ///< Seeds that run at the same time.
+  std::vector<std::string>
+    rotation{}; ///< For `focus_of_seed`. Empty: `request` has the focus.
+  bool lists_marks = false;
   bool cores_only = false;       ///< Simulate one shard's replication, not whole nodes.
   bool without_workload = false; ///< Leave out the app's own test clients.
   bool json = false;

@@ -5,6 +5,8 @@
 #pragma once
 
 #include "apps/lab/plan/fault_plan.hpp"
+#include "apps/lab/plan/focus.hpp"
+#include "apps/lab/plan/mark_tally.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -32,6 +34,7 @@ struct sim_request {
   lab::fault_kinds fault_kinds{};
   std::optional<fault_plan> plan{};            ///< Fixed faults; none: random ones.
   std::optional<std::set<std::size_t>> kept{}; ///< Fault numbers to run; none: all.
+  lab::focus focus{}; ///< Names of the simulator's `rotation`. Empty: all features.
 
   /// Stops at this time, and does not check the end. With zero, the result only has
   /// what was drawn from the seed.
@@ -56,7 +59,8 @@ struct sim_result {
   std::size_t client_count = 0;
   std::vector<std::string> last_events;          ///< The end of the trace.
   std::map<std::string, std::uint64_t> counters; ///< Other events, by name.
-  duration simulated{};                          ///< The virtual time that has passed.
+  mark_counts marks;    ///< How often each was reached, if at all.
+  duration simulated{}; ///< The virtual time that has passed.
 };
 
 struct simulator {
@@ -67,6 +71,9 @@ struct simulator {
 
   /// Returns ec::invalid_argument for a request that it cannot run. May be empty.
   std::function<error(const sim_request&)> check{};
+
+  /// The features on which seeds focus in turn. Empty: it has no focus.
+  std::vector<std::string> rotation{};
 };
 
 } // namespace troupe::lab

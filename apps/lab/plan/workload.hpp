@@ -17,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::lab {
@@ -45,6 +46,9 @@ public:
   call(const std::string& service, router::call_request what, router::call_ended done)
     = 0;
 
+  /// Whether the run concentrates on this feature, or on none.
+  [[nodiscard]] virtual bool uses(std::string_view /*feature*/) const { return true; }
+
   /// Logs a line: to the event trace under `sim`, or to a file in the run's folder under `chaos`.
   virtual void note(const std::string& kind, const std::string& what) = 0;
 };
@@ -56,6 +60,12 @@ public:
 
   /// Starts the load as the run begins. Nodes may still be starting, and faults may strike.
   virtual void start() = 0;
+
+  /// All faults have ended, and no node will restart before `done` is called. Call it when all
+  /// timers, messages and jobs that are due by now have completed. Only `sim` calls this, and
+  /// not within `group_workloads`.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep `done`.
+  virtual void await_progress(std::function<void()> done) { done(); }
 
   /// All faults have ended, and every node is ready. Finish the calls that were made, and
   /// begin nothing new.

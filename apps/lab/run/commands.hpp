@@ -7,13 +7,15 @@
 #include "apps/node/service_environment.hpp"
 
 #include <string>
+#include <vector>
 
 namespace troupe::lab {
 
 /// Returns the command `sim`, which simulates nodes with `services` in virtual time.
+/// @param features see `simulated_app`
 [[nodiscard]] apps::app_command sim_command(
   const std::string& program, const apps::service_maker& services,
-  const workload_maker& workload);
+  const workload_maker& workload, const std::vector<std::string>& features = {});
 
 /// Returns the command `chaos`, which runs the nodes as real processes.
 [[nodiscard]] apps::app_command

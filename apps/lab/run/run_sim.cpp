@@ -37,6 +37,8 @@ public:
     if (examination_failure_)
       return examination_failure_;
     const auto real = std::chrono::steady_clock::now() - begun;
+    if (options_.lists_marks)
+      print_marks(*people_, totals_);
     print_totals(*people_, totals_, std::chrono::duration_cast<duration>(real));
     if (first_failure_ && !single())
       print_first_failure(

@@ -24,6 +24,7 @@ struct sim_flags {
   std::optional<std::uint64_t> seed;
   std::optional<seed_range> seeds;
   std::optional<std::string> faults;
+  std::optional<std::string> focus;
   std::optional<std::set<std::size_t>> kept;
   std::string scenario_file;
   std::optional<std::size_t> job_count;
@@ -127,6 +128,21 @@ error take_faults(const sim_flags& x, const fault_kinds& supported, sim_options&
   return {};
 }
 
+error take_focus(const sim_flags& x, const simulator& what, sim_options& into) {
+  if (!x.focus) {
+    if (!into.scenario) // It has its own plan.
+      into.rotation = what.rotation;
+    return {};
+  }
+  if (into.cores_only)
+    return refused("--focus needs whole nodes; omit --cores-only");
+  auto wanted = parse_focus(*x.focus, what.rotation);
+  if (!wanted)
+    return refused("--focus: " + sentence_of(wanted.error()));
+  into.request.focus = std::move(*wanted);
+  return {};
+}
+
 error check_together(const sim_options& x) {
   const auto& sizes = x.request;
   if (x.cores_only && sizes.node_count && sizes.replica_count)
@@ -144,8 +160,8 @@ error check_together(const sim_options& x) {
 }
 
 expected<sim_options> options_of(
-  const sim_flags& x, const std::optional<duration>& length,
-  const fault_kinds& supported) {
+  const sim_flags& x, const std::optional<duration>& length, const simulator& what) {
+  const auto& supported = what.fault_kinds;
   auto result = x.options;
   result.job_count
     = x.job_count.value_or(std::max(1U, std::thread::hardware_concurrency()));
@@ -156,7 +172,7 @@ expected<sim_options> options_of(
   if (
     auto failure = first_error(
       {take_seeds(x, result), check_targets(result), take_faults(x, supported, result),
-       check_together(result)}))
+       take_focus(x, what, result), check_together(result)}))
     return failure;
   return result;
 }
@@ -165,7 +181,7 @@ expected<sim_options> options_of(
 
 apps::app_command sim_command(
   const std::string& program, const apps::service_maker& services,
-  const workload_maker& workload) {
+  const workload_maker& workload, const std::vector<std::string>& features) {
   struct state {
     sim_flags flags;
     std::optional<duration> length;
@@ -189,6 +205,7 @@ apps::app_command sim_command(
         parsed(x->length, parse_seconds)},
        {"--faults", "LIST",
         "faults that seeds draw from, as kill,pause; all, or none [all]", &flags.faults},
+       {"--focus", "LIST", "one or two features to use densely, or none [in turn]", &flags.focus},
        {"--keep-faults", "LIST",
         "numbers of the planned faults that strike; the others do not",
         parsed(flags.kept, parse_kept)},
@@ -201,6 +218,7 @@ apps::app_command sim_command(
        {"--jobs", "N", "seeds that run at the same time [processors]",
         count(flags.job_count, 1'000)},
        {"--json", "", "print a line of JSON for each seed", &options.json},
+       {"--marks", "", "list how many seeds have reached each rare path", &options.lists_marks},
        {"--cores-only", "", "simulate only the replicas of one shard, without nodes",
         &options.cores_only},
        {"--no-workload", "", "run the services of an app without its workload",
@@ -209,12 +227,12 @@ apps::app_command sim_command(
         &options.twice},
        {"--shrink", "", "search for the shortest run that fails in the same way",
         &options.shrink}},
-    .run = [x, program, services, workload]() -> expected<int> {
+    .run = [x, program, services, workload, features]() -> expected<int> {
       const auto load = x->flags.options.without_workload ? workload_maker{} : workload;
       const auto simulator = x->flags.options.cores_only
                                ? make_cores_simulator()
-                               : make_nodes_simulator({services, load});
-      const auto wanted = options_of(x->flags, x->length, simulator.fault_kinds);
+                               : make_nodes_simulator({services, load, features});
+      const auto wanted = options_of(x->flags, x->length, simulator);
       return wanted ? run_sim(program, simulator, *wanted, std::cout, std::cerr)
                     : wanted.error();
     },

@@ -9,6 +9,7 @@
 #include <ostream>
 #include <set>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 namespace troupe::lab {
@@ -48,7 +49,8 @@ json line_of(const sim_result& x) {
     {"elections", x.election_count},
     {"crashes", x.crash_count},
     {"faults", by_name(x.faults)},
-    {"violations", x.violations}};
+    {"violations", x.violations},
+    {"marks", x.marks}};
 }
 
 json to_json(const planned_fault& x) {
@@ -58,6 +60,7 @@ json to_json(const planned_fault& x) {
     result["target"] = *x.target;
   if (x.length)
     result["length"] = x.length->count();
+  result["awaits_mark"] = x.awaits_mark;
   return result;
 }
 
@@ -66,7 +69,8 @@ planned_fault fault_of(const json& x) {
     .number = x.at("number"),
     .at = duration{x.at("at").get<duration::rep>()},
     .kind = x.at("kind"),
-    .seed = x.at("seed")};
+    .seed = x.at("seed"),
+    .awaits_mark = x.at("awaits_mark")};
   if (x.contains("target"))
     result.target = x.at("target").get<std::string>();
   if (x.contains("length"))
@@ -88,6 +92,8 @@ void sim_totals::add(const sim_result& x) {
     faults[kind] += count;
   for (const auto& [name, count] : x.counters)
     counters[name] += count;
+  for (const auto& [name, count] : x.marks)
+    ++marks[name];
   auto kinds = std::set<fault_kind>{};
   for (const auto& fault : x.plan)
     kinds.insert(fault.kind);
@@ -154,11 +160,19 @@ void print_totals(std::ostream& out, const sim_totals& totals, duration real) {
       << totals.election_count << " elections, " << totals.crash_count << " crashes\n"
       << "faults that struck: " << counts_of(totals.faults) << '\n'
       << "also: " << counts_of(totals.counters) << '\n'
+      << "rare paths reached: " << totals.marks.size() << " of " << all_marks().size()
+      << '\n'
       << fixed(to_seconds(totals.simulated), 0) << " simulated seconds in "
       << fixed(spent, 1) << " s: " << fixed(to_seconds(totals.simulated) / spent, 0)
       << " simulated seconds per second, "
       << fixed(static_cast<double>(totals.event_count) / spent, 0)
       << " events per second\n";
+}
+
+void print_marks(std::ostream& out, const sim_totals& totals) {
+  out << "SEEDS  RARE PATH\n";
+  for (const auto name : all_marks())
+    out << fmt::format("{:5}  {}\n", find_or(totals.marks, std::string{name}), name);
 }
 
 std::string print_line(const sim_result& x) { return dump(line_of(x)); }
@@ -192,6 +206,7 @@ expected<sim_result> parse_result(std::string_view text) {
     from.at("options").get_to(result.options);
     from.at("clients").get_to(result.client_count);
     from.at("last_events").get_to(result.last_events);
+    from.at("marks").get_to(result.marks);
     from.at("counters").get_to(result.counters);
     result.simulated = duration{from.at("simulated").get<duration::rep>()};
     for (const auto& fault : from.at("plan"))

@@ -22,6 +22,7 @@ struct sim_totals {
   std::uint64_t crash_count = 0;
   fault_counts faults; ///< How often each kind struck, that is, took effect.
   std::map<std::string, std::uint64_t> counters;
+  mark_counts marks;    ///< The number of runs that reached each.
   fault_counts planned; ///< The number of runs that planned the fault.
   duration simulated{}; ///< Virtual time.
 
@@ -59,8 +60,11 @@ void print_plan(std::ostream& out, const fault_plan& plan);
 /// Prints the sums, and the speed. `real` is the time that all runs took.
 void print_totals(std::ostream& out, const sim_totals& totals, duration real);
 
+/// Prints a line for each mark of the program: the number of seeds that reached it, and its name.
+void print_marks(std::ostream& out, const sim_totals& totals);
+
 /// The line that `--json` prints: seed, hash, events, acked, elections, crashes, faults,
-/// violations. Replaces bytes that are not UTF-8.
+/// violations, marks. Replaces bytes that are not UTF-8.
 [[nodiscard]] std::string print_line(const sim_result& x);
 
 /// Serializes the whole result as JSON, for another process of the same program.

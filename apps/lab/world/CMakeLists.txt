@@ -1,19 +1,29 @@
 troupe_library(NAME apps_lab_world LEVEL 1
   SOURCES
     agreement_check.cpp
+    backup_client.cpp
     backup_probe.cpp
     call_probe.cpp
+    cluster_cut.cpp
+    cut_probe.cpp
     quiet_periods.cpp
     data_connection.cpp
     expiry_probe.cpp
+    focus_plan.cpp
     life.cpp
     machine.cpp
+    mark_faults.cpp
     node_cluster.cpp
     node_world.cpp
+    ordered_client.cpp
     ordered_maps.cpp
+    pipeline_probe.cpp
     queue_probe.cpp
     reference_probe.cpp
+    replay_probe.cpp
     replica_watch.cpp
+    restore_probe.cpp
+    restore_trouble.cpp
     ask.cpp
     session_probe.cpp
     sight_probe.cpp

@@ -55,9 +55,12 @@ struct repeater {
   data_connection::environment* in = nullptr;
   random_source random;
   router::data_router_actor router;
+  const machine* at = nullptr;
+  std::uint64_t life = 0;
   router::data_client_environment for_client{};
 
   void repeat_later(router::forward what, const std::string& reply);
+  void follow_slot(router::forward& what) const;
 };
 
 /// Receives the answer to a write that was sent again.
@@ -108,13 +111,28 @@ private:
 };
 
 void repeater::repeat_later(router::forward what, const std::string& reply) {
-  if (!random.chance(repeat_chance))
+  if (!random.chance(in->repeats_follow_slots ? 3 * repeat_chance : repeat_chance))
     return;
   ++in->repeat_count;
   what.to = std::make_shared<second_answer>(in, reply);
   in->engine->after(
     random.between(duration{}, repeat_after_max),
-    [to = router, what = std::move(what)] { caf::anon_send(to, what); });
+    [this, what = std::move(what)]() mutable {
+      if (in->repeats_follow_slots)
+        follow_slot(what);
+      caf::anon_send(router, std::move(what));
+    });
+}
+
+void repeater::follow_slot(router::forward& what) const {
+  if (!at->up() || at->life_count() != life)
+    return;
+  const auto map = at->find<router::snapshot_cell*>()->read()->map;
+  const auto shard = map->shard_of(what.requests.front().in);
+  if (const auto master = shard ? map->master_of(*shard) : std::nullopt) {
+    what.shard = *shard;
+    what.node = *master;
+  }
 }
 
 forwarder::behavior_type make_forwarder(forwarder::pointer /*self*/, repeater* of) {
@@ -182,6 +200,15 @@ void command_pipe::send_input() {
 }
 
 void command_pipe::perform(router::redis::resp_pipeline::output out) {
+  if (in_.ordered) {
+    in_.ordered->send(
+      out, pipeline_,
+      [weak = weak_from_this()](std::uint64_t ticket, router::data_outcome x) {
+        if (const auto self = weak.lock())
+          self->ended(ticket, std::move(x));
+      });
+    out.requests.clear();
+  }
   for (auto& x : out.requests)
     if (x.writes) {
       auto request = router::data_write_request{};
@@ -263,7 +290,8 @@ bool data_connection::accepts(const machine& x) {
 data_connection::data_connection(environment& in, machine& to, random_source random)
     : to_{&to}, life_{to.life_count()} {
   const auto* of_node = to.find<const router::data_client_environment*>();
-  auto made = std::make_shared<repeater>(repeater{&in, random.fork(), of_node->router});
+  auto made = std::make_shared<repeater>(
+    repeater{&in, random.fork(), of_node->router, &to, life_});
   in.kept.push_back(made);
   auto& system = in.engine->system();
   const auto between

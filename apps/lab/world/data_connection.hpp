@@ -7,6 +7,7 @@
 #include "actors/base/noncopyable.hpp"
 #include "actors/base/random.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/ordered_client.hpp"
 #include "apps/lab/world/virtual_engine.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/redis/port/pipeline.hpp"
@@ -36,7 +37,8 @@ public:
     std::uint64_t connection = 1;     ///< The connection's id.
     /// Runs Lua scripts. Null: the client sends only plain commands.
     router::redis::port_feature* scripts = nullptr;
-    router::redis::pubsub_hub* hub = nullptr; ///< Null: no command blocks.
+    router::redis::pubsub_hub* hub = nullptr;  ///< Null: no command blocks.
+    std::shared_ptr<ordered_client> ordered{}; ///< If set, it replaces `client`.
   };
 
   /// Use it through a `shared_ptr`.
@@ -81,9 +83,11 @@ public:
   struct environment {
     virtual_engine* engine = nullptr;
     std::function<void(const std::string& what)> violated; ///< Fails the run.
-    duration deadline{};            ///< Applies to the commands of Redis clients.
-    double lease_read_ratio = 0.5;  ///< The part of their reads that use leases.
-    std::uint64_t repeat_count = 0; ///< Counts writes that were sent again.
+    duration deadline{};           ///< Applies to the commands of Redis clients.
+    double lease_read_ratio = 0.5; ///< The part of their reads that use leases.
+    /// Writes are repeated more often, and go to the present master of their slot.
+    bool repeats_follow_slots = false;
+    std::uint64_t repeat_count = 0;          ///< Counts writes that were sent again.
     std::vector<std::shared_ptr<void>> kept; ///< Keeps the state of their actors alive.
   };
 

@@ -37,7 +37,10 @@ public:
     virtual_engine& engine, const sim::virtual_clock& machine, life_gate_ptr gate)
       : engine_{&engine}, machine_{&machine}, gate_{std::move(gate)} {}
 
-  [[nodiscard]] time_point now() const override { return machine_->now(); }
+  [[nodiscard]] time_point now() const override {
+    engine_->step_reads(machine_);
+    return machine_->now();
+  }
 
   [[nodiscard]] wall_point wall_time() const override { return machine_->wall_time(); }
 

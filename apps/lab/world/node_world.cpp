@@ -2,14 +2,17 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "apps/lab/plan/words.hpp"
+#include "apps/lab/world/focus_plan.hpp"
 #include "apps/lab/world/ordered_maps.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/node_config.hpp"
 #include "cluster/link/link_config.hpp"
 #include "monitor/http/port_config.hpp"
 #include "router/redis/port/port_config.hpp"
+#include "storage/catalog/placer_config.hpp"
 #include "storage/shards/storage_config.hpp"
 #include "storage/slots/slot_mover.hpp"
 
@@ -33,10 +36,14 @@ constexpr auto serve_within = duration{60s};
 constexpr auto rest_within = duration{30s};
 constexpr auto agree_within = duration{60s};
 constexpr auto check_within = duration{600s};
+constexpr auto restore_within = duration{120s};
+constexpr auto restore_buggify_length = duration{15s};
 
 // Time for a link to empty its queue. Up to 200 large writes can wait there
 // (`data.transit_max`), and a slow link needs up to 40 ms for each of them.
 constexpr auto drained_after = duration{10s};
+
+constexpr auto sessions_compared_every = duration{100ms};
 
 constexpr auto caller_count = std::size_t{4};
 
@@ -46,29 +53,54 @@ sim::network_config network_of(const world_options& x) {
   return result;
 }
 
-world_clients_config clients_of(const world_options& x) {
+world_clients_config clients_of(const world_options& x, const focus& on) {
   auto result = world_clients_config{};
+  if (has_element(on, features::storage) || has_element(on, features::moves)) {
+    result.think_max = 80ms;
+    result.keys_per_shard = 2;
+  } else if (!on.empty()) { // They only show that the shards serve.
+    result.think_max = 500ms;
+    result.keys_per_shard = 1;
+  }
+  result.keeps_ledgers = !on.empty();
   result.client_count = x.client_count;
   result.lease_read_ratio = x.lease_read_ratio;
   result.shard_count = x.shard_count;
   return result;
 }
 
+simulated_app app_in(const focus& on, simulated_app x) {
+  const auto is_used
+    = x.features.empty() || std::ranges::find_first_of(on, x.features) != on.end();
+  return is_used ? std::move(x) : simulated_app{};
+}
+
 } // namespace
 
 node_world::node_world(const sim_request& request, simulated_app app)
-    : request_{request}, app_{std::move(app)}, random_{request.seed ^ 0x6e6f646573},
-      options_{draw_options(request)}, trace_{request.trace}, engine_{random_()},
+    : request_{request}, app_{app_in(request.focus, std::move(app))},
+      random_{request.seed ^ 0x6e6f646573}, options_{draw_options(request)},
+      trace_{request.trace}, engine_{random_()},
       network_{engine_.system(), network_of(options_), random_()},
-      groups_{[this](const std::string& what) { violated(what); }}, views_{for_probes()},
+      groups_{[this](const std::string& what) { violated(what); }},
+      marks_{
+        {&engine_, &machines_, &trace_,
+         [this](const planned_fault& x) { nemesis_.strike(x); }},
+        areas_of(request.focus),
+        request.seed + 3},
+      views_{for_probes()},
       backups_{
-        {for_probes(), &copies_, options_.shard_count}, random_source{request.seed + 1}},
+        {for_probes(), &copies_, options_.shard_count},
+        random_source{request.seed + 1},
+        trouble_for_restore()},
+      cuts_{
+        {for_probes(), &copies_, options_.shard_count}, random_source{request.seed + 4}},
       nemesis_{
         {&engine_, &network_, &machines_, &groups_, &trace_, options_.shard_count,
-         options_.replica_count, options_.node_count, &backups_}},
+         options_.replica_count, options_.node_count, &backups_, &marks_}},
       clients_{
         {for_probes(), &groups_, &trace_, &nemesis_.calm()},
-        clients_of(options_),
+        clients_of(options_, request.focus),
         random_.fork()},
       calls_{
         {for_probes(), &trace_,
@@ -80,14 +112,20 @@ node_world::node_world(const sim_request& request, simulated_app app)
       agreement_{{for_probes(), &groups_, &catalog_}},
       sights_{{for_probes(), &nemesis_.calm(), &service_count_}},
       references_{for_probes()},
-      stage_{{&engine_, &machines_, &trace_, &nemesis_.skipped_time()}, random_.fork()},
+      stage_{
+        {&engine_, &machines_, &trace_, &nemesis_.skipped_time(), &request_.focus},
+        random_.fork()},
       user_{for_probes(), random_.fork()},
+      replays_{
+        for_probes(), random_source{request.seed + 2},
+        has_element(request.focus, features::replay)},
       expiries_{
         {for_probes(),
          [this] {
            return nemesis_.were_clocks_unchecked() || nemesis_.skipped_time() > 0s;
          }},
         random_source{request.seed}},
+      pipelines_{for_probes(), random_source{request.seed}.fork()},
       queues_{for_probes(), random_source{~request.seed}} {
   apps::register_all_codecs(codecs_);
   network_.set_trace([this](
@@ -106,14 +144,18 @@ node_world::node_world(const sim_request& request, simulated_app app)
 node_world::~node_world() {
   clients_.stop();
   user_.stop();
+  replays_.stop();
   expiries_.stop();
+  pipelines_.stop();
   queues_.stop();
   calls_.stop();
   views_.stop();
   sights_.stop();
   references_.stop();
   backups_.stop();
+  cuts_.stop();
   nemesis_.stop();
+  marks_.heal();
   stopping_ = true;
   for (auto& x : machines_)
     x->stop();
@@ -127,6 +169,18 @@ node_world::~node_world() {
 
 probe_environment node_world::for_probes() {
   return {&engine_, &machines_, [this](const std::string& what) { violated(what); }};
+}
+
+std::optional<restore_trouble> node_world::trouble_for_restore() {
+  if (!has_element(request_.focus, features::backups))
+    return std::nullopt;
+  const auto buggify = [this] {
+    if (has_element(request_.fault_kinds, fault_kind::buggify))
+      marks_.buggify_for(restore_buggify_length, request_.seed);
+  };
+  return restore_trouble{
+    {for_probes(), &network_, &groups_, buggify, &stopping_},
+    random_source{request_.seed + 5}};
 }
 
 config_set node_world::config_of(std::size_t index) const {
@@ -146,6 +200,9 @@ config_set node_world::config_of(std::size_t index) const {
   // Simulated clients use few slots. Move half of all at once, so that moves hit theirs.
   result.of<storage::mover_config>().slots_at_once = storage::slot_count / 2;
   result.of<storage::mover_config>().page_bytes = kib(1);
+  // A repair that a fault has interrupted must resume before the run gives up on it.
+  if (!request_.focus.empty())
+    result.of<storage::placer_config>().repair_pause_min = 5s;
   turn_knobs(options_.knobs, result);
   apps::complete(result, "simulated");
   const auto wrong = apps::validate(result);
@@ -214,20 +271,45 @@ bool node_world::run_until(duration end, Done done) {
   return finished && violations_.empty();
 }
 
-sim_result node_world::run() {
-  boot_all();
+void node_world::compare_sessions() {
+  if (stopping_)
+    return;
+  groups_.compare_sessions();
+  engine_.after(sessions_compared_every, [this] { compare_sessions(); });
+}
+
+void node_world::start_clients() {
+  const auto moves = stage_.uses(features::moves); // All data has to survive them.
   clients_.start();
-  calls_.start();
+  if (stage_.uses(features::calls))
+    calls_.start();
   catalog_.start();
-  user_.start();
+  if (stage_.uses(features::data) || stage_.uses(features::storage))
+    user_.start();
+  if (stage_.uses(features::replay))
+    replays_.start(options_.plan);
+  if (has_element(request_.focus, features::backups))
+    cuts_.start();
   if (std::ranges::count(options_.plan, fault_kind::wall_jump, &planned_fault::kind) > 0)
     expiries_.start();
-  queues_.start();
-  views_.start();
-  sights_.start();
-  references_.start();
+  if (stage_.uses(features::data) || moves) {
+    pipelines_.start();
+    queues_.start();
+  }
+  if (stage_.uses(features::calls)) {
+    views_.start();
+    sights_.start();
+    references_.start();
+  }
   if (workload_)
     workload_->start();
+}
+
+sim_result node_world::run() {
+  boot_all();
+  start_clients();
+  if (!request_.focus.empty())
+    compare_sessions();
   nemesis_.begin(options_.plan);
   const auto end
     = request_.until ? std::min(*request_.until, request_.length) : request_.length;
@@ -235,8 +317,9 @@ sim_result node_world::run() {
   if (violations_.empty() && !request_.until) {
     nemesis_.heal();
     if (
-      must_be_ready() && must_write() && must_survive_hidden_damage() && must_rest()
-      && must_agree() && must_serve() && must_please_app()) {
+      must_be_ready() && must_write() && must_complete_work()
+      && must_survive_hidden_damage() && must_rest() && must_agree() && must_serve()
+      && must_please_app()) {
       judge_histories();
       restore_backup();
     }
@@ -274,9 +357,13 @@ sim_result node_world::summary() {
   for (const auto& [level, count] : user_.read_counts())
     counters_[level + " reads"] = count;
   counters_["expiries judged"] = expiries_.judged_count();
+  counters_["pipelined replies"] = pipelines_.checked_count();
   counters_["queue operations"] = queues_.answered_count();
+  counters_["records replayed"] = replays_.written_count();
+  counters_["cuts checked"] = cuts_.checked_count();
   counters_["steps"] = engine_.step_count();
   result.counters = counters_;
+  result.marks = marks_.counts();
   result.options = {
     "nodes = " + std::to_string(options_.node_count),
     "shards = " + std::to_string(options_.shard_count),
@@ -286,6 +373,7 @@ sim_result node_world::summary() {
       + std::to_string(
         std::chrono::duration_cast<std::chrono::microseconds>(options_.latency_max)
           .count())};
+  result.options.push_back("focus = " + print_focus(request_.focus));
   result.options.push_back("knobs = " + join(options_.knobs, " "));
   result.options.push_back("faults = " + join(names_of(options_.fault_kinds), " "));
   return result;
@@ -325,6 +413,20 @@ bool node_world::must_write() {
   return violations_.empty();
 }
 
+// Before anything else restarts a node: its new masters would find stranded work again.
+bool node_world::must_complete_work() {
+  if (!workload_)
+    return true;
+  auto has_completed = std::make_shared<bool>(false);
+  workload_->await_progress([has_completed] { *has_completed = true; });
+  if (
+    !run_until(
+      engine_.now() + check_within + extra_time(), [&] { return *has_completed; })
+    && violations_.empty())
+    violated("progress: the app's work does not complete without a restart" + describe());
+  return violations_.empty();
+}
+
 bool node_world::must_survive_hidden_damage() {
   const auto away = nemesis_.cause_hidden_damage();
   if (away == duration::zero())
@@ -343,15 +445,19 @@ bool node_world::must_rest() {
   clients_.stop();
   calls_.stop();
   catalog_.stop();
+  cuts_.stop();
   user_.stop();
+  replays_.stop();
   expiries_.stop();
+  pipelines_.stop();
   queues_.stop();
   if (workload_)
     workload_->stop();
   const auto app_idle = [this] { return !workload_ || workload_->idle(); };
   const auto rested = run_until(engine_.now() + rest_within + extra_time(), [&] {
     return clients_.idle() && calls_.idle() && catalog_.idle() && backups_.idle()
-           && app_idle() && groups_.converged() && groups_.slots().is_settled();
+           && cuts_.idle() && app_idle() && groups_.converged()
+           && groups_.slots().is_settled();
   });
   if (!rested && violations_.empty())
     violated(
@@ -359,10 +465,10 @@ bool node_world::must_rest() {
         ? "I14: the replicas of an idle cluster do not become equal" + describe()
       : !groups_.slots().is_settled() ? "I12: a move of slots does not end" + describe()
       : !clients_.idle()              ? "liveness: an operation on data is never answered"
-      : !backups_.idle()              ? "backups: a backup does not end"
-      : !calls_.idle()                ? "liveness: a call is never answered"
-      : !catalog_.idle()              ? "liveness: the catalog cannot be read"
-                                      : "liveness: the calls of the app do not end");
+      : !backups_.idle() || !cuts_.idle() ? "backups: a backup does not end"
+      : !calls_.idle()                    ? "liveness: a call is never answered"
+      : !catalog_.idle()                  ? "liveness: the catalog cannot be read"
+                                          : "liveness: the calls of the app do not end");
   return violations_.empty();
 }
 
@@ -390,6 +496,7 @@ bool node_world::must_agree() {
 bool node_world::must_serve() {
   clients_.check();
   calls_.check();
+  replays_.check();
   const auto served_in_time = [this] {
     return run_until(engine_.now() + serve_within, [this] {
       return clients_.idle() && calls_.idle() && groups_.converged();
@@ -445,7 +552,7 @@ void node_world::judge_histories() {
 void node_world::restore_backup() {
   backups_.restore();
   // Unlike `run_until`, this does not ask the app, which would take the restore for a loss.
-  const auto has_ended = engine_.run_until(engine_.now() + serve_within, [this] {
+  const auto has_ended = engine_.run_until(engine_.now() + restore_within, [this] {
     return backups_.idle() || !violations_.empty();
   });
   if (!has_ended)
@@ -469,6 +576,8 @@ std::string node_world::describe() const {
 }
 
 simulator make_nodes_simulator(simulated_app app) {
+  auto rotation
+    = rotation_of_focus(app.make_workload && app.features.empty(), app.features);
   return {
     .name = "nodes",
     .fault_kinds = world_nemesis::kinds(),
@@ -477,7 +586,8 @@ simulator make_nodes_simulator(simulated_app app) {
         serialise_maps_in_order();
         return node_world{request, app}.run();
       },
-    .check = check_sizes};
+    .check = check_sizes,
+    .rotation = std::move(rotation)};
 }
 
 } // namespace troupe::lab

@@ -10,10 +10,13 @@
 #include "apps/lab/world/agreement_check.hpp"
 #include "apps/lab/world/backup_probe.hpp"
 #include "apps/lab/world/call_probe.hpp"
+#include "apps/lab/world/cut_probe.hpp"
 #include "apps/lab/world/expiry_probe.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/pipeline_probe.hpp"
 #include "apps/lab/world/queue_probe.hpp"
 #include "apps/lab/world/reference_probe.hpp"
+#include "apps/lab/world/replay_probe.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 #include "apps/lab/world/session_probe.hpp"
 #include "apps/lab/world/sight_probe.hpp"
@@ -27,6 +30,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -37,6 +41,9 @@ namespace troupe::lab {
 struct simulated_app {
   apps::service_maker services{}; ///< Each node provides them.
   workload_maker make_workload{}; ///< Creates the app's own clients and checks.
+
+  /// Features for `--focus`. If there are any, only runs that focus on one of them have the app.
+  std::vector<std::string> features{};
 };
 
 class node_world : public noncopyable {
@@ -51,9 +58,12 @@ public:
 private:
   [[nodiscard]] config_set config_of(std::size_t index) const;
   [[nodiscard]] probe_environment for_probes();
+  [[nodiscard]] std::optional<restore_trouble> trouble_for_restore();
   void make_machines();
   [[nodiscard]] apps::service_maker services_of(std::size_t index);
   void boot_all();
+  void start_clients();
+  void compare_sessions();
   void on_end(std::size_t index, const error& why);
   void violated(const std::string& what);
   [[nodiscard]] bool has_app_failed() const { return workload_ && workload_->failed(); }
@@ -68,6 +78,7 @@ private:
   // The second phase. Each returns whether the run can continue.
   bool must_be_ready(duration lasting = {});
   bool must_write();
+  bool must_complete_work();
   bool must_survive_hidden_damage();
   bool must_rest();
   bool must_agree();
@@ -93,8 +104,10 @@ private:
   group_checks groups_;
   storage::memory_copies copies_;
   std::vector<std::unique_ptr<machine>> machines_;
+  mark_faults marks_;
   view_probe views_;
   backup_probe backups_;
+  cut_probe cuts_;
   world_nemesis nemesis_;
   world_clients clients_;
   call_probe calls_;
@@ -104,7 +117,9 @@ private:
   reference_probe references_;
   world_stage stage_;
   session_probe user_;
+  replay_probe replays_;
   expiry_probe expiries_;
+  pipeline_probe pipelines_;
   queue_probe queues_;
   std::unique_ptr<workload> workload_; // Null when the app has none.
   std::size_t service_count_ = 0;      // Each node has its own.

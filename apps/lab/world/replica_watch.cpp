@@ -142,6 +142,20 @@ bool group_checks::converged() const {
   });
 }
 
+void group_checks::compare_sessions() const {
+  auto tables = std::map<std::pair<shard_id, lsn>, const storage::dedup_table*>{};
+  for (const auto* watch : watches_)
+    for (const auto& [shard, x] : watch->replicas_) {
+      const auto& s = x.core->state();
+      if (s.quarantined)
+        continue;
+      if (*tables.try_emplace({shard, s.applying}, &s.dedup).first->second != s.dedup)
+        return violated_(
+          "dedup: replicas remember different requests after the same records (shard "
+          + to_string(shard) + ")");
+    }
+}
+
 std::size_t group_checks::session_count_max() const {
   auto result = std::size_t{0};
   for (const auto* watch : watches_)

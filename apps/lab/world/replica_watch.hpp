@@ -54,6 +54,10 @@ public:
   /// Whether, in each group, the logs of all running replicas end alike and are fully applied.
   [[nodiscard]] bool converged() const;
 
+  /// Checks that replicas which have applied the same records remember the same requests. The
+  /// digests of their stores do not show that, because a replica uses its table in memory.
+  void compare_sessions() const;
+
   /// The largest number of client sessions that any replica remembers to deduplicate writes.
   [[nodiscard]] std::size_t session_count_max() const;
 

@@ -24,11 +24,20 @@ constexpr auto shared_kinds = {
 
 bool works(const machine& x) { return x.up() && !x.paused(); }
 
-// A service with stored types waits for the catalog, which a fault of a third node can keep out of
-// reach. `agreement_check` demands all services when the faults have ended.
-bool offers_all_services(const machine& x) {
+bool is_all_calm(const sight_probe::environment& in) {
+  for (std::size_t i = 0; i < in.machines->size(); ++i)
+    for (std::size_t k = 0; k < in.machines->size(); ++k)
+      if (
+        !works(in.at(i)) || in.at(i).damaged()
+        || in.calm->calm_since(i, k) > in.engine->now())
+        return false;
+  return true;
+}
+
+// A service with stored types waits for the catalog, which a fault of any node can keep out of reach.
+bool owes_all_services(const machine& x, const sight_probe::environment& in) {
   return works(x) && x.ready()
-         && x.find<std::shared_ptr<router::type_checks>>()->unchecked().empty();
+         && (x.find<std::shared_ptr<router::type_checks>>()->unchecked().empty() || is_all_calm(in));
 }
 
 } // namespace
@@ -87,7 +96,7 @@ void sight_probe::compare_members(
 void sight_probe::compare_providers(
   std::size_t observer, const std::vector<registry::view_entry>& seen) {
   for (std::size_t i = 0; i < in_.machines->size(); ++i) {
-    const auto due = offers_all_services(in_.at(i)) && in_.at(observer).ready();
+    const auto due = owes_all_services(in_.at(i), in_) && in_.at(observer).ready();
     const auto count = !due ? 0 : std::ranges::count_if(seen, [&](const auto& x) {
       return x.owner == registry::owner_id{in_.at(i).identity()->id};
     });

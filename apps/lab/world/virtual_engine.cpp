@@ -1,7 +1,6 @@
 #include "apps/lab/world/virtual_engine.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/sim/clock.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -71,6 +70,7 @@ bool virtual_engine::run_until(duration end, const std::function<bool()>& done) 
 
 /// Returns false when there is nothing to do until `end`.
 bool virtual_engine::step(duration end) {
+  clock_of_step_ = nullptr;
   if (scheduler().has_job()) {
     auto& jobs = scheduler().jobs;
     std::swap(jobs.front(), jobs[random_.below(jobs.size())]);

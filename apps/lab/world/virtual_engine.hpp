@@ -10,6 +10,7 @@
 #include "actors/base/time.hpp"
 #include "actors/engine/system_config.hpp"
 #include "actors/os/fiber.hpp"
+#include "actors/sim/clock.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -55,6 +56,10 @@ public:
   /// The number of steps so far.
   [[nodiscard]] std::uint64_t step_count() const { return step_count_; }
 
+  /// The clock that the present step has read last, which tells its machine. May be null.
+  [[nodiscard]] const sim::virtual_clock* clock_of_step() const { return clock_of_step_; }
+  void step_reads(const sim::virtual_clock* x) { clock_of_step_ = x; }
+
 private:
   static constexpr std::uint64_t steps_now_max = 2'000'000;
 
@@ -79,6 +84,7 @@ private:
   std::multimap<duration, action> due_; // Equal times in order of insertion.
   std::list<worker> workers_;
   worker* running_ = nullptr; // Null between steps.
+  const sim::virtual_clock* clock_of_step_ = nullptr;
   bool ending_ = false;
   std::uint64_t step_count_ = 0;
   std::uint64_t steps_now_ = 0; // Since the last change of the time.

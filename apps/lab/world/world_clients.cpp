@@ -1,6 +1,7 @@
 #include "apps/lab/world/world_clients.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/text.hpp"
 #include "apps/lab/plan/sim_options.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "router/redis/commands/data_command.hpp"
@@ -26,6 +27,11 @@ constexpr auto padding = '_';
 // Nodes repeat a request after a second without an answer. Undisturbed, they need not.
 constexpr auto answered_within = duration{std::chrono::milliseconds{900}};
 constexpr auto calm_before = duration{std::chrono::seconds{5}};
+
+// Earlier ledgers stay, so that moves of slots have rows to copy that nobody writes again.
+constexpr auto entries_per_generation = std::size_t{40};
+constexpr auto own_read_after_max = duration{std::chrono::seconds{3}};
+constexpr auto short_deadline_max = duration{std::chrono::milliseconds{150}};
 
 std::string value_of(std::uint64_t number) { return "v" + std::to_string(number) + "."; }
 
@@ -137,6 +143,23 @@ bool take_reply(const std::string& key, const std::string& reply, register_opera
   return x.read.has_value();
 }
 
+router::data_read_request read_of_ledger(const std::string& name, duration time_left) {
+  auto result = router::data_read_request{};
+  result.in = storage::key_slot(name);
+  result.keys = {name};
+  result.what = request_of({"get", name});
+  result.time_left = time_left;
+  return result;
+}
+
+template <class T>
+std::optional<T> scalar_in(const std::string& reply) {
+  const auto value = router::redis::read_reply(reply);
+  const auto* scalar = value ? std::get_if<router::redis::resp_scalar>(&*value) : nullptr;
+  const auto* found = std::get_if<T>(scalar);
+  return found != nullptr ? std::optional{*found} : std::nullopt;
+}
+
 /// Whether the error means that the request was not and will not be executed.
 bool is_refusal(const error& why) {
   return why == ec::unreachable || why == ec::busy || why == ec::not_found;
@@ -149,6 +172,7 @@ world_clients::world_clients(
     : in_{in}, config_{config}, random_{random}, clients_(config.client_count) {
   connecting_.engine = in.engine;
   connecting_.violated = in.violated;
+  connecting_.repeats_follow_slots = config.keeps_ledgers;
   connecting_.deadline = config.deadline;
   connecting_.lease_read_ratio = config.lease_read_ratio;
   for (std::size_t i = 0; i < config_.shard_count * config_.keys_per_shard; ++i)
@@ -170,8 +194,12 @@ std::int64_t world_clients::stamp() { return ++stamp_; }
 /// Now and then, a client connects to another node. Returns whether it is connected.
 bool world_clients::connect(client_state& x) {
   constexpr auto move_chance = 0.1;
+  constexpr auto idle_time = duration{std::chrono::seconds{8}};
   if (x.connection && x.connection->open() && !random_.chance(move_chance))
     return true;
+  // An idle connection has not confirmed its last replies, so shards must keep them.
+  if (config_.keeps_ledgers && x.connection)
+    in_.engine->after(idle_time, [idle = x.connection] {});
   x.connection.reset();
   auto usable = std::vector<machine*>{};
   for (const auto& each : *in_.machines)
@@ -230,6 +258,88 @@ void world_clients::begin(std::size_t client) {
   constexpr auto renewal_chance = 0.2;
   if (random_.chance(renewal_chance))
     renew(client, random_.below(keys_.size()));
+  if (config_.keeps_ledgers && random_.chance(0.5))
+    append_to_ledger(client);
+}
+
+/// The client does not wait for the answer. So it goes on writing while a shard has no master.
+void world_clients::append_to_ledger(std::size_t client) {
+  const auto number = ledger_entry_count_++;
+  const auto name = "{" + keys_[random_.below(config_.shard_count)].tag + "}-ledger-"
+                    + std::to_string(number / entries_per_generation);
+  auto& entries = ledgers_[name];
+  entries.push_back({"<" + std::to_string(number) + ">"});
+  auto request = router::data_write_request{};
+  request.in = storage::key_slot(name);
+  request.what = request_of({"append", name, entries.back().text});
+  // Only at its deadline must a node decide whether a write may have been executed.
+  request.time_left = random_.chance(0.5)
+                        ? config_.deadline
+                        : random_.between(duration{}, short_deadline_max);
+  const auto through = clients_[client].connection;
+  const auto end = [this, name, through,
+                    index = entries.size() - 1](write_fate fate, std::size_t length) {
+    --under_way_;
+    auto& x = ledgers_.at(name).at(index);
+    if (through->open()) // A process that was killed could not answer.
+      x = {x.text, fate, length};
+    in_.trace->add(
+      in_.engine->now(), "ledgers", "done",
+      name + " " + x.text + " " + std::to_string(x.length));
+  };
+  ++under_way_;
+  ask<router::data_reply>(
+    in_.engine->system(), through->client(), 2 * config_.deadline, std::move(request),
+    [this, end, name, through, text = entries.back().text](const router::data_reply& x) {
+      if (through->open() && random_.chance(0.25))
+        in_.engine->after(
+          random_.between(duration{}, own_read_after_max),
+          [this, name, text, seen = x.seen] { read_own_entry(name, text, seen); });
+      end(
+        write_fate::done,
+        static_cast<std::size_t>(scalar_in<std::int64_t>(x.reply).value_or(0)));
+    },
+    [end](const error& why) {
+      end(is_refusal(why) ? write_fate::refused : write_fate::unknown, 0);
+    });
+}
+
+/// A session must see its write through any node, also after the slot has moved.
+void world_clients::read_own_entry(
+  const std::string& name, const std::string& text, const router::seen_record& seen) {
+  const auto through = in_.any_actor<router::data_client_actor>(random_);
+  if (stopped_ || !through)
+    return;
+  auto request = read_of_ledger(name, config_.deadline);
+  request.level = storage::read_level::session;
+  request.seen = seen;
+  ++under_way_;
+  ask<router::data_reply>(
+    in_.engine->system(), through, 2 * config_.deadline, std::move(request),
+    [this, name, text](const router::data_reply& x) {
+      --under_way_;
+      if (!has_substring(x.reply, text))
+        in_.violated("ledgers: a session does not see its own " + text + " in " + name);
+    },
+    [this](const error&) { --under_way_; });
+}
+
+void world_clients::check_ledger(
+  const std::string& name, const std::shared_ptr<data_connection>& through) {
+  auto request = read_of_ledger(name, config_.deadline);
+  ++under_way_;
+  ask<router::data_reply>(
+    in_.engine->system(), through->client(), 2 * config_.deadline, std::move(request),
+    [this, name, through](const router::data_reply& x) {
+      --under_way_;
+      const auto value = scalar_in<std::string>(x.reply).value_or("");
+      if (const auto why = fault_in_ledger(ledgers_.at(name), value))
+        in_.violated("ledgers: " + *why + "; " + name + " is '" + value + "'");
+    },
+    [this, name](const error& why) {
+      --under_way_;
+      in_.violated("ledgers: an idle cluster does not show " + name + ": " + render(why));
+    });
 }
 
 /// The key expires long after the run. So its history must not show the renewal, whatever the
@@ -255,6 +365,8 @@ void world_clients::check() {
   for_each_pair([this](std::size_t client, std::size_t key) {
     begin_one(client, key, register_call::write);
   });
+  for (const auto& [name, entries] : ledgers_)
+    check_ledger(name, clients_.back().connection);
 }
 
 void world_clients::write_large_values() {

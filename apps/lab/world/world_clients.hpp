@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/base/random.hpp"
+#include "apps/lab/check/ledger.hpp"
 #include "apps/lab/check/linearizability.hpp"
 #include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/data_connection.hpp"
@@ -35,6 +36,8 @@ struct world_clients_config {
   double lease_read_ratio = 0.5;
   std::size_t shard_count = 1;
   std::size_t keys_per_shard = 3;
+  /// Whether clients also append to ledgers (`ledger.hpp`), often with little time.
+  bool keeps_ledgers = false;
 };
 
 /// Call `start`, later `stop`, the checks once `idle`, and finally `judge`.
@@ -57,7 +60,7 @@ public:
   /// Whether all operations have ended.
   [[nodiscard]] bool idle() const { return under_way_ == 0; }
 
-  /// Writes to each shard through each node. All writes must succeed. Poll `idle` for their end.
+  /// Writes to each shard through each node, and reads the ledgers. All must succeed. Poll `idle`.
   /// @pre the cluster is idle, and no fault is left.
   void check();
 
@@ -121,6 +124,11 @@ private:
   void think(std::size_t client);
   void begin(std::size_t client);
   void renew(std::size_t client, std::size_t key);
+  void append_to_ledger(std::size_t client);
+  void read_own_entry(
+    const std::string& name, const std::string& text, const router::seen_record& seen);
+  void
+  check_ledger(const std::string& name, const std::shared_ptr<data_connection>& through);
   void begin_one(std::size_t client, std::size_t key, register_call what);
   [[nodiscard]] bool connect(client_state& x);
   [[nodiscard]] std::size_t pick_key();
@@ -144,6 +152,8 @@ private:
   std::vector<client_state> clients_;
   std::vector<key_state> keys_;
   std::map<std::string, std::vector<register_operation>> histories_;
+  std::map<std::string, std::vector<ledger_entry>> ledgers_;
+  std::size_t ledger_entry_count_ = 0;
   std::map<shard_id, duration> last_begun_; // The last acknowledged write of each shard.
   std::uint64_t value_count_ = 0;
   std::int64_t stamp_ = 0;

@@ -74,6 +74,7 @@ const std::vector<world_nemesis::known_kind>& world_nemesis::table() {
     {majority_outage, &self::outage},
     {shard_outage, &self::outage},
     {set_back, &self::set_back},
+    {buggify, &self::buggify},
   };
   return result;
 }
@@ -88,7 +89,12 @@ fault_kinds world_nemesis::kinds() {
 void world_nemesis::begin(const fault_plan& plan) {
   plan_ = plan;
   for (const auto& x : plan_)
-    in_.engine->after(x.at, [this, &x] { strike(x); });
+    in_.engine->after(x.at, [this, &x] {
+      if (x.awaits_mark && !healed_)
+        in_.marks->await_mark(x);
+      else
+        strike(x);
+    });
 }
 
 void world_nemesis::strike(const planned_fault& what) {
@@ -108,6 +114,7 @@ void world_nemesis::heal() {
   healed_ = true;
   in_.trace->add(in_.engine->now(), "nemesis", "heal");
   in_.network->strike(sim::heal_all{});
+  in_.marks->heal();
   calm_.heal(in_.engine->now());
   mend_wall_clock();
   for (const auto& x : *in_.machines) {
@@ -150,6 +157,13 @@ bool world_nemesis::end_actor(new_fault& x) {
   for (const auto name : names)
     if (x.random.chance(0.3))
       one.end_actor(std::string{name});
+  return true;
+}
+
+bool world_nemesis::buggify(new_fault& x) {
+  in_.marks->buggify_for(x.length, x.random());
+  for (std::size_t i = 0; i < in_.node_count; ++i)
+    calm_.disturb_node(i, in_.engine->now() + x.length);
   return true;
 }
 

@@ -7,6 +7,7 @@
 #include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/mark_faults.hpp"
 #include "apps/lab/world/quiet_periods.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 
@@ -35,6 +36,7 @@ public:
     std::size_t replica_count = 3;
     std::size_t node_count = 3;
     backup_probe* backups = nullptr; ///< Takes and restores backups.
+    mark_faults* marks = nullptr;
   };
 
   explicit world_nemesis(environment in) : in_{in}, calm_{in.node_count} {}
@@ -44,6 +46,9 @@ public:
 
   /// Schedules the faults of `plan`. @pre all are of `kinds()`.
   void begin(const fault_plan& plan);
+
+  /// Causes the fault now, unless all have ended.
+  void strike(const planned_fault& what);
 
   /// Ends all faults, drops the rest of the plan, and starts all nodes.
   void heal();
@@ -89,8 +94,6 @@ private:
   struct known_kind;
   static const std::vector<known_kind>& table();
 
-  void strike(const planned_fault& what);
-
   // Each returns whether the fault had an effect.
   bool partition(new_fault& x);
   bool halves(new_fault& x);
@@ -126,6 +129,7 @@ private:
   bool end_actor(new_fault& x);
   bool outage(new_fault& x);
   bool set_back(new_fault& x);
+  bool buggify(new_fault& x);
 
   [[nodiscard]] machine& pick(new_fault& x);
   [[nodiscard]] machine& other_than(const machine& x, random_source& random);

@@ -2,6 +2,7 @@
 
 #include "actors/base/containers.hpp"
 #include "apps/lab/plan/fault_plan.hpp"
+#include "apps/lab/world/focus_plan.hpp"
 #include "cluster/link/link_config.hpp"
 #include "cluster/membership/membership_config.hpp"
 #include "registry/registry_config.hpp"
@@ -200,6 +201,45 @@ void add_single(
     to[i].number = i + 1;
 }
 
+void draw_mixed_faults(
+  const sim_request& request, random_source& random, world_options& to) {
+  auto mix = fault_mix{};
+  auto outages = fault_kinds{};
+  for (const auto x : request.fault_kinds)
+    if (x != fault_kind::set_back && x != fault_kind::buggify)
+      (is_outage(x) ? outages : mix.kinds).push_back(x);
+  mix.kinds = draw_subset(mix.kinds, random);
+  mix.length = request.length;
+  mix.between_max = random.between(duration{500ms}, duration{4s});
+  auto drawn = draw_plan(mix, random);
+  if (!outages.empty() && (mix.kinds.empty() || random.chance(0.3))) {
+    mix.kinds.push_back(outages[random.below(outages.size())]);
+    add_single(drawn, mix, mix.length / 2, random);
+  }
+  if (
+    std::ranges::count(request.fault_kinds, fault_kind::set_back) > 0
+    && (mix.kinds.empty() || random.chance(0.2))) {
+    mix.kinds.push_back(fault_kind::set_back);
+    add_single(drawn, mix, mix.length / 10, random);
+  }
+  to.fault_kinds = mix.kinds;
+  to.plan = drawn;
+}
+
+void take_focus(const sim_request& request, random_source& random, world_options& to) {
+  const auto has = [&](std::string_view x) { return has_element(request.focus, x); };
+  // Slots need a second shard to move to, and each further one only adds heartbeats.
+  to.shard_count = request.shard_count.value_or(between<std::size_t>(random, 2, 3));
+  const auto spare_count = between<std::size_t>(random, 0, has(features::moves) ? 2 : 1);
+  to.node_count = request.node_count.value_or(node_count_min + spare_count);
+  if (!has(features::storage) && !has(features::moves))
+    to.client_count = request.client_count.value_or(2);
+  to.plan = draw_focused_plan(request, random);
+  for (const auto& x : to.plan)
+    if (!has_element(to.fault_kinds, x.kind))
+      to.fault_kinds.push_back(x.kind);
+}
+
 } // namespace
 
 std::vector<std::string> draw_knobs(random_source& random) {
@@ -244,27 +284,14 @@ world_options draw_options(const sim_request& request) {
   result.lease_read_ratio = random.uniform();
   auto settings = random.fork();
   result.knobs = draw_knobs(settings);
-  auto mix = fault_mix{};
-  auto outages = fault_kinds{};
-  for (const auto x : request.fault_kinds)
-    if (x != fault_kind::set_back)
-      (is_outage(x) ? outages : mix.kinds).push_back(x);
-  mix.kinds = draw_subset(mix.kinds, random);
-  mix.length = request.length;
-  mix.between_max = random.between(duration{500ms}, duration{4s});
-  auto drawn = draw_plan(mix, random);
-  if (!outages.empty() && (mix.kinds.empty() || random.chance(0.3))) {
-    mix.kinds.push_back(outages[random.below(outages.size())]);
-    add_single(drawn, mix, mix.length / 2, random);
+  if (request.focus.empty())
+    draw_mixed_faults(request, random, result);
+  else
+    take_focus(request, random, result);
+  if (request.plan) {
+    result.fault_kinds = request.fault_kinds;
+    result.plan = *request.plan;
   }
-  if (
-    std::ranges::count(request.fault_kinds, fault_kind::set_back) > 0
-    && (mix.kinds.empty() || random.chance(0.2))) {
-    mix.kinds.push_back(fault_kind::set_back);
-    add_single(drawn, mix, mix.length / 10, random);
-  }
-  result.fault_kinds = request.plan ? request.fault_kinds : mix.kinds;
-  result.plan = request.plan.value_or(drawn);
   if (request.kept)
     result.plan = keep(result.plan, *request.kept);
   return result;

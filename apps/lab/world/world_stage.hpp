@@ -2,6 +2,8 @@
 /// time and random numbers, and calls services (here through a random simulated node).
 #pragma once
 
+#include "actors/base/containers.hpp"
+#include "apps/lab/plan/focus.hpp"
 #include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/plan/workload.hpp"
 #include "apps/lab/world/machine.hpp"
@@ -21,6 +23,7 @@ public:
     const std::vector<std::unique_ptr<machine>>* machines = nullptr;
     run_trace* trace = nullptr;
     const duration* skipped_time = nullptr; ///< Simulated outages; added to wall time.
+    const lab::focus* focus = nullptr;
   };
 
   world_stage(environment in, random_source random) : in_{in}, random_{random} {}
@@ -34,6 +37,9 @@ public:
   void call(
     const std::string& service, router::call_request what,
     router::call_ended done) override;
+  [[nodiscard]] bool uses(std::string_view feature) const override {
+    return in_.focus->empty() || has_element(*in_.focus, feature);
+  }
   void note(const std::string& kind, const std::string& what) override;
 
   /// The newest lines that `note` has added to the run's trace, oldest first: those from before the

@@ -3,6 +3,7 @@ troupe_test(RING unit
     checkers_test.cpp
     counters_test.cpp
     history_file_test.cpp
+    ledger_test.cpp
     linearizability_test.cpp
     lists_test.cpp
     lost_records_test.cpp

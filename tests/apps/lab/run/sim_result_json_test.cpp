@@ -19,6 +19,7 @@ sim_result example() {
   result.crash_count = 2;
   result.faults = {{fault_kind::kill, 2}};
   result.violations = {"I2: lost\nhere"};
+  result.marks = {{"data: a rare path", 3}};
   result.options = {"replicas = 3"};
   result.plan = {
     {.number = 4, .at = 1'250ms, .kind = fault_kind::kill, .seed = 9},
@@ -39,8 +40,9 @@ TEST_CASE("sim_result_json: the line has eight fields, in their order") {
   CHECK(
     print_line(example())
     == R"({"seed":18446744073709551615,"hash":"0123456789abcdef","events":5,"acked":4,)"
-       R"("elections":3,"crashes":2,"faults":{"kill":2},"violations":["I2: lost\nhere"]})");
-  CHECK(print_line({}).ends_with(R"("faults":{},"violations":[]})"));
+       R"("elections":3,"crashes":2,"faults":{"kill":2},"violations":["I2: lost\nhere"],)"
+       R"("marks":{"data: a rare path":3}})");
+  CHECK(print_line({}).ends_with(R"("faults":{},"violations":[],"marks":{}})"));
 }
 
 TEST_CASE("sim_result_json: a result reads back whole") {

@@ -1,5 +1,6 @@
 troupe_test(RING unit
   SOURCES
+    focus_plan_test.cpp
     quiet_periods_test.cpp
     rebuilt_view_test.cpp
     world_options_test.cpp

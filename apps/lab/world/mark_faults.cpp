@@ -1,0 +1,73 @@
+#include "apps/lab/world/mark_faults.hpp"
+
+#include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <utility>
+
+namespace troupe::lab {
+
+namespace {
+
+// Long enough for a sync, or for a message to another node.
+constexpr auto strike_delay_max = duration{std::chrono::milliseconds{25}};
+
+// Some bugs need a place to act in nearly each pass, and others need work to complete in between.
+constexpr auto buggify_rates = std::array{0.01, 0.05, 0.2, 0.5};
+
+} // namespace
+
+mark_faults::mark_faults(environment in, focus areas, std::uint64_t seed)
+    : in_{std::move(in)}, areas_{std::move(areas)}, seed_{seed}, random_{seed} {}
+
+void mark_faults::buggify_for(duration length, std::uint64_t seed) {
+  buggifies_until_ = std::max(buggifies_until_, in_.engine->now() + length);
+  random_ = random_source{seed};
+}
+
+void mark_faults::heal() {
+  waiting_.clear();
+  buggifies_until_ = {};
+}
+
+const machine* mark_faults::running_machine() const {
+  for (const auto& x : *in_.machines)
+    if (&x->clock() == in_.engine->clock_of_step())
+      return x.get();
+  return nullptr;
+}
+
+void mark_faults::reached(const mark_site& x) {
+  const auto times = static_cast<double>(count(x));
+  if (
+    waiting_.empty()
+    || !random_.chance((has_element(areas_, x.area()) ? 1 : 0.05) / times))
+    return;
+  auto fault = std::move(waiting_.front());
+  waiting_.pop_front();
+  if (const auto* at = running_machine())
+    fault.target = at->name();
+  in_.trace->add(in_.engine->now(), "nemesis", "mark", std::string{x.name()});
+  const auto delay
+    = random_.chance(0.5) ? duration{} : random_.between(duration{}, strike_delay_max);
+  in_.engine->after(delay, [this, fault] { in_.strike(fault); });
+}
+
+double mark_faults::buggify(const mark_site& x) {
+  if (buggifies_until_ == duration{} || in_.engine->now() >= buggifies_until_)
+    return 0;
+  // By its name, so that a new place does not change which others a seed chooses.
+  auto of_place
+    = random_source{seed_ ^ (std::uint64_t{crc32c(as_bytes(x.name()))} << 32)};
+  if (!of_place.chance(has_element(areas_, x.area()) ? 0.5 : 0.15))
+    return 0;
+  if (!random_.chance(buggify_rates.at(of_place.below(buggify_rates.size()))))
+    return 0;
+  reached(x);
+  return 1 - random_.uniform();
+}
+
+} // namespace troupe::lab

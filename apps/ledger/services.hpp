@@ -1,0 +1,17 @@
+/// The books and the desk of ledger.proto.
+#pragma once
+
+#include "apps/ledger/witness.hpp"
+#include "apps/node/service_environment.hpp"
+
+#include <memory>
+
+namespace troupe::ledger {
+
+/// A second group that serves the same books. So a book often has two activations, as it otherwise
+/// has only while nodes disagree about its place.
+inline constexpr auto twin_group = "twin";
+
+[[nodiscard]] apps::service_maker services(std::shared_ptr<witness> seen);
+
+} // namespace troupe::ledger
