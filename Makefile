@@ -23,9 +23,9 @@ side_by_side = printf '%s\0' $(1) | xargs -0 -n 1 -P $(if $(filter 1,$(JOBS)),1,
   sh -c '$$0 || { echo "failed: $$0"; exit 1; }'
 
 .PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image sdk unit \
-  samples static-samples sim sim-coverage timers chaos drill soak mutants model bench check build \
+  samples static-samples sim marks sim-coverage timers chaos drill soak mutants model bench check build \
   everything console install docs site form format tidy gcc asan tsan fuzz clean clangd test-builds \
-  release-check release-status
+  release-check release-status long-samples
 
 ## Use
 
@@ -102,7 +102,9 @@ ifeq ($(CHECKS),yes)
 endif
 endif
 
-samples: static-samples ## What CI runs after `make test`: 20 minutes of long tests, and a part of each long check
+samples: static-samples long-samples ## What CI adds to `make test`: 20 minutes of long tests, and a part of each long check
+
+long-samples: setup-tests build/build.ninja
 	python3 tests/long_tests.py build --jobs $(JOBS)
 
 static-samples: setup-tests build/build.ninja
@@ -130,7 +132,7 @@ console: setup-tests ## Bundle the console's page anew, with npm
 	cd monitor/console && npm ci --no-audit --no-fund && npm run check && npm run build
 
 everything: setup-tests build/build.ninja ## Build the programs and all their tests
-	cmake --build build -j $(JOBS) --target all all-tests
+	cmake --build build -j $(JOBS) --target all all-tests protos
 
 setup-tests: ## Install what the tests need, too
 	@tools/setup.sh test
@@ -190,6 +192,9 @@ gcc: build build-gcc/build.ninja ## Build everything with g++; each seed must gi
 
 sim: build ## Simulate five nodes under all faults, seeds SEEDS
 	build/bin/troupe sim --seeds $(SEEDS) --nodes 5 --seconds 60 --faults all --jobs $(JOBS)
+
+marks: build ## Fail if the default simulations leave a rare path of the code unreached
+	python3 tests/simulation/marks.py build --jobs $(JOBS)
 
 sim-coverage: build-gcc/build.ninja ## List the functions that no simulated run reaches
 	cmake --build build-gcc -j $(JOBS) --target troupe

@@ -20,6 +20,7 @@ from pathlib import Path
 RECORD = "tests/release_checks.txt"
 HEADING = "# `make release-check` writes: check, commit of its last pass, day, duration.\n"
 GIT_SECONDS_MAX = 120
+CHECK_SECONDS_MAX = 8 * 3600
 
 CTEST = "make everything && tools/ctest.sh build"
 FORM_PARTS = 4  # The long forms take hours, which an interruption shall not cost again.
@@ -29,7 +30,7 @@ CHECKS = {
     "long-tests": f"{CTEST} -L '^long$'",
     **{target: f"make {target}" for target in (
         "test-upgrade", "test-mysql", "test-packages", "asan", "tsan", "gcc", "tidy", "model",
-        "sim", "chaos", "mutants", "fuzz", "soak", "test-builds")},
+        "sim", "marks", "chaos", "mutants", "fuzz", "soak", "test-builds")},
     "drill": "make drill RUNS=10",
     **{f"long-forms-{part}": f"{CTEST} -L '^full$' -LE '^rebuild$' -I {part},,{FORM_PARTS}"
        for part in range(1, FORM_PARTS + 1)},
@@ -104,8 +105,13 @@ def run_check(checkout: Checkout, name: str, command: str) -> bool:
     print(f"== {name}: {command}", flush=True)
     variables = {key: value for key, value in os.environ.items() if key not in NARROWING}
     variables["CI"] = "true"  # A test that skips itself fails.
-    if subprocess.run(["bash", "-c", command], cwd=checkout.root, env=variables,
-                      check=False).returncode != 0:
+    check = subprocess.Popen(["bash", "-c", command], cwd=checkout.root, env=variables)
+    try:
+        if check.wait(CHECK_SECONDS_MAX) != 0:
+            return False
+    except subprocess.TimeoutExpired:
+        check.terminate()  # make passes this on to its commands.
+        print(f"{name} has not ended within {CHECK_SECONDS_MAX} s", flush=True)
         return False
     if not checkout.equals(commit):
         raise Refusal(f"the checkout has changed while {name} ran, so its pass does not count")

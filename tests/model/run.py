@@ -44,7 +44,7 @@ COPIES = dict.fromkeys(
 
 SEARCHES_MAX = 4  # Of a sample. Most take 2 to 10 s; the two largest about a minute each.
 SEARCHES_ROTATING = 2
-SECONDS_MAX = 900
+SECONDS_MAX = 1_800  # In CI, a step gets only the time that the tests leave.
 MEMORY_MIB = 4096
 DEPTH_MAX = 10_000
 HASH_BITS_WHOLE = 26

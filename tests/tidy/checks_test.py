@@ -390,6 +390,13 @@ class ToolsTest(InRepository):
             with self.subTest(script=script):
                 self.assertEqual(self.run_tool("unchanged.sh", "sh", "-c", script).returncode, code)
 
+    def test_a_failure_of_either_command_is_reported_last(self):
+        for background, foreground, result in [(0, 0, (0, "f\nb\n")), (2, 0, (1, "f\nb\n")),
+                                               (0, 3, (3, "f\n"))]:
+            run = self.run_tool("beside.sh", f"echo b; exit {background}",
+                                "sh", "-c", f"echo f; exit {foreground}")
+            self.assertEqual((run.returncode, run.stdout), result)
+
     def test_a_test_that_did_not_run_fails_only_in_ci(self):
         for status, ci, code in [("run", "true", 0), ("notrun", "", 0), ("notrun", "true", 1),
                                  ("disabled", "true", 1)]:

@@ -25,7 +25,7 @@ from sample import History, announce, choose
 
 TOOL = "clang-tidy-14"
 SOURCES_MAX = 12  # One takes 10 to 30 s.
-SECONDS_MAX = 600
+SECONDS_MAX = 1_800  # In CI, a step gets only the time that the tests leave.
 
 
 def sources_for(tree, built, changed):

@@ -25,6 +25,11 @@ LATER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X)\b(?!\(#[0-9]+\))")
 
 # What a private copy of the kit looks like, what to use instead, and the paths that may have it.
 KIT = [
+    (r"\bNewIterators?\(", "checked_iterator (storage/store/rocksdb_iterator.hpp)",
+     ("storage/store/rocksdb_iterator.",)),
+    (r"\brocksdb::Options\{\}", "watched_options (storage/store/rocksdb_read_watch.hpp)",
+     ("storage/store/rocksdb_read_watch.",
+      "storage/store/rocksdb_store.")),  # It checks single files.
     (r"\bfrom_chars\(", "parse_number or take_number (actors/base/text.hpp)",
      ("actors/base/text.", "router/redis/")),  # Redis has a grammar of its own.
     (r'(?<!_of\()"0123456789(?:abcdef|ABCDEF)"|0123456789(?:\+/|-_)"',

@@ -27,7 +27,7 @@ GCC = ("g++", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-W
        "-Werror")
 HEADERS_MAX = 20  # One takes 1 to 4 s.
 HEADERS_ROTATING = 6
-SECONDS_MAX = 300
+SECONDS_MAX = 1_800  # In CI, a step gets only the time that the tests leave.
 
 
 def digest_of(tree, path):

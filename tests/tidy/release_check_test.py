@@ -5,6 +5,7 @@ import os
 import re
 import sys
 import unittest
+from unittest import mock
 
 from checks_test import ROOT, InRepository
 
@@ -30,6 +31,10 @@ class ReleaseCheckTest(InRepository):
         self.assertRegex(self.printed.getvalue(),
                          rf"a +FAILED +none is recorded\nb +passed +{self.checkout.head()}")
         self.assertEqual(self.check(a="true", b="true"), (True, "a"))
+
+    def test_a_check_that_hangs_fails(self):
+        with mock.patch.object(release_check, "CHECK_SECONDS_MAX", 0.2):
+            self.assertFalse(self.check(a="exec sleep 20")[0])
 
     def test_it_resumes_after_it_was_killed(self):
         if (child := os.fork()) == 0:

@@ -252,6 +252,8 @@ class ConventionsTest(RuleTest):
         for text, remedy in [("std::from_chars(a, b, x);", "parse_number"),
                              ('auto x = "0123456789abcdef";', "encoding.hpp"),
                              ("void put_big_endian(std::string& out);", "bytes.hpp"),
+                             ("rows->NewIterator(how);", "checked_iterator"),
+                             ("auto x = rocksdb::Options{};", "watched_options"),
                              ("bool is_digit(char x);", "text.hpp"),
                              ("pause_ = std::min(2 * pause_, most);", "backoff"),
                              ("xs.splice(xs.begin(), xs, x);", "lru_map"),
