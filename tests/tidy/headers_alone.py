@@ -47,8 +47,8 @@ def compile_alone(tree, path, command):
 
 
 def command_of(tree, build):
-    of_apps = [f"-isystem{x}" for x in (
-        build / "generated/options", *sorted(build.glob("tests/apps/kit/*_generated")))]
+    generated = [*build.glob("apps/*/*_generated"), *build.glob("tests/apps/kit/*_generated")]
+    of_apps = [f"-isystem{x}" for x in (build / "generated/options", *sorted(generated))]
     return [*GCC, "-std=c++20", "-I", str(tree.root), "-isystem", str(build / "generated"),
             *of_apps, "-x", "c++", "-"]
 
