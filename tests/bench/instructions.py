@@ -1,16 +1,17 @@
 #!/usr/bin/env python3
-"""Counts the instructions that a node needs for a request, in two builds of `mall`.
+"""Counts the instructions that a node needs for a request, in two builds of a program.
 
-    instructions.py EARLIER_MALL MALL [--proxy]
-
-With --proxy, it counts a request through the reverse proxy, and takes `troupe` too.
+The program is `mall` or `service_bench`; each has its own calls of entities. The rows of Redis
+and of the proxy take `troupe` too.
 
 Times vary too much to show a change of a few percent, and virtual machines have no hardware
 counters. So a node with one shard runs under callgrind. Its clock is slowed, because its timers
 would otherwise take most of the few instructions that it executes in a second. Timers only
 add instructions, so the lowest of several rounds counts."""
 
+import argparse
 import contextlib
+import hashlib
 import os
 import re
 import shlex
@@ -21,6 +22,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from http.client import HTTPConnection
 from pathlib import Path
+from typing import NamedTuple
 
 from processes import Cluster, fail, run
 from redis_tables import STOCK_SCRIPT
@@ -33,6 +35,8 @@ CLOCK_RATE = 0.1
 ROUNDS = 5
 KEYS = 256
 PAGES = 1024
+COLLECTIONS, ELEMENTS = 64, 300
+DEPTHS = (1, 16)
 ROUTES = """
 [groups.app]
 servers = ["127.0.0.1:{port}"]
@@ -44,23 +48,69 @@ group = "app"
 """
 FIELDS = {"Host": "shop.test", "User-Agent": "bench", "Accept": "*/*", "Cookie": "id=1"}
 Words = Callable[[int], tuple[str, ...]]
-# The words of request i, and how many requests are counted in a round.
-WORKS: dict[str, tuple[Words, int]] = {
-    "SET": (lambda i: ("SET", f"k{i % KEYS}", "1" + "0" * 15), 512),
-    "GET": (lambda i: ("GET", f"k{i % KEYS}"), 4096),
-    "stock script": (lambda i: ("EVAL", STOCK_SCRIPT, "1", f"k{i % KEYS}"), 256),
-    "call of an entity": (lambda i: ("CALL", "mall.Inventory", "Stock",
-                                     f'{{"item": "i{i % 16}", "initial": 5}}'), 128)}
 
 
-def send(client: Connection, words: Words, count: int, depth: int) -> None:
-    for first in range(0, count, depth):
+class Work(NamedTuple):
+    words: Words  # Of request i: a command of Redis, or a path and a body.
+    count: int  # Of the requests in a round.
+    program: str = ""  # The only one that can do it.
+    depths: tuple[int, ...] = DEPTHS
+    database: int = 0
+    filling: int = 0  # Requests before the first round.
+    is_http: bool = False
+
+
+def member(i: int) -> str:
+    """Its place in a sorted set is random, but the same in each run."""
+    return hashlib.sha256(str(i).encode()).hexdigest()
+
+
+def collection_work(words: Words) -> Work:
+    return Work(words, 4 * COLLECTIONS, depths=(16,), database=1, filling=ELEMENTS * COLLECTIONS)
+
+
+def stock_request(i: int) -> str:
+    return f'{{"item": "i{i % 16}", "initial": 5}}'
+
+
+WORKS = {
+    "SET": Work(lambda i: ("SET", f"k{i % KEYS}", "1" + "0" * 15), 512),
+    "GET": Work(lambda i: ("GET", f"k{i % KEYS}"), 4096),
+    "stock script": Work(lambda i: ("EVAL", STOCK_SCRIPT, "1", f"k{i % KEYS}"), 256),
+    "LPUSH": collection_work(lambda i: ("LPUSH", f"list{i % COLLECTIONS}", member(i))),
+    "ZADD": collection_work(lambda i: ("ZADD", f"set{i % COLLECTIONS}",
+                                       str(int(member(i)[-7:], 16)), member(i))),
+    "call of an entity": Work(lambda i: ("CALL", "mall.Inventory", "Stock", stock_request(i)),
+                              128, "mall"),
+    "call by HTTP that changes nothing": Work(
+        lambda i: ("/svc/mall.Inventory/Stock", stock_request(i)), 128, "mall", filling=16,
+        is_http=True),
+    "call by HTTP that counts": Work(
+        lambda i: ("/svc/counting.Counter/Add", f'{{"name": "k{i % KEYS}"}}'), 256,
+        "service_bench", filling=KEYS, is_http=True)}
+
+
+def send(client: Connection, words: Words, start: int, count: int, depth: int) -> None:
+    for first in range(start, start + count, depth):
         requests = map(words, range(first, first + depth))
         client.socket.sendall("".join(
             f"*{len(request)}\r\n" + "".join(f"${len(x)}\r\n{x}\r\n" for x in request)
             for request in requests).encode())
         for _ in range(depth):
             client.read()
+
+
+def post(clients: list[HTTPConnection], words: Words, start: int, count: int, depth: int) -> None:
+    """HTTP clients do not pipeline, so the depth is a number of connections."""
+    for first in range(start, start + count, depth):
+        for i, client in enumerate(clients[:depth], first):
+            path, body = words(i)
+            client.request("POST", path, body.encode(), {"Content-Type": "application/json"})
+        for client in clients[:depth]:
+            response = client.getresponse()
+            text = response.read()
+            if response.status != 200:
+                fail(f"the node answers {response.status}: {text!r}")
 
 
 @contextlib.contextmanager
@@ -77,13 +127,13 @@ def counted_node(program: str, folder: Path, **settings: str) -> Iterator[Cluste
     script.chmod(0o755)
     with Cluster(program, 1, "--shards", 1, "--program", script, "--timeout", "280 s") as node:
         try:
-            run("callgrind_control", "--instr=on", node.pids()[0])
             yield node
         finally:
             os.kill(node.pids()[0], signal.SIGKILL)
 
 
 def instructions_of(work: Callable[[], None], node: Cluster, folder: Path) -> int:
+    run("callgrind_control", "--instr=on", node.pids()[0])
     run("callgrind_control", "--zero", node.pids()[0])
     work()
     run("callgrind_control", "--dump", node.pids()[0])
@@ -91,20 +141,42 @@ def instructions_of(work: Callable[[], None], node: Cluster, folder: Path) -> in
     return int(re.findall(r"^totals: (\d+)", dump.read_text(), re.MULTILINE)[0])
 
 
-def measure(program: str) -> dict[str, float]:
-    counts: dict[str, list[float]] = {}
-    with (tempfile.TemporaryDirectory(prefix="troupe-bench-") as name,
-          counted_node(program, Path(name)) as node,
-          Connection(f"127.0.0.1:{node.port}", timeout=120) as client):
-        for _ in range(ROUNDS):
-            for work, (words, count) in WORKS.items():
-                for depth in 1, 16:
-                    total = instructions_of(partial(send, client, words, count, depth), node,
-                                            Path(name))
-                    counts.setdefault(f"{work}, depth {depth}", []).append(total / count)
-    for work, rounds in counts.items():
-        print(f"{program}: {work}:", *(round(x) for x in rounds), file=sys.stderr)
-    return {work: min(rounds) for work, rounds in counts.items()}
+def rows_of(program: str, texts: list[str]) -> dict[str, tuple[Work, int]]:
+    """The work and the depth of each chosen row that this program can do."""
+    own_name = run(program, "version").split()[0]
+    rows = {f"{name}, depth {depth}": (work, depth) for name, work in WORKS.items()
+            for depth in work.depths if work.program in ("", own_name)}
+    for text in texts:
+        if not any(text in name for name in rows):
+            fail(f"{own_name} has no row with '{text}', only these: {'; '.join(rows)}")
+    return {name: x for name, x in rows.items() if not texts or any(y in name for y in texts)}
+
+
+def measure(program: str, texts: list[str], round_count: int) -> dict[str, float]:
+    rows = rows_of(program, texts)
+    counts: dict[str, list[float]] = {name: [] for name in rows}
+    with contextlib.ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="troupe-bench-")))
+        node = stack.enter_context(counted_node(program, folder))
+        client = stack.enter_context(Connection(f"127.0.0.1:{node.port}", timeout=120))
+        clients = [HTTPConnection("127.0.0.1", node.base + 201, timeout=120)
+                   for _ in range(max(DEPTHS))]
+
+        def sender(work: Work) -> Callable[[int, int, int], None]:
+            client.command("SELECT", work.database)
+            return (partial(post, clients, work.words) if work.is_http
+                    else partial(send, client, work.words))
+
+        send(client, WORKS["SET"].words, 0, KEYS, 16)  # For GET and the script.
+        for work in dict.fromkeys(work for work, _ in rows.values()):
+            sender(work)(0, work.filling, 16)
+        for i in range(round_count):
+            for name, (work, depth) in rows.items():
+                load = partial(sender(work), work.filling + i * work.count, work.count, depth)
+                counts[name].append(instructions_of(load, node, folder) / work.count)
+    for name, rounds in counts.items():
+        print(f"{program}: {name}:", *(round(x) for x in rounds), file=sys.stderr)
+    return {name: min(rounds) for name, rounds in counts.items()}
 
 
 class Page(OriginHandler):
@@ -121,7 +193,7 @@ def fetch_pages(client: HTTPConnection) -> None:
             fail(f"the proxy answers {body!r}")
 
 
-def measure_proxy(program: str) -> dict[str, float]:
+def measure_proxy(program: str, round_count: int) -> dict[str, float]:
     server = Origin(Page)
     server.start()
     address = f"127.0.0.1:{free_base_port()}"
@@ -131,16 +203,29 @@ def measure_proxy(program: str) -> dict[str, float]:
         with counted_node(program, Path(name), TROUPE_FRONT_LISTEN=address,
                           TROUPE_FRONT_ROUTES=str(routes)) as node:
             work = partial(fetch_pages, HTTPConnection(address, timeout=120))
-            rounds = [instructions_of(work, node, Path(name)) / PAGES for _ in range(ROUNDS)]
+            rounds = [instructions_of(work, node, Path(name)) / PAGES for _ in range(round_count)]
     print(f"{program}:", *(round(x) for x in rounds), file=sys.stderr)
     return {"GET through the proxy": min(rounds)}
 
 
 def main() -> None:
-    programs = [x for x in sys.argv[1:] if x != "--proxy"]
-    if len(programs) != 2 or FAKETIME is None:
-        fail(f"{__doc__}\n\nIt needs `tools/setup.sh test bench`.")
-    earlier, now = map(measure_proxy if "--proxy" in sys.argv else measure, programs)
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("earlier", help="the earlier build's program")
+    parser.add_argument("program", nargs="?", help="without it, only the first one is counted")
+    parser.add_argument("--proxy", action="store_true",
+                        help="count a request through the reverse proxy instead")
+    parser.add_argument("--row", action="append", default=[], metavar="TEXT",
+                        help="count only the rows with this in their names; may be repeated")
+    parser.add_argument("--rounds", type=int, default=ROUNDS)
+    options = parser.parse_args()
+    if options.rounds < 1:
+        parser.error("--rounds must be positive")
+    if FAKETIME is None:
+        fail("libfaketime is missing; run `tools/setup.sh test bench`")
+    taken = [measure_proxy(x, options.rounds) if options.proxy
+             else measure(x, options.row, options.rounds)
+             for x in (options.earlier, options.program) if x]
+    earlier, now = taken[0], taken[-1]
     print("| request | earlier | now | ratio |\n|---|---:|---:|---:|")
     for work, count in now.items():
         print(f"| {work} | {earlier[work]:,.0f} | {count:,.0f} | {count / earlier[work]:.3f} |")
