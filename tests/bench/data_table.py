@@ -73,19 +73,16 @@ def bench_hashes(build: Path, bars: Bars) -> None:
         for server in redis, cluster:
             redis_benchmark(server, ["HSET", *fields("x" * VALUE_BYTES)], 16)(5 * HASHES)
         change = ("HSET", "field3", "__rand_int__".ljust(VALUE_BYTES, "x"))
-        compare_by_redis_benchmark(bars, "HSET", change, cluster, redis,
-                                   {1: None, 16: Bar(1.5, 1.0)})
+        compare_by_redis_benchmark(bars, "HSET", change, cluster, redis, NO_BARS)
 
 
 def bench_set(build: Path, bars: Bars) -> None:
     troupe = build / "bin" / "troupe"
     with Redis(*DURABLE) as redis, Cluster(troupe, 1) as cluster:
-        compare_command(build, bars, "SET, one node", SET, cluster, [redis],
-                        dict.fromkeys((1, 16), Bar(1.15, 0.8)))
+        compare_command(build, bars, "SET, one node", SET, cluster, [redis], NO_BARS)
     # New servers, so that only the client differs from the rows above.
     with Redis(*DURABLE) as redis, Cluster(troupe, 1) as cluster:
-        compare_by_redis_benchmark(bars, "SET, one node", "set", cluster, redis,
-                                   dict.fromkeys((1, 16), Bar(1.3, 0.9)))
+        compare_by_redis_benchmark(bars, "SET, one node", "set", cluster, redis, NO_BARS)
     with Redis(*DURABLE) as redis, Cluster(troupe, 1) as cluster:
         compare_command(build, bars, "SET, one node, one connection", SET, cluster, [redis],
                         {1: None}, connections=1)

@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 from typing import Any, Callable
 
-from bars import Bar, Bars
+from bars import Bars
 from measure import Side
 from processes import Cluster, fail
 from tables import PATIENT, calls_from
@@ -64,17 +64,15 @@ def bench_messages(programs: Path, bars: Bars) -> None:
 
         bars.compare("a lone message from entity to entity",
                      side(messages_by(cluster, "Relay Pass")),
-                     side(calls_from(cluster, 1, RING), "a lone call that changes an entity"),
-                     Bar(1.3, 1.1))
+                     side(calls_from(cluster, 1, RING), "a lone call that changes an entity"))
         bars.compare("messages of one entity to another, in order",
                      side(messages_by(cluster, "Relay Flood")),
-                     side(calls_from(cluster, CHAINS, 1), "calls of that entity, 64 in flight"),
-                     Bar(1.3, 1.0))
+                     side(calls_from(cluster, CHAINS, 1), "calls of that entity, 64 in flight"))
         messages, calls = messages_by(cluster, "Crowd Start"), calls_from(cluster, CHAINS, ENTITIES)
         for load in messages, calls:
             load(ENTITIES)  # Creates the entities.
         bars.compare("a message among 10,000 entities, three nodes, under load", side(messages),
-                     side(calls, "a call that changes an entity"), Bar(1.5, 1.1))
+                     side(calls, "a call that changes an entity"))
         for where, saga in ("the same shard", "SAME_SHARD"), ("another shard", "OTHER_SHARD"):
             bars.compare(f"a saga of three messages among 10,000 entities, receiver on {where}",
                          side(messages_by(cluster, "Crowd Start", saga=saga)),

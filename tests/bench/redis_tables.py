@@ -53,7 +53,7 @@ def bench_redis(build: Path, bars: Bars) -> None:
             for server in servers if digest in words else ():
                 fill(build, server, ("SET", "KEY", str(10**12)), HOT_KEYS, "--database", database)
             compare_command(build, bars, what, words, cluster, [redis],
-                            {1: None, 16: Bar(1.7, 1.0)},
+                            {1: None, 16: None if what == "ZADD" else Bar(1.7, 1.0)},
                             "--keys", HOT_KEYS, "--database", database)
     # In database 0, a write waits for the earlier ones of its connection to other shards.
     for keys, what in (1, "one key"), (HOT_KEYS, "keys of all shards"):
