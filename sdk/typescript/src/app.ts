@@ -1,18 +1,15 @@
-// Finds the classes in an app's file, and describes them to the nodes.
-import { pathToFileURL } from "node:url";
+// Translates an app, and describes its classes to the nodes.
 import { create, createFileRegistry, getExtension, setExtension } from "@bufbuild/protobuf";
 import type { DescMessage } from "@bufbuild/protobuf";
 import type { FileDescriptorSet, ServiceOptions } from "@bufbuild/protobuf/wkt";
 import * as esbuild from "esbuild";
+import { bundleOf } from "./bundle.js";
 import { UsageError } from "./calls.js";
-import { byService, type Classes, sampleOf } from "./dispatch.js";
+import { type Classes, sampleOf } from "./dispatch.js";
 import { Entity } from "./entity.js";
 import { writeAtOnce } from "./generate.js";
-import { Service, type ServiceClass } from "./service.js";
+import type { ServiceClass } from "./service.js";
 import { rows, RowsSchema, state } from "./troupe/options_pb.js";
-
-// It is beside the app, so that it finds the app's packages.
-const bundleOf = (app: string) => `${app}.worker.mjs`;
 
 /** Translates TypeScript without checking its types. */
 export async function compile(app: string): Promise<void> {
@@ -23,14 +20,6 @@ export async function compile(app: string): Promise<void> {
     throw new UsageError(`cannot compile ${app}`);
   }).finally(esbuild.stop);
   writeAtOnce(bundleOf(app), outputFiles[0].contents);
-}
-
-export async function load(app: string): Promise<Classes> {
-  // Only the generated bases set `$service` themselves.
-  const found = Object.values(await import(pathToFileURL(bundleOf(app)).href)).filter(
-    (x): x is ServiceClass => typeof x === "function" && x.prototype instanceof Service
-      && "$service" in x && !Object.hasOwn(x, "$service"));
-  return byService(found.filter((x) => !found.some((other) => other.prototype instanceof x)));
 }
 
 /** With them, the cluster checks upgrades and shows the data as JSON. */

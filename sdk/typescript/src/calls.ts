@@ -1,4 +1,5 @@
 // Methods, calls and their outcomes, as values.
+import { inspect } from "node:util";
 import { create, getOption, isMessage, toBinary } from "@bufbuild/protobuf";
 import type * as pb from "@bufbuild/protobuf";
 import { entity } from "./troupe/options_pb.js";
@@ -21,6 +22,16 @@ export class Failure extends Error {
 /** The app or the command is wrong. The text says how to correct it. */
 export class UsageError extends Error {}
 
+/** Prints what a method has thrown, and returns it as a text. */
+export function report(error: unknown): string {
+  console.error(error);
+  try {
+    return String(error);
+  } catch {
+    return inspect(error);
+  }
+}
+
 export interface Page<T> {
   items: T[];
   /** The cursor of the following page. Only an empty one ends the listing. */
@@ -33,26 +44,45 @@ export type Reply<M extends pb.DescMethod> =
   | Promise<pb.MessageInitShape<M["output"]>>;
 export type Target = { group?: string; version?: string };
 
+/** Some of Google's types are plain values in a message. */
+export const isGoogles = (x: pb.DescMessage): boolean => x.typeName.startsWith("google.protobuf.");
+
+type Members = Map<string, pb.DescField | pb.DescOneof>;
+const membersBySchema = new WeakMap<pb.DescMessage, Members>();
+
+function membersOf(schema: pb.DescMessage): Members {
+  let members = membersBySchema.get(schema);
+  if (!members)
+    membersBySchema.set(schema, members = new Map(schema.members.map((x) => [x.localName, x])));
+  return members;
+}
+
 /** `create` drops the fields that it does not know, and makes an empty message of a promise. */
-function check(schema: pb.DescMessage, value: unknown, what: string): void {
+export function checkNames(schema: pb.DescMessage, value: unknown, what: string): void {
   const wrong = (found: string) => new TypeError(`${what} must be a ${schema.typeName}, ${found}`);
   if (typeof value !== "object" || value === null || value instanceof Promise)
     throw wrong(`not ${String(value)}`);
   if (isMessage(value) && value.$typeName !== schema.typeName)
     throw wrong(`not ${value.$typeName}`);
-  for (const [name, content] of Object.entries(value)) {
-    const member = schema.members.find((x) => x.localName === name);
-    if (!member && !name.startsWith("$")) throw wrong(`which has no field ${name}`);
-    const [field, inner] = member?.kind === "oneof"
-      ? [member.fields.find((x) => x.localName === content?.case), content?.value]
-      : [member, content];
-    // Some of Google's types are plain values here.
-    if (!inner || !field?.message || field.message.typeName.startsWith("google.protobuf."))
-      continue;
-    const isOne = field.fieldKind === "message" || inner instanceof Promise;
-    for (const x of isOne ? [inner] : Object.values(inner))
-      check(field.message, x, `${name} in ${what}`);
-  }
+  const members = membersOf(schema);
+  for (const name of Object.keys(value))
+    if (!members.has(name) && !name.startsWith("$")) throw wrong(`which has no field ${name}`);
+}
+
+export function checkMember(member: pb.DescField | pb.DescOneof, content: unknown, what: string) {
+  const chosen = content as { case?: string; value?: unknown } | undefined;
+  const isOneof = member.kind === "oneof";
+  const field = isOneof ? member.fields.find((x) => x.localName === chosen?.case) : member;
+  const inner = isOneof ? chosen?.value : content;
+  if (!inner || !field?.message || isGoogles(field.message)) return;
+  const isOne = field.fieldKind === "message" || inner instanceof Promise;
+  const where = `${member.localName} in ${what}`;
+  for (const x of isOne ? [inner] : Object.values(inner)) check(field.message, x, where);
+}
+
+export function check(schema: pb.DescMessage, value: unknown, what: string): void {
+  checkNames(schema, value, what);
+  for (const x of schema.members) checkMember(x, Reflect.get(value!, x.localName), what);
 }
 
 export function encode(schema: pb.DescMessage, value: unknown, what: string): Uint8Array {
@@ -60,9 +90,15 @@ export function encode(schema: pb.DescMessage, value: unknown, what: string): Ui
   return toBinary(schema, create(schema, value as pb.Message));
 }
 
+// The library parses an option each time that it is read.
+const keyFields = new WeakMap<pb.DescMethod, pb.DescField | undefined>();
+
 export function keyField(method: pb.DescMethod): pb.DescField | undefined {
-  const name = getOption(method.parent, entity);
-  return method.input.fields.find((x) => x.name === name);
+  if (!keyFields.has(method)) {
+    const name = getOption(method.parent, entity);
+    keyFields.set(method, method.input.fields.find((x) => x.name === name));
+  }
+  return keyFields.get(method);
 }
 
 /** The key of the receiver, if that is an entity. */

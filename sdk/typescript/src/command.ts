@@ -3,16 +3,17 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import { toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { type Command, Option, program } from "commander";
-import { compile, describe, load } from "./app.js";
+import { type Command, program } from "commander";
+import { compile, describe } from "./app.js";
+import { load } from "./bundle.js";
 import { UsageError } from "./calls.js";
-import { Connection } from "./connection.js";
 import { generate, writeAtOnce } from "./generate.js";
-import { serve } from "./worker.js";
+import type { WorkerOptions } from "./worker_main.js";
 
 interface Flags {
   I?: string[];
@@ -22,7 +23,6 @@ interface Flags {
   nodes?: string;
   accessKeyFile?: string;
   caFile?: string;
-  workerOf?: string;
 }
 
 const repeated = (value: string, before: string[] = []) => [...before, value];
@@ -33,7 +33,7 @@ function existing(name: string): string {
   throw new UsageError(`there is no file '${name}'${hint}`);
 }
 
-/** Runs `troupe run`, which starts this command again with --worker-of. */
+/** Runs `troupe run`, which starts the worker. */
 async function launch(proto: string, app: string, others: string[], flags: Flags): Promise<void> {
   const files = generate(proto, flags.I ?? [], dirname(app));
   await compile(app);
@@ -42,33 +42,21 @@ async function launch(proto: string, app: string, others: string[], flags: Flags
   const digest = createHash("sha256").update(services.join()).digest("hex");
   const descriptors = `${app}.${digest.slice(0, 8)}.pb`;
   writeAtOnce(descriptors, toBinary(FileDescriptorSetSchema, files));
+  const { host, nodes, accessKeyFile, caFile } = flags;
+  const options: WorkerOptions =
+    { app, host, nodes, accessKeyFile, caFile, launcherPid: process.pid };
   // Detached, because it would get Ctrl-C twice, and then not wait for its calls.
   const runner = spawn("troupe", [
     "run", `--descriptors=${descriptors}`, `--host=${flags.host}`,
     ...services.map((x) => `--service=${x}`), ...others,
-    "--", process.execPath, "--enable-source-maps", ...process.argv.slice(1),
-    `--worker-of=${process.pid}`,
+    "--", process.execPath, "--enable-source-maps",
+    fileURLToPath(new URL("worker_main.js", import.meta.url)), JSON.stringify(options),
   ], { stdio: "inherit", detached: true });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => runner.kill());
   const [code] = await once(runner, "exit").catch(() => {
     throw new UsageError("troupe is not in PATH; install it, or add its folder");
   });
   process.exit(code ?? 1);
-}
-
-async function work(app: string, flags: Flags): Promise<void> {
-  const [accessKey, ca] = [flags.accessKeyFile, flags.caFile]
-    .map((x) => x && readFileSync(x, "utf8"));
-  const connection = flags.nodes ? new Connection(flags.nodes, { accessKey, ca }) : undefined;
-  await serve(await load(app), `${flags.host}:${process.env.PORT}`, connection);
-  // A launcher that is killed cannot stop `troupe run`, which ends with this process.
-  setInterval(() => {
-    try {
-      process.kill(Number(flags.workerOf), 0);
-    } catch {
-      process.exit(1);
-    }
-  }, 1000);
 }
 
 function command(name: string, description: string): Command {
@@ -90,10 +78,8 @@ command("run", "generate, and provide the classes of an app")
   .option("--nodes <list>", "HOST:PORT,... of HTTP ports, for calls that methods make")
   .option("--access-key-file <file>", "the key for those calls", existing)
   .option("--ca-file <file>", "the root certificate, if they need TLS", existing)
-  .addOption(new Option("--worker-of <pid>").hideHelp())
   .allowUnknownOption()
-  .action((proto: string, app: string, others: string[], flags: Flags) =>
-    flags.workerOf ? work(app, flags) : launch(proto, app, others, flags));
+  .action(launch);
 
 await program.parseAsync().catch((error) => {
   if (!(error instanceof UsageError || error?.syscall)) throw error;

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { unescape } from "node:querystring";
 import { setTimeout as sleep } from "node:timers/promises";
-import * as grpc from "@grpc/grpc-js";
+import type * as Grpc from "@grpc/grpc-js";
 import { type Call, Failure, notExecuted, UsageError } from "./calls.js";
 import { defaultTimeoutMs, type Options, type Transport } from "./clients.js";
 
@@ -28,8 +28,10 @@ export function isMetadata([name, value]: [string, string]): boolean {
   return /^[a-z0-9_.-]+(?<!-bin)$/.test(name) && /^[ -~]*$/.test(value);
 }
 
-/** @internal So apps need no types of gRPC. */
-export function metadataOf(call: Call, options: Options, accessKey = ""): grpc.Metadata {
+// It is loaded by the first call, because it takes much memory and many workers make no calls.
+let grpc: typeof Grpc;
+
+export function metadataOf(call: Call, options: Options, accessKey = ""): [string, string][] {
   const needsKey = call.key !== undefined && !call.idempotent;
   const own = Object.entries({
     "idempotency-key": options.idempotencyKey || (needsKey ? randomUUID() : ""),
@@ -37,16 +39,13 @@ export function metadataOf(call: Call, options: Options, accessKey = ""): grpc.M
     "tri-service-group": call.target.group ?? "",
     "tri-service-version": call.target.version ?? "",
   }).filter(([, value]) => value);
-  const metadata = new grpc.Metadata();
-  for (const field of [...Object.entries(options.attachments ?? {}), ...own]) {
-    if (!isMetadata(field))
-      throw new TypeError(`'${field[0]}' needs a name in lower case and a value in ASCII`);
-    metadata.set(...field);
-  }
-  return metadata;
+  const fields = [...Object.entries(options.attachments ?? {}), ...own];
+  const wrong = fields.find((x) => !isMetadata(x));
+  if (wrong) throw new TypeError(`'${wrong[0]}' needs a name in lower case and a value in ASCII`);
+  return fields;
 }
 
-function failureOf(error: grpc.ServiceError): Failure {
+function failureOf(error: Grpc.ServiceError): Failure {
   const status = grpc.status[error.code].toLowerCase();
   const isLost = ["unavailable", "cancelled"].includes(status) || /RST_STREAM/.test(error.details);
   const code = unescape(error.metadata.get("troupe-code")[0]?.toString() ?? "");
@@ -54,7 +53,9 @@ function failureOf(error: grpc.ServiceError): Failure {
 }
 
 export class Connection implements Transport {
-  readonly #channels: grpc.Client[];
+  readonly #open: () => Grpc.Client[];
+  #channels: Grpc.Client[] = [];
+  #isClosed = false;
   readonly #accessKey?: string;
   #answering?: number;
 
@@ -64,18 +65,26 @@ export class Connection implements Transport {
     if (!addresses.every((x) => /^[^/\s]+:\d+$/.test(x)))
       throw new UsageError(`each node must be HOST:PORT, not '${nodes}'`);
     const root = ca === undefined ? null : Buffer.from(ca);
-    const trust =
-      tls || root ? grpc.credentials.createSsl(root) : grpc.credentials.createInsecure();
-    this.#channels = addresses.map((x) => new grpc.Client(x, trust, channelOptions));
+    this.#open = () => {
+      const trust =
+        tls || root ? grpc.credentials.createSsl(root) : grpc.credentials.createInsecure();
+      return addresses.map((x) => new grpc.Client(x, trust, channelOptions));
+    };
     this.#accessKey = accessKey?.trim();
   }
 
   close(): void {
+    this.#isClosed = true;
     for (const channel of this.#channels) channel.close();
   }
 
   async send(call: Call, options: Options): Promise<Uint8Array> {
-    const metadata = metadataOf(call, options, this.#accessKey);
+    const fields = metadataOf(call, options, this.#accessKey);
+    grpc ??= await import("@grpc/grpc-js");
+    if (this.#isClosed) throw new Error("the connection is closed");
+    if (this.#channels.length === 0) this.#channels = this.#open();
+    const metadata = new grpc.Metadata();
+    for (const field of fields) metadata.set(...field);
     const path = `/${call.service}/${call.method}`;
     const deadline = Date.now() + (options.timeoutMs ?? defaultTimeoutMs);
     const lastStart = Math.min(deadline, Date.now() + repeatMsMax);
@@ -117,7 +126,7 @@ export class Connection implements Transport {
   #attempt(
     node: number, path: string, deadline: number, request: Uint8Array,
     metadata = new grpc.Metadata(),
-  ): Promise<Uint8Array | grpc.ServiceError> {
+  ): Promise<Uint8Array | Grpc.ServiceError> {
     return new Promise((resolve) => this.#channels[node].makeUnaryRequest(
       path, (x) => Buffer.from(x), (x) => x, request, metadata, { deadline },
       (error, reply) => resolve(error ?? reply!)));

@@ -1,20 +1,22 @@
 // Checks the classes of an app and runs their methods, for a worker and for a test alike.
 import { create, type DescMethod, fromBinary } from "@bufbuild/protobuf";
 import { encode, Failure, UsageError } from "./calls.js";
+import { Entity } from "./entity.js";
 import type { Context, Service, ServiceClass } from "./service.js";
-import { type Effects, EffectsSchema, type Turn, TurnSchema } from "./troupe/entity_code_pb.js";
-import { Run } from "./turn.js";
+import { State } from "./state.js";
+import { EffectsSchema, type Turn, TurnSchema } from "./troupe/entity_code_pb.js";
+import { type Outcome, Run } from "./turn.js";
 
 export type Classes = Map<string, ServiceClass>;
 
 /** Makes an object without a call, because only an object shows the fields of its class. */
 export function sampleOf(code: ServiceClass): { service: Service; run: Run } {
-  const run = new Run(create(TurnSchema));
+  const run = new Run(create(TurnSchema), new State(new Uint8Array()));
   return { service: new code({ nowMs: 0, deadline: 0, caller: "", attachments: {}, run }), run };
 }
 
 function stateField(service: Service, { state }: Run): string | undefined {
-  return state && Object.entries(service).find(([, x]) => x === state.value)?.[0];
+  return state && Object.keys(service).find((x) => Reflect.get(service, x) === state.value);
 }
 
 function checkClass(code: ServiceClass): void {
@@ -42,32 +44,66 @@ export function byService(classes: ServiceClass[]): Classes {
   return found;
 }
 
-export function methodOf(code: ServiceClass, name: string): DescMethod {
-  return code.$service.methods.find((x) => x.name === name)!;
+export function entityOf(classes: Classes, service: string): ServiceClass {
+  const code = classes.get(service);
+  if (!(code?.prototype instanceof Entity))
+    throw new UsageError(`the worker has no entity ${service}`);
+  return code!;
 }
+
+export function methodOf(code: ServiceClass, name: string): DescMethod {
+  const method = code.$service.methods.find((x) => x.name === name);
+  if (!method) throw new UsageError(`${code.$service.typeName} has no method ${name}`);
+  return method;
+}
+
+function invoke(service: Service, method: DescMethod, request: Uint8Array): unknown {
+  // A copy, because fields of bytes share this memory.
+  const parsed = fromBinary(method.input, new Uint8Array(request));
+  return Reflect.get(service, method.name).call(service, parsed);
+}
+
+const encodeReply = (method: DescMethod, reply: unknown) =>
+  encode(method.output, reply, `the reply of ${method.parent.typeName}.${method.name}`);
 
 export async function runMethod(service: Service, method: DescMethod, request: Uint8Array) {
-  const parsed = fromBinary(method.input, Uint8Array.from(request));
-  const reply = await Reflect.get(service, method.name).call(service, parsed);
-  return encode(method.output, reply, `the reply of ${method.parent.typeName}.${method.name}`);
+  return encodeReply(method, await invoke(service, method, request));
 }
 
-export async function runTurn(code: ServiceClass, turn: Turn, context: Context): Promise<Effects> {
-  const run = new Run(turn);
+function failed(run: Run, error: unknown): Outcome {
+  if (run.needs) return { effects: run.needs, state: run.before };
+  if (!(error instanceof Failure)) throw error;
+  const failure = { code: error.code, message: error.message };
+  return { effects: create(EffectsSchema, { failure }), state: run.before };
+}
+
+/** Runs the turn on `state`, not on `turn.state`. Returns a promise only if the method does. */
+export function runTurn(
+  code: ServiceClass, turn: Turn, state: State,
+  { transport, deadline, traceparent }: Pick<Context, "transport" | "deadline" | "traceparent">,
+): Outcome | Promise<Outcome> {
+  const run = new Run(turn, state);
   const { caller, attachments } = turn;
   try {
-    const entity = new code({ ...context, nowMs: Number(turn.nowMs), caller, attachments, run });
+    const method = methodOf(code, turn.method);
+    const nowMs = Number(turn.nowMs);
+    const entity = new code({ transport, deadline, traceparent, nowMs, caller, attachments, run });
     const field = stateField(entity, run);
-    const reply = await runMethod(entity, methodOf(code, turn.method), turn.request);
-    if (run.state && field) {
-      run.state.value = Reflect.get(entity, field); // It may be assigned.
-      const late = () => run.checked().state?.value;
-      Object.defineProperty(entity, field, { get: late, set: late });
-    }
-    return run.needs ?? run.finish(reply);
+    const finish = (reply: unknown): Outcome => {
+      if (run.needs) return { effects: run.needs, state };
+      const bytes = encodeReply(method, reply);
+      if (run.state && field) {
+        run.state.value = Reflect.get(entity, field); // It may be assigned.
+        const late = () => run.checked().state?.value;
+        Object.defineProperty(entity, field, { get: late, set: late });
+      }
+      return run.finish(bytes);
+    };
+    const reply = invoke(entity, method, turn.request);
+    if (typeof (reply as PromiseLike<unknown> | undefined)?.then !== "function")
+      return finish(reply);
+    return Promise.resolve(reply).then(finish).catch((error) => failed(run, error));
   } catch (error) {
-    if (run.needs) return run.needs;
-    if (!(error instanceof Failure)) throw error;
-    return create(EffectsSchema, { failure: { code: error.code, message: error.message } });
+    return failed(run, error);
   }
 }

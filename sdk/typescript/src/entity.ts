@@ -1,5 +1,5 @@
 // The base of entities.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { Call, encode, Failure, UsageError } from "./calls.js";
 import { Rows } from "./rows.js";
@@ -50,9 +50,8 @@ export abstract class Entity extends Service {
   protected state<S extends DescMessage>(schema: S): MessageShape<S> {
     if (this.#run.state)
       throw new UsageError(`the class ${this.constructor.name} can have only one state`);
-    const value = fromBinary(schema, Uint8Array.from(this.#run.turn.state));
-    // Another language may have encoded the same value differently, which is no change.
-    this.#run.state = { schema, value, before: toBinary(schema, value) };
+    const value = this.#run.before.open(schema) as MessageShape<S>;
+    this.#run.state = { schema, value };
     return value;
   }
 

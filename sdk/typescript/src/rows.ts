@@ -62,6 +62,6 @@ export class Rows<S extends DescMessage> {
   }
 
   #parse(bytes: Uint8Array): MessageShape<S> {
-    return fromBinary(this.schema, Uint8Array.from(bytes)); // Fields of bytes share this memory.
+    return fromBinary(this.schema, new Uint8Array(bytes)); // Fields of bytes share this memory.
   }
 }

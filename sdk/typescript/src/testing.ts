@@ -7,6 +7,7 @@ import { byService, type Classes, methodOf, runMethod, runTurn } from "./dispatc
 import type { FailedMessage } from "./entity.js";
 import { byBytes } from "./rows.js";
 import type { Context, ServiceClass } from "./service.js";
+import { State } from "./state.js";
 import * as wire from "./troupe/entity_code_pb.js";
 import { EntityKeysRequest_ReplySchema, EntityKeysRequestSchema } from "./troupe/listing_pb.js";
 import { event as isEvent, internal as isInternal } from "./troupe/options_pb.js";
@@ -178,10 +179,9 @@ export class Cluster implements Transport {
   async #runEntity(code: ServiceClass, turn: wire.Turn, context: Context): Promise<Uint8Array> {
     const stored = this.#entities.get(addressOf(turn)) ?? new Stored();
     const row = (name: string) => create(wire.RowSchema, { name, value: stored.rows.get(name) });
-    turn.state = stored.state;
     turn.exists = this.#entities.has(addressOf(turn));
     for (let runs = 0; runs < runsMax; ++runs) {
-      const effects = await runTurn(code, turn, context);
+      const { effects } = await runTurn(code, turn, new State(stored.state), context);
       if (effects.failure) throw new Failure(effects.failure.code, effects.failure.message);
       if (effects.needs.length + effects.listings.length === 0) {
         const onlyReply = create(wire.EffectsSchema, { reply: effects.reply });

@@ -1,14 +1,20 @@
 // What one run of an entity's method has read and changed.
 import { create, type DescMessage, type Message, type MessageInitShape } from "@bufbuild/protobuf";
-import { encode } from "./calls.js";
+import type { State } from "./state.js";
 import * as wire from "./troupe/entity_code_pb.js";
 
 /** Ends a run, so that the node repeats it with more rows. */
 export class RowsNeeded extends Error {}
 
+export interface Outcome {
+  effects: wire.Effects;
+  /** What the next turn of the entity finds, unless this one erases it. */
+  state: State;
+}
+
 export class Run {
   readonly effects = create(wire.EffectsSchema);
-  state?: { schema: DescMessage; value: Message; before: Uint8Array };
+  state?: { schema: DescMessage; value: Message };
   readonly rowTypes = new Map<string, DescMessage>();
   readonly written = new Map<string, Uint8Array | undefined>();
   /** The last change of a name wins. */
@@ -19,7 +25,7 @@ export class Run {
   readonly #pages: wire.Page[];
   #finished = false;
 
-  constructor(readonly turn: wire.Turn) {
+  constructor(readonly turn: wire.Turn, readonly before: State) {
     this.#stored = new Map(turn.rows.map((x) => [x.name, x.value]));
     this.#pages = [...turn.pages];
   }
@@ -51,20 +57,18 @@ export class Run {
     throw new RowsNeeded("the method will run again with these rows");
   }
 
-  finish(reply: Uint8Array): wire.Effects {
+  finish(reply: Uint8Array): Outcome {
     this.#finished = true;
     const { state, effects: { messages, events } } = this;
     // A copy, or a promise that was not awaited could add a message without its change of state.
     const effects = { ...this.effects, reply, messages: [...messages], events: [...events] };
-    if (state) {
-      const bytes = encode(state.schema, state.value, "the state");
-      if (Buffer.compare(bytes, state.before) !== 0) effects.state = bytes;
-    }
+    const after = state ? this.before.with(state.schema, state.value) : this.before;
+    if (after !== this.before) effects.state = after.bytes;
     effects.rows = [...this.written]
       .map(([name, value]) => create(wire.RowSchema, { name, value }));
     for (const [name, timer] of this.timers)
       if (timer) effects.messages.push(timer);
       else effects.cancelTimers.push(name);
-    return effects;
+    return { effects, state: after };
   }
 }

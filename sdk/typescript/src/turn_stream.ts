@@ -1,0 +1,208 @@
+// Serves EntityStream.Run: runs the chains of one node, and gathers their answers.
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { Answers } from "./answers.js";
+import { report } from "./calls.js";
+import type { Transport } from "./clients.js";
+import { type Classes, entityOf, runTurn } from "./dispatch.js";
+import { type Exchange, Status } from "./grpc_server.js";
+import { KeptStates } from "./kept_states.js";
+import { afterMicrotasks, sliceMs } from "./pacing.js";
+import { State } from "./state.js";
+import * as wire from "./troupe/entity_code_pb.js";
+import type { Outcome } from "./turn.js";
+
+const batchBytesMax = 5 << 20;
+// Beyond it, the stream is not read, and flow control stops the node.
+const queuedBytesMax = 16 << 20;
+const methodsMax = 1000;
+
+interface Chain {
+  readonly sent: wire.Chain;
+  /** By `Date.now()`. */
+  readonly arrivalMs: number;
+  /** The size of its batch, if it is the last chain of that. */
+  bytes: number;
+  answered: number;
+  state?: State;
+}
+
+const nextId = (chain: Chain) => (chain.sent.id + chain.answered++) >>> 0;
+
+/** How long the latest turn of each method has held the thread. */
+const durationsMs = new Map<string, number>();
+
+export class TurnStream {
+  readonly #answers = new Answers();
+  readonly #kept = new KeptStates();
+  /** Chains whose next turn can begin: first those that have begun, then `#queue[#next]`. */
+  readonly #resumed: Chain[] = [];
+  #queue: Chain[] = [];
+  #next = 0;
+  #queuedBytes = 0;
+  #awaitingCount = 0;
+  #effectsBytesMax = 4 << 20;
+  #ending?: number;
+  /** Whether `#work` runs, or is sure to run again. */
+  #isWorking = true;
+
+  constructor(
+    private readonly exchange: Exchange,
+    private readonly classes: Classes,
+    private readonly transport?: Transport,
+  ) {
+    exchange.stream.once("close", () => this.#kept.close());
+    exchange.read(batchBytesMax, (x) => this.#take(x), () => this.#end(Status.ok));
+    this.#send();
+  }
+
+  /** Ends the stream after the chains that have begun. The node sends the others elsewhere. */
+  stop(): void {
+    this.#queue = [];
+    this.#next = 0;
+    this.#end(Status.unavailable);
+  }
+
+  #end(status: number): void {
+    if (this.#ending !== Status.unavailable) this.#ending = status;
+    this.#wake();
+  }
+
+  #take(message: Uint8Array): void {
+    if (this.#ending !== undefined) return;
+    let batch: wire.Batch;
+    try {
+      batch = fromBinary(wire.BatchSchema, message);
+    } catch (error) {
+      return this.exchange.finish(Status.internal, `a message is no Batch: ${error}`);
+    }
+    this.#effectsBytesMax = batch.effectsBytesMax || this.#effectsBytesMax;
+    if (batch.chains.length === 0) return;
+    const arrivalMs = Date.now();
+    for (const sent of batch.chains)
+      this.#queue.push({ sent, arrivalMs, bytes: 0, answered: 0, state: undefined });
+    this.#queue.at(-1)!.bytes = message.length;
+    this.#queuedBytes += message.length;
+    if (this.#queuedBytes > queuedBytesMax) this.exchange.stream.pause();
+    this.#wake();
+  }
+
+  /** Not at once, so that all that has arrived gets its time of arrival and shares a write. */
+  #wake(): void {
+    if (!this.#isWorking) setImmediate(this.#resume);
+    this.#isWorking = true;
+  }
+
+  readonly #resume = () => this.#work(performance.now());
+
+  #work(startMs: number): void {
+    for (let nowMs = performance.now(); !this.exchange.isOver;) {
+      const chain = this.#resumed.at(-1) ?? this.#queue[this.#next];
+      if (!chain) return this.#rest();
+      const turn = chain.sent.turns[chain.answered] as wire.Turn | undefined;
+      const name = `${turn?.service}/${turn?.method}`;
+      // A running method cannot be interrupted, so news leave before one that may take long.
+      const isDue = nowMs - startMs + (durationsMs.get(name) ?? sliceMs) >= sliceMs;
+      if (!this.#answers.isEmpty && (isDue || this.#answers.isFull)) return this.#send();
+      if (!this.#resumed.pop()) this.#begin(chain);
+      if (!turn) continue;
+      const deadline = turn.timeoutMs ? chain.arrivalMs + turn.timeoutMs : Infinity;
+      if (!chain.state || Date.now() >= deadline) {
+        this.#close(chain);
+        nowMs = performance.now();
+        continue;
+      }
+      const beforeMs = nowMs;
+      if (this.#run(chain, turn, deadline))
+        return afterMicrotasks(() => {
+          noteDuration(name, beforeMs);
+          this.#work(startMs);
+        });
+      nowMs = noteDuration(name, beforeMs);
+    }
+  }
+
+  #rest(): void {
+    if (!this.#answers.isEmpty) return this.#send();
+    this.#isWorking = false;
+    if (this.#ending !== undefined && this.#awaitingCount === 0)
+      this.exchange.finish(this.#ending, this.#ending === Status.ok ? "" : "the worker stops");
+  }
+
+  #begin(chain: Chain): void {
+    if (2 * ++this.#next >= this.#queue.length) {
+      this.#queue = this.#queue.slice(this.#next);
+      this.#next = 0;
+    }
+    this.#queuedBytes -= chain.bytes;
+    if (chain.bytes > 0 && this.#queuedBytes <= queuedBytesMax) this.exchange.stream.resume();
+    const { id, keptState, turns } = chain.sent;
+    this.#answers.begun = id;
+    if (keptState) chain.state = this.#kept.take(keptState);
+    // A copy, or a kept state would keep its whole batch alive.
+    else if (turns.length > 0) chain.state = new State(turns[0].state.slice());
+  }
+
+  /** Returns whether the method has returned a promise. */
+  #run(chain: Chain, turn: wire.Turn, deadline: number): boolean {
+    let outcome: Outcome | Promise<Outcome>;
+    try {
+      const context = { transport: this.transport, deadline, traceparent: turn.traceparent };
+      outcome = runTurn(entityOf(this.classes, turn.service), turn, chain.state!, context);
+    } catch (error) {
+      this.#threw(chain, error);
+      return false;
+    }
+    if (!(outcome instanceof Promise)) {
+      this.#ran(chain, outcome);
+      return false;
+    }
+    ++this.#awaitingCount;
+    void outcome.then((x) => this.#ran(chain, x)).catch((x) => this.#threw(chain, x)).then(() => {
+      --this.#awaitingCount;
+      this.#wake();
+    });
+    return true;
+  }
+
+  #ran(chain: Chain, { effects, state }: Outcome): void {
+    let bytes = toBinary(wire.EffectsSchema, effects);
+    if (bytes.length > this.#effectsBytesMax) {
+      const message = `effects have at most ${this.#effectsBytesMax} bytes, not ${bytes.length}`;
+      effects = create(wire.EffectsSchema, { failure: { code: "too_large", message } });
+      bytes = toBinary(wire.EffectsSchema, effects);
+      state = chain.state!;
+    }
+    this.#answers.addEffects(nextId(chain), bytes);
+    chain.state = effects.erase ? undefined : state;
+    const asks = effects.needs.length > 0 || effects.listings.length > 0;
+    if (asks || effects.erase || chain.answered === chain.sent.turns.length) this.#close(chain);
+    else this.#resumed.push(chain);
+  }
+
+  #threw(chain: Chain, error: unknown): void {
+    this.#answers.addException(nextId(chain), report(error));
+    chain.state = undefined;
+    this.#close(chain);
+  }
+
+  /** Keeps the state, and skips the other turns. */
+  #close(chain: Chain): void {
+    const { sent, state, answered } = chain;
+    if (sent.keep && state && answered > 0 && !this.exchange.isOver)
+      this.#kept.put(sent.id + answered - 1, state);
+    while (chain.answered < sent.turns.length) this.#answers.addSkipped(nextId(chain));
+  }
+
+  /** No turn begins until the message has left, so a node that does not read stops the work. */
+  #send(): void {
+    this.exchange.write(this.#answers.takeMessage(), () => setImmediate(this.#resume));
+  }
+}
+
+/** Returns the time. */
+function noteDuration(name: string, beforeMs: number): number {
+  const nowMs = performance.now();
+  if (durationsMs.size >= methodsMax) durationsMs.clear(); // A node can send any name.
+  durationsMs.set(name, nowMs - beforeMs);
+  return nowMs;
+}

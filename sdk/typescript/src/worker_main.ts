@@ -1,0 +1,37 @@
+// The process that `troupe run` starts. It loads nothing that only the command needs.
+import { readFileSync } from "node:fs";
+import { load } from "./bundle.js";
+import { UsageError } from "./calls.js";
+import { Connection } from "./connection.js";
+import { serve } from "./worker.js";
+
+/** The only argument, as JSON. */
+export interface WorkerOptions {
+  app: string;
+  host: string;
+  launcherPid: number;
+  nodes?: string;
+  accessKeyFile?: string;
+  caFile?: string;
+}
+
+async function work(options: WorkerOptions): Promise<void> {
+  const [accessKey, ca] = [options.accessKeyFile, options.caFile]
+    .map((x) => x && readFileSync(x, "utf8"));
+  const connection = options.nodes ? new Connection(options.nodes, { accessKey, ca }) : undefined;
+  await serve(await load(options.app), options.host, Number(process.env.PORT), connection);
+  // A launcher that is killed cannot stop `troupe run`, which ends with this process.
+  setInterval(() => {
+    try {
+      process.kill(options.launcherPid, 0);
+    } catch {
+      process.exit(1);
+    }
+  }, 1000);
+}
+
+await work(JSON.parse(process.argv[2])).catch((error) => {
+  if (!(error instanceof UsageError || error?.syscall)) throw error;
+  console.error(`troupe-ts: ${error.message}`);
+  process.exit(1);
+});
