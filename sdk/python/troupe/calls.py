@@ -1,13 +1,15 @@
 """Methods, calls and their outcomes, as values."""
 
+from collections.abc import Awaitable
 from dataclasses import dataclass, replace
-from typing import Generic, TypeVar
+from typing import Generic, TypeVar, Union
 
 from google.protobuf.message import Message
 
 T = TypeVar("T")
 Request = TypeVar("Request", bound=Message)
 Reply = TypeVar("Reply", bound=Message)
+Returned = Union[Reply, Awaitable[Reply]]  # By a method, which may be async.
 
 NOT_EXECUTED = {"busy", "unreachable", "stopping", "provider_limit", "consumer_limit",
                 "caller_limit"}

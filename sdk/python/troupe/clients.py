@@ -4,8 +4,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Generic, Protocol
 
-from .calls import Call, Method, Page, Reply, Request
+from .calls import Call, Method, Page, Reply, Request, UsageError
 from .listing_pb2 import EntityKeysRequest
+from .loop import is_on_method_loop
 
 KEYS_METHOD = "troupe.keys"
 TIMEOUT = 10.0
@@ -25,10 +26,27 @@ class Transport(Protocol):
         """Returns the reply, or raises a Failure."""
 
 
+class AsyncTransport(Protocol):
+    async def send_async(self, call: Call, options: Options) -> bytes:
+        """Returns the reply, or raises a Failure."""
+
+
+class DualTransport(Transport, AsyncTransport, Protocol):
+    """Serves both kinds of clients, as all transports of the SDK do."""
+
+
 class Client:
     _service: ClassVar[str]
 
     def __init__(self, transport: Transport, *, group: str = "", version: str = "") -> None:
+        self._transport = transport
+        self._target = {"group": group, "version": version}
+
+
+class AsyncClient:
+    _service: ClassVar[str]
+
+    def __init__(self, transport: AsyncTransport, *, group: str = "", version: str = "") -> None:
         self._transport = transport
         self._target = {"group": group, "version": version}
 
@@ -40,6 +58,10 @@ class BoundMethod(Generic[Request, Reply]):
 
     def __call__(self, request: Request, *, timeout: float = TIMEOUT, idempotency_key: str = "",
                  attachments: Mapping[str, str] | None = None) -> Reply:
+        if is_on_method_loop():
+            service = self.method.service.rpartition(".")[2]
+            raise UsageError(f"{service}Client would block all async methods; in an async method, "
+                             f"await a call of {service}AsyncClient")
         call = self.method(request).to(**self.client._target)
         options = Options(timeout, idempotency_key, attachments or {})
         return self.method.reply.FromString(self.client._transport.send(call, options))
@@ -53,11 +75,46 @@ class ClientMethod(Generic[Request, Reply]):
         return BoundMethod(client, self.method)
 
 
+@dataclass(frozen=True)
+class AsyncBoundMethod(Generic[Request, Reply]):
+    client: AsyncClient
+    method: Method[Request, Reply]
+
+    async def __call__(self, request: Request, *, timeout: float = TIMEOUT,
+                       idempotency_key: str = "",
+                       attachments: Mapping[str, str] | None = None) -> Reply:
+        call = self.method(request).to(**self.client._target)
+        options = Options(timeout, idempotency_key, attachments or {})
+        return self.method.reply.FromString(await self.client._transport.send_async(call, options))
+
+
+@dataclass(frozen=True)
+class AsyncClientMethod(Generic[Request, Reply]):
+    method: Method[Request, Reply]
+
+    def __get__(self, client: AsyncClient, owner: object) -> AsyncBoundMethod[Request, Reply]:
+        return AsyncBoundMethod(client, self.method)
+
+
+def keys_method(service: str) -> Method[EntityKeysRequest, EntityKeysRequest.Reply]:
+    return Method(service, KEYS_METHOD, EntityKeysRequest, EntityKeysRequest.Reply, idempotent=True)
+
+
+def page_of(reply: EntityKeysRequest.Reply) -> Page[str]:
+    return Page([x.decode() for x in reply.keys], reply.next)
+
+
 class EntityClient(Client):
     def keys(self, cursor: str = "", count: int = 100, *, timeout: float = TIMEOUT) -> Page[str]:
         """Lists the stored entities, in no order. A rule must allow `troupe.keys`."""
-        method = Method(self._service, KEYS_METHOD, EntityKeysRequest, EntityKeysRequest.Reply,
-                        idempotent=True)
         request = EntityKeysRequest(cursor=cursor.encode(), count_max=count)
-        reply = BoundMethod(self, method)(request, timeout=timeout)
-        return Page([x.decode() for x in reply.keys], reply.next)
+        return page_of(BoundMethod(self, keys_method(self._service))(request, timeout=timeout))
+
+
+class AsyncEntityClient(AsyncClient):
+    async def keys(self, cursor: str = "", count: int = 100, *,
+                   timeout: float = TIMEOUT) -> Page[str]:
+        """Lists the stored entities, in no order. A rule must allow `troupe.keys`."""
+        request = EntityKeysRequest(cursor=cursor.encode(), count_max=count)
+        method = AsyncBoundMethod(self, keys_method(self._service))
+        return page_of(await method(request, timeout=timeout))

@@ -1,10 +1,13 @@
 """Sends calls to the gRPC ports of nodes, and repeats them where that is safe."""
 
+import asyncio
+import contextlib
 import random
 import re
 import time
 import uuid
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any
 from urllib.parse import unquote
 
 import grpc
@@ -17,9 +20,12 @@ CHANNEL_OPTIONS = [
     # A machine that dies closes no connection. Only pings show that it is gone.
     ("grpc.keepalive_time_ms", 2000), ("grpc.keepalive_timeout_ms", 3000),
     ("grpc.http2.max_pings_without_data", 0)]
+PROBE_METHOD = "/grpc.health.v1.Health/Check"
 PROBE_SECONDS = 2
 # Far below the time for which an entity remembers an idempotency key.
 REPEAT_SECONDS_MAX = 60
+
+Invoke = Callable[..., Awaitable[bytes]]
 
 
 def is_metadata(name: str, value: str) -> bool:
@@ -46,8 +52,31 @@ def failure_of(error: grpc.RpcError) -> Failure:
     return Failure(code or ("link_lost" if is_lost else status), text)
 
 
+async def invoke_blocking(method: Any, *arguments: object) -> bytes:
+    return bytes(method(*arguments))
+
+
+async def sleep_blocking(seconds: float) -> None:
+    time.sleep(seconds)
+
+
+async def invoke_async(method: Any, *arguments: object) -> bytes:
+    """A channel of grpc.aio would belong to one loop, and could serve no blocking client."""
+    def wake(_: object) -> None:
+        with contextlib.suppress(RuntimeError):  # The loop has been closed.
+            loop.call_soon_threadsafe(ended.set)
+
+    loop, ended, call = asyncio.get_running_loop(), asyncio.Event(), method.future(*arguments)
+    call.add_done_callback(wake)
+    try:
+        await ended.wait()
+    finally:
+        call.cancel()  # Has an effect only if the task was cancelled.
+    return bytes(call.result())
+
+
 class Connection:
-    """`nodes` are the addresses of HTTP ports. Threads can share a connection."""
+    """`nodes` are the addresses of HTTP ports. Threads and asyncio loops can share a connection."""
 
     def __init__(self, nodes: str | Sequence[str], *, access_key: str = "", tls: bool = False,
                  ca: bytes | None = None) -> None:
@@ -72,18 +101,29 @@ class Connection:
         self.close()
 
     def send(self, call: Call, options: Options) -> bytes:
+        try:  # With these two functions the coroutine never suspends, so it needs no loop.
+            self._send(call, options, invoke_blocking, sleep_blocking).send(None)
+        except StopIteration as end:
+            return bytes(end.value)
+        raise AssertionError("a blocking call has suspended")
+
+    async def send_async(self, call: Call, options: Options) -> bytes:
+        return await self._send(call, options, invoke_async, asyncio.sleep)
+
+    async def _send(self, call: Call, options: Options, invoke: Invoke,
+                    sleep: Callable[[float], Awaitable[None]]) -> bytes:
         metadata = metadata_of(call, options, self._access_key)
         deadline = time.monotonic() + options.timeout
         last_start = time.monotonic() + min(options.timeout, REPEAT_SECONDS_MAX)
         repeatable = call.idempotent or call.key is not None
         node, pause, lost = self._answering or 0, 0.02, None
         while True:
-            failure = None if repeatable and node == self._answering else self._probe(
-                node, min(PROBE_SECONDS, deadline - time.monotonic()))
+            failure = None if repeatable and node == self._answering else await self._probe(
+                node, min(PROBE_SECONDS, deadline - time.monotonic()), invoke)
             if failure is None:
                 try:
                     method = self._channels[node].unary_unary(f"/{call.service}/{call.method}")
-                    return bytes(method(call.request, deadline - time.monotonic(), metadata))
+                    return await invoke(method, call.request, deadline - time.monotonic(), metadata)
                 except grpc.RpcError as error:
                     failure = failure_of(error)
                     status = error.code().name
@@ -98,13 +138,13 @@ class Connection:
                     raise lost if lost and failure.code == "unauthorized" else failure
             if time.monotonic() + pause >= last_start:
                 raise lost or failure  # A later refusal must not hide that the call may have run.
-            time.sleep(random.uniform(pause / 2, pause))
+            await sleep(random.uniform(pause / 2, pause))
             node, pause = (node + 1) % len(self._channels), min(2 * pause, 0.5)
 
-    def _probe(self, node: int, timeout: float) -> Failure | None:
+    async def _probe(self, node: int, timeout: float, invoke: Invoke) -> Failure | None:
         """gRPC does not say whether a failed call was sent, so a harmless one goes first."""
         try:
-            self._channels[node].unary_unary("/grpc.health.v1.Health/Check")(b"", timeout)
+            await invoke(self._channels[node].unary_unary(PROBE_METHOD), b"", timeout)
         except grpc.RpcError as error:
             return Failure("unreachable", f"no node answers: {error.details()}")
         self._answering = node

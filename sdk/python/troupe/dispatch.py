@@ -1,16 +1,20 @@
 """Checks the classes of an app and runs their methods, for a worker and for a test alike."""
 
+import asyncio
 import difflib
 import inspect
+import time
 from collections.abc import Iterable
-from dataclasses import replace
+from typing import Any
 
-from .calls import Failure, T, UsageError, encode
+from .calls import Failure, Method, T, UsageError, encode
+from .clients import DualTransport
 from .entity import Entity, State
 from .entity_code_pb2 import Effects, Turn
+from .loop import run_on_method_loop
 from .rows import Rows
 from .service import Context, Service
-from .turn import RowsNeeded, Run
+from .turn import Run
 
 
 def members(code: type[Service], kind: type[T]) -> list[T]:
@@ -23,8 +27,6 @@ def check_class(code: type[Service]) -> None:
             similar = difflib.get_close_matches(name, vars(code).keys() - code._methods, 1)
             raise UsageError(f"the class {code.__name__} lacks the method {name} of "
                              + code._service + "".join(f"; it has {x}" for x in similar))
-        if inspect.iscoroutinefunction(getattr(code, name)):
-            raise UsageError(f"{code.__name__}.{name} must not be async")
     if len(members(code, State)) > 1:
         raise UsageError(f"the class {code.__name__} can have only one state")
     if not issubclass(code, Entity) and [*members(code, State), *members(code, Rows)]:
@@ -40,26 +42,77 @@ def by_service(classes: Iterable[type[Service]]) -> dict[str, type[Service]]:
     return found
 
 
+def is_async(code: type[Service], name: str) -> bool:
+    return inspect.iscoroutinefunction(getattr(code, name, None))
+
+
+def call_method(code: type[Service], method: Method[Any, Any], request: bytes, context: Context,
+                run: Run | None) -> Any:
+    service = code.__new__(code)
+    own = vars(service)  # For `__init__` too.
+    own["_troupe_context"], own["_troupe_run"] = context, run
+    code.__init__(service)
+    return getattr(service, method.name)(method.request.FromString(request))
+
+
+def encode_reply(method: Method[Any, Any], reply: Any) -> bytes:
+    if type(reply) is method.reply:  # Spares formatting the text below.
+        return reply.SerializeToString(deterministic=True)
+    return encode(reply, method.reply, f"the reply of {method.service}.{method.name}")
+
+
 def run_method(code: type[Service], name: str, request: bytes, context: Context,
                run: Run | None = None) -> bytes:
-    service = code.__new__(code)
-    vars(service).update(_troupe_context=context, _troupe_run=run)  # For `__init__` too.
-    code.__init__(service)
-    method = service._methods[name]
-    reply = getattr(service, name)(method.request.FromString(request))
-    return encode(reply, method.reply, f"the reply of {method.service}.{name}")
+    method = code._methods[name]
+    return encode_reply(method, call_method(code, method, request, context, run))
 
 
-def run_turn(code: type[Service], turn: Turn, context: Context) -> Effects:
-    run = Run(turn)
-    context = replace(context, now=turn.now_ms / 1000, caller=turn.caller,
-                      attachments=dict(turn.attachments), in_entity=True)
+async def run_async_method(code: type[Service], name: str, request: bytes, context: Context,
+                           run: Run | None = None) -> bytes:
+    """Cancels the method at its deadline."""
+    method = code._methods[name]
     try:
-        reply = run_method(code, turn.method, turn.request, context, run)
-    except (Exception, RowsNeeded) as error:
-        if run.needs:
-            return run.needs
-        if isinstance(error, Failure):
-            return Effects(failure={"code": error.code, "message": error.message})
+        async with asyncio.timeout(context.deadline - time.monotonic()) as timeout:
+            return encode_reply(method, await call_method(code, method, request, context, run))
+    except TimeoutError:
+        if timeout.expired():
+            raise Failure("deadline_exceeded", f"{method.service}.{name} took too long") from None
         raise
-    return run.needs or run.finish(reply)
+
+
+def run_turn(code: type[Service], run: Run, context: Context) -> Effects:
+    try:
+        return run.finish(run_method(code, run.turn.method, run.turn.request, context, run))
+    except BaseException as error:
+        return run.fail(error)
+
+
+async def run_async_turn(code: type[Service], run: Run, context: Context) -> Effects:
+    try:
+        return run.finish(
+            await run_async_method(code, run.turn.method, run.turn.request, context, run))
+    except BaseException as error:
+        return run.fail(error)
+
+
+def wait_for_method(code: type[Service], name: str, request: bytes, context: Context) -> bytes:
+    """Runs a method of either kind."""
+    if is_async(code, name):
+        return run_on_method_loop(run_async_method(code, name, request, context))
+    return run_method(code, name, request, context)
+
+
+def wait_for_turn(code: type[Service], turn: Turn, transport: DualTransport | None,
+                  deadline: float, traceparent: str = "") -> Effects:
+    """Runs a turn of either kind."""
+    run, context = Run(turn, turn.state), context_of(turn, transport, deadline, traceparent)
+    if is_async(code, turn.method):
+        return run_on_method_loop(run_async_turn(code, run, context))
+    return run_turn(code, run, context)
+
+
+def context_of(turn: Turn, transport: DualTransport | None, deadline: float,
+               traceparent: str) -> Context:
+    attachments = turn.attachments
+    return Context(transport, turn.now_ms / 1000, deadline, turn.caller,
+                   dict(attachments) if attachments else {}, traceparent, True)

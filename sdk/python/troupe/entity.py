@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Generic, TypeVar, cast
+from typing import Any, Generic, TypeVar
 
 from google.protobuf.message import Message
 
@@ -103,10 +103,12 @@ class State(Generic[Stored]):
             return self
         run = entity._troupe_run
         if run.state is None:
-            run.state = self.kind.FromString(run.turn.state)
+            run.state = self.kind.FromString(run.stored_state)
             # Another language may have encoded the same value differently, which is no change.
-            run.state_before = encode(run.state, self.kind, "the state")
-        return cast(Stored, run.state)
+            if run.state_before is None:
+                run.state_before = run.state.SerializeToString(deterministic=True)
+        state: Any = run.state
+        return state
 
     def __set__(self, entity: Entity, value: Stored) -> None:
         encode(value, self.kind, "the state")

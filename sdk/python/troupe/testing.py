@@ -1,16 +1,18 @@
 """Runs services and entities in a test, without nodes."""
 
+import asyncio
 import heapq
 import itertools
 import math
 from collections import deque
 from collections.abc import Iterable, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 
 from .calls import NOT_EXECUTED, TEMPORARY, Call, Failure, Page
-from .clients import KEYS_METHOD, Options
+from .clients import KEYS_METHOD, Options, Transport
 from .connection import metadata_of
-from .dispatch import by_service, run_method, run_turn
+from .dispatch import by_service, wait_for_method, wait_for_turn
 from .entity import FailedMessage
 from .entity_code_pb2 import Effects, Later, Row, Turn
 from .listing_pb2 import EntityKeysRequest
@@ -51,6 +53,22 @@ def _page(names: Iterable[str], cursor: str, count: int) -> Page[str]:
     return Page(rest[:count], rest[count] if len(rest) > count else "")
 
 
+class _Caller:
+    """The transport of a test, or of one run of a method.
+
+    Its async calls run one after the other, so only one thread at a time works in the cluster."""
+
+    def __init__(self, cluster: Transport) -> None:
+        self._cluster = cluster
+        self.thread = ThreadPoolExecutor(1)  # Starts with the first async call.
+
+    def send(self, call: Call, options: Options) -> bytes:
+        return self._cluster.send(call, options)
+
+    async def send_async(self, call: Call, options: Options) -> bytes:
+        return await asyncio.wrap_future(self.thread.submit(self.send, call, options))
+
+
 class Cluster:
     """Clients take it in place of a connection. Only `advance` delivers messages."""
 
@@ -66,6 +84,7 @@ class Cluster:
         self._numbers = itertools.count()
         self._changes = 0
         self._running: set[tuple[str, str | None]] = set()
+        self._caller = _Caller(self)
 
     @property
     def now(self) -> float:
@@ -105,6 +124,9 @@ class Cluster:
         if isinstance(outcome.result, Failure):
             raise outcome.result
         return outcome.result
+
+    async def send_async(self, call: Call, options: Options) -> bytes:
+        return await self._caller.send_async(call, options)
 
     def _outcome(self, call: Call, options: Options) -> _Outcome:
         identity, changes = (replace(call, request=b""), options.idempotency_key), self._changes
@@ -169,12 +191,13 @@ class Cluster:
             raise Failure("invalid_argument", f"the request lacks the key '{method.key_field}'")
         if (turn.service, key) in self._running:
             raise Failure("deadline_exceeded", f"the entity '{key}' waits for itself")
-        context = Context(self, self.now, math.inf, turn.caller, dict(turn.attachments))
+        caller = _Caller(self)
         try:
             if key is None:
-                return run_method(code, turn.method, turn.request, context)
+                context = Context(caller, self.now, math.inf, turn.caller, dict(turn.attachments))
+                return wait_for_method(code, turn.method, turn.request, context)
             self._running.add((turn.service, key))
-            return self._run_entity(key, turn, context)
+            return self._run_entity(key, turn, caller)
         except Failure as why:
             if key is None and why.code in NOT_EXECUTED:  # As a worker reports it.
                 raise Failure("link_lost", why.message) from why
@@ -182,15 +205,16 @@ class Cluster:
         except Exception as error:
             raise Failure("internal", f"{type(error).__name__}: {error}") from error
         finally:
+            caller.thread.shutdown()
             self._running.discard((turn.service, key))
 
-    def _run_entity(self, key: str, call: Turn, context: Context) -> bytes:
+    def _run_entity(self, key: str, call: Turn, caller: _Caller) -> bytes:
         stored = self._entities.get((call.service, key), _Stored())
         turn = Turn(key=key, state=stored.state, now_ms=self._now_ms,
                     exists=(call.service, key) in self._entities)
         turn.MergeFrom(call)
         for _ in range(RUNS_MAX):
-            effects = run_turn(self._classes[turn.service], turn, context)
+            effects = wait_for_turn(self._classes[turn.service], turn, caller, math.inf)
             if effects.HasField("failure"):
                 raise Failure(effects.failure.code, effects.failure.message)
             if not (effects.needs or effects.listings):

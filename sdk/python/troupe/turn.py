@@ -1,10 +1,12 @@
 """What one run of an entity's method has read and changed."""
 
 from collections.abc import Sequence
+from functools import cached_property
 from typing import NoReturn
 
 from google.protobuf.message import Message
 
+from .calls import Failure
 from .entity_code_pb2 import Effects, Later, Listing, Page, Row, Turn
 
 
@@ -13,17 +15,24 @@ class RowsNeeded(BaseException):
 
 
 class Run:
-    def __init__(self, turn: Turn) -> None:
+    state: Message | None = None
+    # Once set, this is the result, even if the method catches RowsNeeded and goes on.
+    needs: Effects | None = None
+    _pages_read = 0
+
+    def __init__(self, turn: Turn, stored_state: bytes, is_own_encoding: bool = False) -> None:
         self.turn = turn
         self.effects = Effects()
-        self.state: Message | None = None
-        self.state_before: bytes | None = None
+        self.stored_state = stored_state
+        # The stored state as this process encodes it, once that is known.
+        self.state_before = stored_state if is_own_encoding else None
+        self.state_after: bytes | None = None  # Set if the turn has succeeded and changed it.
         self.written: dict[str, bytes | None] = {}
         self.timers: dict[str, Later | None] = {}  # The last change of a name wins.
-        # Once set, this is the result, even if the method catches RowsNeeded and goes on.
-        self.needs: Effects | None = None
-        self._stored = {x.name: x.value if x.HasField("value") else None for x in turn.rows}
-        self._pages = list(turn.pages)
+
+    @cached_property
+    def _stored(self) -> dict[str, bytes | None]:
+        return {x.name: x.value if x.HasField("value") else None for x in self.turn.rows}
 
     def read(self, names: Sequence[str]) -> list[bytes | None]:
         if missing := [x for x in names if x not in self.written and x not in self._stored]:
@@ -31,9 +40,10 @@ class Run:
         return [self.written[x] if x in self.written else self._stored[x] for x in names]
 
     def page(self, listing: Listing) -> Page:
-        if not self._pages:
+        if self._pages_read == len(self.turn.pages):
             self._need(Effects(listings=[listing]))
-        page = self._pages.pop(0)
+        page = self.turn.pages[self._pages_read]
+        self._pages_read += 1
         if not all(x.name.startswith(listing.prefix) for x in page.rows):
             raise RuntimeError("a method must make the same listings each time that it runs")
         self._stored.update((x.name, x.value) for x in page.rows)
@@ -44,13 +54,26 @@ class Run:
         raise RowsNeeded
 
     def finish(self, reply: bytes) -> Effects:
+        if self.needs is not None:
+            return self.needs
         effects = self.effects
         effects.reply = reply
+        if self.written:
+            effects.rows.extend(Row(name=name, value=x) for name, x in self.written.items())
+        if self.timers:
+            effects.cancel_timers.extend(name for name, x in self.timers.items() if x is None)
+            effects.messages.extend(x for x in self.timers.values() if x is not None)
         if self.state is not None:
             state = self.state.SerializeToString(deterministic=True)
             if state != self.state_before:
-                effects.state = state
-        effects.rows.extend(Row(name=name, value=x) for name, x in self.written.items())
-        effects.cancel_timers.extend(name for name, x in self.timers.items() if x is None)
-        effects.messages.extend(x for x in self.timers.values() if x is not None)
+                effects.state = self.state_after = state
+        self.effects = Effects()  # For a thread or task that the method has left behind.
         return effects
+
+    def fail(self, error: BaseException) -> Effects:
+        """Raises `error` again, unless the turn has a result all the same."""
+        if self.needs is not None:
+            return self.needs
+        if isinstance(error, Failure):
+            return Effects(failure={"code": error.code, "message": error.message})
+        raise error

@@ -1,6 +1,7 @@
 """The gRPC server that nodes call."""
 
 import signal
+import sys
 import time
 import traceback
 from collections.abc import Callable, Mapping
@@ -11,13 +12,16 @@ from urllib.parse import quote
 import grpc
 
 from .calls import TEMPORARY, Failure, UsageError
-from .clients import Transport
-from .dispatch import run_method, run_turn
+from .clients import DualTransport
+from .dispatch import wait_for_method, wait_for_turn
 from .entity import Entity
-from .entity_code_pb2 import Turn
+from .entity_code_pb2 import Batch, Turn
+from .scheduler import SWITCH_SECONDS, THREADS_MAX
 from .service import Context, Service
+from .stream import Streams
 
-THREADS_MAX = 256
+STREAMS_EXPECTED = 64  # Each holds a thread of the server, beside those for unary calls.
+REQUEST_BYTES_MAX = (4 << 20) + (64 << 10)
 STOP_SECONDS = 5
 # A text travels in a trailer, whose size is limited.
 TEXT_LENGTH_MAX = 500
@@ -28,8 +32,10 @@ NO_ATTACHMENTS = ("user-agent", "idempotency-key", "authorization", "cookie", "t
                   "caller", "troupe-from", "tri-service-group", "tri-service-version")
 
 
-def answer(run: Callable[[bytes, Context], bytes], transport: Transport | None, request: bytes,
+def answer(run: Callable[[bytes, Context], bytes], transport: DualTransport | None, request: bytes,
            call: grpc.ServicerContext) -> bytes:
+    if not call.is_active() or call.time_remaining() <= 0:
+        call.abort(grpc.StatusCode.DEADLINE_EXCEEDED, "the call has ended before it could begin")
     fields = {name: x for name, x in call.invocation_metadata() if isinstance(x, str)}
     context = Context(transport, time.time(), time.monotonic() + call.time_remaining(),
                       fields.get("troupe-from", "") or fields.get("caller", ""),
@@ -51,27 +57,40 @@ def answer(run: Callable[[bytes, Context], bytes], transport: Transport | None, 
     return b""
 
 
-def serve(classes: Mapping[str, type[Service]], address: str, transport: Transport | None) -> None:
+def serve(classes: Mapping[str, type[Service]], address: str,
+          transport: DualTransport | None) -> None:
     """Returns after SIGTERM."""
     def run_entity(request: bytes, context: Context) -> bytes:
         turn = Turn.FromString(request)
-        return run_turn(classes[turn.service], turn, context).SerializeToString()
+        return wait_for_turn(classes[turn.service], turn, transport, context.deadline,
+                             context.traceparent).SerializeToString()
 
-    def add(service: str, name: str, run: Callable[[bytes, Context], bytes]) -> None:
-        handler = grpc.unary_unary_rpc_method_handler(partial(answer, run, transport))
+    def add(service: str, name: str, handler: grpc.RpcMethodHandler) -> None:
         server.add_generic_rpc_handlers(
             [grpc.method_handlers_generic_handler(service, {name: handler})])
 
-    server = grpc.server(ThreadPoolExecutor(THREADS_MAX), options=[("grpc.so_reuseport", 0)])
-    add("troupe.entities.v1.EntityCode", "Run", run_entity)
+    def unary(run: Callable[[bytes, Context], bytes]) -> grpc.RpcMethodHandler:
+        return grpc.unary_unary_rpc_method_handler(partial(answer, run, transport))
+
+    def stop(*_: object) -> None:
+        streams.stop()
+        server.stop(STOP_SECONDS)
+
+    sys.setswitchinterval(SWITCH_SECONDS)
+    streams = Streams(classes, transport)
+    server = grpc.server(ThreadPoolExecutor(THREADS_MAX + STREAMS_EXPECTED), options=[
+        ("grpc.so_reuseport", 0), ("grpc.max_receive_message_length", REQUEST_BYTES_MAX)])
+    add("troupe.entities.v1.EntityCode", "Run", unary(run_entity))
+    add("troupe.entities.v1.EntityStream", "Run", grpc.stream_stream_rpc_method_handler(
+        streams.serve, Batch.FromString))
     for service, code in classes.items():
         if not issubclass(code, Entity):
             for name in code._methods:
-                add(service, name, partial(run_method, code, name))
+                add(service, name, unary(partial(wait_for_method, code, name)))
     try:
         server.add_insecure_port(address)
     except RuntimeError:
         raise UsageError(f"cannot listen on {address}; check --host and --port") from None
-    signal.signal(signal.SIGTERM, lambda *_: server.stop(STOP_SECONDS))
+    signal.signal(signal.SIGTERM, stop)
     server.start()
     server.wait_for_termination()

@@ -1,0 +1,183 @@
+"""Begins jobs in their order, and no faster than the process can run them.
+
+One thread at a time is the leader, which takes jobs from the queue. It runs them in a row, so a
+quick job costs no thread switch. If it blocks, a watchdog makes another thread the leader. While
+the next job is async, the asyncio loop is the leader.
+"""
+
+import asyncio
+import threading
+import time
+from collections import deque
+from collections.abc import Iterable
+from typing import Protocol
+
+from .loop import method_loop
+
+THREADS_MAX = 256
+# The watchdog's period. After a job has blocked, the next ones are likely to block too.
+WATCH_SECONDS, WATCH_AGAIN_SECONDS = 0.001, 0.0002
+# How long a thread waits for the GIL before it interrupts another. The worker sets it.
+SWITCH_SECONDS = 0.002
+# How long a job that computes can hold up the queue. It doubles with each such job that still runs.
+PATIENCE_SECONDS = 0.25
+# The loop continues the jobs that have begun before it begins more than this.
+TASKS_AT_ONCE = 8
+# Asking the kernel about more threads would take longer than the watchdog's period.
+WATCHED_THREADS_MAX = 8
+
+
+class Job(Protocol):
+    """Both ways to run it return whether it is done. If not, `is_async` has changed."""
+
+    is_async: bool
+
+    def run(self) -> bool: ...
+
+    async def run_async(self) -> bool: ...
+
+
+class Signal:
+    """Wakes one thread. It costs a fraction of a threading.Event."""
+
+    def __init__(self) -> None:
+        self._unset = threading.Lock()
+        self._unset.acquire()
+        self.wait = self._unset.acquire
+
+    def set(self) -> None:
+        if self._unset.locked():
+            try:
+                self._unset.release()
+            except RuntimeError:  # Another thread has just set it.
+                pass
+
+
+class _Runner(threading.Thread):
+    def __init__(self, scheduler: "Scheduler") -> None:
+        super().__init__(target=scheduler._work, args=[self], name="troupe-turns", daemon=True)
+        self.appointed = Signal()
+        self.computes = False  # It has lost the lead without having blocked.
+
+    def wants_cpu(self) -> bool:
+        """CPU time cannot tell this, because a thread on a busy machine gets little of it."""
+        try:
+            with open(f"/proc/self/task/{self.native_id}/stat", "rb", buffering=0) as stat:
+                return stat.read(200).rpartition(b") ")[2].startswith(b"R")
+        except OSError:
+            return False
+
+
+class Scheduler:
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._jobs: deque[Job] = deque()
+        self._leader: _Runner | asyncio.AbstractEventLoop | None = None
+        self._steps = 0  # Grows whenever a thread takes the lead or a job.
+        self._busy: list[_Runner] = []
+        self._idle: list[_Runner] = []
+        self._tasks: set[asyncio.Task[None]] = set()  # The loop has only weak references.
+        self._jobs_wait = Signal()
+        threading.Thread(target=self._watch, name="troupe-watchdog", daemon=True).start()
+
+    def add(self, jobs: Iterable[Job]) -> None:
+        with self._lock:
+            self._jobs.extend(jobs)
+            self._attend()
+
+    def _resume(self, job: Job) -> None:
+        with self._lock:
+            self._jobs.appendleft(job)
+            self._attend()
+
+    def _attend(self) -> None:
+        if self._leader is None:
+            self._appoint()
+        else:
+            self._jobs_wait.set()
+
+    def _appoint(self) -> None:
+        self._leader = None
+        if not self._jobs:
+            return
+        if self._jobs[0].is_async:
+            self._leader = method_loop()
+            self._leader.call_soon_threadsafe(self._begin_tasks)
+        elif self._idle or self._add_thread():  # Otherwise the next one to end its job leads.
+            self._leader = self._idle.pop()
+            self._busy.append(self._leader)
+            self._steps += 1
+            self._leader.appointed.set()
+            if len(self._jobs) > 1:
+                self._jobs_wait.set()
+
+    def _add_thread(self) -> bool:
+        if len(self._busy) >= THREADS_MAX:
+            return False
+        runner = _Runner(self)
+        try:
+            runner.start()
+        except RuntimeError:  # The system allows no more threads.
+            return False
+        self._idle.append(runner)
+        return True
+
+    def _work(self, runner: _Runner) -> None:
+        while runner.appointed.wait():
+            while job := self._take(runner):
+                if not job.run():
+                    self._resume(job)
+
+    def _take(self, runner: _Runner) -> Job | None:
+        with self._lock:
+            if self._leader is runner and self._jobs and not self._jobs[0].is_async:
+                self._steps += 1
+                return self._jobs.popleft()
+            runner.computes = False
+            self._busy.remove(runner)
+            self._idle.append(runner)
+            if self._leader is runner or self._leader is None:
+                self._appoint()
+            return None
+
+    def _begin_tasks(self) -> None:
+        loop = asyncio.get_running_loop()
+        with self._lock:
+            if not (self._jobs and self._jobs[0].is_async):
+                self._appoint()
+                return
+            for _ in range(TASKS_AT_ONCE):
+                if self._jobs and self._jobs[0].is_async:
+                    self._tasks.add(loop.create_task(self._run_task(self._jobs.popleft())))
+        loop.call_soon(self._begin_tasks)  # After the first step of each of these tasks.
+
+    async def _run_task(self, job: Job) -> None:
+        if not await job.run_async():
+            self._resume(job)
+        self._tasks.discard(asyncio.current_task())
+
+    def _watch(self) -> None:
+        while self._jobs_wait.wait():
+            pause, steps, since = WATCH_SECONDS, self._steps, time.monotonic()
+            while self._jobs and isinstance(self._leader, _Runner):
+                is_busy = self._is_busy_after(pause, steps)
+                pause = WATCH_SECONDS
+                with self._lock:
+                    if steps == self._steps and self._jobs and isinstance(self._leader, _Runner):
+                        if not is_busy:
+                            pause = WATCH_AGAIN_SECONDS
+                        elif time.monotonic() < since + self._patience():
+                            continue
+                        self._leader.computes = is_busy
+                        self._appoint()
+                    steps, since = self._steps, time.monotonic()
+
+    def _is_busy_after(self, pause: float, steps: int) -> bool:
+        """Sleeps. Waking up late means that other threads have kept the GIL."""
+        late = time.monotonic() + pause + SWITCH_SECONDS
+        time.sleep(pause)
+        return (steps != self._steps or time.monotonic() > late
+                or any(x.wants_cpu() for x in reversed(self._busy[-WATCHED_THREADS_MAX:])))
+
+    def _patience(self) -> float:
+        return PATIENCE_SECONDS * 2.0 ** sum(x.computes for x in self._busy)
