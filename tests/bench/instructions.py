@@ -24,6 +24,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import NamedTuple
 
+from bars import Bar, judged
 from processes import Cluster, fail, run
 from redis_tables import STOCK_SCRIPT
 
@@ -52,7 +53,7 @@ Words = Callable[[int], tuple[str, ...]]
 
 class Work(NamedTuple):
     words: Words  # Of request i: a command of Redis, or a path and a body.
-    count: int  # Of the requests in a round.
+    requests: int  # In a round.
     program: str = ""  # The only one that can do it.
     depths: tuple[int, ...] = DEPTHS
     database: int = 0
@@ -88,6 +89,8 @@ WORKS = {
     "call by HTTP that counts": Work(
         lambda i: ("/svc/counting.Counter/Add", f'{{"name": "k{i % KEYS}"}}'), 256,
         "service_bench", filling=KEYS, is_http=True)}
+# Of the instructions of release 0.4, by a part of the row's name.
+BARS = {"call by HTTP": Bar(0.75, 0.5), "LPUSH": Bar(0.9, 0.7), "ZADD": Bar(0.9, 0.7)}
 
 
 def send(client: Connection, words: Words, start: int, count: int, depth: int) -> None:
@@ -172,8 +175,9 @@ def measure(program: str, texts: list[str], round_count: int) -> dict[str, float
             sender(work)(0, work.filling, 16)
         for i in range(round_count):
             for name, (work, depth) in rows.items():
-                load = partial(sender(work), work.filling + i * work.count, work.count, depth)
-                counts[name].append(instructions_of(load, node, folder) / work.count)
+                load = partial(sender(work), work.filling + i * work.requests, work.requests,
+                               depth)
+                counts[name].append(instructions_of(load, node, folder) / work.requests)
     for name, rounds in counts.items():
         print(f"{program}: {name}:", *(round(x) for x in rounds), file=sys.stderr)
     return {name: min(rounds) for name, rounds in counts.items()}
@@ -222,13 +226,20 @@ def main() -> None:
         parser.error("--rounds must be positive")
     if FAKETIME is None:
         fail("libfaketime is missing; run `tools/setup.sh test bench`")
+    programs = [x for x in (options.earlier, options.program) if x]
+    if not options.proxy and len({tuple(rows_of(x, options.row)) for x in programs}) > 1:
+        fail("the two programs have different rows; name two builds of the same program")
     taken = [measure_proxy(x, options.rounds) if options.proxy
-             else measure(x, options.row, options.rounds)
-             for x in (options.earlier, options.program) if x]
+             else measure(x, options.row, options.rounds) for x in programs]
     earlier, now = taken[0], taken[-1]
-    print("| request | earlier | now | ratio |\n|---|---:|---:|---:|")
+    bars = BARS if run(options.earlier, "version").split()[1].startswith("0.4.") else {}
+    print("| request | earlier | now | ratio | at most | goal |\n|---|" + "---:|" * 5)
     for work, count in now.items():
-        print(f"| {work} | {earlier[work]:,.0f} | {count:,.0f} | {count / earlier[work]:.3f} |")
+        at_most, goal = next((bars[x] for x in bars if x in work), (None, None))
+        ratio = count / earlier[work]
+        print(f"| {work} | {earlier[work]:,.0f} | {count:,.0f} "
+              f"| {judged(f'{ratio:.3f}', at_most is None or ratio <= at_most)} "
+              f"| {at_most or ''} | {goal or ''} |")
 
 
 if __name__ == "__main__":
