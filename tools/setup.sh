@@ -4,6 +4,7 @@
 #
 #   setup.sh [test] [bench]    also what tests need, or what benchmarks are compared with
 #   setup.sh run | drill | deb | sdk | site    also what the target of `make` with that name needs
+#   setup.sh actors    also what `make bench BENCH=actors` needs
 #   setup.sh run sql    also what `make run SQL=yes` needs
 #   setup.sh sanitizers    also what `make asan` and `make tsan` need
 #   setup.sh packages    also what `make test-packages` needs
@@ -46,6 +47,7 @@ for_tests=(
   pebble libtomcat9-java mydumper
 )
 for_benchmarks=(haproxy libgrpc++-dev protobuf-compiler-grpc nginx wrk nghttp2-client valgrind)
+for_actors=("${for_sdk[@]}" iproute2 postgresql)
 for_redis_clients=(python3-celery python3-rq ruby-sidekiq)
 for_mediawiki=(mediawiki php-mysql)
 for purpose in "$@"; do
@@ -63,9 +65,10 @@ for purpose in "$@"; do
     mediawiki) packages+=("${for_mediawiki[@]}") ;;
     redis-clients) packages+=("${for_redis_clients[@]}") ;;
     bench) packages+=("${for_benchmarks[@]}") ;;
+    actors) packages+=("${for_actors[@]}") ;;
     *) echo "setup: unknown purpose '$purpose':" \
-            "run, sql, drill, sdk, site, test, sanitizers, deb, packages, bench, mediawiki" \
-            "or redis-clients" >&2
+            "run, sql, drill, sdk, site, test, sanitizers, deb, packages, bench, actors," \
+            "mediawiki or redis-clients" >&2
        exit 2 ;;
   esac
 done

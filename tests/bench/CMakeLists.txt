@@ -71,3 +71,6 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME "bench: only a whole run replaces the table"
   COMMAND ${Python3_EXECUTABLE} -B "${CMAKE_CURRENT_SOURCE_DIR}/run_test.py")
 troupe_label_test("bench: only a whole run replaces the table" RING unit FOLDERS actors/engine)
+add_test(NAME "bench: loads of actors count exactly"
+  COMMAND ${Python3_EXECUTABLE} -B "${CMAKE_CURRENT_SOURCE_DIR}/actor_loads_test.py")
+troupe_label_test("bench: loads of actors count exactly" RING unit FOLDERS actors/engine)

@@ -48,7 +48,7 @@ def rate_cells(rounds: list[Round]) -> str:
 class Bars:
     rounds: int
     seconds: float = ROUND_SECONDS
-    word: str = ""  # Only rows with this in their names are measured.
+    word: str = ""  # Only rows with this in their names are measured; `|` separates several.
     rows: list[str] = field(default_factory=list)
     ratios: dict[tuple[str, str], float] = field(default_factory=dict)  # By work and peer.
     rates: list[str] = field(default_factory=list)
@@ -57,21 +57,31 @@ class Bars:
     has_failed: bool = False
     busy: float = 0  # The highest share of other programs in any row.
 
+    def wants(self, what: str) -> bool:
+        return any(x in what for x in self.word.split("|"))
+
     def compare(self, what: str, ours: Side, theirs: Side, bar: Bar | None = None) -> None:
         self.compare_all(Pair(what, ours, theirs, bar))
 
     def compare_all(self, *pairs: Pair) -> None:
         """All sides take turns, so a side of several pairs is measured once."""
-        if chosen := [x for x in pairs if self.word in x.what]:
+        if chosen := [x for x in pairs if self.wants(x.what)]:
             with self.attempt("; ".join(dict.fromkeys(x.what for x in chosen))):
                 self.measure(chosen)
 
     def measure(self, pairs: list[Pair]) -> None:
         sides = list(dict.fromkeys(side for x in pairs for side in (x.ours, x.theirs)))
+        self.add(pairs, self.take(sides))
+
+    def take(self, sides: list[Side]) -> dict[Side, list[Round]]:
         others = Others(*(x for side in sides for x in (*side.processes, *side.clients)))
         taken = alternate(sides, self.rounds, self.seconds)
         busy = others.share()
         self.busy = max(self.busy, busy)
+        tell(f"others used {busy:.0%} in the next rows")
+        return taken
+
+    def add(self, pairs: list[Pair], taken: dict[Side, list[Round]]) -> None:
         for what, ours, theirs, bar in pairs:
             a, b = taken[ours], taken[theirs]
             self.rates.append(f"| {what} | {rate_cells(a)} | {theirs.name} | {rate_cells(b)} |")
@@ -81,7 +91,7 @@ class Bars:
                 cells = verdict(own / other, [x.cpu_us / y.cpu_us for x, y in zip(a, b)], bar)
                 self.rows.append(f"| {what}{ours.remark} | {own:,.2f} "
                                  f"| {theirs.name}{theirs.remark} | {other:,.2f} | {cells} |")
-                tell(f"{self.rows[-1]} others used {busy:.0%}")
+                tell(self.rows[-1])
 
     @contextlib.contextmanager
     def attempt(self, what: str) -> Iterator[None]:

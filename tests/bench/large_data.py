@@ -53,7 +53,7 @@ def bench_large_reads(build: Path, table: Bars) -> None:
     caches = {"TROUPE_STORAGE_ROW_TABLE_BYTES": f"{ROW_TABLE_MIB} MiB",
               "TROUPE_STORAGE_BLOCK_CACHE_BYTES": f"{BLOCK_CACHE_MIB} MiB"}
     for keys in key_counts(table.rounds):
-        if table.word not in (what := f"GET, {keys // 1_000_000} million keys"):
+        if not table.wants(what := f"GET, {keys // 1_000_000} million keys"):
             continue
         with (Redis("--rocksdb.block_cache_size", ROW_TABLE_MIB + BLOCK_CACHE_MIB,
                     program=program) as kvrocks,

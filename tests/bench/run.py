@@ -3,6 +3,7 @@
 
 It prints the table of CPU time, and then the other figures. With --write, it replaces them in the
 docs, where each stands between two marks. Only a run of all groups replaces the table of CPU time.
+The tables of `actors` come last, from a run of their own in a network namespace.
 """
 
 import argparse
@@ -11,9 +12,11 @@ import platform
 import re
 import subprocess
 import sys
+import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
+import actors_table
 import data_table
 import tables
 from bars import Bars
@@ -26,6 +29,7 @@ from large_data import bench_large, bench_large_reads
 from loops_table import bench_loops
 from measure import ROUND_SECONDS, tell
 from messages_table import bench_messages
+from own_network import has_only_loopback, run_with_only_loopback
 from processes import run
 from redis_tables import bench_collections, bench_redis
 from sql_table import bench_sql
@@ -54,9 +58,9 @@ ROUNDS_MAX = {"jobs": JOBS_ROUNDS_MAX, "large": 1}
 ENGINE = ("get", "large_reads", "set", "hashes", "entities", "release", "latency", "endurance")
 
 
-def prepare(build: Path) -> None:
+def prepare(build: Path, has_actors: bool) -> None:
     """Installs what only benchmarks need, and builds all programs."""
-    subprocess.run([ROOT / "tools" / "setup.sh", "bench"], check=True)
+    subprocess.run([ROOT / "tools" / "setup.sh", "bench", *["actors"] * has_actors], check=True)
     subprocess.run(["cmake", build], check=True)
     subprocess.run(["cmake", "--build", build, "--target", "bench_programs",
                     "-j", os.environ.get("JOBS", str(os.cpu_count()))], check=True)
@@ -110,26 +114,63 @@ def measure_table(groups: list[str], bars: Bars, options: argparse.Namespace) ->
         tell(f"{TABLE_PAGE} stays as it is: only a run of all rows against the peers replaces it")
 
 
+def measure_actors(options: argparse.Namespace) -> bool:
+    """Returns whether all has succeeded."""
+    entrants = actors_table.entrants_of(options.contestants, bool(options.earlier))
+    bars = Bars(options.rounds, options.seconds or actors_table.ROUND_SECONDS, options.row)
+    with bars.attempt("the contestants of `actors`"):
+        actors_table.install(entrants, options.build, options.earlier)
+    if bars.gaps:
+        return False
+    if not has_only_loopback():
+        return run_with_only_loopback(
+            [sys.executable, *sys.argv, "--no-build", "--only", "actors"]) == 0
+    with tempfile.TemporaryDirectory(prefix="troupe-bench-") as folder:
+        contest = actors_table.Contest(options.build, options.earlier, entrants,
+                                       options.keys or actors_table.KEYS, bars, Path(folder))
+        contest.measure_all()
+    head = ""
+    with bars.attempt("naming the commit and the peers"):
+        head = conditions(options.build, f"{bars.rounds} of {bars.seconds:g} s", bars.busy)
+        head += f" Versions: {contest.versions()}."
+    if not (found := contest.tables()):
+        tell("no row of `actors` was measured")
+        return False
+    print(text := "\n\n".join([head, *found]), flush=True)
+    is_whole = not (options.row or options.earlier or options.contestants or options.keys)
+    if options.write and is_whole:
+        write_part(options.write / TABLE_PAGE, "actors", text)
+    return not bars.has_failed
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     names = dict.fromkeys([*GROUPS, *FIGURES])
-    parser.add_argument("--only", nargs="+", choices=["cpu", "engine", *names], metavar="NAME",
-                        default=["cpu", *FIGURES], help="of %(choices)s; cpu is all groups")
+    parser.add_argument("--only", nargs="+", choices=["cpu", "engine", *names, "actors"],
+                        metavar="NAME", help="of %(choices)s; cpu is all groups")
     parser.add_argument("--row", default="", metavar="TEXT",
-                        help="measure only the rows with this in their names")
+                        help="measure only the rows with this in their names; | separates several")
+    parser.add_argument("--contestants", nargs="+", choices=actors_table.NAMES, metavar="NAME",
+                        help="of actors: measure only these, of %(choices)s")
+    parser.add_argument("--keys", type=int,
+                        help=f"of actors: the number of counters, instead of {actors_table.KEYS}")
     parser.add_argument("--earlier", type=Path, metavar="BUILD",
                         default=os.environ.get("EARLIER_TROUPE") or None,
                         help="compare each row with this build or program, in place of its peer")
     parser.add_argument("--write", type=Path, metavar="ROOT", help="the checkout with the docs")
     parser.add_argument("--no-build", action="store_true", help="take the programs as they are")
-    parser.add_argument("--seconds", type=float, default=ROUND_SECONDS, help="of a row's round")
+    parser.add_argument("--seconds", type=float, help="of a row's round")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--quick", dest="rounds", action="store_const", const=1,
                         help="one round, and shorter loads")
     options = parser.parse_args()
-    if options.rounds < 1 or options.seconds <= 0:
+    if options.rounds < 1 or (options.seconds is not None and options.seconds <= 0):
         parser.error("--rounds and --seconds must be positive")
+    if options.keys is not None and options.keys < 100:
+        parser.error("--keys must be at least 100, or concurrent calls would share their keys")
+    if not options.only:
+        options.only = ["cpu", *FIGURES, *["actors"] * (not options.row and not options.earlier)]
     if options.earlier and not any(program_of(options.earlier, x).exists() for x in NODES):
         parser.error(f"{options.earlier} has neither {' nor '.join(NODES)}")
     return options
@@ -140,10 +181,10 @@ def main() -> int:
     if (load := os.getloadavg()[0]) > 0.5:
         tell(f"the machine is busy, or was a minute ago: its load average is {load:.1f}")
     names = {*options.only, *(ENGINE if "engine" in options.only else ())}
-    bars = (AgainstEarlier if options.earlier else Bars)(options.rounds, options.seconds,
-                                                         options.row)
+    bars = (AgainstEarlier if options.earlier else Bars)(
+        options.rounds, options.seconds or ROUND_SECONDS, options.row)
     if not options.no_build:
-        prepare(options.build)
+        prepare(options.build, "actors" in names)
         if "release" in options.only:
             with bars.attempt("release 0.2"):
                 build_release(options.build)
@@ -160,6 +201,8 @@ def main() -> int:
                 write_part(options.write / FIGURES_PAGE, name, text)
     for gap in bars.gaps:
         tell(gap)
+    if "actors" in names:
+        return int(not measure_actors(options) or bars.has_failed)
     if not bars.rows and not figures:
         tell("no row was measured")
         return 1

@@ -43,7 +43,8 @@ class RunTest(unittest.TestCase):
         """The exit code, the output, and the pages that have changed."""
         with (patch.multiple(run, GROUPS={"bad": lambda *_: fail("no"), "good": good},
                              FIGURES=dict.fromkeys(run.FIGURES, lambda *_: ("a figure", 0)),
-                             conditions=lambda *_: "", versions=versions),
+                             conditions=lambda *_: "", versions=versions,
+                             measure_actors=lambda _: True),
               patch("sys.argv", ["", "new", "--no-build", "--write=.", "--seconds=0.01", *words]),
               contextlib.redirect_stderr(io.StringIO()),
               contextlib.redirect_stdout(io.StringIO()) as out):

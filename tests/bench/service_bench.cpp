@@ -52,7 +52,45 @@ class counter final : public counting::Counter {
     return *count_;
   }
 
+  troupe::result<counting::Count> Transfer(const counting::Visitors& x) override {
+    auto other = counting::Visitor{};
+    other.set_name(x.to());
+    later(counters_.Add(other));
+    return Add(other);
+  }
+
+  troupe::result<counting::Count> Read(const counting::Visitor&) override {
+    return *count_;
+  }
+
   troupe::state<counting::Count> count_{*this};
+  counting::Counter::client counters_{*this};
+};
+
+class cart final : public counting::Cart {
+  troupe::result<counting::Count> Fill(const counting::Lines& x) override {
+    lines_.change() = x;
+    return counting::Count{};
+  }
+
+  troupe::result<counting::Count> Add(const counting::Position& x) override {
+    if (std::cmp_greater_equal(x.line(), lines_->lines_size()))
+      return troupe::fail("no_line", "the cart has no such line");
+    auto& line = *lines_.change().mutable_lines(static_cast<int>(x.line()));
+    line.set_quantity(line.quantity() + 1);
+    auto result = counting::Count{};
+    result.set_count(line.quantity());
+    return result;
+  }
+
+  troupe::result<counting::Count> Read(const counting::Visitor&) override {
+    auto result = counting::Count{};
+    for (const auto& line : lines_->lines())
+      result.set_count(result.count() + line.quantity());
+    return result;
+  }
+
+  troupe::state<counting::Lines> lines_{*this};
 };
 
 std::int64_t machine_ns() {
@@ -306,6 +344,7 @@ std::vector<router::service_definition>
 make_services(const apps::service_environment& node) {
   auto result = provides("counter") ? apps::services_of(troupe::app{"bench"}
                                                           .serve<counter>()
+                                                          .serve<cart>()
                                                           .serve<relay>()
                                                           .serve<crowd>()
                                                           .serve<planner>())(node)

@@ -29,8 +29,8 @@ def must_succeed(*command: str | Path, cwd: Path = ROOT) -> None:
         raise Missing(f"{command[0]} has failed: {last_line}")
 
 
-def from_conda_forge(build: Path, name: str) -> Path:
-    """The program of the package with the same name."""
+def from_conda_forge(build: Path, name: str, package: str = "") -> Path:
+    """The program of this package, or of the one with the same name."""
     prefix = build.resolve() / "yardsticks" / name
     program = prefix / "bin" / name
     if not program.exists():
@@ -38,7 +38,7 @@ def from_conda_forge(build: Path, name: str) -> Path:
             raise Missing(f"{name} is installed with micromamba, which is not in the PATH")
         tell(f"installing {name} into {prefix}")
         must_succeed("micromamba", "create", "--yes", "--quiet", "--prefix", prefix,
-                     "--override-channels", "--channel", "conda-forge", name)
+                     "--override-channels", "--channel", "conda-forge", package or name)
     return program
 
 
@@ -47,7 +47,11 @@ def versions(build: Path) -> str:
     programs = {"Redis": Path("/usr/bin/redis-cli"),
                 "Valkey": build / "yardsticks/valkey-server/bin/valkey-server",
                 "Kvrocks": build / "yardsticks/kvrocks/bin/kvrocks"}
-    return ", ".join(name + " " + re.findall(r"\d+\.\d+\.\d+", run(program, "--version"))[0]
+    return versions_of(programs)
+
+
+def versions_of(programs: dict[str, Path]) -> str:
+    return ", ".join(name + " " + re.findall(r"\d+(?:\.\d+)+", run(program, "--version"))[0]
                      for name, program in programs.items() if program.exists())
 
 
