@@ -10,7 +10,7 @@ from typing import Any
 from .calls import Failure, Method, T, UsageError, encode
 from .clients import DualTransport
 from .entity import Entity, State
-from .entity_code_pb2 import Effects, Turn
+from .entity_code_pb2 import Turn
 from .loop import run_on_method_loop
 from .rows import Rows
 from .service import Context, Service
@@ -61,58 +61,52 @@ def encode_reply(method: Method[Any, Any], reply: Any) -> bytes:
     return encode(reply, method.reply, f"the reply of {method.service}.{method.name}")
 
 
-def run_method(code: type[Service], name: str, request: bytes, context: Context,
-               run: Run | None = None) -> bytes:
-    method = code._methods[name]
-    return encode_reply(method, call_method(code, method, request, context, run))
-
-
-async def run_async_method(code: type[Service], name: str, request: bytes, context: Context,
-                           run: Run | None = None) -> bytes:
+async def await_method(code: type[Service], method: Method[Any, Any], request: bytes,
+                       context: Context, run: Run | None) -> Any:
     """Cancels the method at its deadline."""
-    method = code._methods[name]
     try:
         async with asyncio.timeout(context.deadline - time.monotonic()) as timeout:
-            return encode_reply(method, await call_method(code, method, request, context, run))
+            return await call_method(code, method, request, context, run)
     except TimeoutError:
         if timeout.expired():
-            raise Failure("deadline_exceeded", f"{method.service}.{name} took too long") from None
+            raise Failure("deadline_exceeded", f"{method.name} has passed its deadline") from None
         raise
 
 
-def run_turn(code: type[Service], run: Run, context: Context) -> Effects:
+def run_turn(code: type[Service], method: Method[Any, Any], run: Run, context: Context) -> bytes:
+    """Returns the encoded effects, or raises what the method has thrown."""
     try:
-        return run.finish(run_method(code, run.turn.method, run.turn.request, context, run))
+        reply = call_method(code, method, run.turn.request, context, run)
+        return run.finish(encode_reply(method, reply), reply is run.state)
     except BaseException as error:
         return run.fail(error)
 
 
-async def run_async_turn(code: type[Service], run: Run, context: Context) -> Effects:
+async def run_async_turn(code: type[Service], method: Method[Any, Any], run: Run,
+                         context: Context) -> bytes:
     try:
-        return run.finish(
-            await run_async_method(code, run.turn.method, run.turn.request, context, run))
+        reply = await await_method(code, method, run.turn.request, context, run)
+        return run.finish(encode_reply(method, reply), reply is run.state)
     except BaseException as error:
         return run.fail(error)
-
-
-def wait_for_method(code: type[Service], name: str, request: bytes, context: Context) -> bytes:
-    """Runs a method of either kind."""
-    if is_async(code, name):
-        return run_on_method_loop(run_async_method(code, name, request, context))
-    return run_method(code, name, request, context)
 
 
 def wait_for_turn(code: type[Service], turn: Turn, transport: DualTransport | None,
-                  deadline: float, traceparent: str = "") -> Effects:
+                  deadline: float) -> bytes:
     """Runs a turn of either kind."""
-    run, context = Run(turn, turn.state), context_of(turn, transport, deadline, traceparent)
+    method, run = code._methods[turn.method], Run(turn, turn.state)
+    context = Context(transport, deadline, turn)
     if is_async(code, turn.method):
-        return run_on_method_loop(run_async_turn(code, run, context))
-    return run_turn(code, run, context)
+        return run_on_method_loop(run_async_turn(code, method, run, context))
+    return run_turn(code, method, run, context)
 
 
-def context_of(turn: Turn, transport: DualTransport | None, deadline: float,
-               traceparent: str) -> Context:
-    attachments = turn.attachments
-    return Context(transport, turn.now_ms / 1000, deadline, turn.caller,
-                   dict(attachments) if attachments else {}, traceparent, True)
+def wait_for_method(code: type[Service], name: str, request: bytes, context: Context) -> bytes:
+    """Runs a plain service's method of either kind."""
+    async def reply() -> bytes:  # Encoded on the loop, before another task can change it.
+        return encode_reply(method, await await_method(code, method, request, context, None))
+
+    method = code._methods[name]
+    if is_async(code, name):
+        return run_on_method_loop(reply())
+    return encode_reply(method, call_method(code, method, request, context, None))

@@ -23,8 +23,8 @@ SWITCH_SECONDS = 0.002
 PATIENCE_SECONDS = 0.25
 # The loop continues the jobs that have begun before it begins more than this.
 TASKS_AT_ONCE = 8
-# Asking the kernel about more threads would take longer than the watchdog's period.
-WATCHED_THREADS_MAX = 8
+# The watchdog asks the kernel only about the latest threads, because each question is costly.
+WATCHED_THREADS_MAX = 3
 
 
 class Job(Protocol):

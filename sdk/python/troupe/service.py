@@ -3,25 +3,35 @@
 import time
 from abc import ABC
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
+from functools import cached_property
 from typing import Any, ClassVar
 
 from .calls import Call, Failure, Method, UsageError
 from .clients import DualTransport, Options
 from .connection import is_metadata
+from .entity_code_pb2 import Turn
 
 
-@dataclass(slots=True)
 class Context:
     """It is also the transport of the method's own calls, which inherit from it."""
 
-    transport: DualTransport | None
-    now: float
-    deadline: float  # By time.monotonic().
-    caller: str
-    attachments: Mapping[str, str]
-    traceparent: str = ""
-    in_entity: bool = False
+    def __init__(self, transport: DualTransport | None, deadline: float, origin: Turn,
+                 now: float | None = None) -> None:
+        """`origin` is an entity's turn. For a plain service, it only describes the caller, and
+        `now` is set. Its fields are read on demand, because few methods need them."""
+        self.transport = transport
+        self.deadline = deadline  # By time.monotonic().
+        self.origin = origin
+        self._now = now
+
+    @property
+    def now(self) -> float:
+        return self.origin.now_ms / 1000 if self._now is None else self._now
+
+    @cached_property
+    def attachments(self) -> Mapping[str, str]:
+        return dict(self.origin.attachments)
 
     def send(self, call: Call, options: Options) -> bytes:
         return self._transport_for(call).send(call, self._inherit(options))
@@ -30,7 +40,8 @@ class Context:
         return await self._transport_for(call).send_async(call, self._inherit(options))
 
     def _transport_for(self, call: Call) -> DualTransport:
-        if self.in_entity and not call.idempotent:
+        in_entity = self._now is None
+        if in_entity and not call.idempotent:
             raise Failure("invalid_argument", f"{call.service}.{call.method} has no "
                           "idempotency_level, so an entity must call it with later()")
         if self.transport is None:
@@ -39,8 +50,8 @@ class Context:
 
     def _inherit(self, options: Options) -> Options:
         inherited = {name: x for name, x in self.attachments.items() if is_metadata(name, x)}
-        if self.traceparent:
-            inherited["traceparent"] = self.traceparent
+        if self.origin.traceparent:
+            inherited["traceparent"] = self.origin.traceparent
         return replace(options, timeout=min(options.timeout, self.deadline - time.monotonic()),
                        attachments={**inherited, **options.attachments})
 
@@ -59,7 +70,7 @@ class Service(ABC):
 
     @property
     def caller(self) -> str:
-        return self._troupe_context.caller
+        return self._troupe_context.origin.caller
 
     @property
     def attachments(self) -> Mapping[str, str]:

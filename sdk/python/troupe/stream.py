@@ -1,21 +1,26 @@
 """Serves EntityStream.Run, which entity_code.proto specifies."""
 
+import contextlib
+import math
 import threading
 import time
 import traceback
 from collections import deque
 from collections.abc import Iterator, Mapping
+from typing import Any
 
 import grpc
 
+from .calls import Method
 from .clients import DualTransport
-from .dispatch import context_of, is_async, run_async_turn, run_turn
+from .dispatch import is_async, run_async_turn, run_turn
 from .entity import Entity
-from .entity_code_pb2 import Answer, Answers, Batch, Chain, Effects
+from .entity_code_pb2 import Answer, Answers, Batch, Chain
 from .kept import KeptStates
 from .scheduler import Scheduler, Signal
 from .service import Context, Service
-from .turn import Run
+from .turn import Run, refusal
+from .wire import answers_of, begun_of
 
 EFFECTS_BYTES_MAX = 4 << 20  # Unless the node names its limit.
 MESSAGE_BYTES_MAX = 1 << 20  # Unless a single answer is larger.
@@ -27,9 +32,9 @@ class Streams:
 
     def __init__(self, classes: Mapping[str, type[Service]],
                  transport: DualTransport | None) -> None:
-        self.methods = {(service, name): (code, is_async(code, name))
+        self.methods = {(service, name): (code, method, is_async(code, name))
                         for service, code in classes.items() if issubclass(code, Entity)
-                        for name in code._methods}
+                        for name, method in code._methods.items()}
         self.transport = transport
         self.scheduler = Scheduler()
         self.kept = KeptStates()
@@ -68,7 +73,7 @@ class Stream:
     def __init__(self, shared: Streams) -> None:
         self.shared = shared
         self.effects_bytes_max = EFFECTS_BYTES_MAX
-        self.answers: deque[Answer] = deque()
+        self.answers: deque[bytes] = deque()  # Each is an encoded `Answers`.
         self.begun = 0
         self.running: set[ChainJob] = set()
         self.news = Signal()
@@ -104,138 +109,142 @@ class Stream:
             is_last = (self.shared.is_stopping or self._last_id is not None
                        and self.begun >= self._last_id) and not self.running
             if self.answers or self.begun > reported:
-                message = self._gather()
-                if self.begun > reported:
-                    message.begun = reported = self.begun
-                yield message.SerializeToString()
+                answers = self._gather()
+                reported = self.begun  # Read after the answers, so it covers their chains.
+                yield b"".join([*answers, begun_of(reported)])
             elif is_last:
                 return
             else:
                 self.news.wait()
 
-    def _gather(self) -> Answers:
-        answers, size = [], 0
+    def _gather(self) -> list[bytes]:
+        answers: list[bytes] = []
+        size = 0
         while self.answers:
-            size += self.answers[0].ByteSize()
+            size += len(self.answers[0])
             if size > MESSAGE_BYTES_MAX and answers:
                 break
             answers.append(self.answers.popleft())
-        return Answers(answers=answers)
+        return answers
 
 
 class ChainJob:
     """Runs the turns of a chain. It returns to the scheduler where sync and async turns meet."""
 
-    _next = 0  # The index of the turn that runs, or runs next.
-    _state = b""
-    _is_own_encoding = False
-    _has_ended = False  # The remaining turns are skipped.
-
     def __init__(self, stream: Stream, chain: Chain, arrival: float) -> None:
         self.id = chain.id
         self._stream, self._chain, self._arrival = stream, chain, arrival
         self._turns = chain.turns[:]
+        self._next = 0  # The index of the turn that runs, or runs next.
+        self._state, self._is_own_encoding = b"", False
+        self._has_ended = False
         self._look_up()
 
     def run(self) -> bool:
-        if not self._begin():
-            return True
-        while not self.is_async and (turn := self._prepare()):
+        if self._next == 0:
+            self._begin()
+        while not (self._has_ended or self.is_async):
             try:
-                self._answer(turn[1], run_turn(*turn))
+                if turn := self._prepare():
+                    self._answer(turn[2], run_turn(*turn))
             except BaseException as error:
                 self._throw(error)
         return self._has_ended
 
     async def run_async(self) -> bool:
-        if not self._begin():
-            return True
-        while self.is_async and (turn := self._prepare()):
+        if self._next == 0:
+            self._begin()
+        while self.is_async and not self._has_ended:
             try:
-                self._answer(turn[1], await run_async_turn(*turn))
+                if turn := self._prepare():
+                    self._answer(turn[2], await run_async_turn(*turn))
             except BaseException as error:
                 self._throw(error)
         return self._has_ended
 
     def _look_up(self) -> None:
-        self._code, self.is_async = None, False
-        if self._next < len(self._turns):
+        self._target = None
+        if self._turns:
             turn = self._turns[self._next]
-            self._code, self.is_async = self._stream.shared.methods.get(
-                (turn.service, turn.method), (None, False))
+            self._target = self._stream.shared.methods.get((turn.service, turn.method))
+        self.is_async = self._target is not None and self._target[2]
 
-    def _begin(self) -> bool:
-        """Returns whether there are turns to run."""
-        if self._next:
-            return True
+    def _begin(self) -> None:
         stream = self._stream
+        stream.running.add(self)  # First, so that a stream that stops cannot miss this chain.
         if stream.shared.is_stopping or stream.is_closed:
-            return False
-        stream.running.add(self)
+            self._leave()
+            return
         if self.id > stream.begun:
             stream.begun = self.id
         stream.news.set()
-        if kept_id := self._chain.kept_state:
-            if kept := stream.shared.kept.take(stream, kept_id):
-                self._state, self._is_own_encoding = kept
-                return True
-        elif self._turns:
+        kept_id = self._chain.kept_state
+        if self._turns and not kept_id:
             self._state = self._turns[0].state
-            return True
-        self._end(keep=False)
-        return False
-
-    def _prepare(self) -> tuple[type[Service], Run, Context] | None:
-        """Returns what the next turn needs, or ends the chain."""
-        if self._has_ended:
-            return None
-        turn = self._turns[self._next]
-        deadline = self._arrival + turn.timeout_ms / 1000
-        if time.monotonic() >= deadline or self._stream.is_closed:
-            self._end(keep=self._next > 0)
-        elif self._code is None:
-            self._end(keep=False, last=Answer(
-                exception=f"the worker has no entity method {turn.service}.{turn.method}"))
+        elif (kept := stream.shared.kept.take(stream, kept_id)) and self._turns:
+            self._state, self._is_own_encoding = kept
         else:
-            return (self._code, Run(turn, self._state, self._is_own_encoding),
-                    context_of(turn, self._stream.shared.transport, deadline, turn.traceparent))
-        return None
+            self._skip_rest()
 
-    def _answer(self, run: Run, effects: Effects) -> None:
-        if (size := effects.ByteSize()) > (size_max := self._stream.effects_bytes_max):
-            effects = Effects(failure={"code": "too_large", "message":
-                                       f"the turn's effects have {size} bytes; {size_max} fit"})
+    def _prepare(self) -> tuple[type[Service], Method[Any, Any], Run, Context] | None:
+        """Returns what the next turn needs, or ends the chain."""
+        turn, stream = self._turns[self._next], self._stream
+        deadline = self._arrival + (turn.timeout_ms or math.inf) / 1000
+        if time.monotonic() >= deadline or stream.is_closed:
+            if self._next and self._chain.keep:
+                self._keep()
+            self._skip_rest()
+            return None
+        if self._target is None:
+            raise LookupError(f"the worker has no entity method {turn.service}.{turn.method}")
+        return (self._target[0], self._target[1], Run(turn, self._state, self._is_own_encoding),
+                Context(stream.shared.transport, deadline, turn))
+
+    def _answer(self, run: Run, effects: bytes) -> None:
+        stream, has_erased, needs_rows = self._stream, run.has_erased, run.needs is not None
+        if len(effects) > stream.effects_bytes_max:
+            has_erased = needs_rows = False
+            effects = refusal("too_large", f"effects have at most {stream.effects_bytes_max} "
+                                           f"bytes, not {len(effects)}")
         elif run.state_after is not None:
             self._state, self._is_own_encoding = run.state_after, True
-        answer = Answer(id=self.id + self._next, effects=effects)
-        if effects is run.needs or effects.erase or self._next + 1 == len(self._turns):
-            self._end(keep=not effects.erase, last=answer)
+        answer = answers_of(self.id + self._next, effects)
+        self._next += 1
+        if self._next == len(self._turns) or has_erased or needs_rows:
+            if self._chain.keep and not has_erased:
+                self._keep()  # Before the answer leaves, because the node may name it at once.
+            stream.answers.append(answer)
+            self._skip_rest()
         else:
-            self._stream.answers.append(answer)
-            self._stream.news.set()
-            self._next += 1
+            stream.answers.append(answer)
+            stream.news.set()
             self._look_up()
 
     def _throw(self, error: BaseException) -> None:
-        traceback.print_exc()
-        self._end(keep=False, last=Answer(exception=text_of(error)[:EXCEPTION_LENGTH_MAX]))
+        with contextlib.suppress(OSError, ValueError):  # The answer counts more than the log.
+            traceback.print_exc()
+        self._add(Answer(exception=text_of(error)[:EXCEPTION_LENGTH_MAX]))
+        self._skip_rest()
 
-    def _end(self, keep: bool, last: Answer | None = None) -> None:
-        """Answers the current turn with `last`, if there is one, and skips the others."""
-        stream, next_id = self._stream, self.id + self._next
-        if last is not None:
-            last.id = next_id
-            next_id += 1
-        # Before the answers leave, because the node may then name the state at once.
-        if keep and self._chain.keep and not stream.is_closed:
-            stream.shared.kept.put(stream, next_id - 1, (self._state, self._is_own_encoding))
-        if last is not None:
-            stream.answers.append(last)
-        for turn_id in range(next_id, self.id + len(self._turns)):
-            stream.answers.append(Answer(id=turn_id, skipped=True))
+    def _keep(self) -> None:
+        if not self._stream.is_closed:
+            self._stream.shared.kept.put(self._stream, self.id + self._next - 1,
+                                         (self._state, self._is_own_encoding))
+
+    def _add(self, answer: Answer) -> None:
+        answer.id = self.id + self._next
+        self._next += 1
+        self._stream.answers.append(Answers(answers=[answer]).SerializeToString())
+
+    def _skip_rest(self) -> None:
+        while self._next < len(self._turns):
+            self._add(Answer(skipped=True))
+        self._leave()
+
+    def _leave(self) -> None:
         self._has_ended = True
-        stream.running.discard(self)
-        stream.news.set()
+        self._stream.running.discard(self)
+        self._stream.news.set()
 
 
 def text_of(error: BaseException) -> str:

@@ -194,7 +194,7 @@ class Cluster:
         caller = _Caller(self)
         try:
             if key is None:
-                context = Context(caller, self.now, math.inf, turn.caller, dict(turn.attachments))
+                context = Context(caller, math.inf, turn, self.now)
                 return wait_for_method(code, turn.method, turn.request, context)
             self._running.add((turn.service, key))
             return self._run_entity(key, turn, caller)
@@ -214,7 +214,8 @@ class Cluster:
                     exists=(call.service, key) in self._entities)
         turn.MergeFrom(call)
         for _ in range(RUNS_MAX):
-            effects = wait_for_turn(self._classes[turn.service], turn, caller, math.inf)
+            effects = Effects.FromString(
+                wait_for_turn(self._classes[turn.service], turn, caller, math.inf))
             if effects.HasField("failure"):
                 raise Failure(effects.failure.code, effects.failure.message)
             if not (effects.needs or effects.listings):

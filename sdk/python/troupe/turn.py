@@ -8,6 +8,7 @@ from google.protobuf.message import Message
 
 from .calls import Failure
 from .entity_code_pb2 import Effects, Later, Listing, Page, Row, Turn
+from .wire import effects_of
 
 
 class RowsNeeded(BaseException):
@@ -15,20 +16,29 @@ class RowsNeeded(BaseException):
 
 
 class Run:
+    """Most turns touch only their state, so everything else is made on first use."""
+
     state: Message | None = None
+    state_after: bytes | None = None  # Set if the turn has succeeded and changed the state.
+    has_erased = False
     # Once set, this is the result, even if the method catches RowsNeeded and goes on.
     needs: Effects | None = None
+    _effects: Effects | None = None
     _pages_read = 0
 
     def __init__(self, turn: Turn, stored_state: bytes, is_own_encoding: bool = False) -> None:
         self.turn = turn
-        self.effects = Effects()
         self.stored_state = stored_state
         # The stored state as this process encodes it, once that is known.
         self.state_before = stored_state if is_own_encoding else None
-        self.state_after: bytes | None = None  # Set if the turn has succeeded and changed it.
         self.written: dict[str, bytes | None] = {}
         self.timers: dict[str, Later | None] = {}  # The last change of a name wins.
+
+    @property
+    def effects(self) -> Effects:
+        if self._effects is None:
+            self._effects = Effects()
+        return self._effects
 
     @cached_property
     def _stored(self) -> dict[str, bytes | None]:
@@ -53,27 +63,32 @@ class Run:
         self.needs = self.needs or needs
         raise RowsNeeded
 
-    def finish(self, reply: bytes) -> Effects:
+    def finish(self, reply: bytes, is_state: bool) -> bytes:
+        """Returns the encoded effects. `is_state`: the method has replied with its state."""
         if self.needs is not None:
-            return self.needs
-        effects = self.effects
-        effects.reply = reply
+            return self.needs.SerializeToString()
         if self.written:
-            effects.rows.extend(Row(name=name, value=x) for name, x in self.written.items())
+            self.effects.rows.extend(Row(name=name, value=x) for name, x in self.written.items())
         if self.timers:
-            effects.cancel_timers.extend(name for name, x in self.timers.items() if x is None)
-            effects.messages.extend(x for x in self.timers.values() if x is not None)
+            self.effects.cancel_timers.extend(name for name, x in self.timers.items() if x is None)
+            self.effects.messages.extend(x for x in self.timers.values() if x is not None)
         if self.state is not None:
-            state = self.state.SerializeToString(deterministic=True)
+            state = reply if is_state else self.state.SerializeToString(deterministic=True)
             if state != self.state_before:
-                effects.state = self.state_after = state
-        self.effects = Effects()  # For a thread or task that the method has left behind.
-        return effects
+                self.state_after = state
+        if self._effects is None:
+            return effects_of(reply, self.state_after)
+        self.has_erased = self._effects.erase
+        return effects_of(reply, self.state_after) + self._effects.SerializeToString()
 
-    def fail(self, error: BaseException) -> Effects:
-        """Raises `error` again, unless the turn has a result all the same."""
+    def fail(self, error: BaseException) -> bytes:
+        """Raises `error` again, unless the turn has effects all the same."""
         if self.needs is not None:
-            return self.needs
+            return self.needs.SerializeToString()
         if isinstance(error, Failure):
-            return Effects(failure={"code": error.code, "message": error.message})
+            return refusal(error.code, error.message)
         raise error
+
+
+def refusal(code: str, message: str) -> bytes:
+    return Effects(failure={"code": code, "message": message}).SerializeToString()

@@ -31,18 +31,16 @@ STATUSES = ({x: "UNAVAILABLE" for x in TEMPORARY} | {"unauthorized": "PERMISSION
 NO_ATTACHMENTS = ("user-agent", "idempotency-key", "authorization", "cookie", "traceparent",
                   "caller", "troupe-from", "tri-service-group", "tri-service-version")
 
+# Takes the request, the headers and the deadline.
+Unary = Callable[[bytes, Mapping[str, str], float], bytes]
 
-def answer(run: Callable[[bytes, Context], bytes], transport: DualTransport | None, request: bytes,
-           call: grpc.ServicerContext) -> bytes:
-    if not call.is_active() or call.time_remaining() <= 0:
+
+def answer(run: Unary, request: bytes, call: grpc.ServicerContext) -> bytes:
+    if (seconds_left := call.time_remaining()) <= 0 or not call.is_active():
         call.abort(grpc.StatusCode.DEADLINE_EXCEEDED, "the call has ended before it could begin")
     fields = {name: x for name, x in call.invocation_metadata() if isinstance(x, str)}
-    context = Context(transport, time.time(), time.monotonic() + call.time_remaining(),
-                      fields.get("troupe-from", "") or fields.get("caller", ""),
-                      {name: x for name, x in fields.items() if name not in NO_ATTACHMENTS},
-                      fields.get("traceparent", ""))
     try:
-        return run(request, context)
+        return run(request, fields, time.monotonic() + seconds_left)
     except Failure as refusal:
         failure = refusal
     except Exception as error:
@@ -60,17 +58,25 @@ def answer(run: Callable[[bytes, Context], bytes], transport: DualTransport | No
 def serve(classes: Mapping[str, type[Service]], address: str,
           transport: DualTransport | None) -> None:
     """Returns after SIGTERM."""
-    def run_entity(request: bytes, context: Context) -> bytes:
+    def run_entity(request: bytes, fields: Mapping[str, str], deadline: float) -> bytes:
         turn = Turn.FromString(request)
-        return wait_for_turn(classes[turn.service], turn, transport, context.deadline,
-                             context.traceparent).SerializeToString()
+        turn.traceparent = fields.get("traceparent", "")
+        return wait_for_turn(classes[turn.service], turn, transport, deadline)
+
+    def run_service(code: type[Service], name: str, request: bytes, fields: Mapping[str, str],
+                    deadline: float) -> bytes:
+        origin = Turn(caller=fields.get("troupe-from", "") or fields.get("caller", ""),
+                      attachments={x: fields[x] for x in fields if x not in NO_ATTACHMENTS},
+                      traceparent=fields.get("traceparent", ""))
+        context = Context(transport, deadline, origin, time.time())
+        return wait_for_method(code, name, request, context)
 
     def add(service: str, name: str, handler: grpc.RpcMethodHandler) -> None:
         server.add_generic_rpc_handlers(
             [grpc.method_handlers_generic_handler(service, {name: handler})])
 
-    def unary(run: Callable[[bytes, Context], bytes]) -> grpc.RpcMethodHandler:
-        return grpc.unary_unary_rpc_method_handler(partial(answer, run, transport))
+    def unary(run: Unary) -> grpc.RpcMethodHandler:
+        return grpc.unary_unary_rpc_method_handler(partial(answer, run))
 
     def stop(*_: object) -> None:
         streams.stop()
@@ -86,7 +92,7 @@ def serve(classes: Mapping[str, type[Service]], address: str,
     for service, code in classes.items():
         if not issubclass(code, Entity):
             for name in code._methods:
-                add(service, name, unary(partial(wait_for_method, code, name)))
+                add(service, name, unary(partial(run_service, code, name)))
     try:
         server.add_insecure_port(address)
     except RuntimeError:
