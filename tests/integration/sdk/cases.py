@@ -39,21 +39,6 @@ def relay_until_reply(listener, port, mark):
 
 
 class Cases:
-    def play(self, player, steps, patience=0):
-        for method, name, words, expected, *key in steps:
-            end = time.monotonic() + patience
-            while True:
-                reply = player.call(method, *key, name=name, words=words.split(","))
-                found = reply.get("failure") or reply.get("words", [])
-                if found == expected or time.monotonic() >= end:
-                    break
-                time.sleep(0.1)
-            with self.subTest(method=method, name=name, words=words):
-                if isinstance(expected, str):
-                    self.assertRegex(str(found), "^" + expected)
-                else:
-                    self.assertEqual(found, expected)
-
     def test_the_scenario_without_a_node(self):
         player = self.player(self.project, "books")
         self.play(player, STEPS)

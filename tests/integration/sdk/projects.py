@@ -7,6 +7,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -34,26 +35,33 @@ def modules_of(project):
 
 
 class Project:
-    def __init__(self):
+    def __init__(self, *files, root=ROOT):
+        """Has the SDK of the checkout `root`, and these files, or else the apps of the tests."""
+        self.root = root
         self.folder = Path(tempfile.mkdtemp(prefix="troupe sdk "))
         unittest.addModuleCleanup(shutil.rmtree, self.folder)
+        self.install()
+        for file in files:
+            shutil.copy(file, self.folder)
+        if not files:
+            self.add_apps()
+
+    def add_apps(self):
         example = ROOT / "examples/tickets"
         for file in (example / "tickets.proto", example / self.language / f"tickets{self.suffix}",
-                     *(HERE / "sdk_app").glob(f"*{self.suffix}")):
+                     *(self.root / "tests/integration/sdk/sdk_app").glob(f"*{self.suffix}")):
             shutil.copy(file, self.folder)
         # As an editor on Windows saves them.
         for name, text in ((".proto", PROTO), (self.suffix, self.source("books"))):
             (self.folder / f"books{name}").write_text(text, "utf-8-sig", newline="\r\n")
+        for name in "tickets.proto", "books.proto":
+            self.must(*self.command, "generate", name)
 
     def source(self, app):
         return (self.folder / f"{app}{self.suffix}").read_text("utf-8")
 
     def package(self):
-        return self.must(ROOT / "tools/sdk_packages.py", ".", "--only", self.language).strip()
-
-    def generate(self):
-        for name in "tickets.proto", "books.proto":
-            self.must(*self.command, "generate", name)
+        return self.must(self.root / "tools/sdk_packages.py", ".", "--only", self.language).strip()
 
     def run(self, *command, **variables):
         return run_program(*command, cwd=self.folder, env=ENVIRONMENT | variables)
@@ -68,12 +76,10 @@ class Python(Project):
     language, suffix = "python", ".py"
     command, player = ["env/bin/troupe-py"], ["env/bin/python", "player.py"]
 
-    def __init__(self):
-        super().__init__()
+    def install(self):
         self.must("/usr/bin/python3", "-m", "venv", "--system-site-packages", "--without-pip",
                   "env")
         self.must("env/bin/python", "-m", "pip", "install", "--no-index", self.package())
-        self.generate()
 
     def check_types(self, *what):
         stubs = modules_of(HERE / "sdk_app") / "pyright/dist/typeshed-fallback/stubs/protobuf"
@@ -86,8 +92,7 @@ class TypeScript(Project):
     language, suffix = "typescript", ".ts"
     command, player = ["node_modules/.bin/troupe-ts"], ["node", "out/player.js"]
 
-    def __init__(self):
-        super().__init__()
+    def install(self):
         modules = modules_of(ROOT / "sdk/typescript")
         self.tsc = [modules / ".bin/tsc", "--strict", "--module", "nodenext", "--target", "es2022"]
         # So npm needs no registry. It removes the packages that the SDK does not ask for.
@@ -95,7 +100,9 @@ class TypeScript(Project):
         (self.folder / "package.json").write_text('{"type": "module"}')
         shutil.copy(ROOT / "sdk/typescript/package-lock.json", self.folder)
         self.must("npm", "install", "--offline", "--no-audit", "--cache=cache", self.package())
-        self.generate()
+
+    def add_apps(self):
+        super().add_apps()
         self.must(*self.tsc, "--types", "node", "--outDir", "out", "books.ts", "tickets.ts",
                   "player.ts", "checks.ts")
 
@@ -131,6 +138,21 @@ class SdkTest(LocalClusterTest):
     def player(self, project, *arguments):
         return Player(self.start(project, [*project.player, *arguments], stdin=subprocess.PIPE,
                                  stdout=subprocess.PIPE))
+
+    def play(self, player, steps, patience=0):
+        for method, name, words, expected, *key in steps:
+            end = time.monotonic() + patience
+            while True:
+                reply = player.call(method, *key, name=name, words=words.split(","))
+                found = reply.get("failure") or reply.get("words", [])
+                if found == expected or time.monotonic() >= end:
+                    break
+                time.sleep(0.1)
+            with self.subTest(method=method, name=name, words=words):
+                if isinstance(expected, str):
+                    self.assertRegex(str(found), "^" + expected)
+                else:
+                    self.assertEqual(found, expected)
 
     def addresses(self):
         return ",".join(x["http"] for x in self.nodes())

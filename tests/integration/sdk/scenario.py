@@ -1,4 +1,6 @@
-"""One scenario for the app in sdk_app/. Nodes and the SDKs' clusters for tests must agree on it."""
+"""One scenario for the app in sdk_app/. Nodes and the SDKs' clusters for tests must agree on it.
+
+What a worker makes of a single turn is tested by sdk/conformance instead."""
 
 PROTO = """syntax = "proto3";
 package books;
@@ -36,16 +38,12 @@ STEPS = [
     ("Book.Note", "a", "x", ["x"], "once"),
     ("Book.Note", "a", "y", "key_reused", "once"),
     ("Book.Read", "a", "", ["x"], "read"),
-    ("Book.Do", "a", "throw", "internal", "failed"),
-    ("Book.Do", "a", "fail sold_out", "sold_out", "failed"),
+    ("Book.Do", "a", "throw", "internal.*as asked", "failed"),
+    ("Book.Do", "a", "fail sold_out", "sold_out: as asked", "failed"),
     ("Book.Do", "a", "get z", "key_reused", "failed"),
     ("Book.Do", "cycle", "cycle", "deadline_exceeded|unreachable"),
     ("Desk.Forward", "", "busy", "link_lost"),
-    ("Book.Do", "a", "assign lost,put z 1,send mail 9,fail sold_out", "sold_out: as asked"),
-    ("Book.Do", "a", "assign lost,throw", "internal.*as asked"),
-    ("Book.Do", "a", "get z", ["None"]),
     ("Book.Do", "b", "misreply", "internal.*reply of books.Book.Do must be a books.Told"),
-    ("Book.Do", "b", "send", "internal.*lacks its entity's key"),
     ("Book.Do", "c", "call Read", ["x"]),
     ("Book.Do", "c", "call Note", "invalid_argument.*later"),
     ("Book.Do", "c", ",".join(f"get {chr(200 + x)}" for x in range(31)), ["None"] * 31),
@@ -53,12 +51,10 @@ STEPS = [
     ("Desk.Forward", "c", "fail sold_out", "sold_out: as asked"),
     ("Desk.Forward", "c", "fail not_found", "not_found: as asked"),
     ("Desk.Forward", "c", "fail größe%41", "größe%41: as asked"),
-    ("Book.Do", "rows", "put b 1,put d,put f 3,put h 4,put 😀 5,get b", ["1"]),
+    ("Book.Do", "rows", "put b 1,put d,put f 3,put h 4,put 😀 5,put ！", []),
     ("Book.Do", "rows", "get bdx", ["1", "", "None"]),
-    ("Book.Do", "rows", "swallow f", ["3"]),
-    ("Book.Do", "rows", "convert h", ["4"]),
-    ("Book.Do", "rows", "put a,put c,drop f,put ！,put ca,list * 2,get f",
-     ["a", "b", "c", "ca", "d", "h", "！", "😀", "None"]),
+    ("Book.Do", "rows", "put c,put ca,drop f", []),
+    ("Book.Do", "rows", "list * 2", ["b", "c", "ca", "d", "h", "！", "😀"]),
     ("Book.Do", "rows", "list c 1,list x 5", ["c", "ca"]),
     ("Book.Do", "erased", "assign x,put a 1,timer t 3", []),
     ("Book.Do", "erased", "erase,put b 1,timer u 1,send heir 1", []),
@@ -66,8 +62,8 @@ STEPS = [
     ("Book.Do", "sender", "send mail 1,send mail 2,send mail 3", []),
     ("Book.Do", "saga", "saga sold_out", []),
     ("Desk.Forward", "news", "publish hello", []),
-    ("Book.Do", "timers", "timer a1 3,timer b 3,timer c 1,cancel c,timer d 3600", []),
-    ("Book.Do", "timers", "cancel a,timer a2 3,cancel b", []),
+    ("Book.Do", "timers", "timer a1 3,timer b 3,timer d 3600", []),
+    ("Book.Do", "timers", "timer a2 3,cancel b", []),
     ("Book.Read", "timers", "", []),
     ("Book.Do", "kept", "assign x,expire 3", []),
     ("Book.Do", "kept", "keep", []),

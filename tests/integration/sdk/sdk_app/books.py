@@ -1,4 +1,4 @@
-"""Uses each feature of the SDK. books.ts does the same."""
+"""The app of scenario.py. books.ts does the same."""
 
 from books_pb2 import Ask, Told
 from books_troupe import BookBase, BookCalls, BookClient, DeskBase, LogBase
@@ -45,13 +45,6 @@ class Book(BookBase):
                 return [str(x and "".join(x.words)) for x in self.entries.get_many(word)]
             case "list":
                 return self.all_keys(word.strip("*"), int(number))
-            case "swallow" | "convert":
-                try:
-                    return self.entries.get(word).words
-                except BaseException:
-                    if verb == "convert":
-                        raise Failure("converted")
-                    return ["swallowed"]
             case "fail":
                 raise Failure(word, "as asked")
             case "throw":

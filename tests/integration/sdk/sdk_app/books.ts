@@ -1,4 +1,4 @@
-// Uses each feature of the SDK. books.py does the same.
+// The app of scenario.py. books.py does the same.
 import assert from "node:assert";
 import { create } from "@bufbuild/protobuf";
 import { Failure } from "troupe-sdk";
@@ -36,14 +36,6 @@ export class Book extends BookBase {
       case "drop": return this.entries.erase(word);
       case "get": return this.entries.getMany([...word]).map((x) => x?.words.join() ?? "None");
       case "list": return [...this.allKeys(word.replace("*", ""), +number)];
-      case "swallow":
-      case "convert":
-        try {
-          return this.entries.get(word)?.words;
-        } catch {
-          if (verb === "convert") throw new Failure("converted");
-          return ["swallowed"];
-        }
       case "fail": throw new Failure(word, "as asked");
       case "throw": throw new Error("as asked");
       case "send": return this.later(BookCalls.Note({ name: word, words: [number] }));
