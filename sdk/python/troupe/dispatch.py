@@ -110,3 +110,12 @@ def wait_for_method(code: type[Service], name: str, request: bytes, context: Con
     if is_async(code, name):
         return run_on_method_loop(reply())
     return encode_reply(method, call_method(code, method, request, context, None))
+
+
+def text_of(error: BaseException) -> str:
+    """Never raises, and returns what Protobuf accepts as a string."""
+    try:
+        text = f"{type(error).__name__}: {error}"
+    except Exception:
+        text = type(error).__name__
+    return text.encode(errors="replace").decode()

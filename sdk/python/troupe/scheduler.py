@@ -76,7 +76,7 @@ class Scheduler:
         self._steps = 0  # Grows whenever a thread takes the lead or a job.
         self._busy: list[_Runner] = []
         self._idle: list[_Runner] = []
-        self._tasks: set[asyncio.Task[None]] = set()  # The loop has only weak references.
+        self._tasks: dict[Job, asyncio.Task[None]] = {}  # The loop has only weak references.
         self._jobs_wait = Signal()
         threading.Thread(target=self._watch, name="troupe-watchdog", daemon=True).start()
 
@@ -148,13 +148,15 @@ class Scheduler:
                 return
             for _ in range(TASKS_AT_ONCE):
                 if self._jobs and self._jobs[0].is_async:
-                    self._tasks.add(loop.create_task(self._run_task(self._jobs.popleft())))
+                    job = self._jobs.popleft()
+                    self._tasks[job] = loop.create_task(self._run_task(job))
         loop.call_soon(self._begin_tasks)  # After the first step of each of these tasks.
 
     async def _run_task(self, job: Job) -> None:
-        if not await job.run_async():
+        is_done = await job.run_async()
+        del self._tasks[job]
+        if not is_done:
             self._resume(job)
-        self._tasks.discard(asyncio.current_task())
 
     def _watch(self) -> None:
         while self._jobs_wait.wait():

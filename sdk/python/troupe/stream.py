@@ -13,7 +13,7 @@ import grpc
 
 from .calls import Method
 from .clients import DualTransport
-from .dispatch import is_async, run_async_turn, run_turn
+from .dispatch import is_async, run_async_turn, run_turn, text_of
 from .entity import Entity
 from .entity_code_pb2 import Answer, Answers, Batch, Chain
 from .kept import KeptStates
@@ -245,12 +245,3 @@ class ChainJob:
         self._has_ended = True
         self._stream.running.discard(self)
         self._stream.news.set()
-
-
-def text_of(error: BaseException) -> str:
-    """Never raises, and returns what Protobuf accepts as a string."""
-    try:
-        text = f"{type(error).__name__}: {error}"
-    except Exception:
-        text = type(error).__name__
-    return text.encode(errors="replace").decode()

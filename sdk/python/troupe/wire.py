@@ -15,9 +15,8 @@ def varint(number: int) -> bytes:
 
 def effects_of(reply: bytes, state: bytes | None) -> bytes:
     """Effects(reply=reply, state=state)"""
-    if state is None:
-        return b"\x0a%b%b" % (varint(len(reply)), reply)
-    return b"\x0a%b%b\x1a%b%b" % (varint(len(reply)), reply, varint(len(state)), state)
+    effects = reply and b"\x0a%b%b" % (varint(len(reply)), reply)
+    return effects if state is None else b"%b\x1a%b%b" % (effects, varint(len(state)), state)
 
 
 def answers_of(turn_id: int, effects: bytes) -> bytes:

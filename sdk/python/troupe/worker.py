@@ -13,7 +13,7 @@ import grpc
 
 from .calls import TEMPORARY, Failure, UsageError
 from .clients import DualTransport
-from .dispatch import wait_for_method, wait_for_turn
+from .dispatch import text_of, wait_for_method, wait_for_turn
 from .entity import Entity
 from .entity_code_pb2 import Batch, Turn
 from .scheduler import SWITCH_SECONDS, THREADS_MAX
@@ -43,9 +43,9 @@ def answer(run: Unary, request: bytes, call: grpc.ServicerContext) -> bytes:
         return run(request, fields, time.monotonic() + seconds_left)
     except Failure as refusal:
         failure = refusal
-    except Exception as error:
+    except BaseException as error:
         traceback.print_exc()
-        failure = Failure("internal", f"{type(error).__name__}: {error}")
+        failure = Failure("internal", text_of(error))
     status = STATUSES.get(failure.code, "FAILED_PRECONDITION")
     # The method has run, so its caller must not get a code that says otherwise.
     code = "link_lost" if status == "UNAVAILABLE" else failure.code
