@@ -1,6 +1,6 @@
 // Methods, calls and their outcomes, as values.
 import { inspect } from "node:util";
-import { create, getOption, isMessage, toBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, getOption, isMessage, toBinary } from "@bufbuild/protobuf";
 import type * as pb from "@bufbuild/protobuf";
 import { entity } from "./troupe/options_pb.js";
 
@@ -88,6 +88,12 @@ export function check(schema: pb.DescMessage, value: unknown, what: string): voi
 export function encode(schema: pb.DescMessage, value: unknown, what: string): Uint8Array {
   check(schema, value, what);
   return toBinary(schema, create(schema, value as pb.Message));
+}
+
+/** Parses a copy, because fields of bytes share its memory. Small buffers come from a pool. */
+export function parse<S extends pb.DescMessage>(schema: S, bytes: Uint8Array): pb.MessageShape<S> {
+  const { buffer, byteOffset, length } = Buffer.from(bytes);
+  return fromBinary(schema, new Uint8Array(buffer, byteOffset, length));
 }
 
 // The library parses an option each time that it is read.

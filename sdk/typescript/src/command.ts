@@ -25,6 +25,10 @@ interface Flags {
   caFile?: string;
 }
 
+// The default space for young objects takes 25 MB more, and makes a worker no faster.
+const nodeFlags = ["--enable-source-maps",
+  ...(/semi.space/.test(process.env.NODE_OPTIONS ?? "") ? [] : ["--max-semi-space-size=4"])];
+
 const repeated = (value: string, before: string[] = []) => [...before, value];
 
 function existing(name: string): string {
@@ -49,7 +53,7 @@ async function launch(proto: string, app: string, others: string[], flags: Flags
   const runner = spawn("troupe", [
     "run", `--descriptors=${descriptors}`, `--host=${flags.host}`,
     ...services.map((x) => `--service=${x}`), ...others,
-    "--", process.execPath, "--enable-source-maps",
+    "--", process.execPath, ...nodeFlags,
     fileURLToPath(new URL("worker_main.js", import.meta.url)), JSON.stringify(options),
   ], { stdio: "inherit", detached: true });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => runner.kill());

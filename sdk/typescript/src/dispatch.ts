@@ -1,6 +1,6 @@
 // Checks the classes of an app and runs their methods, for a worker and for a test alike.
-import { create, type DescMethod, fromBinary } from "@bufbuild/protobuf";
-import { encode, Failure, UsageError } from "./calls.js";
+import { create, type DescMethod } from "@bufbuild/protobuf";
+import { encode, Failure, parse, UsageError } from "./calls.js";
 import { Entity } from "./entity.js";
 import type { Context, Service, ServiceClass } from "./service.js";
 import { State } from "./state.js";
@@ -58,9 +58,7 @@ export function methodOf(code: ServiceClass, name: string): DescMethod {
 }
 
 function invoke(service: Service, method: DescMethod, request: Uint8Array): unknown {
-  // A copy, because fields of bytes share this memory.
-  const parsed = fromBinary(method.input, new Uint8Array(request));
-  return Reflect.get(service, method.name).call(service, parsed);
+  return Reflect.get(service, method.name).call(service, parse(method.input, request));
 }
 
 const encodeReply = (method: DescMethod, reply: unknown) =>
@@ -69,6 +67,13 @@ const encodeReply = (method: DescMethod, reply: unknown) =>
 export async function runMethod(service: Service, method: DescMethod, request: Uint8Array) {
   return encodeReply(method, await invoke(service, method, request));
 }
+
+function warnOfLateUse(this: { $context: Context }): unknown {
+  return this.$context.run!.checked().state?.value;
+}
+
+// With the same functions for all objects, these keep their fast layout.
+const lateState = { get: warnOfLateUse, set: warnOfLateUse };
 
 function failed(run: Run, error: unknown): Outcome {
   if (run.needs) return { effects: run.needs, state: run.before };
@@ -94,8 +99,7 @@ export function runTurn(
       const bytes = encodeReply(method, reply);
       if (run.state && field) {
         run.state.value = Reflect.get(entity, field); // It may be assigned.
-        const late = () => run.checked().state?.value;
-        Object.defineProperty(entity, field, { get: late, set: late });
+        Object.defineProperty(entity, field, lateState);
       }
       return run.finish(bytes);
     };

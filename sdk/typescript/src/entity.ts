@@ -64,11 +64,11 @@ export abstract class Entity extends Service {
   /** Stores a message or a timer. */
   later(call: Call, { delayMs, name = "", onFailure, attachments }: LaterOptions = {}): void {
     if (name && delayMs === undefined) throw new TypeError("only a timer has a name; set delayMs");
-    const message = { ...this.#message(call), name, attachments: { ...attachments } };
+    const message = Object.assign(this.#message(call), { name, attachments: { ...attachments } });
     if (delayMs !== undefined) message.delayMs = BigInt(Math.round(delayMs));
     if (onFailure) message.onFailure = this.#message(onFailure);
     if (name) this.#run.timers.set(name, message);
-    else this.#run.effects.messages.push(message);
+    else this.#run.messages.push(message);
   }
 
   cancelTimer(name: string): void {
@@ -77,20 +77,20 @@ export abstract class Entity extends Service {
 
   publish<S extends DescMessage>(schema: S, event: MessageInitShape<S>): void {
     const content = encode(schema, event, "the event");
-    this.#run.effects.events.push(create(EventSchema, { type: schema.typeName, content }));
+    this.#run.events.push(create(EventSchema, { type: schema.typeName, content }));
   }
 
   /** Deletes the state, the rows and the timers when the method ends. */
   erase(): void {
-    this.#run.effects.erase = true;
+    this.#run.erase = true;
   }
 
   setExpiry(delayMs: number): void {
-    this.#run.effects.expiry = { case: "expireAfterMs", value: BigInt(Math.round(delayMs)) };
+    this.#run.expiry = { case: "expireAfterMs", value: BigInt(Math.round(delayMs)) };
   }
 
   cancelExpiry(): void {
-    this.#run.effects.expiry = { case: "cancelExpiry", value: true };
+    this.#run.expiry = { case: "cancelExpiry", value: true };
   }
 
   #message(call: Call): Later {

@@ -19,9 +19,13 @@ const responseHeaders = { ":status": 200, "content-type": "application/grpc+prot
 /** The buffer replaces halves of surrogate pairs, which `encodeURI` refuses. */
 export const percentEncoded = (text: string): string => encodeURI(Buffer.from(text).toString());
 
-/** Joins the parts of one message, whose lengths add up to `length`. */
-export function frame(parts: Uint8Array[], length: number): Buffer {
-  const result = Buffer.allocUnsafe(prefixBytes + length);
+export const lengthOf = (parts: Uint8Array[]): number => parts.reduce((n, x) => n + x.length, 0);
+
+/** Joins the parts of one message, in `space` if that is large enough. */
+export function frame(parts: Uint8Array[], space?: Buffer): Buffer {
+  const length = lengthOf(parts);
+  const size = prefixBytes + length;
+  const result = space && size <= space.length ? space.subarray(0, size) : Buffer.allocUnsafe(size);
   result[0] = 0;
   let end = result.writeUInt32BE(length, 1);
   for (const part of parts) {

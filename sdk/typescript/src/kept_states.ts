@@ -1,12 +1,10 @@
 // The states that a worker keeps for the next chains of their entities.
-import type { State } from "./state.js";
+import { parsedBytesMin, type State } from "./state.js";
 
 const keptBytesMax = 16 << 20;
 // Of those, this many stay parsed, which takes three to ten times as much memory.
 const parsedBytesMax = 4 << 20;
 const entryBytes = 400;
-// A smaller state is parsed about as fast as it is copied.
-const parsedBytesMin = 256;
 
 /** Drops its oldest entries. A state is used only once, so they are the least recently used. */
 class Shelf {

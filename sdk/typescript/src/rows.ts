@@ -1,7 +1,6 @@
 // The rows of an entity. Their names are NAME/KEY, as in C++.
-import { fromBinary } from "@bufbuild/protobuf";
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import { encode, Failure, type Page } from "./calls.js";
+import { encode, Failure, type Page, parse } from "./calls.js";
 import type { Run } from "./turn.js";
 
 /** Nodes sort by UTF-8, and JavaScript by UTF-16. */
@@ -28,7 +27,7 @@ export class Rows<S extends DescMessage> {
 
   getMany(keys: string[]): (MessageShape<S> | undefined)[] {
     const names = keys.map((x) => this.family + x);
-    return this.run.checked().read(names).map((x) => x && this.#parse(x));
+    return this.run.checked().read(names).map((x) => x && parse(this.schema, x));
   }
 
   put(key: string, row: MessageInitShape<S>): void {
@@ -54,14 +53,10 @@ export class Rows<S extends DescMessage> {
       .sort(byBytes);
     return {
       items: names.slice(0, count)
-        .map((x) => [x.slice(this.family.length), this.#parse(rows.get(x)!)]),
+        .map((x) => [x.slice(this.family.length), parse(this.schema, rows.get(x)!)]),
       next: names.length > count // The next page begins within this page of the node.
         ? cursorOf(names[count - 1], start)
         : page.next && cursorOf(last, page.next),
     };
-  }
-
-  #parse(bytes: Uint8Array): MessageShape<S> {
-    return fromBinary(this.schema, new Uint8Array(bytes)); // Fields of bytes share this memory.
   }
 }

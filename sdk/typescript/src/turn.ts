@@ -13,7 +13,10 @@ export interface Outcome {
 }
 
 export class Run {
-  readonly effects = create(wire.EffectsSchema);
+  readonly messages: wire.Later[] = [];
+  readonly events: wire.Event[] = [];
+  erase = false;
+  expiry: wire.Effects["expiry"] = { case: undefined };
   state?: { schema: DescMessage; value: Message };
   readonly rowTypes = new Map<string, DescMessage>();
   readonly written = new Map<string, Uint8Array | undefined>();
@@ -21,13 +24,14 @@ export class Run {
   readonly timers = new Map<string, wire.Later | undefined>();
   /** Once set, this is the result, even if the method catches RowsNeeded and goes on. */
   needs?: wire.Effects;
-  readonly #stored: Map<string, Uint8Array | undefined>;
-  readonly #pages: wire.Page[];
+  #rows?: Map<string, Uint8Array | undefined>;
+  #pagesUsed = 0;
   #finished = false;
 
-  constructor(readonly turn: wire.Turn, readonly before: State) {
-    this.#stored = new Map(turn.rows.map((x) => [x.name, x.value]));
-    this.#pages = [...turn.pages];
+  constructor(readonly turn: wire.Turn, readonly before: State) {}
+
+  get #stored() {
+    return this.#rows ??= new Map(this.turn.rows.map((x) => [x.name, x.value]));
   }
 
   /** Only warns, because an exception in a callback would end the worker. */
@@ -45,7 +49,8 @@ export class Run {
   }
 
   page(prefix: string, cursor: string, count: number): wire.Page {
-    const page = this.#pages.shift() ?? this.#need({ listings: [{ prefix, cursor, count }] });
+    const page = this.turn.pages[this.#pagesUsed++]
+      ?? this.#need({ listings: [{ prefix, cursor, count }] });
     if (!page.rows.every((x) => x.name.startsWith(prefix)))
       throw new Error("a method must make the same listings each time that it runs");
     for (const row of page.rows) this.#stored.set(row.name, row.value);
@@ -59,13 +64,17 @@ export class Run {
 
   finish(reply: Uint8Array): Outcome {
     this.#finished = true;
-    const { state, effects: { messages, events } } = this;
-    // A copy, or a promise that was not awaited could add a message without its change of state.
-    const effects = { ...this.effects, reply, messages: [...messages], events: [...events] };
-    const after = state ? this.before.with(state.schema, state.value) : this.before;
-    if (after !== this.before) effects.state = after.bytes;
-    effects.rows = [...this.written]
-      .map(([name, value]) => create(wire.RowSchema, { name, value }));
+    const { state, before, erase, expiry } = this;
+    const after = state ? before.with(state.schema, state.value) : before;
+    const effects: wire.Effects = {
+      $typeName: "troupe.entities.v1.Effects", reply, erase, expiry,
+      state: after === before ? undefined : after.bytes,
+      // Copies, or a promise that was not awaited could add a message without its change of state.
+      messages: this.messages.slice(), events: this.events.slice(),
+      rows: [], cancelTimers: [], needs: [], listings: [],
+    };
+    for (const [name, value] of this.written)
+      effects.rows.push(create(wire.RowSchema, { name, value }));
     for (const [name, timer] of this.timers)
       if (timer) effects.messages.push(timer);
       else effects.cancelTimers.push(name);

@@ -1,10 +1,10 @@
 // Serves EntityStream.Run: runs the chains of one node, and gathers their answers.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { Answers } from "./answers.js";
+import { create, fromBinary } from "@bufbuild/protobuf";
+import { Answers, encodeEffects } from "./answers.js";
 import { report } from "./calls.js";
 import type { Transport } from "./clients.js";
 import { type Classes, entityOf, runTurn } from "./dispatch.js";
-import { type Exchange, Status } from "./grpc_server.js";
+import { type Exchange, lengthOf, Status } from "./grpc_server.js";
 import { KeptStates } from "./kept_states.js";
 import { afterMicrotasks, sliceMs } from "./pacing.js";
 import { State } from "./state.js";
@@ -165,14 +165,15 @@ export class TurnStream {
   }
 
   #ran(chain: Chain, { effects, state }: Outcome): void {
-    let bytes = toBinary(wire.EffectsSchema, effects);
-    if (bytes.length > this.#effectsBytesMax) {
-      const message = `effects have at most ${this.#effectsBytesMax} bytes, not ${bytes.length}`;
+    const parts = encodeEffects(effects);
+    const size = lengthOf(parts);
+    if (size <= this.#effectsBytesMax) this.#answers.addEffects(nextId(chain), parts);
+    else {
+      const message = `effects have at most ${this.#effectsBytesMax} bytes, not ${size}`;
       effects = create(wire.EffectsSchema, { failure: { code: "too_large", message } });
-      bytes = toBinary(wire.EffectsSchema, effects);
       state = chain.state!;
+      this.#answers.addEffects(nextId(chain), encodeEffects(effects));
     }
-    this.#answers.addEffects(nextId(chain), bytes);
     chain.state = effects.erase ? undefined : state;
     const asks = effects.needs.length > 0 || effects.listings.length > 0;
     if (asks || effects.erase || chain.answered === chain.sent.turns.length) this.#close(chain);

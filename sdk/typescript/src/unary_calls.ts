@@ -55,7 +55,7 @@ async function answer(exchange: Exchange, method: Method, request: Uint8Array): 
   const timer = leftMs <= timerMsMax ? setTimeout(expire, leftMs, exchange) : undefined;
   try {
     const reply = await method(request, contextOf(exchange));
-    exchange.write(frame([reply], reply.length));
+    exchange.write(frame([reply]));
     exchange.finish(Status.ok);
   } catch (error) {
     fail(exchange, error);
