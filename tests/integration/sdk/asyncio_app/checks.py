@@ -95,7 +95,7 @@ class OnStream(unittest.TestCase):
         self.counts([["Meet"]] * (THREADS - 1) + [["MeetAsync"]] * TASKS + [["Meet"]])
 
     def test_methods_that_compute_do_not_pile_up(self):
-        self.assertLess(max(self.counts([["Compute"]] * 30)), 8)
+        self.assertLess(max(self.counts([["Compute"]] * 20)), 7)
 
     def test_an_async_method_is_cancelled_at_its_deadline(self):
         hung, following = self.run_chains([["Hang", "Add"]], timeout_ms=2000)

@@ -53,7 +53,7 @@ class Tally(TallyBase):
 
     def Compute(self, ask: Ask) -> Told:
         computing.add(self.key)
-        at_once, end = len(computing), time.thread_time() + 0.01
+        at_once, end = len(computing), time.thread_time() + 0.04
         while time.thread_time() < end:
             sum(range(100))
         computing.remove(self.key)
