@@ -1,26 +1,32 @@
-"""The ticket shop keeps exact books while a worker and a node are killed.
+"""The ticket shop keeps exact books through pauses, moves of slots, and kills.
 
 Workers and clients of both SDKs run side by side, so each reads what the other has stored."""
 
 import itertools
+import json
+import os
+import signal
+import time
 from collections import Counter
 from functools import partial
 from pathlib import Path
 
-from integration.lib import Workers, main, wait_until
+from integration.lib import Workers, main, troupe, wait_until
 from integration.sdk.projects import Python, SdkTest, TypeScript
 
 PRICE = 40
 BUYERS = [f"buyer {x}" for x in range(6)]
+# Longer than a hold, and than nodes wait for a silent node or worker.
+PAUSE_SECONDS = 8
 
 
 def server_of(pid):
-    """The last process in the chain that a worker's command starts."""
-    for file in Path(f"/proc/{pid}/task").glob("*/children"):
-        for child in file.read_text().split():
-            if b"--worker" in Path(f"/proc/{child}/cmdline").read_bytes():
-                return server_of(int(child))
-    return pid
+    """The process below a worker's command to which `troupe run` has given its port."""
+    if b"\0PORT=" in b"\0" + Path(f"/proc/{pid}/environ").read_bytes():
+        return pid
+    child, = (x for file in Path(f"/proc/{pid}/task").glob("*/children")
+              for x in file.read_text().split())
+    return server_of(int(child))
 
 
 class TicketsTest(SdkTest):
@@ -48,7 +54,26 @@ class TicketsTest(SdkTest):
             if not (cursor := page["next"]):
                 return
 
-    def test_books_are_exact_after_kills(self):
+    def pause(self, *pids):
+        """The processes wake up with turns, states and roles that are out of date."""
+        try:
+            for pid in pids:
+                os.kill(pid, signal.SIGSTOP)
+            time.sleep(PAUSE_SECONDS)
+        finally:
+            for pid in pids:
+                os.kill(pid, signal.SIGCONT)
+
+    def move_slots(self, shard):
+        def moves():
+            done = troupe("shell", "--connect", self.nodes()[-1]["link"], "--json", "-c",
+                          "slots moves")
+            return done.returncode != 0 or json.loads(done.stdout)["moves"]
+
+        self.succeeds(self.shell(f"slots move 0-8191 {shard}"))
+        wait_until(lambda: not moves(), "the end of the move")
+
+    def test_books_are_exact_after_faults(self):
         projects = Python(), TypeScript()
         self.first_up(3)
         self.allow_listing("tickets.Seat")
@@ -59,10 +84,13 @@ class TicketsTest(SdkTest):
         players = {x.language: self.player(x, "tickets", self.addresses()) for x in projects}
         self.rounds = Counter()
         with Workers(*(partial(self.buy, x, name) for name, x in players.items())) as workers:
-            # The clients begin with the first node.
-            for pid in self.pids()[0], *(server_of(x.pid) for x in victims):
+            servers = [server_of(x.pid) for x in victims]
+            # The clients begin with the first node, and go on to the second.
+            for fault in (partial(self.pause, *servers), partial(self.move_slots, 1),
+                          partial(self.pause, self.pids()[0]), partial(self.move_slots, 2),
+                          *(partial(self.end, x) for x in (*servers, self.pids()[1]))):
                 self.await_rounds(workers, players)
-                self.end(pid)
+                fault()
             self.await_rounds(workers, players)
         workers.results()
 
