@@ -1,18 +1,18 @@
 """Workers that were made with the SDKs of 0.4 know no stream of turns, and still work."""
 
 import io
+import runpy
 import shutil
 import tarfile
 import time
 
 from integration.lib import ROOT, main, wait_until
 from integration.sdk.projects import Python, SdkTest, TypeScript
-from integration.sdk.scenario import AFTER_THE_PAUSE, PAUSE_SECONDS, STEPS
 from upgrade.releases import RELEASES, BuildError, check_history, git
 
 RELEASE = RELEASES["0.4"]
 SOURCES = ("CMakeLists.txt", "LICENSE", "sdk", "tools", "apps/kit/include", "router/grpc/entities",
-           "router/actors/listing", "tests/integration/sdk/sdk_app")
+           "router/listing", "tests/integration/sdk")
 
 
 class EarlierSdkTest(SdkTest):
@@ -31,14 +31,15 @@ class EarlierSdkTest(SdkTest):
 
     def check(self, kind):
         project = kind(root=self.checkout())
+        scenario = runpy.run_path(project.root / "tests/integration/sdk/scenario.py")
         self.first_up(1)
         self.worker(project, "books")
         self.allow_listing("books.Book")
         wait_until(lambda: "books.Log" in self.shell("subscriptions").stdout, "the subscription")
         player = self.player(project, "books", self.addresses())
-        self.play(player, STEPS)
-        time.sleep(PAUSE_SECONDS)
-        self.play(player, AFTER_THE_PAUSE, patience=15)
+        self.play(player, scenario["STEPS"])
+        time.sleep(scenario["PAUSE_SECONDS"])
+        self.play(player, scenario["AFTER_THE_PAUSE"], patience=15)
         # A stream would take these calls as a chain.
         player.calls("Book.Note", [{"name": "busy", "words": ["x"]}] * 50)
         self.play(player, [("Book.Read", "busy", "", ["x"] * 50)])
