@@ -33,6 +33,7 @@ auto-provision = {is_first}
 default-num-partitions = {partitions}
 default-replication = {copies}
 default-journal-retention = "0s"
+default-idempotency-retention = "0s"
 disable-telemetry = true
 log-filter = "warn"
 [metadata-client]
