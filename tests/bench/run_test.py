@@ -44,7 +44,9 @@ class RunTest(unittest.TestCase):
         with (patch.multiple(run, GROUPS={"bad": lambda *_: fail("no"), "good": good},
                              FIGURES=dict.fromkeys(run.FIGURES, lambda *_: ("a figure", 0)),
                              conditions=lambda *_: "", versions=versions,
-                             measure_actors=lambda _: True),
+                             has_only_loopback=lambda: True),
+              patch.multiple(run.actors_table, install=Mock(),
+                             Contest=lambda *_: Mock(tables=lambda: ["actors' rows"])),
               patch("sys.argv", ["", "new", "--no-build", "--write=.", "--seconds=0.01", *words]),
               contextlib.redirect_stderr(io.StringIO()),
               contextlib.redirect_stdout(io.StringIO()) as out):
@@ -65,6 +67,12 @@ class RunTest(unittest.TestCase):
             _, printed, changed = self.bench(*words)
             self.assertIn("| b | 6.00 | peer | 2.00 | **3.00, missed** |", printed)
             self.assertEqual(changed, [])
+
+    def test_only_a_whole_run_of_actors_replaces_their_tables(self):
+        for words in ["--row", "read"], ["--contestants", "cpp"], ["--keys", "100"], []:
+            _, printed, changed = self.bench("--only", "actors", *words)
+            self.assertIn("actors' rows", printed)
+            self.assertEqual(["actors' rows" in x for x in changed], [] if words else [True])
 
     def test_an_earlier_build_replaces_the_peer(self):
         _, printed, changed = self.bench("--earlier", "old")
