@@ -27,6 +27,7 @@ from typing import NamedTuple
 from bars import Bar, judged
 from processes import Cluster, fail, run
 from redis_tables import STOCK_SCRIPT
+from tables import PATIENT
 
 sys.path.append(str(Path(__file__).resolve().parents[1]))
 from integration.lib import Connection, Origin, OriginHandler, free_base_port  # noqa: E402
@@ -123,7 +124,7 @@ def counted_node(program: str, folder: Path, **settings: str) -> Iterator[Cluste
     variables = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"+0 x{CLOCK_RATE}", **WITHOUT_DEADLOCK}
     script = folder / "node.sh"
     script.write_text("#!/bin/sh\nexec " + shlex.join([
-        "env", *(f"{name}={value}" for name, value in (variables | settings).items()),
+        "env", *(f"{name}={value}" for name, value in (variables | PATIENT | settings).items()),
         "valgrind", "--quiet", "--tool=callgrind", "--fair-sched=yes", "--instr-atstart=no",
         "--toggle-collect=clock_gettime", "--collect-atstart=yes",  # Leaves libfaketime out.
         f"--callgrind-out-file={folder}/counts", f"{folder}/mall"]) + ' "$@"\n')
