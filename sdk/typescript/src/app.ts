@@ -4,12 +4,12 @@ import type { DescMessage } from "@bufbuild/protobuf";
 import type { FileDescriptorSet, ServiceOptions } from "@bufbuild/protobuf/wkt";
 import * as esbuild from "esbuild";
 import { bundleOf } from "./bundle.js";
-import { UsageError } from "./calls.js";
 import { type Classes, sampleOf } from "./dispatch.js";
 import { Entity } from "./entity.js";
 import { writeAtOnce } from "./generate.js";
 import type { ServiceClass } from "./service.js";
 import { rows, RowsSchema, state } from "./troupe/options_pb.js";
+import { UsageError } from "./usage.js";
 
 /** Translates TypeScript without checking its types. */
 export async function compile(app: string): Promise<void> {

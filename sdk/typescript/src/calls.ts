@@ -19,9 +19,6 @@ export class Failure extends Error {
   }
 }
 
-/** The app or the command is wrong. The text says how to correct it. */
-export class UsageError extends Error {}
-
 /** Prints what a method has thrown, and returns it as a text. */
 export function report(error: unknown): string {
   console.error(error);

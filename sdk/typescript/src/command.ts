@@ -1,18 +1,12 @@
 #!/usr/bin/env node
-// The command troupe-ts.
-import { spawn } from "node:child_process";
-import { createHash } from "node:crypto";
+// The command troupe-ts. It lives as long as its worker, so it loads few modules.
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { statSync } from "node:fs";
-import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { toBinary } from "@bufbuild/protobuf";
-import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 import { type Command, program } from "commander";
-import { compile, describe } from "./app.js";
-import { load } from "./bundle.js";
-import { UsageError } from "./calls.js";
-import { generate, writeAtOnce } from "./generate.js";
+import type { PrepareOptions } from "./prepare_main.js";
+import { exitAfter, UsageError } from "./usage.js";
 import type { WorkerOptions } from "./worker_main.js";
 
 interface Flags {
@@ -37,24 +31,27 @@ function existing(name: string): string {
   throw new UsageError(`there is no file '${name}'${hint}`);
 }
 
+const script = (name: string, options: PrepareOptions | WorkerOptions) =>
+  [fileURLToPath(new URL(name, import.meta.url)), JSON.stringify(options)];
+
+function prepare(options: PrepareOptions): string[] {
+  const done = spawnSync(process.execPath, script("prepare_main.js", options),
+    { stdio: ["ignore", "inherit", "inherit", "pipe"], encoding: "utf8" });
+  if (done.error) throw done.error;
+  if (done.status !== 0 || !done.output[3]) process.exit(done.status || 1);
+  return JSON.parse(done.output[3]);
+}
+
 /** Runs `troupe run`, which starts the worker. */
 async function launch(proto: string, app: string, others: string[], flags: Flags): Promise<void> {
-  const files = generate(proto, flags.I ?? [], dirname(app));
-  await compile(app);
-  const services = describe(files, await load(app), flags.service);
-  // Each choice of --service gets its own file, because workers may share this folder.
-  const digest = createHash("sha256").update(services.join()).digest("hex");
-  const descriptors = `${app}.${digest.slice(0, 8)}.pb`;
-  writeAtOnce(descriptors, toBinary(FileDescriptorSetSchema, files));
+  const prepared = prepare({ proto, app, includes: flags.I ?? [], only: flags.service });
   const { host, nodes, accessKeyFile, caFile } = flags;
   const options: WorkerOptions =
     { app, host, nodes, accessKeyFile, caFile, launcherPid: process.pid };
   // Detached, because it would get Ctrl-C twice, and then not wait for its calls.
   const runner = spawn("troupe", [
-    "run", `--descriptors=${descriptors}`, `--host=${flags.host}`,
-    ...services.map((x) => `--service=${x}`), ...others,
-    "--", process.execPath, ...nodeFlags,
-    fileURLToPath(new URL("worker_main.js", import.meta.url)), JSON.stringify(options),
+    "run", ...prepared, `--host=${host}`, ...others,
+    "--", process.execPath, ...nodeFlags, ...script("worker_main.js", options),
   ], { stdio: "inherit", detached: true });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => runner.kill());
   const [code] = await once(runner, "exit").catch(() => {
@@ -73,7 +70,8 @@ program.name("troupe-ts")
   .description("Generates code from a .proto file, and runs services and entities.");
 command("generate", "write the modules for a .proto file")
   .option("--out <dir>", "the folder for the modules", ".")
-  .action((proto: string, flags: Flags) => void generate(proto, flags.I ?? [], flags.out));
+  .action(async (proto: string, flags: Flags) =>
+    void (await import("./generate.js")).generate(proto, flags.I ?? [], flags.out));
 command("run", "generate, and provide the classes of an app")
   .argument("<app>", "the .ts or .js file that exports the classes", existing)
   .argument("[flags...]", "other flags, such as --connect, go to 'troupe run'")
@@ -85,7 +83,4 @@ command("run", "generate, and provide the classes of an app")
   .allowUnknownOption()
   .action(launch);
 
-await program.parseAsync().catch((error) => {
-  if (!(error instanceof UsageError || error?.syscall)) throw error;
-  program.error(`troupe-ts: ${error.message}`);
-});
+await program.parseAsync().catch(exitAfter);

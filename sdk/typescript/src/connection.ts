@@ -3,8 +3,9 @@ import { randomUUID } from "node:crypto";
 import { unescape } from "node:querystring";
 import { setTimeout as sleep } from "node:timers/promises";
 import type * as Grpc from "@grpc/grpc-js";
-import { type Call, Failure, notExecuted, UsageError } from "./calls.js";
+import { type Call, Failure, notExecuted } from "./calls.js";
 import { defaultTimeoutMs, type Options, type Transport } from "./clients.js";
+import { UsageError } from "./usage.js";
 
 const channelOptions = {
   "grpc.enable_http_proxy": 0,

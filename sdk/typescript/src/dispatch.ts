@@ -1,11 +1,12 @@
 // Checks the classes of an app and runs their methods, for a worker and for a test alike.
 import { create, type DescMethod } from "@bufbuild/protobuf";
-import { encode, Failure, parse, UsageError } from "./calls.js";
+import { encode, Failure, parse } from "./calls.js";
 import { Entity } from "./entity.js";
 import type { Context, Service, ServiceClass } from "./service.js";
 import { State } from "./state.js";
 import { EffectsSchema, type Turn, TurnSchema } from "./troupe/entity_code_pb.js";
 import { type Outcome, Run } from "./turn.js";
+import { UsageError } from "./usage.js";
 
 export type Classes = Map<string, ServiceClass>;
 

@@ -1,10 +1,11 @@
 // The base of entities.
 import { create } from "@bufbuild/protobuf";
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import { Call, encode, Failure, UsageError } from "./calls.js";
+import { Call, encode, Failure } from "./calls.js";
 import { Rows } from "./rows.js";
 import { Service } from "./service.js";
 import { EventSchema, type Later, LaterSchema } from "./troupe/entity_code_pb.js";
+import { UsageError } from "./usage.js";
 
 export interface LaterOptions {
   /** Makes the message a timer. */

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { createFileRegistry, fromBinary } from "@bufbuild/protobuf";
 import { type FileDescriptorSet, FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { UsageError } from "./calls.js";
 import { stubsOf } from "./stubs.js";
+import { UsageError } from "./usage.js";
 
 const locate = createRequire(import.meta.url).resolve;
 

@@ -1,9 +1,10 @@
 // The base of all services, and what a method knows about its call.
 import type { DescService } from "@bufbuild/protobuf";
-import { type Call, Failure, UsageError } from "./calls.js";
+import { type Call, Failure } from "./calls.js";
 import { defaultTimeoutMs, type Options, type Transport } from "./clients.js";
 import { isMetadata } from "./connection.js";
 import type { Run } from "./turn.js";
+import { UsageError } from "./usage.js";
 
 export interface Context {
   transport?: Transport;

@@ -2,9 +2,10 @@
 import { basename } from "node:path";
 import { getOption, ScalarType } from "@bufbuild/protobuf";
 import type { DescFile, DescMethod, DescService } from "@bufbuild/protobuf";
-import { keyField, UsageError } from "./calls.js";
+import { keyField } from "./calls.js";
 import { Entity } from "./entity.js";
 import { entity } from "./troupe/options_pb.js";
+import { UsageError } from "./usage.js";
 
 function checkMethod(method: DescMethod, key: string): void {
   const service = method.parent.typeName;

@@ -1,6 +1,5 @@
 // The gRPC server that nodes call.
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
-import { UsageError } from "./calls.js";
 import type { Transport } from "./clients.js";
 import { type Classes, entityOf, runMethod, runTurn } from "./dispatch.js";
 import { Entity } from "./entity.js";
@@ -10,6 +9,7 @@ import { EffectsSchema, TurnSchema } from "./troupe/entity_code_pb.js";
 import { RowsNeeded } from "./turn.js";
 import { TurnStream } from "./turn_stream.js";
 import { unary } from "./unary_calls.js";
+import { UsageError } from "./usage.js";
 
 const stopMs = 5000;
 

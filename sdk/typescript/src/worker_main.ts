@@ -1,8 +1,8 @@
 // The process that `troupe run` starts. It loads nothing that only the command needs.
 import { readFileSync } from "node:fs";
 import { load } from "./bundle.js";
-import { UsageError } from "./calls.js";
 import { Connection } from "./connection.js";
+import { exitAfter } from "./usage.js";
 import { serve } from "./worker.js";
 
 /** The only argument, as JSON. */
@@ -30,8 +30,4 @@ async function work(options: WorkerOptions): Promise<void> {
   }, 1000);
 }
 
-await work(JSON.parse(process.argv[2])).catch((error) => {
-  if (!(error instanceof UsageError || error?.syscall)) throw error;
-  console.error(`troupe-ts: ${error.message}`);
-  process.exit(1);
-});
+await work(JSON.parse(process.argv[2])).catch(exitAfter);
