@@ -57,7 +57,8 @@ def call_method(code: type[Service], method: Method[Any, Any], request: bytes, c
 
 def encode_reply(method: Method[Any, Any], reply: Any) -> bytes:
     if type(reply) is method.reply:  # Spares formatting the text below.
-        return reply.SerializeToString(deterministic=True)
+        encoded: bytes = reply.SerializeToString(deterministic=True)
+        return encoded
     return encode(reply, method.reply, f"the reply of {method.service}.{method.name}")
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import Generic, TypeVar, cast
 
 from google.protobuf.message import Message
 
@@ -107,8 +107,7 @@ class State(Generic[Stored]):
             # Another language may have encoded the same value differently, which is no change.
             if run.state_before is None:
                 run.state_before = run.state.SerializeToString(deterministic=True)
-        state: Any = run.state
-        return state
+        return cast(Stored, run.state)
 
     def __set__(self, entity: Entity, value: Stored) -> None:
         encode(value, self.kind, "the state")
