@@ -1,5 +1,6 @@
 #include "router/actors/outbox/outbox_queue.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/base/marks.hpp"
 #include "router/actors/outbox/failed_messages.hpp"
@@ -36,6 +37,14 @@ outbox_queue::status status_of_message(const outbox_lanes::entry& x, time_point 
   return {
     message_id(x.where.in, x.where.key), receiver_of(x.what), now - x.since, x.failures,
     x.last_error};
+}
+
+// Messages that a busy receiver has refused together would otherwise always return together.
+duration with_jitter(duration pause, const outbox_lanes::entry& of) {
+  if (pause < std::chrono::seconds{1})
+    return pause;
+  const auto drawn = crc32c(as_bytes(of.where.key), of.failures) % 1'024;
+  return pause - pause * drawn / 2'048;
 }
 
 } // namespace
@@ -278,9 +287,12 @@ outbox_queue::failed(const place& what, const error& why, time_point now) {
     mark<"messages: an attempt fails, and is repeated">();
     in.burst = 1;
     if (!x.what.event.empty())
-      x.what.method.clear();            // Is looked up again.
-    if (kind != delivery_error::silent) // Else it waits for its receiver.
-      pause(in, config_->pause_after(x.failures), now);
+      x.what.method.clear(); // Is looked up again.
+    const auto length = config_->pause_after(x.failures);
+    if (kind == delivery_error::temporary)
+      pause(in, with_jitter(length, x), now);
+    else if (kind != delivery_error::silent) // Else it waits for its receiver.
+      pause(in, length, now);
   }
   advance(in, now);
   return go_on(now);

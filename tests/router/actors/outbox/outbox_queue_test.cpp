@@ -125,6 +125,21 @@ TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: pauses between attempts become 
 }
 
 TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: refused messages do not return together") {
+  config.retry_after = 8s;
+  for (const auto* key : {"a", "b", "c"}) {
+    add(mail(key));
+    refuse(key);
+  }
+  const auto since = now;
+  for (auto i = 0; i < 3; ++i) {
+    wait(queue.wake_at() - now);
+    CHECK(out.deliveries.size() == 1);
+    CHECK((now - since >= 4s && now - since <= 8s));
+  }
+}
+
+TEST_CASE_FIXTURE(
   outbox_fixture, "outbox_queue: a message that has arrived is not sent again") {
   add(mail("a"));
   acknowledge("a");
