@@ -32,6 +32,7 @@
 #include <chrono>
 #include <limits>
 #include <map>
+#include <random>
 #include <set>
 #include <thread>
 #include <utility>
@@ -361,6 +362,8 @@ private:
     begin.set_from(from_->origin);
     begin.set_author(shell::user_name());
     begin.set_drill(order_->drill);
+    auto random = std::random_device{};
+    begin.set_request_id(std::uniform_int_distribution<std::uint64_t>{1}(random));
     const auto begun = ask_patiently(*client_, begin, order_->deadline);
     if (!begun)
       return begun.error();

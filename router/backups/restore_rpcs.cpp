@@ -291,6 +291,13 @@ void close_shards(
   const parts::rpc_context& in, const v1::RestoreBeginning& x,
   const parts::answer<v1::RestoreBeginning>& to) {
   const auto begin = [x, author = parts::author_of(in, x.author())](RestoreEntry& entry) {
+    if (x.request_id() != 0 && x.request_id() == entry.request_id()) {
+      mark<"backups: the beginning of a restore is repeated">();
+      return entry.stage() == RestoreEntry::WRITING
+               ? error{}
+               : fail(ec::cancelled, "the restore has ended, or was abandoned");
+    }
+    entry.set_request_id(x.request_id());
     entry.set_number(entry.number() + 1);
     entry.set_stage(RestoreEntry::WRITING);
     entry.set_backup(x.backup());

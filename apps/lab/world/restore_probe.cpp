@@ -11,6 +11,7 @@
 #include <array>
 #include <chrono>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -70,7 +71,13 @@ void restore_probe::violated(const std::string& what) const {
 }
 
 void restore_probe::begin(const step_outcome& done) {
-  client_->ask_node(router::v1::RestoreBeginning{}, done, [this](const auto& reply) {
+  auto query = router::v1::RestoreBeginning{};
+  query.set_request_id(request_id_);
+  client_->ask_node(query, done, [this](const auto& reply) {
+    if (
+      std::exchange(answered_id_, request_id_) == request_id_
+      && number_ != reply.number())
+      violated("the repeated beginning of a restore supersedes it");
     number_ = reply.number();
     is_closed_ = true;
     if (!trouble_)
@@ -194,7 +201,10 @@ void restore_probe::restore(const std::function<void()>& judge) {
   if (supersedes)
     begin_and_give_up();
   maybe_strike(0.7);
-  steps_->then([this](const step_outcome& done) { begin(done); });
+  steps_->then_call([this] { ++request_id_; });
+  for (auto attempts = trouble_ && client_->random().chance(0.3) ? 2 : 1; attempts > 0;
+       --attempts)
+    steps_->then([this](const step_outcome& done) { begin(done); });
   cut(closed_);
   if (trouble_)
     write_repeatedly();
@@ -239,6 +249,7 @@ void restore_probe::abandon_during_move() {
     client_->put_entry({storage::wanted_slots_key, text, storage::is_anything{}}, done);
   });
   steps_->then_wait(random.between(duration{}, move_head_start_max));
+  steps_->then_call([this] { ++request_id_; });
   steps_->then([this](const step_outcome& done) { begin([done](bool) { done(true); }); });
   steps_->then([this](const step_outcome& done) {
     is_closed_ = false;
@@ -256,6 +267,7 @@ void restore_probe::abandon_during_move() {
 
 void restore_probe::begin_and_give_up() {
   maybe_strike(0.25);
+  steps_->then_call([this] { ++request_id_; });
   steps_->then([this](const step_outcome& done) { begin(done); });
   cut(closed_);
   steps_->then([this](const step_outcome& done) {

@@ -78,6 +78,8 @@ private:
   cluster_cut closed_;  // Before the rows are written.
   cluster_cut written_; // Before the shards open.
   cluster_cut opened_;
+  std::uint64_t request_id_ = 0;
+  std::uint64_t answered_id_ = 0;
   std::uint64_t number_ = 0;
   std::uint64_t superseded_ = 0;
   std::uint64_t lives_before_end_ = 0;
