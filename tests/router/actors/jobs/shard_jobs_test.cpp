@@ -416,3 +416,16 @@ TEST_CASE_FIXTURE(
   CHECK(out.writes.empty());
   CHECK(jobs->wait(at) == 26h);
 }
+
+TEST_CASE_FIXTURE(
+  jobs_fixture, "shard_jobs: a job that returns waits for its earlier write") {
+  add();
+  REQUIRE(out.writes.size() == 1);
+  jobs->keep_only([](const std::string&) { return false; });
+  out = jobs->read({row}, at);
+  CHECK(out.writes.empty());
+  out = jobs->refused("beat", at);
+  CHECK(out.fetches.empty());
+  confirm();
+  CHECK(asked().due == noon);
+}
