@@ -42,7 +42,6 @@ void activation::round::add(const entity_call& call, entity_result&& result) {
   const auto keeps_reply = call.stores_reply(result);
   if (result.has_changes()) {
     changes = true;
-    bytes += from.state ? from.state->size() : 0;
     for (auto& [key, value] : from.rows) {
       bytes += key.size() + (value ? value->size() : 0);
       rows.insert_or_assign(key, std::move(value));
@@ -162,12 +161,13 @@ bool activation::is_new_exception(const call_id& of) {
   return true;
 }
 
-/// Changes the copy. Removes from `x` what changes nothing.
+/// Changes the copy. Removes from `x` what changes nothing, and the bytes of its state.
 void activation::apply(entity_changes& x) {
+  revision_ = last_revision_;
   if (x.erases)
     erase(x);
   if (x.state)
-    copy_->bytes = *x.state;
+    copy_->bytes = std::exchange(*x.state, {});
   if (x.state || !x.rows.empty())
     copy_->life = entity_life::exists;
   std::erase_if(x.timers, [this](const auto& each) {
@@ -372,9 +372,22 @@ void activation::run_next(output& out, time_point now) {
   }
   running_ = waiting_.front().call;
   running_since_ = now;
+  ++last_revision_;
   waiting_.pop_front();
   out.run
     = run{running_->id, std::exchange(renewed_, false), !sent_ && !ended_.calls.empty()};
+}
+
+std::vector<call_id> activation::upcoming(std::size_t count_max, time_point now) const {
+  auto result = std::vector<call_id>{};
+  for (const auto& x : waiting_) {
+    if (
+      result.size() == count_max || x.may_be_stored || x.call.is_retry
+      || x.call.deadline <= now)
+      break;
+    result.push_back(x.call.id);
+  }
+  return result;
 }
 
 /// Answers a call that must not run, and returns whether it has done so.
@@ -493,6 +506,7 @@ activation::output activation::fetched(
     out.confirm = confirm{std::move(late), copies_count_};
   if (asked.state) {
     copy_ = std::move(state);
+    revision_ = ++last_revision_;
     if (!copy_->version)
       copy_->life = entity_life::erased;
     if (copy_->life == entity_life::erasing)

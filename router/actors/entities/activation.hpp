@@ -147,6 +147,16 @@ public:
   /// @pre a call runs.
   [[nodiscard]] bool exists() const { return copy_->life == entity_life::exists; }
 
+  /// Names the state that the next call will see. Each read of the state and each successful call
+  /// give it a new number, which this activation never uses again. 0: no state is in memory.
+  [[nodiscard]] std::uint64_t revision() const { return copy_ ? revision_ : 0; }
+  /// @pre a call runs.
+  [[nodiscard]] std::uint64_t revision_if_run_succeeds() const { return last_revision_; }
+
+  /// The first waiting calls, as far as they will probably run next, in this order.
+  [[nodiscard]] std::vector<call_id>
+  upcoming(std::size_t count_max, time_point now) const;
+
   /// The timers as earlier calls have left them. Empty if the running call must run again.
   [[nodiscard]] const timer_table& timers() const;
 
@@ -258,6 +268,8 @@ private:
   std::optional<stored_state> copy_; // The version is that of the last write.
   bool renewed_ = false;             // The state in memory is not that of `copy_`.
   std::uint64_t copies_count_ = 0;
+  std::uint64_t revision_ = 0;
+  std::uint64_t last_revision_ = 0; // Each run takes a number, also if it fails.
   // At the first lookup of a receipt with this copy.
   std::optional<receipt_horizon> horizon_;
 

@@ -52,6 +52,12 @@ public:
   run(entity_turn turn, const std::shared_ptr<const google::protobuf::Message>& request)
     = 0;
 
+  /// The entity's `object` may differ from its state: a call has failed, or the state was read again.
+  virtual void renew(active_entity& in) { in.object.reset(); }
+
+  /// All calls of the entity are answered.
+  virtual void rest(active_entity& /*in*/) {}
+
   /// Applies an entity's stored change to a scheduled job (a timer of `timer_kind::job`).
   virtual void
   change_job(const v1::DueTimer& change, std::function<void(const error&)> done)

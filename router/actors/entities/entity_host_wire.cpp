@@ -123,6 +123,8 @@ void entity_host::perform(active_entity& of, activation::output& out, time_point
     store_.scan(of, *out.scan, now);
   if (out.confirm)
     store_.confirm(of, std::move(*out.confirm));
+  if (!out.answers.empty() && of.calls_count() == 0)
+    code_.rest(of);
   entities_.changed(of);
   if (out.run)
     run(of, *out.run);
@@ -172,7 +174,7 @@ entity_method entity_timer_method() {
 void entity_host::run(active_entity& in, const activation::run& what) {
   const auto& request = in.asked.at(what.which).request;
   if (what.renewed)
-    in.object.reset();
+    code_.renew(in);
   if (is_timer(request)) {
     run_timer(in, what.which);
   } else if (in.name().key.empty() && !in.exists()) {

@@ -1,5 +1,6 @@
 #include "router/grpc/client/call.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "actors/base/text.hpp"
 
 #include <utility>
@@ -17,7 +18,7 @@ constexpr auto response_field_bytes_max = std::size_t{48} << 10U;
 void call::attach(carrier& to, std::int32_t stream, std::size_t message_bytes_max) {
   carrier_ = &to;
   stream_ = stream;
-  reader_ = message_reader{message_bytes_max, true};
+  reader_ = message_reader{message_bytes_max + extra_message_bytes, true};
 }
 
 std::size_t call::read_body(char* to, std::size_t size) {
@@ -36,6 +37,25 @@ void call::upload(std::string_view bytes, bool is_last) {
     return;
   body += bytes;
   is_uploaded_ = is_last;
+  carrier_->resume(stream_);
+}
+
+void call::upload_merged(std::string_view message, std::size_t bytes_max) {
+  if (!is_open())
+    return;
+  const auto is_unsent
+    = last_message_bytes_ > 0 && body.size() - sent_ >= last_message_bytes_;
+  if (is_unsent && last_message_bytes_ + message.size() <= bytes_max) {
+    const auto start = body.size() - last_message_bytes_;
+    body += message;
+    last_message_bytes_ += message.size();
+    auto size = std::string{};
+    append_big_endian(size, last_message_bytes_ - prefix_bytes, prefix_bytes - 1);
+    body.replace(start + 1, size.size(), size);
+    return;
+  }
+  append_grpc_message(message, body);
+  last_message_bytes_ = prefix_bytes + message.size();
   carrier_->resume(stream_);
 }
 

@@ -51,6 +51,7 @@ public:
   bool streams = false;    ///< The response is a stream of messages.
   bool uploads = false;    ///< The body follows by `upload`. Needs `streams`.
   bool tells_head = false; ///< Also call `changed` when the response headers arrive.
+  std::size_t extra_message_bytes = 0; ///< Raises the channel's limit for a message.
   /// Called when the call ends, a stream has input, or upload bytes were sent. Never called from
   /// within a function that the user has called.
   std::function<void(call&)> changed;
@@ -63,6 +64,10 @@ public:
 
   /// Appends to the request body. The user must limit the unsent bytes; see `sent_bytes`.
   void upload(std::string_view bytes, bool is_last);
+  /// Uploads a Protobuf message. It is merged into the one before, which joins their repeated
+  /// fields, if nothing of that one has left yet, and both together have at most `bytes_max`.
+  /// @pre `upload` is not used.
+  void upload_merged(std::string_view message, std::size_t bytes_max);
   [[nodiscard]] std::uint64_t sent_bytes() const { return erased_ + sent_; }
 
   /// None while the call runs. A stream has a result only after `next` has returned none.
@@ -98,8 +103,9 @@ private:
 
   carrier* carrier_ = nullptr;
   std::int32_t stream_ = 0;
-  std::size_t sent_ = 0;     // Bytes of `body`.
-  std::uint64_t erased_ = 0; // Bytes that were sent before those.
+  std::size_t sent_ = 0;               // Bytes of `body`.
+  std::uint64_t erased_ = 0;           // Bytes that were sent before those.
+  std::size_t last_message_bytes_ = 0; // With its prefix. It is the end of `body`.
   bool is_uploaded_ = false;
   bool has_left_ = false; // The server may execute the call.
   bool has_new_head_ = false;

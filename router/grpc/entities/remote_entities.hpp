@@ -7,9 +7,9 @@
 #include "router/actors/entities/config.hpp"
 #include "router/calls/call.hpp"
 #include "router/calls/description_wire.hpp"
+#include "router/grpc/entities/lost_turns.hpp"
 #include "router/grpc/entities/schema_wire.hpp"
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -21,23 +21,15 @@ class type_checks;
 
 namespace troupe::router::grpc {
 
-/// The gRPC service that runs turns. Not offered to the cluster: a caller could pass it any state.
+class worker_client;
+
+/// The gRPC services that run turns. Not offered to the cluster: a caller could pass any state.
 inline constexpr auto entity_code_service
   = std::string_view{"troupe.entities.v1.EntityCode"};
+inline constexpr auto entity_stream_service
+  = std::string_view{"troupe.entities.v1.EntityStream"};
 inline constexpr auto entity_code_path
   = std::string_view{"/troupe.entities.v1.EntityCode/Run"};
-
-struct turn_call {
-  std::string turn; ///< The serialized request for `entity_code_path`.
-  duration time_left{};
-  trace_id trace{};
-};
-
-/// Makes one unary call of `entity_code_path`. Calls `done` once, within `time_left`, in the
-/// service's actor, unless that actor has ended. `error_of` converts a gRPC status; a server that
-/// is gone gives ec::unreachable or ec::link_lost.
-using turn_sender
-  = std::function<void(turn_call, std::function<void(expected<std::string>)> done)>;
 
 /// What entities need of their node.
 struct entity_node {
@@ -45,6 +37,7 @@ struct entity_node {
   entity_config config{};
   random_source random{0};
   std::shared_ptr<type_checks> types{}; ///< Null: stored types are not checked.
+  std::shared_ptr<lost_turns> lost = std::make_shared<lost_turns>();
 };
 
 /// Collects the `entity_node` from a node's environment. @pre the module "types" has started.
@@ -53,10 +46,8 @@ struct entity_node {
 /// One service of entities at one external gRPC server.
 struct entity_server {
   registry::service_name name;
-  std::string address; ///< Shown in messages.
   std::shared_ptr<const service_description> description;
-  /// Creates the sender to this server. Called whenever the actor of the service starts.
-  std::function<turn_sender(service_runtime&)> connect;
+  std::shared_ptr<worker_client> worker;
   /// Glob patterns for the services that the server may send to, and the events it may publish.
   std::vector<std::string> reach{"*"};
 };

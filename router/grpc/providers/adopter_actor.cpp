@@ -143,6 +143,8 @@ void adopter_state::follow_wishes() {
         *what, adoption::tools{
                  in_->connect(*actors::parse_address(what->spec.address)), in_->config,
                  [this] { return now(); }, changed});
+      servers_[called].worker
+        = worker_at(what->spec, core->channel(), in_->config, in_->entities);
       core->tick();
     }
 }
@@ -211,15 +213,17 @@ void adopter_state::update_hosts(const std::string& called, adopted_server& serv
       retire(x);
   server.mistake.clear();
   for (const auto& x : missing)
-    if (const auto why = start_host(called, *server.core, x))
+    if (const auto why = start_host(called, server, x))
       server.mistake = sentence_of(why);
 }
 
 error adopter_state::start_host(
-  const std::string& called, const adoption& of,
+  const std::string& called, const adopted_server& server,
   const std::shared_ptr<const service_description>& what) {
+  const auto& of = *server.core;
   const auto& spec = of.wanted().spec;
-  auto service = define_forwarded(what, of.wanted(), of.channel(), in_->entities);
+  auto service
+    = define_forwarded(what, of.wanted(), of.channel(), server.worker, in_->entities);
   if (!service)
     return service.error();
   service->server = outside_server{

@@ -86,6 +86,7 @@ public:
 private:
   struct adopted_server {
     std::unique_ptr<adoption> core;
+    std::shared_ptr<worker_client> worker{};
     service_descriptions hosted{}; // The services that hosts were started for.
     std::string mistake{};         // Why one of these services has no host.
     std::string problem{};
@@ -114,7 +115,7 @@ private:
   void update_hosts(const std::string& called, adopted_server& server);
   void report(const std::string& called, adopted_server& server);
   [[nodiscard]] error start_host(
-    const std::string& called, const adoption& of,
+    const std::string& called, const adopted_server& server,
     const std::shared_ptr<const service_description>& what);
   void find_entry(const host& x);
   void retire(host& x);

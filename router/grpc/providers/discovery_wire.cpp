@@ -136,7 +136,7 @@ error wrong_descriptors(std::string why) {
 bool is_of_app(std::string_view service) {
   constexpr auto prefixes = std::to_array<std::string_view>(
     {"grpc.health.", "grpc.reflection.", "grpc.channelz.", "org.apache.dubbo.metadata.",
-     entity_code_service});
+     entity_code_service, entity_stream_service});
   return std::ranges::none_of(
     prefixes, [service](std::string_view x) { return service.starts_with(x); });
 }

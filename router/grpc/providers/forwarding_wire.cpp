@@ -5,6 +5,8 @@
 #include "router/calls/call_errors.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/calls/stream_window.hpp"
+#include "router/grpc/client/call_gate.hpp"
+#include "router/grpc/entities/worker_client.hpp"
 #include "router/grpc/providers/discovery_wire.hpp"
 #include "router/http/response.hpp"
 #include "router/http/trace_parent.hpp"
@@ -24,6 +26,15 @@ using google::protobuf::MethodDescriptor;
 
 answer_notes notes_of(const grpc_result& x) {
   return {x.failure, x.answer ? x.answer->encode() : ""};
+}
+
+std::string fields_for(const server_spec& server) {
+  auto result = std::string{};
+  if (!server.group.empty())
+    append_field("tri-service-group", server.group, result);
+  if (!server.version.empty())
+    append_field("tri-service-version", server.version, result);
+  return result;
 }
 
 error server_removed() {
@@ -110,13 +121,8 @@ public:
   forwarder(
     std::shared_ptr<const service_description> description, const server_spec& server,
     std::weak_ptr<grpc::channel> channel, service_runtime& runtime)
-      : description_{std::move(description)}, channel_{std::move(channel)}, runtime_{
-                                                                              runtime} {
-    if (!server.group.empty())
-      append_field("tri-service-group", server.group, fields_);
-    if (!server.version.empty())
-      append_field("tri-service-version", server.version, fields_);
-  }
+      : description_{std::move(description)}, channel_{std::move(channel)},
+        runtime_{runtime}, fields_{fields_for(server)} {}
   ~forwarder() {
     for (const auto& [id, x] : running_)
       x.call->cancel();
@@ -130,16 +136,35 @@ public:
       = is_json ? description_->request_from_json(*method, x.content) : std::string{};
     if (!translated)
       return to(translated.error());
-    start(
-      x.id, {call_of(path, x, is_json ? *translated : x.content), std::move(to),
-             is_json ? method : nullptr, x.keyed});
+    auto& gate = gates_[method];
+    const auto place = running_.emplace(
+      x.id, running_call{
+              call_of(path, x, is_json ? *translated : x.content), std::move(to),
+              is_json ? method : nullptr, x.keyed, &gate});
+    if (gate.enter())
+      return start(place);
+    // A cancellation destroys the call while it waits.
+    const auto then
+      = [this, place, &gate, call = std::weak_ptr{place->second.call}](const error& why) {
+          if (!call.expired())
+            why ? refuse(place, why) : start(place);
+          else if (!why)
+            gate.withdrawn(runtime_.now());
+        };
+    const auto terms
+      = wait_terms{place->second.call->deadline, x.keyed && !x.from.empty()};
+    if (const auto why = gate.wait(terms, then, runtime_.now()))
+      refuse(place, why);
   }
 
   void cancel(const call_id& id) {
-    if (const auto x = running_.extract(id)) {
-      x.mapped().call->cancel();
-      answer(x.mapped());
-    }
+    const auto place = running_.find(id);
+    if (place == running_.end())
+      return;
+    if (!place->second.sent_at)
+      return refuse(place, fail(ec::cancelled, "the caller has withdrawn the call"));
+    place->second.call->cancel();
+    finish(place);
   }
 
   expected<std::shared_ptr<message_source>>
@@ -156,33 +181,23 @@ public:
     return result;
   }
 
-  void run_turn(const turn_call& x, std::function<void(expected<std::string>)> done) {
-    auto origin = invocation{};
-    origin.trace = x.trace;
-    origin.remaining = x.time_left;
-    auto to = responder{[runtime = std::weak_ptr{alive_},
-                         done = std::move(done)](expected<std::string> reply) {
-      if (const auto host = runtime.lock())
-        (*host)->post(
-          [done, reply = std::move(reply)]() mutable { done(std::move(reply)); });
-    }};
-    start({}, {call_of(entity_code_path, origin, x.turn), std::move(to)});
-  }
-
 private:
   struct running_call {
     std::shared_ptr<grpc::call> call;
     responder to;
     const MethodDescriptor* translated = nullptr;
     bool keyed = false;
+    call_gate* gate = nullptr;
+    std::optional<time_point> sent_at{}; // None: it waits at the gate.
   };
+  using call_place = std::multimap<call_id, running_call>::iterator;
 
   std::shared_ptr<grpc::call>
   call_of(std::string_view path, const invocation& x, std::string_view request) {
     auto result = std::make_shared<grpc::call>();
     result->path = path;
     result->fields = fields_of(x) + fields_;
-    result->tells_head = x.from.empty() && x.id != call_id{}; // A turn has no id.
+    result->tells_head = x.from.empty();
     result->uploads = x.uploads;
     if (!x.uploads)
       append_grpc_message(request, result->body);
@@ -191,20 +206,39 @@ private:
     return result;
   }
 
-  void start(const call_id& id, running_call x) {
+  void refuse(call_place place, const error& why) {
+    running_.extract(place).mapped().to(why, {outcome::not_executed});
+  }
+
+  void start(call_place place) {
     const auto channel = channel_.lock();
-    if (!channel)
-      return x.to(server_removed(), {outcome::not_executed});
-    const auto place = running_.emplace(id, std::move(x));
+    if (!channel) {
+      auto& gate = *place->second.gate;
+      refuse(place, server_removed());
+      return gate.withdrawn(runtime_.now());
+    }
+    place->second.sent_at = runtime_.now();
     place->second.call->changed = [this, place](grpc::call& call) {
       if (call.result())
-        answer(running_.extract(place).mapped());
+        finish(place);
       else if (const auto head = call.take_head())
         runtime_.post([host = &runtime_, of = place->first, lines = *head + "\r\n"] {
           host->report_progress(of, lines);
         });
     };
     channel->start(place->second.call);
+  }
+
+  void finish(call_place place) {
+    const auto x = std::move(running_.extract(place).mapped());
+    answer(x);
+    // A caller cancels its call at the deadline, too.
+    const auto now = runtime_.now();
+    if (
+      x.call->result()->why == ec::cancelled && x.call->deadline - now > now - *x.sent_at)
+      x.gate->withdrawn(now);
+    else
+      x.gate->ended(*x.sent_at, x.call->deadline, now);
   }
 
   void answer(const running_call& x) const {
@@ -228,9 +262,7 @@ private:
   service_runtime& runtime_;
   std::string fields_;
   std::multimap<call_id, running_call> running_;
-  // Ends before the responders, which answer when they are destroyed.
-  std::shared_ptr<service_runtime*> alive_
-    = std::make_shared<service_runtime*>(&runtime_);
+  std::map<const MethodDescriptor*, call_gate> gates_;
 };
 
 std::vector<method_definition> forwarded_methods(
@@ -280,30 +312,35 @@ std::string fields_of(const invocation& x) {
   return result;
 }
 
+std::shared_ptr<worker_client> worker_at(
+  const server_spec& server, const std::weak_ptr<grpc::channel>& channel,
+  const provider_config& config, const entity_node& node) {
+  return std::make_shared<worker_client>(worker_client::tools{
+    .channel = channel,
+    .address = server.address,
+    .fields = fields_for(server),
+    .effects_bytes_max = config.reply_max.bytes,
+    .lost = node.lost,
+    .now = [clock = node.context->clock] { return clock->now(); },
+    .log = node.context->log});
+}
+
 expected<service_definition> define_forwarded(
   const std::shared_ptr<const service_description>& description,
   const wanted_server& wanted, const std::weak_ptr<grpc::channel>& channel,
-  const entity_node& node) {
+  const std::shared_ptr<worker_client>& worker, const entity_node& node) {
   const auto& server = wanted.spec;
   const auto& service = description->service();
   const auto name
     = registry::service_name{server.group, service.full_name(), server.version};
-  const auto connect = [=](service_runtime& in) {
-    return std::make_shared<forwarder>(description, server, channel, in);
-  };
   auto result = expected<service_definition>{service_definition{name, {}}};
   if (is_entity_service(service))
-    result = define_remote_entities(
-      {name, server.address, description,
-       [connect](service_runtime& in) {
-         return turn_sender{std::bind_front(&forwarder::run_turn, connect(in))};
-       },
-       wanted.reach},
-      node);
+    result = define_remote_entities({name, description, worker, wanted.reach}, node);
   else
     result->make_methods = [=, &service, log = node.context->log](service_runtime& in) {
       subscribe_to_events(in, service, name, log);
-      return forwarded_methods(service, server, connect(in));
+      return forwarded_methods(
+        service, server, std::make_shared<forwarder>(description, server, channel, in));
     };
   if (!result)
     return result;

@@ -14,11 +14,16 @@ namespace troupe::router::grpc {
 /// Returns the headers to forward: the call's metadata (or else attachments), trace and caller.
 [[nodiscard]] std::string fields_of(const invocation& x);
 
+/// Returns the way to a server for the turns of all its entities. It connects when it is used.
+[[nodiscard]] std::shared_ptr<worker_client> worker_at(
+  const server_spec& server, const std::weak_ptr<grpc::channel>& channel,
+  const provider_config& config, const entity_node& node);
+
 /// Defines the service `description` of the server `wanted`. The host must run on the channel's
-/// thread. `node` serves entities (persistent actors). Fails as `define_remote_entities` does.
+/// thread. `worker` and `node` serve entities (persistent actors). Fails as `define_remote_entities`.
 [[nodiscard]] expected<service_definition> define_forwarded(
   const std::shared_ptr<const service_description>& description,
   const wanted_server& wanted, const std::weak_ptr<grpc::channel>& channel,
-  const entity_node& node);
+  const std::shared_ptr<worker_client>& worker, const entity_node& node);
 
 } // namespace troupe::router::grpc

@@ -34,6 +34,11 @@ public:
       ++i;
   }
 
+  void restore(const shared_rows& from) {
+    rows_ = from.rows_;
+    end_ = from.end_;
+  }
+
   /// Stores a row whose key is that of an existing one, followed by `more`.
   void copy(const std::string& key, const std::string& more) {
     for (const auto& [place, value] : rows_)

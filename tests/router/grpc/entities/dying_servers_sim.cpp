@@ -1,10 +1,11 @@
-/// Whole nodes, each with a simulated server for the entity notes.Pad.
+/// Whole nodes, each with a simulated server for the entity notes.Pad. The third has no stream.
 #include "actors/parts/alerts.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/grpc/entities/remote_entities.hpp"
+#include "tests/router/grpc/entities/fake_worker.hpp"
 #include "tests/router/grpc/entities/notes_proto.hpp"
 
 #include <algorithm>
@@ -29,21 +30,23 @@ int number_in(const std::string& bytes) { return std::stoi('0' + text_of(bytes))
 
 /// `Write` counts in the state and in a row. It tells the count to the entity "KEY ordered" by a
 /// message, to "KEY heard" by an event, and to "KEY timed" by a timer. These count in `Copy`.
+/// Only "pad 0" and "pad 1" use the row, because a turn that asks for it ends its chain.
 code_v1::Effects run_pad(const code_v1::Turn& turn) {
   auto result = code_v1::Effects{};
   if (turn.method() == "Read") {
     result.set_reply(turn.state());
     return result;
   }
-  if (turn.rows().empty()) {
+  const auto has_row = turn.key().starts_with("pad 0") || turn.key().starts_with("pad 1");
+  if (has_row && turn.rows().empty()) {
     result.add_needs("page/count");
     return result;
   }
   // A turn that sees a mixture is outdated, so nobody may hear of this failure.
-  if (turn.rows(0).value() != turn.state())
+  if (has_row && turn.rows(0).value() != turn.state())
     result.mutable_failure()->set_code("row_differs");
   const auto count = std::to_string(number_in(turn.state()) + 1);
-  result.set_state(note(turn.key(), count));
+  result.set_state(note(std::string(2'000, 'x'), count)); // Worth keeping.
   result.set_reply(result.state());
   auto& row = *result.add_rows();
   row.set_name("page/count");
@@ -65,6 +68,11 @@ code_v1::Effects run_pad(const code_v1::Turn& turn) {
   return result;
 }
 
+struct pad_server {
+  std::shared_ptr<fake_channel> channel;
+  chain_runner runner{run_pad};
+};
+
 struct pad_cluster {
   explicit pad_cluster(std::uint64_t seed)
       : random{seed}, nodes{
@@ -80,28 +88,57 @@ struct pad_cluster {
 
   std::vector<service_definition>
   services_of(std::size_t index, const apps::service_environment& node) {
-    const auto connect = [this, index](service_runtime& runtime) {
-      return [this, index, &runtime](const turn_call& x, const auto& done) {
-        runtime.after(
-          1us * (random() % 3'000), [this, index, x, done] { done(serve(index, x)); });
-      };
-    };
+    auto& server = servers.at(index);
+    server.channel = std::make_shared<fake_channel>();
+    server.channel->offers_stream = index != 2;
+    server.channel->woken
+      = [this, index] { soon([this, index] { serve_stream(index); }); };
+    server.channel->on_unary
+      = [this, index](const code_v1::Turn& x, time_point, auto done) {
+          soon([this, index, x, done] { done(serve(index, x)); });
+        };
+    const auto tools = entity_node_of(*node.part);
     auto made = define_remote_entities(
-      {{"", "notes.Pad", ""}, std::to_string(index), description, connect},
-      entity_node_of(*node.part));
+      {{"", "notes.Pad", ""},
+       description,
+       worker_over(
+         server.channel, std::to_string(index), tools,
+         [clock = node.context->clock] { return clock->now(); })},
+      tools);
     REQUIRE(made);
     return {*made};
   }
 
-  expected<std::string> serve(std::size_t index, const turn_call& x) {
+  void soon(std::function<void()> what) {
+    if (!ending)
+      static_cast<void>(nodes.engine().after(1us * (random() % 3'000), std::move(what)));
+  }
+
+  expected<std::string> serve(std::size_t index, const code_v1::Turn& x) {
     ++turn_counts.at(index);
     if (dead.contains(index)) {
       ++lost_count;
       return fail(ec::link_lost, "the connection is reset");
     }
-    auto turn = code_v1::Turn{};
-    REQUIRE(turn.ParseFromString(x.turn));
-    return run_pad(turn).SerializeAsString();
+    return run_pad(x).SerializeAsString();
+  }
+
+  void serve_stream(std::size_t index) {
+    auto& [channel, runner] = servers.at(index);
+    channel->receive();
+    turn_counts.at(index) += static_cast<int>(channel->chains.size());
+    if (dead.contains(index)) {
+      lost_count += static_cast<int>(channel->chains.size());
+      ++channel->connections;
+      return channel->lose_stream();
+    }
+    if (random() % 20 == 0)
+      runner.kept.clear();
+    for (const auto& x : std::exchange(channel->chains, {})) {
+      if (x.id() == 1) // A new stream.
+        runner.kept.clear();
+      channel->send(runner.run(x).SerializeAsString());
+    }
   }
 
   /// Only a call with a key is repeated. All must succeed.
@@ -177,6 +214,7 @@ struct pad_cluster {
     "Copy(Note) returns (Note);",
     "Copy(Note) returns (Note) { option (troupe.options.event) = true; }");
   random_source random;
+  std::array<pad_server, 3> servers;
   std::set<std::size_t> dead; // Servers.
   std::array<int, 3> turn_counts{};
   int lost_count = 0;
@@ -199,6 +237,10 @@ TEST_CASE("remote entities: no call fails when one server dies") {
     cluster.check_counts();
   }
   CHECK(cluster.lost_count > 0);
+  const auto& [first, second, unary] = cluster.servers;
+  CHECK(first.runner.hit_count + second.runner.hit_count > 0);
+  CHECK(first.runner.miss_count + second.runner.miss_count > 0);
+  CHECK(first.runner.ahead_count + second.runner.ahead_count > 0);
 }
 
 TEST_CASE(

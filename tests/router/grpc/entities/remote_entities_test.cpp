@@ -1,17 +1,11 @@
 #include "router/actors/entities/entity_rows.hpp"
 #include "router/actors/outbox/message_marks.hpp"
-#include "router/actors/outbox/outbox_keys.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/grpc/entities/remote_entities.hpp"
-#include "storage/model/key_slot.hpp"
-#include "tests/router/actors/entities/shard_runtime.hpp"
-#include "tests/router/grpc/entities/notes_proto.hpp"
-#include "tests/support/test_context.hpp"
+#include "tests/router/grpc/entities/pad.hpp"
 
-#include <algorithm>
 #include <array>
 #include <chrono>
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,128 +13,11 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 #include <google/protobuf/stubs/logging.h>
-#include <google/protobuf/text_format.h>
 
 namespace troupe::router::test {
 using namespace troupe::router::grpc;
 
-namespace {
-
 using namespace std::chrono_literals;
-
-/// Reads Protobuf's text format. `NOTE` stands for a `Note` of the entity "a" with the text "x".
-std::string effects(std::string text) {
-  for (auto at = text.find("NOTE"); at != std::string::npos; at = text.find("NOTE"))
-    text.replace(at, 4, R"('\n\001a\022\001x')");
-  auto result = code_v1::Effects{};
-  REQUIRE(google::protobuf::TextFormat::ParseFromString(text, &result));
-  return result.SerializeAsString();
-}
-
-struct pad_call {
-  std::uint32_t attempt = 1; ///< A later one repeats the last call.
-  std::string method{};
-  std::string content{};
-  router::attachments attachments{};
-  std::string from{};
-  bool keyed = false;
-};
-
-/// The entity "a" on one node. The test is its server.
-struct pad {
-  pad() : pad{"*"} {}
-  explicit pad(const std::string& reach) {
-    const auto send
-      = [this](const turn_call& x, std::function<void(expected<std::string>)> done) {
-          REQUIRE(!waiting);
-          REQUIRE(turn.ParseFromString(x.turn));
-          time_left = x.time_left;
-          waiting = std::move(done);
-        };
-    auto service = define_remote_entities(
-      {{"", "notes.Pad", ""},
-       "here:1",
-       describe_pad(),
-       [send](service_runtime&) { return send; },
-       {reach}},
-      {&context, {.timers_max = 2}});
-    REQUIRE(service);
-    methods = service->make_methods(runtime);
-  }
-
-  /// Does not let the shard work.
-  void begin(const pad_call& what) {
-    const auto x = invocation{
-      .id = {caller_id{uuid{1, 1}}, what.attempt > 1 ? last : ++last},
-      .attempt = what.attempt,
-      .trace = {},
-      .remaining = 1s,
-      .service = "notes.Pad",
-      .method = what.method,
-      .content = what.content,
-      .attachments = what.attachments,
-      .from = what.from,
-      .keyed = what.keyed};
-    answers.erase(last);
-    std::ranges::find(methods, x.method, &method_definition::name)
-      ->handle(x, responder{[this, number = last](const expected<std::string>& y) {
-                 answers[number]
-                   = y ? text_of(*y)
-                       : code_name_of(y.error()) + ": " + sentence_of(y.error());
-               }});
-  }
-  void call(const pad_call& x = {.method = "Write", .content = note("a")}) {
-    begin(x);
-    runtime.settle();
-  }
-  void respond(expected<std::string> x) {
-    REQUIRE(waiting);
-    std::exchange(waiting, nullptr)(std::move(x));
-  }
-  /// Returns the answer to the last call.
-  std::string end(expected<std::string> x) {
-    respond(std::move(x));
-    runtime.settle();
-    return answers[last];
-  }
-  std::string run(const std::string& text) {
-    call();
-    return end(effects(text));
-  }
-
-  /// The messages, and then the timers.
-  std::vector<outgoing_message> outbox() const {
-    auto result = std::vector<outgoing_message>{};
-    rows.scan(
-      {storage::key_slot("a"), storage::space::outbox}, {},
-      [&](std::string_view key, const auto& x) {
-        result.push_back(
-          decode_message(x.bytes.substr(key.starts_with(timer_mark) ? 1 : 0)).value());
-        return true;
-      });
-    return result;
-  }
-  void deliver(const outgoing_message& x) {
-    call({.method = x.method, .content = x.content, .from = x.from, .keyed = true});
-  }
-
-  troupe::test::deterministic_system system;
-  troupe::test::test_context context{system};
-  std::map<std::uint64_t, std::string> answers;
-  apps::test::shared_rows rows;
-  apps::test::shard_runtime runtime{rows};
-  std::vector<method_definition> methods;
-  code_v1::Turn turn;
-  duration time_left{};
-  std::function<void(expected<std::string>)> waiting;
-  std::uint64_t last = 0;
-};
-
-void check_has(const std::string& text, const std::string& part) {
-  CHECK_MESSAGE(text.find(part) != std::string::npos, text, " lacks ", part);
-}
-
-} // namespace
 
 TEST_CASE_FIXTURE(
   pad, "remote entities: a turn has the call, and the state of the turn before") {
@@ -424,8 +301,8 @@ TEST_CASE("remote entities: a file that describes no valid entity is refused") {
          {R"("Kept")", R"("Lost")",
           R"((troupe.options.state) of notes.Pad names "Lost")"},
          {"Copy(Note)", "Copy(stream Note)", "notes.Pad.Copy takes a stream"}}) {
-    const auto made = define_remote_entities(
-      {{"", "notes.Pad", ""}, "here:1", describe_pad(x[0], x[1]), {}}, {});
+    const auto made
+      = define_remote_entities({{"", "notes.Pad", ""}, describe_pad(x[0], x[1]), {}}, {});
     REQUIRE(!made);
     check_has(sentence_of(made.error()), x[2]);
   }
