@@ -10,12 +10,16 @@ troupe_library(NAME router_calls
     call_streams.cpp
     call_table.cpp
     call_wire.cpp
+    description_wire.cpp
     entity_key.cpp
     entity_placement.cpp
     external_calls_actor.cpp
     host_data_actor.cpp
     host_entrance_actor.cpp
     joint_call.cpp
+    json_reader_wire.cpp
+    json_tokens.cpp
+    json_writer_wire.cpp
     keyed_calls.cpp
     outside_attachments.cpp
     request_fields_wire.cpp
@@ -37,7 +41,6 @@ troupe_library(NAME router_calls
     call_policy_part.cpp
     calls_part.cpp
     collected_stream_wire.cpp
-    description_wire.cpp
     policy_texts.cpp
     raised_weight.cpp
     service_commands.cpp

@@ -6,6 +6,7 @@
 #include "actors/base/text.hpp"
 #include "actors/remote/json_wire.hpp"
 #include "router/balance/target_set.hpp"
+#include "router/calls/direct_json_wire.hpp"
 
 #include <set>
 #include <utility>
@@ -236,10 +237,12 @@ service_description::find(const std::string& method) const {
 expected<std::string> service_description::request_from_json(
   const protobuf::MethodDescriptor& method, const std::string& json) const {
   const auto& type = *method.input_type();
-  auto result = std::string{};
   const auto text = without_byte_order_mark(json);
   if (auto why = check_json(text))
     return why;
+  if (auto direct = protobuf_from_json(type, text))
+    return std::move(*direct);
+  auto result = std::string{};
   const auto status = protobuf::util::JsonToBinaryString(
     types_.get(), url_of(type), {text.data(), text.size()}, &result);
   if (status.ok())
@@ -253,6 +256,8 @@ expected<std::string> service_description::request_from_json(
 expected<std::string> service_description::reply_to_json(
   const protobuf::MethodDescriptor& method, const std::string& reply) const {
   const auto& type = *method.output_type();
+  if (auto direct = json_from_protobuf(type, reply))
+    return std::move(*direct);
   auto options = protobuf::util::JsonPrintOptions{};
   options.always_print_primitive_fields = true;
   options.preserve_proto_field_names = true;

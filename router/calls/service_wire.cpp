@@ -2,6 +2,7 @@
 
 #include "actors/base/saved_text.hpp"
 #include "actors/remote/json_wire.hpp"
+#include "router/calls/direct_json_wire.hpp"
 
 #include <limits>
 
@@ -13,6 +14,11 @@ error read_content(
   content_form form, const std::string& content, google::protobuf::Message& out) {
   if (form == content_form::json) {
     const auto text = without_byte_order_mark(content);
+    if (const auto direct = check_json(text)
+                              ? std::nullopt
+                              : protobuf_from_json(*out.GetDescriptor(), text);
+        direct && out.ParseFromString(*direct))
+      return {};
     const auto why = actors::read_json(text, out);
     if (!why)
       return {};
@@ -30,8 +36,11 @@ error read_content(
 
 expected<std::string>
 write_content(content_form form, const google::protobuf::Message& x) {
+  auto bytes = x.SerializeAsString();
   if (form == content_form::protobuf)
-    return x.SerializeAsString();
+    return bytes;
+  if (auto direct = json_from_protobuf(*x.GetDescriptor(), bytes))
+    return std::move(*direct);
   auto result = std::string{};
   auto options = google::protobuf::util::JsonPrintOptions{};
   options.always_print_primitive_fields = true;

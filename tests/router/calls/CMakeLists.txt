@@ -9,6 +9,7 @@ troupe_test(RING unit
     call_table_test.cpp
     call_table_times_test.cpp
     call_wire_test.cpp
+    direct_json_test.cpp
     keyed_calls_test.cpp
     outside_attachments_test.cpp
     policy_texts_test.cpp
@@ -26,3 +27,7 @@ troupe_test(RING actor
     service_limits_test.cpp
     service_router_actor_test.cpp
   DEPS troupe::actors_sim troupe::router_calls)
+
+troupe_fuzzer(direct_json_fuzz.cpp
+  router/calls/json_reader_wire.cpp router/calls/json_tokens.cpp router/calls/json_writer_wire.cpp
+  DEPS protobuf::libprotobuf)
