@@ -153,10 +153,9 @@ private:
 
   /// Returns an error if the page of another site may have sent the request.
   [[nodiscard]] error check_origin(const router::request_head& x) const {
-    const auto& config = in_.config_of<http_port_config>();
-    const auto is_known = !cluster::is_loopback(config.listen.host) || x.host.empty()
-                          || is_own_machine(x.host) || x.host == config.advertise.host
-                          || x.host == to_string(config.advertise);
+    const auto is_known = !cluster::is_loopback(config_.listen.host) || x.host.empty()
+                          || is_own_machine(x.host) || x.host == config_.advertise.host
+                          || x.host == to_string(config_.advertise);
     if (!is_known)
       return fail(
         ec::unauthorized,
@@ -172,6 +171,7 @@ private:
   }
 
   const parts::environment& in_;
+  const http_port_config& config_ = in_.config_of<http_port_config>();
   std::vector<port_path> paths_;
   router::grpc::entrance grpc_;
   parts::awaited_rules awaits_rules_ = in_.locator->get<parts::awaited_rules>();

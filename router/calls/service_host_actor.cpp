@@ -687,6 +687,8 @@ service_host_actor::behavior_type make_service_host(
     // CAF tries the handlers in this order, so the frequent ones come first.
     [state](invocation& x) { state->take([&] { state->on(x); }); },
     [state](invocation_result& x) { state->take([&] { state->calls().on(x); }); },
+    [state](data_answers& x) { state->take([&] { state->data().on(x); }); },
+    [state](const service_timer& x) { state->take(x.what); },
     [state](call_batch& x) { state->take([&] { state->on(x); }, x.calls.size()); },
     [state](result_batch& x) {
       state->take([&] { state->calls().on(x); }, x.results.size());
@@ -709,10 +711,8 @@ service_host_actor::behavior_type make_service_host(
       state->take([&] { state->calls().tick(number); });
     },
     [state](const data_changed& x) { state->take([&] { state->data().on(x); }); },
-    [state](data_answers& x) { state->take([&] { state->data().on(x); }); },
     [state](const data_node_lost& x) { state->take([&] { state->data().on(x); }); },
     [state](call_finished& x) { state->take([&] { state->on(x); }); },
-    [state](const service_timer& x) { state->take(x.what); },
     [state](atom::give_up) { state->give_up(); },
     [state](caf::tick_atom) { state->tick(); },
   };

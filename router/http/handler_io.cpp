@@ -14,6 +14,7 @@ http_request request_of(const request_head& head) {
   auto result
     = http_request{std::string{head.method}, std::string{path}, {}, {}, {}, false};
   result.query = head.target.substr(std::min(path.size() + 1, head.target.size()));
+  result.fields.reserve(head.fields.size());
   for (const auto& x : head.fields)
     result.fields.emplace_back(x.name, x.value);
   return result;
@@ -28,7 +29,9 @@ std::string http_request::field(std::string_view lower_case) const {
 std::size_t send_response(
   http_client& client, const http_response& x, bool is_head, std::string_view fields) {
   const auto body = is_head ? std::string_view{} : x.body;
+  constexpr auto usual_head_bytes = std::size_t{128};
   auto head = std::string{};
+  head.reserve(usual_head_bytes);
   append_field("Content-Type", x.content_type, head);
   append_field("Content-Length", x.body.size(), head);
   head += fields;
@@ -67,7 +70,7 @@ public:
     client_.skip_body();
     request_.body.clear();
     request_.is_too_large = true;
-    answer(request_);
+    answer(http_request{request_});
   }
 
   void respond(const http_response& x) {
@@ -77,7 +80,7 @@ public:
 
 private:
   // The response can end this object, so the handler is no part of it any more.
-  void answer(http_request x) {
+  void answer(http_request&& x) {
     const auto handler = std::move(handler_);
     handler(std::move(x), make_responder());
   }
@@ -85,14 +88,14 @@ private:
   // The handler may answer after the exchange has ended, because its client is gone.
   http_responder make_responder() {
     const auto send = [self = std::weak_ptr{self_}, &loop = loop_](http_response x) {
-      const auto respond = [self, x = std::move(x)] {
+      auto respond = [self, response = std::move(x)] {
         if (const auto exchange = self.lock())
-          (*exchange)->respond(x);
+          (*exchange)->respond(response);
       };
       if (actors::event_loop::current() == &loop)
         respond();
       else
-        loop.post(respond);
+        loop.post(std::move(respond));
     };
     return sure_reply(
       send, [self = std::weak_ptr{self_}, &loop = loop_](const auto& reply) {
