@@ -53,22 +53,14 @@ public:
       if (const auto calls = node_.calls())
         caf::anon_send(calls, std::move(message));
     };
-    auto request = router::external_call{
-      .service = std::move(what.service),
-      .method = what.what->name,
-      .content = std::move(what.request),
-      .form = router::content_form::protobuf,
-      .idempotent = what.what->idempotent,
-      .deadline = what.deadline,
-      .attachments = std::move(what.attachments),
-      .ticket = ticket};
-    request.each = std::make_shared<const std::function<void(std::string)>>(
+    auto outgoing = router::external_call{.service = std::move(what.service), .request = {.method = what.what->name, .content = std::move(what.request), .idempotent = what.what->idempotent, .deadline = what.deadline, .attachments = std::move(what.attachments)}, .ticket = ticket};
+    outgoing.request.each = std::make_shared<const std::function<void(std::string)>>(
       [this, life, number](std::string x) {
         if (lives(life))
           inboxes_.arrived(number, std::move(x));
       });
     tell(router::external_request{
-      std::move(request), [this, life, number](const router::external_answer& x) {
+      std::move(outgoing), [this, life, number](const router::external_answer& x) {
         if (lives(life))
           inboxes_.ended(
             number, x.why ? outcome<void>{to_failure(x.why)} : outcome<void>{});
@@ -145,15 +137,14 @@ public:
       if (const auto call = calls_.extract(number); !call.empty())
         call.mapped()(x);
     };
-    auto request = router::external_call{
+    auto outgoing = router::external_call{
       .service = std::move(what.service),
-      .method = what.what->name,
-      .content = std::move(what.request),
-      .form = router::content_form::protobuf,
-      .idempotent = what.what->idempotent,
-      .attachments = std::move(what.attachments)};
-    if (what.deadline)
-      request.deadline = *what.deadline;
+      .request = {
+        .method = what.what->name,
+        .content = std::move(what.request),
+        .idempotent = what.what->idempotent,
+        .deadline = what.deadline,
+        .attachments = std::move(what.attachments)}};
     const auto life = nodes_.at(index_).life_count();
     const auto answered = [this, life, end](const router::external_answer& x) {
       if (!nodes_.at(index_).up() || nodes_.at(index_).life_count() != life)
@@ -163,10 +154,10 @@ public:
       else
         end(x.content);
     };
-    nodes_.engine().after(request.deadline.value_or(duration{}) + lost_after, [end] {
-      end(fail(code::link_lost, "the node was killed before it answered"));
-    });
-    caf::anon_send(calls, router::external_request{std::move(request), answered});
+    nodes_.engine().after(
+      outgoing.request.deadline.value_or(duration{}) + lost_after,
+      [end] { end(fail(code::link_lost, "the node was killed before it answered")); });
+    caf::anon_send(calls, router::external_request{std::move(outgoing), answered});
     return number;
   }
 

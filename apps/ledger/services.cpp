@@ -226,11 +226,9 @@ private:
       with_.part->get<router::external_calls_actor>(),
       router::external_request{
         {.service = v1::Book::methods().service,
-         .method = x.is_idempotent() ? "Note" : "Enter",
-         .content = x.SerializeAsString(),
-         .form = router::content_form::protobuf,
-         .key = std::to_string(x.id()),
-         .deadline = desk_deadline},
+         .request
+         = {.method = x.is_idempotent() ? "Note" : "Enter", .content = x.SerializeAsString(), .deadline = desk_deadline},
+         .key = std::to_string(x.id())},
         answered});
     const auto got = co_await outcome_of(std::move(place));
     if (

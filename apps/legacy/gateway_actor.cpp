@@ -31,13 +31,14 @@ private:
 external_call external_call_of(gateway_call x) {
   return {
     .service = std::move(x.service),
-    .method = std::move(x.what.method),
-    .content = std::move(x.what.content),
-    .form = x.what.form,
-    .idempotent = x.what.idempotent,
-    .deadline = x.what.deadline,
-    .attachments = std::move(x.what.attachments),
-    .trace = x.what.trace};
+    .request = {
+      .method = std::move(x.what.method),
+      .content = std::move(x.what.content),
+      .form = x.what.form,
+      .idempotent = x.what.idempotent,
+      .trace = x.what.trace,
+      .deadline = x.what.deadline,
+      .attachments = std::move(x.what.attachments)}};
 }
 
 expected<call_answer> call_answer_of(const external_answer& x) {

@@ -46,10 +46,10 @@ auto serving(
   void (*serve)(
     const parts::environment&, const actors::peer_proof& who, http_request,
     const http_responder&)) {
-  return [&in, serve](const port_request& x) {
+  return [&in, serve,
+          body_max = in.config_of<http_port_config>().body_max](const port_request& x) {
     return router::collect_request(
-      x.head, x.client, in.loops->of_node(),
-      in.config_of<http_port_config>().body_max.bytes,
+      x.head, x.client, in.loops->of_node(), body_max.bytes,
       [&in, serve, who = x.who](http_request request, const http_responder& respond) {
         serve(in, who, std::move(request), respond);
       });
@@ -80,10 +80,13 @@ http_response show_metrics(const parts::environment& in) {
 void call_service(
   const parts::environment& in, const actors::peer_proof& who, http_request x,
   const http_responder& respond) {
-  router::call_by_path(
-    in.locator->get<router::external_calls_actor>(), std::move(x),
-    {who.role, who.name, parts::rights_of(who, in.locator)},
-    to_text(in.config_of<http_port_config>().body_max) + " (http.body_max)", respond);
+  const auto limit = x.is_too_large ? to_text(in.config_of<http_port_config>().body_max)
+                                        + " (http.body_max)"
+                                    : "";
+  router::answer_with_call(
+    in.locator->get<router::external_calls_actor>(),
+    router::call_at_path(std::move(x), limit),
+    {who.role, who.name, parts::rights_of(who, in.locator)}, respond);
 }
 
 void serve_session(

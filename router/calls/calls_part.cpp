@@ -133,7 +133,7 @@ template <class Query>
 void call_for(
   const parts::rpc_context& in, external_call x, const parts::answer<Query>& to,
   std::function<void(const external_answer&)> done) {
-  if (auto wrong = check_outside_attachments(x.attachments))
+  if (auto wrong = check_outside_attachments(x.request.attachments))
     return to.fail(wrong);
   x.who = {{}, in.who, parts::rights_of(in.who, in.node->locator)};
   in.request<external_calls_actor>(to, std::move(x), std::move(done));
@@ -172,15 +172,17 @@ void call(
   const parts::answer<v1::CallCommand>& to) {
   auto what = external_call{
     .service = x.service(),
-    .method = x.method(),
-    .content = x.json(),
-    .idempotent = x.idempotent(),
-    .attachments = {x.attachments().begin(), x.attachments().end()}};
+    .request = {
+      .method = x.method(),
+      .content = x.json(),
+      .form = content_form::json,
+      .idempotent = x.idempotent(),
+      .attachments = {x.attachments().begin(), x.attachments().end()}}};
   if (x.has_deadline_ns()) {
-    what.deadline = duration{x.deadline_ns()};
-    if (auto wrong = check_outside_deadline(*what.deadline))
+    what.request.deadline = duration{x.deadline_ns()};
+    if (auto wrong = check_outside_deadline(*what.request.deadline))
       return to.fail(wrong);
-    if (*what.deadline >= in.deadline)
+    if (*what.request.deadline >= in.deadline)
       return to.fail(fail(
         ec::invalid_argument,
         fmt::format(
@@ -409,13 +411,13 @@ void open_stream_for(
   const parts::answer<v1::OpenStreamCommand>& to) {
   auto what = protobuf_call_of(x);
   what.who = {{}, in.who, parts::rights_of(in.who, in.node->locator)};
-  if (what.deadline)
-    what.deadline = std::min(*what.deadline, stream_deadline_max);
+  if (what.request.deadline)
+    what.request.deadline = std::min(*what.request.deadline, stream_deadline_max);
   auto wrong = read_stream_ticket(in, x.ticket(), what.ticket);
   if (!wrong)
-    wrong = check_outside_attachments(what.attachments);
-  if (!wrong && what.deadline)
-    wrong = check_outside_deadline(*what.deadline);
+    wrong = check_outside_attachments(what.request.attachments);
+  if (!wrong && what.request.deadline)
+    wrong = check_outside_deadline(*what.request.deadline);
   if (wrong)
     return to.fail(wrong);
   in.request<stream_relay_actor>(

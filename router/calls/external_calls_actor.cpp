@@ -23,40 +23,64 @@ constexpr auto description_age_max = duration{5s};
 constexpr std::size_t descriptions_max = 1'000;
 
 void name_caller(external_call& x) {
-  set_caller(x.attachments, x.who.name);
+  set_caller(x.request.attachments, x.who.name);
   x.key = key_of_caller(x.key, x.who.name);
+}
+
+/// Gives the name of a service its usual spelling. Fails if it is no such name.
+error respell_service(std::string& name) {
+  const auto service = registry::parse_service_name(name);
+  if (!service)
+    return service.error();
+  name = to_string(*service);
+  return {};
+}
+
+error check_rights(const external_call& x) {
+  return permits(x.who.rights, actors::right::call, x.service)
+           ? error{}
+           : fail(
+             ec::unauthorized,
+             "the rights of " + x.who.name + " do not include calls of " + x.service);
 }
 
 bool is_silence(const error& x) {
   return x == ec::unreachable || x == ec::deadline_exceeded;
 }
 
-/// Turns the content of `outgoing` into Protobuf.
-error from_json(
-  const description_ptr& description, const google::protobuf::MethodDescriptor& method,
-  call_request& outgoing) {
-  auto content = description->request_from_json(method, outgoing.content);
-  if (!content)
-    return content.error();
-  outgoing.content = std::move(*content);
-  outgoing.form = content_form::protobuf;
-  outgoing.idempotent = outgoing.idempotent || is_idempotent(method);
-  return {};
+std::uint64_t description_hash_in(const choice_table* routes) {
+  return routes != nullptr ? routes->traits().description_hash : 0;
 }
 
 /// A gRPC server can have more idempotent methods than its .proto file says.
 void take_traits(const choice_table* routes, call_request& x) {
-  if (routes == nullptr || x.form != content_form::json)
+  if (routes == nullptr)
     return;
   const auto& methods = routes->traits().methods;
   if (const auto* found = find_or_null(methods, x.method))
     x.idempotent = x.idempotent || found->idempotent;
 }
 
-duration limited_deadline(
-  duration wish, std::optional<duration> usual, const call_config& config) {
-  return std::min(
-    wish, std::max<duration>(usual.value_or(config.deadline), config.deadline_max));
+/// The time limit of calls that have none of their own. None: `call_table` finds out.
+std::optional<duration>
+usual_deadline(const choice_table* routes, const call_request& x) {
+  if (routes == nullptr)
+    return std::nullopt;
+  return routes->settings_of(x.method).deadline;
+}
+
+void limit_deadline(
+  const choice_table* routes, const call_config& config, call_request& x) {
+  const auto usual = usual_deadline(routes, x).value_or(config.deadline);
+  x.deadline = std::min(*x.deadline, std::max<duration>(usual, config.deadline_max));
+}
+
+/// Takes the time for which a call has waited off its deadline.
+void count_wait(const choice_table* routes, duration waited, call_request& x) {
+  if (!x.deadline && !x.each)
+    x.deadline = usual_deadline(routes, x);
+  if (x.deadline)
+    x.deadline = std::max(*x.deadline - waited, duration::zero());
 }
 
 template <class T>
@@ -69,78 +93,21 @@ auto delivering(caf::typed_response_promise<T> promise) {
   };
 }
 
-/// A call that has begun.
-struct begun_call {
-  external_call what;
+} // namespace
+
+struct external_calls_state::begun_call {
+  begun_call(external_call&& x, time_point at, std::function<void(external_answer)>&& to)
+      : what{std::move(x)}, trace{what.request.trace}, since{at}, done{std::move(to)} {}
+
+  external_call what; ///< Its request is moved on when the call is sent.
   trace_id trace;
   time_point since;
   std::function<void(external_answer)> done;
 
-  /// @param usual_limit Applies if the call has none of its own. None: `call_table` finds out.
-  [[nodiscard]] call_request
-  request(std::optional<duration> usual_limit, time_point now) const {
-    auto limit = what.deadline || what.each ? what.deadline : usual_limit;
-    if (limit)
-      limit = std::max(*limit - (now - since), duration::zero());
-    return {
-      .method = what.method,
-      .content = what.content,
-      .form = what.form,
-      .idempotent = what.idempotent,
-      .trace = trace,
-      .deadline = limit,
-      .attachments = what.attachments,
-      .id = what.id,
-      .from_outbox = what.from_outbox,
-      .each = what.each};
-  }
-
-  /// Returns an error if the caller may not use the service.
-  [[nodiscard]] error refusal() const {
-    const auto service = registry::parse_service_name(what.service);
-    if (!service)
-      return service.error();
-    const auto name = to_string(*service);
-    return permits(what.who.rights, actors::right::call, name)
-             ? error{}
-             : fail(
-               ec::unauthorized,
-               "the rights of " + what.who.name + " do not include calls of " + name);
-  }
-
-  void end(expected<call_answer> x, time_point now) const {
-    auto result = external_answer{};
-    result.trace = trace;
-    result.took = now - since;
-    if (x) {
-      result.content = std::move(x->content);
-      result.attempts = x->attempts;
-      result.stored = x->stored;
-      result.metadata = std::move(x->metadata);
-    } else {
-      result.why = std::move(x.error());
-    }
-    done(std::move(result));
-  }
+  // Set if the reply must be translated to JSON. `method` is a part of `description`.
+  description_ptr description;
+  const google::protobuf::MethodDescriptor* method = nullptr;
 };
-
-/// Translates the reply of `method`, which is part of `description`, before `end` gets it.
-call_ended with_json_reply(
-  description_ptr description, const google::protobuf::MethodDescriptor* method,
-  call_ended end) {
-  return [description = std::move(description), method,
-          end = std::move(end)](expected<call_answer> answer) {
-    if (answer) {
-      auto json = description->reply_to_json(*method, answer->content);
-      if (!json)
-        return end(std::move(json.error()));
-      answer->content = std::move(*json);
-    }
-    end(std::move(answer));
-  };
-}
-
-} // namespace
 
 void external_calls_state::start(
   const service_client_environment* environment, std::string caller,
@@ -148,77 +115,117 @@ void external_calls_state::start(
   environment_ = environment;
   traces_ = random.fork();
   calls_.emplace(
-    environment, std::move(caller), random, caf::actor_cast<service_client_parts>(self_));
+    environment, std::move(caller), random, caf::actor_cast<service_client_parts>(self_),
+    &sender_);
 }
 
 void external_calls_state::call(
-  external_call x, std::function<void(external_answer)> done) {
-  const auto trace = x.trace.value().nil() ? trace_id{traces_->draw_uuid()} : x.trace;
-  if (!x.from_outbox) // Its first attempt has done this.
+  external_call&& x, std::function<void(external_answer)> done) {
+  sender_.begin_event(!self_->mailbox().empty());
+  if (x.request.trace.value().nil())
+    x.request.trace = trace_id{traces_->draw_uuid()};
+  if (!x.request.from_outbox) // Its first attempt has done this.
     name_caller(x);
-  if (x.deadline && x.limits_deadline)
-    x.deadline = limited_deadline(
-      *x.deadline, calls_->deadline_of(x.service, x.method), environment_->calls);
-  const auto since = x.arrived ? *x.arrived : environment_->context->clock->now();
-  const auto begun = std::make_shared<const begun_call>(
-    begun_call{std::move(x), trace, since, std::move(done)});
-  const auto end = [this, begun](expected<call_answer> answer) {
-    by_ticket_.erase(begun->what.ticket);
-    begun->end(std::move(answer), environment_->context->clock->now());
-  };
-  const auto& what = begun->what;
-  if (auto why = begun->refusal())
-    return end(std::move(why));
-  // A setting of the service may change the limit while the description is fetched.
-  const auto request = [this, begun] {
-    auto result = begun->request(
-      calls_->deadline_of(begun->what.service, begun->what.method),
-      environment_->context->clock->now());
-    take_traits(calls_->routes_of(begun->what.service), result);
-    return result;
-  };
-  if (what.form == content_form::protobuf) {
-    if (!what.ticket.nil())
-      by_ticket_[what.ticket] = {};
-    const auto id = send(what.service, what.key, request(), end);
-    if (auto* found = find_or_null(by_ticket_, what.ticket))
-      *found = id; // It has not ended yet.
-    return;
+  const auto since = x.arrived ? *x.arrived : now();
+  const auto begun = std::make_shared<begun_call>(std::move(x), since, std::move(done));
+  auto& what = begun->what;
+  const auto* routes = calls_->routes_of(what.service);
+  if (routes == nullptr) { // Routes are known only by names in their usual spelling.
+    if (auto why = respell_service(what.service))
+      return end(*begun, std::move(why));
+    routes = calls_->routes_of(what.service);
   }
-  const auto refuse = [this, begun, end](const error& why) {
-    environment_->context->log.debug(
-      "a call was not sent", "trace", begun->trace, "service", begun->what.service,
-      "method", begun->what.method, "why", why);
-    end(why);
-  };
-  const auto translate
-    = [this, begun, end, refuse, request](const expected<description_ptr>& found) {
-        auto outgoing = request();
-        const auto& call = begun->what;
-        // If nobody can be reached, the call may still be stored as it is.
-        if (!found && !is_silence(found.error()))
-          return refuse(found.error());
-        const auto description = found ? *found : nullptr;
-        if (!description) { // The provider translates.
-          send(call.service, call.key, std::move(outgoing), end);
-          return;
-        }
-        const auto method = description->find(call.method);
-        if (
-          const auto why
-          = method ? from_json(description, **method, outgoing) : method.error())
-          return refuse(why);
-        if ((*method)->server_streaming() && !outgoing.id) {
-          outgoing.deadline = outgoing.deadline.value_or(environment_->calls.deadline);
-          return collect_stream(
-            *calls_, to_string(*registry::parse_service_name(call.service)),
-            std::move(outgoing), description, **method, end);
-        }
-        send(
-          call.service, call.key, std::move(outgoing),
-          with_json_reply(description, *method, end));
-      };
-  describe(what.service, request(), translate);
+  if (auto why = check_rights(what))
+    return end(*begun, std::move(why));
+  if (what.request.deadline && what.limits_deadline)
+    limit_deadline(routes, environment_->calls, what.request);
+  if (what.request.form == content_form::protobuf) {
+    count_wait(routes, now() - since, what.request);
+    return send(begun);
+  }
+  if (const auto* known = find_description(what.service, routes))
+    return translate(begun, routes, known->what);
+  auto how = what.request;
+  count_wait(routes, now() - since, how);
+  describe(
+    what.service, std::move(how), [this, begun](const expected<description_ptr>& found) {
+      // If nobody can be reached, the call may still be stored as it is.
+      if (!found && !is_silence(found.error()))
+        return refuse(*begun, found.error());
+      // The settings of the service may have changed meanwhile.
+      translate(begun, calls_->routes_of(begun->what.service), found ? *found : nullptr);
+    });
+}
+
+/// Sends a call in JSON. Without a `description`, its provider translates it.
+void external_calls_state::translate(
+  const call_ptr& x, const choice_table* routes, const description_ptr& description) {
+  auto& request = x->what.request;
+  count_wait(routes, now() - x->since, request);
+  take_traits(routes, request);
+  if (!description)
+    return send(x);
+  const auto method = description->find(request.method);
+  if (!method)
+    return refuse(*x, method.error());
+  auto content = description->request_from_json(**method, request.content);
+  if (!content)
+    return refuse(*x, content.error());
+  request.content = std::move(*content);
+  request.form = content_form::protobuf;
+  request.idempotent = request.idempotent || is_idempotent(**method);
+  if ((*method)->server_streaming() && !request.id) {
+    request.deadline = request.deadline.value_or(environment_->calls.deadline);
+    return collect_stream(
+      *calls_, x->what.service, std::move(request), description, **method, ending(x));
+  }
+  x->description = description;
+  x->method = *method;
+  send(x);
+}
+
+void external_calls_state::refuse(begun_call& x, const error& why) {
+  environment_->context->log.debug(
+    "a call was not sent", "trace", x.trace, "service", x.what.service, "method",
+    x.what.request.method, "why", why);
+  end(x, why);
+}
+
+void external_calls_state::send(const call_ptr& x) {
+  auto& what = x->what;
+  if (!what.ticket.nil())
+    by_ticket_[what.ticket] = {};
+  if (!what.key.empty())
+    return calls_->call_once(what.service, what.key, std::move(what.request), ending(x));
+  const auto id = calls_->call(what.service, std::move(what.request), ending(x));
+  if (auto* found = find_or_null(by_ticket_, what.ticket))
+    *found = id; // It has not ended yet.
+}
+
+call_ended external_calls_state::ending(const call_ptr& x) {
+  return [this, x](expected<call_answer> answer) { end(*x, std::move(answer)); };
+}
+
+void external_calls_state::end(begun_call& x, expected<call_answer> answer) {
+  by_ticket_.erase(x.what.ticket);
+  if (answer && x.method != nullptr) {
+    if (auto json = x.description->reply_to_json(*x.method, answer->content))
+      answer->content = std::move(*json);
+    else
+      answer = std::move(json.error());
+  }
+  auto result = external_answer{};
+  result.trace = x.trace;
+  result.took = now() - x.since;
+  if (answer) {
+    result.content = std::move(answer->content);
+    result.attempts = answer->attempts;
+    result.stored = answer->stored;
+    result.metadata = std::move(answer->metadata);
+  } else {
+    result.why = std::move(answer.error());
+  }
+  x.done(std::move(result));
 }
 
 void external_calls_state::cancel(const uuid& ticket) {
@@ -232,15 +239,22 @@ void external_calls_state::credit(const credit_external_stream& x) {
     calls_->credit(*found, x.consumed);
 }
 
+const external_calls_state::known_description* external_calls_state::find_description(
+  const std::string& service, const choice_table* routes) const {
+  const auto* known = find_or_null(descriptions_, service);
+  if (known == nullptr)
+    return nullptr;
+  const auto hash = description_hash_in(routes);
+  const auto is_current = hash != 0 && known->hash != 0
+                            ? hash == known->hash
+                            : now() - known->since < description_age_max;
+  return is_current ? known : nullptr;
+}
+
 void external_calls_state::describe(
   const std::string& service, call_request how, description_receiver done) {
-  const auto now = environment_->context->clock->now();
   const auto* routes = calls_->routes_of(service);
-  const auto hash = routes != nullptr ? routes->traits().description_hash : 0;
-  if (
-    const auto* known = find_or_null(descriptions_, service);
-    known != nullptr
-    && (hash != 0 && known->hash != 0 ? hash == known->hash : now - known->since < description_age_max))
+  if (const auto* known = find_description(service, routes))
     return done(known->what);
   const auto parsed = registry::parse_service_name(service);
   if (!parsed)
@@ -251,9 +265,10 @@ void external_calls_state::describe(
   how.idempotent = true;
   how.trace = {}; // It is not a part of the call.
   how.id = {};    // The provider would answer the call with the description.
-  send(
-    service, {}, std::move(how),
-    [this, service, hash, interface_name = parsed->interface_name,
+  calls_->call(
+    to_string(*parsed), std::move(how),
+    [this, service, hash = description_hash_in(routes),
+     interface_name = parsed->interface_name,
      done = std::move(done)](const expected<call_answer>& answer) {
       auto what = description_ptr{};
       if (answer && !answer->content.empty()) {
@@ -270,23 +285,9 @@ void external_calls_state::describe(
         descriptions_.clear();
       // While providers differ, the hash is not that of one description, and time decides.
       const auto is_of_all = answer && (hash_of(answer->content) | 1U) == hash;
-      descriptions_[service]
-        = {what, environment_->context->clock->now(), is_of_all ? hash : 0};
+      descriptions_[service] = {what, now(), is_of_all ? hash : 0};
       done(std::move(what));
     });
-}
-
-call_id external_calls_state::send(
-  const std::string& service, const std::string& key, call_request what,
-  call_ended done) {
-  const auto parsed = registry::parse_service_name(service);
-  if (!parsed)
-    done(parsed.error());
-  else if (key.empty())
-    return calls_->call(to_string(*parsed), std::move(what), std::move(done));
-  else
-    calls_->call_once(to_string(*parsed), key, std::move(what), std::move(done));
-  return {};
 }
 
 template <class Event>
@@ -374,6 +375,11 @@ external_calls_actor::behavior_type make_external_calls(
   auto* state = &self->state;
   state->start(environment, std::move(caller), random);
   return {
+    // CAF tries the handlers in this order, so the frequent ones come first.
+    [state](external_request& x) { state->call(std::move(x.what), std::move(x.done)); },
+    [state](invocation_result& x) { state->hear(x); },
+    [state](result_batch& x) { state->hear(x); },
+    [state](send_held x) { state->hear(x); },
     [self, state](external_call& x) {
       auto promise = self->make_response_promise<external_answer>();
       state->call(std::move(x), [promise](external_answer answer) mutable {
@@ -381,7 +387,6 @@ external_calls_actor::behavior_type make_external_calls(
       });
       return promise;
     },
-    [state](external_request& x) { state->call(std::move(x.what), std::move(x.done)); },
     [self, state](const describe_service& x) {
       auto promise = self->make_response_promise<description_ptr>();
       state->describe(
@@ -395,9 +400,6 @@ external_calls_actor::behavior_type make_external_calls(
     [state](atom::idle) { return state->await_idle(); },
     [state](const routes_changed& x) { state->hear(x); },
     [state](const provider_lost& x) { state->hear(x); },
-    [state](invocation_result& x) { state->hear(x); },
-    [state](result_batch& x) { state->hear(x); },
-    [state](send_held x) { state->hear(x); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
   };
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/access/rights.hpp"
+#include "router/calls/batcher_actor.hpp"
 #include "router/calls/call_table.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/messages.hpp"
@@ -27,35 +28,26 @@
 
 namespace troupe::router {
 
+/// A call, with what only those of clients need.
 struct external_call {
   std::string service; ///< interface, or group/interface:version
-  std::string method;
-  std::string content;
-  content_form form = content_form::json; ///< The form of the request and of the reply.
 
-  /// The call may be executed twice, even if the .proto file does not say so.
-  bool idempotent = false;
+  /// The port fills it in, and it is moved from there into the `call_table`. The reply has the same
+  /// form. A stream needs Protobuf form and a `ticket`, and `each` runs in the actor.
+  call_request request;
 
   /// The idempotency key: each provider executes calls with the same key, service and method at
   /// most once. Repeats go to the same provider while the providers do not change. May be empty.
+  /// `request.id` replaces the id that follows from it.
   std::string key{};
-
-  std::optional<duration> deadline{}; ///< Replaces the setting `call.deadline`.
-  router::attachments attachments{};  ///< Name-value pairs, like gRPC metadata.
-  trace_id trace{};                   ///< Nil: the call begins a trace.
 
   /// The client. The call fails if the client's rights do not cover the service.
   actors::client_identity who{};
 
-  uuid ticket{};               ///< For `cancel_external_call`; nil: nobody cancels it.
-  bool from_outbox = false;    ///< A stored message: caller limits do not apply.
-  std::optional<call_id> id{}; ///< Replaces the id that follows from `key`.
+  uuid ticket{}; ///< For `cancel_external_call`; nil: nobody cancels it.
 
-  /// `deadline` is the wish of a client, and the setting `call.deadline_max` applies to it.
+  /// `request.deadline` is the wish of a client, and the setting `call.deadline_max` applies to it.
   bool limits_deadline = false;
-
-  /// Receives each message of a reply stream, in the actor. Needs Protobuf form and a `ticket`.
-  stream_receiver each{};
 
   std::optional<time_point> arrived{}; ///< Set by the mailbox of the actor.
 };
@@ -65,13 +57,13 @@ template <class Command>
 [[nodiscard]] external_call protobuf_call_of(const Command& x) {
   auto result = external_call{
     .service = x.service(),
-    .method = x.method(),
-    .content = x.request(),
-    .form = content_form::protobuf,
-    .idempotent = x.idempotent(),
-    .attachments = {x.attachments().begin(), x.attachments().end()}};
+    .request = {
+      .method = x.method(),
+      .content = x.request(),
+      .idempotent = x.idempotent(),
+      .attachments = {x.attachments().begin(), x.attachments().end()}}};
   if (x.has_deadline_ns())
-    result.deadline = duration{x.deadline_ns()};
+    result.request.deadline = duration{x.deadline_ns()};
   return result;
 }
 
@@ -88,7 +80,7 @@ struct external_answer {
 /// A call with a callback, for senders that are not actors.
 struct external_request {
   external_call what;
-  std::function<void(const external_answer&)> done; ///< Called once. Must not block.
+  std::function<void(external_answer)> done; ///< Called once. Must not block.
 };
 
 /// Cancels the call with this ticket, if there is one.
@@ -123,7 +115,7 @@ struct explain_call {
 using external_calls_actor = caf::typed_actor<
   // Both make a call. Failures of the call are part of the answer.
   caf::replies_to<external_call>::with<external_answer>, caf::reacts_to<external_request>,
-  // Only calls in Protobuf can be cancelled.
+  // A call in JSON can be cancelled only once it is sent.
   caf::reacts_to<cancel_external_call>, caf::reacts_to<credit_external_stream>,
   // Fetches the description from a provider. Fails as a call does.
   caf::replies_to<describe_service>::with<description_ptr>,
@@ -141,13 +133,13 @@ public:
   static inline constexpr const char* name = "external-calls";
   using pointer = external_calls_actor::stateful_pointer<external_calls_state>;
 
-  explicit external_calls_state(pointer self) : self_{self} {}
+  explicit external_calls_state(pointer self) : self_{self}, sender_{self->ctrl()} {}
 
   void start(
     const service_client_environment* environment, std::string caller,
     random_source random);
 
-  void call(external_call x, std::function<void(external_answer)> done);
+  void call(external_call&& x, std::function<void(external_answer)> done);
   void cancel(const uuid& ticket);
   void credit(const credit_external_stream& x);
 
@@ -170,12 +162,22 @@ private:
     std::uint64_t hash = 0; // See `service_traits`.
   };
 
-  call_id send(
-    const std::string& service, const std::string& key, call_request what,
-    call_ended done);
+  struct begun_call;
+  using call_ptr = std::shared_ptr<begun_call>;
+
+  [[nodiscard]] const known_description*
+  find_description(const std::string& service, const choice_table* routes) const;
+  void translate(
+    const call_ptr& x, const choice_table* routes, const description_ptr& description);
+  void refuse(begun_call& x, const error& why);
+  void send(const call_ptr& x);
+  [[nodiscard]] call_ended ending(const call_ptr& x);
+  void end(begun_call& x, expected<call_answer> answer);
+  [[nodiscard]] time_point now() const { return environment_->context->clock->now(); }
   void tell_idle();
 
   pointer self_;
+  batcher sender_;
   const service_client_environment* environment_ = nullptr;
   std::optional<random_source> traces_;
   std::map<std::string, known_description> descriptions_;

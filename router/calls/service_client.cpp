@@ -144,13 +144,6 @@ void service_client::watch(const std::string& service) {
     found->watched = true;
 }
 
-std::optional<duration>
-service_client::deadline_of(const std::string& service, const std::string& method) const {
-  const auto* routes = routes_of(service);
-  return routes != nullptr ? std::optional<duration>{routes->settings_of(method).deadline}
-                           : std::nullopt;
-}
-
 const choice_table* service_client::routes_of(const std::string& service) const {
   const auto found = services_.find(service);
   return found == services_.end() || !found->second->routes

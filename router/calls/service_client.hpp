@@ -82,10 +82,6 @@ public:
   /// Keeps the routes of `service`, also while it is not called.
   void watch(const std::string& service);
 
-  /// The time limit of calls that have none of their own. None if it is not known yet.
-  [[nodiscard]] std::optional<duration>
-  deadline_of(const std::string& service, const std::string& method) const;
-
   /// Returns the routes of `service`, or null if they are not known yet.
   [[nodiscard]] const choice_table* routes_of(const std::string& service) const;
 

@@ -1,11 +1,15 @@
 #include "router/calls/service_http.hpp"
 
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/json.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/outside_attachments.hpp"
+#include "router/http/trace_parent.hpp"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 namespace troupe::router {
 
@@ -27,22 +31,86 @@ bool is_name(std::string_view text) {
          && std::ranges::all_of(text, [](char x) { return x > ' ' && x <= '~'; });
 }
 
-error take_attachments_and_deadline(const service_request& x, external_call& to) {
-  auto wanted = attachments{};
-  for (const auto& [name, value] : x.attached_fields)
-    if (auto wrong = add_attachment(wanted, name, value))
-      return wrong;
-  if (auto wrong = check_outside_attachments(wanted))
-    return wrong;
-  to.attachments.merge(wanted);
-  if (x.timeout_ms.empty())
+expected<called_method> method_in(std::string_view path) {
+  // A group has a slash of its own: /svc/group/interface:version/method
+  const auto rest = path.substr(service_path.size());
+  const auto slash = rest.rfind('/');
+  if (slash == std::string_view::npos || slash == 0 || slash + 1 == rest.size())
+    return fail(
+      ec::not_found, "'" + std::string{path}
+                       + "' names no method; write /svc/SERVICE/METHOD, such as "
+                         "/svc/hello.Greeter/Greet");
+  return called_method{
+    std::string{rest.substr(0, slash)}, std::string{rest.substr(slash + 1)}};
+}
+
+/// Returns the response if `x` may call no method at all.
+std::optional<service_response>
+refusal_of(const http_request& x, std::string_view body_limit) {
+  if (x.method != "POST") {
+    auto result = failed(fail(ec::invalid_argument, "services are called with POST"), {});
+    result.status = 405;
+    result.allow = "POST";
+    return result;
+  }
+  if (const auto origin = x.field("origin");
+      !origin.empty() && is_foreign(origin, x.field("host"))) {
+    auto result = failed(
+      fail(
+        ec::invalid_argument,
+        "the page " + origin + " may not call services here; call them from its server"),
+      {});
+    result.status = 403;
+    return result;
+  }
+  if (x.is_too_large)
+    return response_to(
+      fail(ec::too_large, "the body of a request ends at " + std::string{body_limit}));
+  if (x.field(idempotency_key_field).size() > key_bytes_max)
+    return response_to(fail(
+      ec::invalid_argument,
+      "Idempotency-Key has at most " + std::to_string(key_bytes_max) + " bytes"));
+  return std::nullopt;
+}
+
+error take_attachments(const http_fields& from, attachments& to) {
+  constexpr auto size = attached_field_prefix.size();
+  for (const auto& [name, value] : from)
+    if (equals_ignoring_case(
+          std::string_view{name}.substr(0, size), attached_field_prefix))
+      if (auto wrong = add_attachment(to, lower_case(name.substr(size)), value))
+        return wrong;
+  return check_outside_attachments(to);
+}
+
+error take_deadline(const std::string& timeout_ms, external_call& to) {
+  if (timeout_ms.empty())
     return {};
-  const auto deadline = parse_deadline_ms(x.timeout_ms, "Connect-Timeout-Ms");
+  const auto deadline = parse_deadline_ms(timeout_ms, "Connect-Timeout-Ms");
   if (!deadline)
     return deadline.error();
-  to.deadline = *deadline;
+  to.request.deadline = *deadline;
   to.limits_deadline = true;
   return {};
+}
+
+/// Moves the body of `x` into a call, whose attachments are those among the headers `attached`.
+call_or_response
+checked_call(http_request& x, called_method what, const http_fields& attached) {
+  if (!is_name(what.service) || !is_name(what.method))
+    return response_to(fail(
+      ec::not_found, "a service or method has no such name; use letters and digits"));
+  x.body.erase(0, x.body.size() - without_byte_order_mark(x.body).size());
+  auto result = external_call{
+    .service = std::move(what.service),
+    .request
+    = {.method = std::move(what.method), .content = x.body.empty() ? "{}" : std::move(x.body), .form = content_form::json},
+    .key = x.field(idempotency_key_field)};
+  if (const auto wrong = take_attachments(attached, result.request.attachments))
+    return response_to(wrong);
+  if (const auto wrong = take_deadline(x.field("connect-timeout-ms"), result))
+    return response_to(wrong);
+  return result;
 }
 
 } // namespace
@@ -86,66 +154,36 @@ bool is_foreign(std::string_view origin, std::string_view host) {
          && (end_of_scheme == std::string_view::npos || origin.substr(end_of_scheme + 3) != host);
 }
 
-expected<called_method> method_in(std::string_view path) {
-  // A group has a slash of its own: /svc/group/interface:version/method
-  const auto rest = path.substr(service_path.size());
-  const auto slash = rest.rfind('/');
-  if (slash == std::string_view::npos || slash == 0 || slash + 1 == rest.size())
-    return fail(
-      ec::not_found, "'" + std::string{path}
-                       + "' names no method; write /svc/SERVICE/METHOD, such as "
-                         "/svc/hello.Greeter/Greet");
-  return called_method{
-    std::string{rest.substr(0, slash)}, std::string{rest.substr(slash + 1)}};
+trace_id trace_in(std::string_view digits) {
+  auto result = uuid{};
+  return parse(digits, result) ? trace_id{result} : trace_id{};
 }
 
-std::variant<external_call, service_response>
-call_of(service_request x, const expected<called_method>& what) {
-  if (x.method != "POST") {
-    auto result = failed(fail(ec::invalid_argument, "services are called with POST"), {});
-    result.status = 405;
-    result.allow = "POST";
-    return result;
-  }
-  if (is_foreign(x.origin, x.host)) {
-    auto result = failed(
-      fail(
-        ec::invalid_argument,
-        "the page " + x.origin
-          + " may not call services here; call them from its server"),
-      {});
-    result.status = 403;
-    return result;
-  }
-  x.body.erase(0, x.body.size() - without_byte_order_mark(x.body).size());
-  if (!x.body_limit.empty())
-    return response_to(
-      fail(ec::too_large, "the body of a request ends at " + x.body_limit));
-  if (x.idempotency_key.size() > key_bytes_max)
-    return response_to(fail(
-      ec::invalid_argument,
-      "Idempotency-Key has at most " + std::to_string(key_bytes_max) + " bytes"));
+call_or_response
+call_of(http_request x, called_method what, std::string_view body_limit) {
+  if (auto refusal = refusal_of(x, body_limit))
+    return std::move(*refusal);
+  return checked_call(x, std::move(what), {});
+}
+
+call_or_response call_at_path(http_request x, std::string_view body_limit) {
+  if (auto refusal = refusal_of(x, body_limit))
+    return std::move(*refusal);
+  auto what = method_in(x.path);
   if (!what)
     return response_to(what.error());
-  if (!is_name(what->service) || !is_name(what->method))
-    return response_to(fail(
-      ec::not_found, "a service or method has no such name; use letters and digits"));
-  auto result = external_call{
-    .service = what->service,
-    .method = what->method,
-    .content = x.body.empty() ? "{}" : std::move(x.body),
-    .key = std::move(x.idempotency_key),
-    .attachments = std::move(x.attachments),
-    .trace = x.trace};
-  if (const auto wrong = take_attachments_and_deadline(x, result))
-    return response_to(wrong);
+  auto result = checked_call(x, std::move(*what), x.fields);
+  if (auto* call = std::get_if<external_call>(&result))
+    if (const auto parent = trace_parent::parse(x.field("traceparent")))
+      call->request.trace = trace_in(parent->trace());
   return result;
 }
 
-service_response response_to(const external_answer& x) {
+service_response response_to(external_answer x) {
   if (x.why)
     return failed(x.why, to_string(x.trace));
-  return {x.stored ? 202U : 200U, x.content + "\n"};
+  x.content += '\n';
+  return {x.stored ? 202U : 200U, std::move(x.content)};
 }
 
 service_response response_to(const error& why) { return failed(why, {}); }

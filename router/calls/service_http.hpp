@@ -1,4 +1,4 @@
-/// Maps HTTP requests to RPCs (`method_in`, `call_of`) and back (`response_to`), without I/O:
+/// Maps HTTP requests to RPCs (`call_at_path`, `call_of`) and back (`response_to`), without I/O:
 ///
 ///     POST /svc/hello.Greeter/Greet       {"name": "x"}
 ///
@@ -7,12 +7,11 @@
 #pragma once
 
 #include "router/calls/external_calls_actor.hpp"
+#include "router/http/handler_io.hpp"
 
 #include <string>
 #include <string_view>
-#include <utility>
 #include <variant>
-#include <vector>
 
 namespace troupe::router {
 
@@ -22,31 +21,15 @@ inline constexpr auto service_path = std::string_view{"/svc/"};
 /// The HTTP header `Troupe-Attached-Tenant` becomes the attachment (call metadata) `tenant`.
 inline constexpr auto attached_field_prefix = std::string_view{"troupe-attached-"};
 
-struct service_request {
-  std::string method; ///< The HTTP method.
-  std::string body;
-  std::string body_limit{}; ///< Names the size limit if the body exceeded it; or empty.
-
-  // Values of HTTP headers, or empty.
-  std::string idempotency_key{};
-  std::string host{};
-  std::string origin{};
-
-  trace_id trace{};                  ///< Nil if the request has none.
-  router::attachments attachments{}; ///< Set by the node itself, so not checked.
-
-  std::string timeout_ms{}; ///< The field Connect-Timeout-Ms, or empty.
-  /// The attachments that the client asks for, not yet checked.
-  std::vector<std::pair<std::string, std::string>> attached_fields{};
-};
+inline constexpr auto idempotency_key_field = std::string_view{"idempotency-key"};
 
 struct called_method {
   std::string service;
   std::string method;
 };
 
-/// Returns what a path that begins with `service_path` names. Fails with ec::not_found.
-[[nodiscard]] expected<called_method> method_in(std::string_view path);
+/// Parses a hexadecimal trace id. Returns the nil id if `digits` are invalid.
+[[nodiscard]] trace_id trace_in(std::string_view digits);
 
 /// The status of HTTP for an error.
 [[nodiscard]] unsigned status_of(ec code);
@@ -62,11 +45,19 @@ struct service_response {
   std::string allow{}; ///< The value of the field Allow, if not empty.
 };
 
-/// Returns the call that `x` asks for, or the response if there is nothing to call.
-[[nodiscard]] std::variant<external_call, service_response>
-call_of(service_request x, const expected<called_method>& what);
+/// The call that a request asks for, or the response if there is nothing to call.
+using call_or_response = std::variant<external_call, service_response>;
 
-[[nodiscard]] service_response response_to(const external_answer& x);
+/// Checks a request, and makes it a call of `what`, without attachments and trace.
+/// @param body_limit Names the size limit and its setting. Needed only if `x.is_too_large`.
+[[nodiscard]] call_or_response
+call_of(http_request x, called_method what, std::string_view body_limit);
+
+/// Like `call_of`, but the path names the method, and the headers give attachments and trace.
+/// @pre The path begins with `service_path`.
+[[nodiscard]] call_or_response call_at_path(http_request x, std::string_view body_limit);
+
+[[nodiscard]] service_response response_to(external_answer x);
 
 /// Returns the response for an error without a call.
 [[nodiscard]] service_response response_to(const error& why);

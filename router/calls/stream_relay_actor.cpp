@@ -36,7 +36,7 @@ public:
     if (!streams_.emplace(ticket, relayed{x.through}).second)
       return fail(ec::already_exists, "another stream has this ticket; draw a new one");
     const auto self = caf::actor_cast<stream_relay_actor>(self_);
-    x.what.each = std::make_shared<const std::function<void(std::string)>>(
+    x.what.request.each = std::make_shared<const std::function<void(std::string)>>(
       [self, ticket](std::string message) {
         caf::anon_send(self, relayed_event{ticket, std::move(message), {}});
       });

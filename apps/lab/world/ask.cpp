@@ -23,15 +23,7 @@ void call_service(
   const auto limit = answer_max + what.deadline.value_or(duration{});
   ask<router::external_answer>(
     system, through.find<router::external_calls_actor>(), limit,
-    router::external_call{
-      .service = service,
-      .method = std::move(what.method),
-      .content = std::move(what.content),
-      .form = what.form,
-      .idempotent = what.idempotent,
-      .key = std::move(key),
-      .deadline = what.deadline,
-      .attachments = std::move(what.attachments)},
+    router::external_call{service, std::move(what), std::move(key)},
     [done](router::external_answer& x) {
       if (x.why)
         done(std::move(x.why));

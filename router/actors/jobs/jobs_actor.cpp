@@ -351,15 +351,12 @@ void jobs_state::ask_service(
   const auto limit = x.spec->timeout;
   auto call = router::external_call{
     .service = x.spec->service,
-    .method = x.spec->method,
-    .content = x.spec->content,
-    .form
-    = x.spec->is_protobuf ? router::content_form::protobuf : router::content_form::json,
-    .key = "job " + run_id(x.name, x.run.due, x.run.attempt),
-    .deadline = limit,
-    .attachments = run_attachment(x.name, x.run)};
+    .request
+    = {.method = x.spec->method, .content = x.spec->content, .form = x.spec->is_protobuf ? router::content_form::protobuf : router::content_form::json, .deadline = limit, .attachments = run_attachment(x.name, x.run)},
+    .key = "job " + run_id(x.name, x.run.due, x.run.attempt)};
   router::mark_sender(
-    call.attachments, router::id_of_external_call(call.service, call.method, call.key),
+    call.request.attachments,
+    router::id_of_external_call(call.service, call.request.method, call.key),
     {{storage::key_slot(x.name), job_key(x.name)},
      storage::to_wall_ms(x.run.due) + x.run.attempt});
   self_->request(environment_->calls, limit + timeout, std::move(call))

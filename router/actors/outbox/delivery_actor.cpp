@@ -85,16 +85,7 @@ private:
     if (!translator_)
       translator_ = self_->spawn<caf::linked>(
         make_external_calls, with_->environment, with_->sender, with_->random.fork());
-    auto what = external_call{
-      .service = std::move(x.service),
-      .method = std::move(x.request.method),
-      .content = std::move(x.request.content),
-      .key = x.of.row.key,
-      .deadline = x.request.deadline,
-      .attachments = std::move(x.request.attachments),
-      .trace = x.request.trace,
-      .from_outbox = true,
-      .id = x.request.id};
+    auto what = external_call{std::move(x.service), std::move(x.request), x.of.row.key};
     auto done = [to = with_->dispatcher, of = x.of](const external_answer& answer) {
       tell_dispatcher(to, delivery_results{{delivery_result{of, answer.why}}});
     };

@@ -1,5 +1,6 @@
 #include "router/front/proxy/call_io.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/calls/service_http_io.hpp"
 #include "router/front/proxy/whole_request_wire.hpp"
@@ -130,28 +131,24 @@ http_response whole_response_to(const external_answer& x) {
   return refusal;
 }
 
-/// `request` passes the checks of all calls over HTTP, as a POST with the message as its body.
-void call_with_whole_request(
-  const external_calls_actor& calls, service_request request, const front::call& x,
-  actors::client_identity who, const http_responder& respond) {
+/// Lets a request pass the checks of all calls over HTTP, as a POST with the whole of it as its body.
+void wrap_whole_request(http_request& x, bool is_encrypted) {
+  x.body = whole_request_to_wire(x, is_encrypted);
   // The same-origin policy keeps the responses to these from other sites.
-  if (request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS")
-    request.origin.clear();
-  request.method = "POST";
+  const auto is_safe = x.method == "GET" || x.method == "HEAD" || x.method == "OPTIONS";
+  x.method = "POST";
   // Repeats differ in their fields, so only the method can tell which requests are equal.
-  request.idempotency_key.clear();
-  auto made = call_of(std::move(request), called_method{x.service, x.method});
-  if (auto* refused = std::get_if<service_response>(&made))
-    return respond(as_http(std::move(*refused)));
-  if (!calls)
-    return respond(as_http(response_to(
-      fail(ec::stopping, "this node is not ready; use another one, or try again soon"))));
-  auto& call = std::get<external_call>(made);
-  call.form = content_form::protobuf;
-  call.idempotent = x.may_repeat;
-  call.who = std::move(who);
+  std::erase_if(x.fields, [is_safe](const auto& each) {
+    return equals_ignoring_case(each.first, idempotency_key_field)
+           || (is_safe && equals_ignoring_case(each.first, "origin"));
+  });
+}
+
+void call_with_whole_request(
+  const external_calls_actor& calls, external_call x, const http_responder& respond) {
+  x.request.form = content_form::protobuf;
   caf::anon_send(
-    calls, external_request{std::move(call), [respond](const external_answer& answer) {
+    calls, external_request{std::move(x), [respond](const external_answer& answer) {
                               respond(whole_response_to(answer));
                             }});
 }
@@ -162,21 +159,29 @@ void call_for_front(
   const external_calls_actor& calls, call x, actors::client_identity who,
   const http_responder& respond) {
   if (x.is_whole)
-    x.request.body = whole_request_to_wire(x.request, x.is_encrypted);
-  auto request = service_request_of(
-    std::move(x.request),
-    to_text(byte_size{x.body_bytes_max}) + " (body_max of the route)");
-  request.trace = trace_in(x.trace);
-  request.attachments = std::move(x.attachments);
+    wrap_whole_request(x.request, x.is_encrypted);
+  const auto limit = x.request.is_too_large
+                       ? to_text(byte_size{x.body_bytes_max}) + " (body_max of the route)"
+                       : "";
+  auto made
+    = call_of(std::move(x.request), {std::move(x.service), std::move(x.method)}, limit);
+  auto* what = std::get_if<external_call>(&made);
+  if (what == nullptr || !calls) // It is refused.
+    return answer_with_call(calls, std::move(made), std::move(who), respond);
+  what->request.trace = trace_in(x.trace);
+  what->request.attachments = std::move(x.attachments);
   // A route may list any field, and the client chooses its value.
-  std::erase_if(request.attachments, [](const auto& each) {
+  std::erase_if(what->request.attachments, [](const auto& each) {
     return each.first != client_address_attachment && is_reserved_attachment(each.first);
   });
-  if (x.is_whole)
-    return call_with_whole_request(calls, std::move(request), x, std::move(who), respond);
-  answer_with_call(
-    calls, std::move(request), called_method{std::move(x.service), std::move(x.method)},
-    std::move(who), x.sender, respond);
+  if (x.is_whole) {
+    what->request.idempotent = x.may_repeat;
+    what->who = std::move(who);
+    return call_with_whole_request(calls, std::move(*what), respond);
+  }
+  if (!what->key.empty() && !x.sender.empty()) // Keeps the keys of clients apart.
+    what->key += "\n" + x.sender + what->request.content;
+  answer_with_call(calls, std::move(made), std::move(who), respond);
 }
 
 } // namespace troupe::router::front

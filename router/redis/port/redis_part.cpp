@@ -312,13 +312,7 @@ void call_service(
     return done(error_reply("ERR " + troupe::sentence_of(options.error())));
   caf::anon_send(
     calls, external_request{
-             {.service = std::move(x.service),
-              .method = std::move(x.method),
-              .content = std::move(x.json),
-              .deadline = options->deadline,
-              .attachments = std::move(options->attachments),
-              .who = std::move(x.who),
-              .limits_deadline = true},
+             {.service = std::move(x.service), .request = {.method = std::move(x.method), .content = std::move(x.json), .form = content_form::json, .deadline = options->deadline, .attachments = std::move(options->attachments)}, .who = std::move(x.who), .limits_deadline = true},
              [done](const external_answer& answer) { done(service_reply(answer)); }});
 }
 

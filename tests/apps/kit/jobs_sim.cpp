@@ -140,10 +140,7 @@ public:
       60s,
       troupe::router::external_call{
         .service = service,
-        .method = method,
-        .content = x.SerializeAsString(),
-        .form = troupe::router::content_form::protobuf,
-        .deadline = 30s},
+        .request = {.method = method, .content = x.SerializeAsString(), .deadline = 30s}},
       [&](const troupe::router::external_answer& answer) { result = answer; },
       [](const troupe::error& why) { FAIL(troupe::render(why)); });
     REQUIRE(nodes_.run_until(60s, [&] { return result.has_value(); }));

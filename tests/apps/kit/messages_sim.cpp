@@ -289,10 +289,12 @@ TEST_CASE("messages: a stored call counts once after all nodes were down for hou
   const auto take = [&] {
     return router::external_call{
       .service = "post.Box",
-      .method = "Take",
-      .content
-      = R"({"name": "bob", "from": "ann", "number": )" + std::to_string(++rounds) + "}",
-      .deadline = 5s};
+      .request = {
+        .method = "Take",
+        .content
+        = R"({"name": "bob", "from": "ann", "number": )" + std::to_string(++rounds) + "}",
+        .form = router::content_form::json,
+        .deadline = 5s}};
   };
   for (auto part = 5; part < 10; ++part) {
     cluster.nodes.run_for(3s);

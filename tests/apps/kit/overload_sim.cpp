@@ -101,11 +101,8 @@ struct mill_cluster {
     caf::anon_send(
       nodes.at(number % nodes.size()).find<troupe::router::external_calls_actor>(),
       troupe::router::external_request{
-        {.service = service,
-         .method = method,
-         .content
-         = tick_of("key", static_cast<std::int64_t>(number), work_ms).SerializeAsString(),
-         .form = troupe::router::content_form::protobuf},
+        {.service = service, .request = {.method = method, .content
+         = tick_of("key", static_cast<std::int64_t>(number), work_ms).SerializeAsString()}},
         [&result](const troupe::router::external_answer& x) { result.answer = x; }});
     return result;
   }

@@ -170,11 +170,8 @@ public:
   call(const std::string& service, const std::string& method, const detail::Message& x) {
     const auto order = router::external_call{
       .service = service,
-      .method = method,
-      .content = x.SerializeAsString(),
-      .form = router::content_form::protobuf,
-      .key = std::to_string(++call_count_),
-      .deadline = 10s};
+      .request = {.method = method, .content = x.SerializeAsString(), .deadline = 10s},
+      .key = std::to_string(++call_count_)};
     auto reply = post::Letters{};
     for (auto i = 0; i < 20; ++i, nodes.run_for(100ms))
       if (const auto answer = ask<router::external_answer>(

@@ -40,10 +40,8 @@ struct release_load {
       cluster.nodes.engine().system(), from.find<router::external_calls_actor>(), 60s,
       router::external_call{
         .service = "shop.Seat",
-        .method = "Release",
-        .content = seat_item(name).SerializeAsString(),
-        .form = router::content_form::protobuf,
-        .deadline = 30s},
+        .request
+        = {.method = "Release", .content = seat_item(name).SerializeAsString(), .deadline = 30s}},
       [this, name](const router::external_answer& x) {
         ++ended;
         auto reply = shop::Item{};

@@ -181,10 +181,8 @@ public:
       60s,
       router::external_call{
         .service = service,
-        .method = method,
-        .content = request.SerializeAsString(),
-        .form = router::content_form::protobuf,
-        .attachments = std::move(attached)},
+        .request
+        = {.method = method, .content = request.SerializeAsString(), .attachments = std::move(attached)}},
       [&](const router::external_answer& x) { result = x; },
       [](const error& why) { FAIL(render(why)); });
     REQUIRE(nodes.run_until(60s, [&] { return result.has_value(); }));

@@ -62,12 +62,10 @@ public:
     ++call_count_;
     attempt(
       {.service = std::move(what.service),
-       .method = what.what->name,
-       .content = std::move(what.request),
-       .form = router::content_form::protobuf,
+       .request
+       = {.method = what.what->name, .content = std::move(what.request), .deadline = 10s},
        .key
-       = next_key_.empty() ? std::to_string(call_count_) : std::exchange(next_key_, {}),
-       .deadline = 10s},
+       = next_key_.empty() ? std::to_string(call_count_) : std::exchange(next_key_, {})},
       done);
     return call_count_;
   }

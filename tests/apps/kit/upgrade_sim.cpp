@@ -152,9 +152,7 @@ public:
       nodes.at(through).find<troupe::router::external_calls_actor>(),
       troupe::router::external_request{
         {.service = service,
-         .method = method,
-         .content = request.SerializeAsString(),
-         .form = troupe::router::content_form::protobuf},
+         .request = {.method = method, .content = request.SerializeAsString()}},
         [done](const troupe::router::external_answer& x) {
           auto reply = Item{};
           done(

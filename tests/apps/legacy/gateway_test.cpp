@@ -42,8 +42,8 @@ TEST_CASE(
   system.advance(4min);
   REQUIRE(seen.size() == 2);
   for (const auto& x : seen) {
-    CHECK(x.deadline == call.what.deadline);
-    CHECK(x.attachments == call.what.attachments);
+    CHECK(x.request.deadline == call.what.deadline);
+    CHECK(x.request.attachments == call.what.attachments);
   }
   auto answer = external_answer{};
   answer.content = "added";

@@ -114,10 +114,7 @@ struct node_fixture {
     caf::anon_send(
       subject->locator().get<router::external_calls_actor>(),
       router::external_request{
-        {.service = service,
-         .method = method,
-         .content = "hi",
-         .form = router::content_form::protobuf},
+        {.service = service, .request = {.method = method, .content = "hi"}},
         [this](const router::external_answer& x) { heard.push_back(x); }});
   }
 

@@ -110,7 +110,9 @@ struct external_calls_fixture {
 
 TEST_CASE_FIXTURE(
   external_calls_fixture, "external_calls: a service without a description gets JSON") {
-  const auto answer = call({.service = "old.Shop", .method = "Buy", .content = "{}"});
+  const auto answer = call(
+    {.service = "old.Shop",
+     .request = {.method = "Buy", .content = "{}", .form = content_form::json}});
   CHECK_FALSE(answer.why);
   CHECK(answer.content == "{}");
   CHECK(answer.attempts == 1);
@@ -122,11 +124,17 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   external_calls_fixture, "external_calls: descriptions are fetched every few seconds") {
-  call({.service = "old.Shop", .method = "Buy", .content = "{}"});
-  call({.service = "old.Shop", .method = "Buy", .content = "{}"});
+  call(
+    {.service = "old.Shop",
+     .request = {.method = "Buy", .content = "{}", .form = content_form::json}});
+  call(
+    {.service = "old.Shop",
+     .request = {.method = "Buy", .content = "{}", .form = content_form::json}});
   CHECK(provider.describe_count == 1);
   system.advance(5s);
-  call({.service = "old.Shop", .method = "Buy", .content = "{}"});
+  call(
+    {.service = "old.Shop",
+     .request = {.method = "Buy", .content = "{}", .form = content_form::json}});
   CHECK(provider.describe_count == 2);
 }
 
@@ -134,11 +142,8 @@ TEST_CASE_FIXTURE(
   external_calls_fixture, "external_calls: Protobuf is passed on as it is") {
   call(
     {.service = "old.Shop",
-     .method = "Buy",
-     .content = "\x01\x02",
-     .form = content_form::protobuf,
-     .idempotent = true,
-     .deadline = 7s});
+     .request
+     = {.method = "Buy", .content = "\x01\x02", .idempotent = true, .deadline = 7s}});
   CHECK(provider.describe_count == 0);
   REQUIRE(provider.calls.size() == 1);
   CHECK(provider.calls[0].content == "\x01\x02");
@@ -153,9 +158,7 @@ TEST_CASE_FIXTURE(
   caf::anon_send(
     subject, external_request{
                {.service = "old.Shop",
-                .method = "Buy",
-                .content = {},
-                .form = content_form::protobuf,
+                .request = {.method = "Buy", .content = {}},
                 .ticket = ticket},
                [&](const external_answer& x) { result = x; }});
   system.settle();
@@ -172,7 +175,9 @@ TEST_CASE_FIXTURE(
   external_calls_fixture, "external_calls: only the call itself has the id of a repeat") {
   const auto id = call_id{caller_id{uuid{1, 2}}, 3};
   const auto answer = call(
-    {.service = "old.Shop", .method = "Buy", .content = "{}", .key = "k", .id = id});
+    {.service = "old.Shop",
+     .request = {.method = "Buy", .content = "{}", .form = content_form::json, .id = id},
+     .key = "k"});
   CHECK_FALSE(answer.why);
   CHECK(provider.describe_count == 1);
   REQUIRE(provider.calls.size() == 1);
@@ -181,10 +186,14 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(external_calls_fixture, "external_calls: failures keep their trace") {
   provider.answer = fail(ec::app_failed, "no lamps are left", "sold_out");
-  const auto answer = call({.service = "old.Shop", .method = "Buy", .content = "{}"});
+  const auto answer = call(
+    {.service = "old.Shop",
+     .request = {.method = "Buy", .content = "{}", .form = content_form::json}});
   CHECK(render(answer.why) == "sold_out: no lamps are left");
   CHECK_FALSE(answer.trace.value().nil());
-  const auto wrong = call({.service = "a b", .method = "Buy", .content = "{}"});
+  const auto wrong = call(
+    {.service = "a b",
+     .request = {.method = "Buy", .content = "{}", .form = content_form::json}});
   CHECK(wrong.why == ec::invalid_argument);
 }
 
@@ -193,9 +202,7 @@ TEST_CASE_FIXTURE(
   const auto order = [](std::string key) {
     return external_call{
       .service = "old.Shop",
-      .method = "Buy",
-      .content = "x",
-      .form = content_form::protobuf,
+      .request = {.method = "Buy", .content = "x"},
       .key = std::move(key)};
   };
   call(order("k1"));
@@ -212,11 +219,8 @@ TEST_CASE_FIXTURE(
   const auto order = [](std::string name) {
     return external_call{
       .service = "old.Shop",
-      .method = "Buy",
-      .content = "x",
-      .form = content_form::protobuf,
-      .key = "k",
-      .attachments = {{"caller", "boss"}}, // Clients can claim anything.
+      .request = {.method = "Buy", .content = "x", .attachments = {{"caller", "boss"}}},
+      .key = "k", // Clients can claim anything.
       .who = {.name = std::move(name)}};
   };
   call(order("ann"));
@@ -237,8 +241,7 @@ TEST_CASE_FIXTURE(
   const auto order = [&](std::string service) {
     return external_call{
       .service = std::move(service),
-      .method = "Buy",
-      .content = "{}",
+      .request = {.method = "Buy", .content = "{}", .form = content_form::json},
       .who = {.name = "ann", .rights = rights}};
   };
   CHECK_FALSE(call(order("old.Shop")).why);
@@ -247,11 +250,30 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  external_calls_fixture, "external_calls: all spellings of a name are one service") {
+  const auto rights = actors::rights_list::parse("ann call=old.Shop")->of("ann");
+  for (const auto* name : {"/old.Shop:", "old.Shop", "old.Shop:"})
+    CHECK_FALSE(
+      call({.service = name,
+            .request = {.method = "Buy", .content = "{}", .form = content_form::json},
+            .who = {.name = "ann", .rights = rights}})
+        .why);
+  REQUIRE(provider.calls.size() == 3);
+  CHECK(provider.calls[0].service == "old.Shop");
+  CHECK(provider.describe_count == 1);
+}
+
+TEST_CASE_FIXTURE(
   external_calls_fixture,
   "external_calls: thousands of wrong names do not block others") {
   for (auto i = 0; i < 1'500; ++i)
-    call({.service = "no.Such" + std::to_string(i), .method = "Buy", .content = "{}"});
-  CHECK_FALSE(call({.service = "old.Shop", .method = "Buy", .content = "{}"}).why);
+    call(
+      {.service = "no.Such" + std::to_string(i),
+       .request = {.method = "Buy", .content = "{}", .form = content_form::json}});
+  CHECK_FALSE(
+    call({.service = "old.Shop",
+          .request = {.method = "Buy", .content = "{}", .form = content_form::json}})
+      .why);
 }
 
 } // namespace troupe::router

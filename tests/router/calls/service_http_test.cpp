@@ -3,6 +3,7 @@
 #include <chrono>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 
 #include <doctest/doctest.h>
@@ -12,14 +13,16 @@ namespace {
 
 constexpr auto greet = std::string_view{"/svc/hello.Greeter/Greet"};
 
-service_request post() { return {.method = "POST", .body = R"({"name": "x"})"}; }
-
-external_call call(const service_request& x, std::string_view path = greet) {
-  return std::get<external_call>(call_of(x, method_in(path)));
+http_request post(http_fields fields = {}, std::string_view path = greet) {
+  return {"POST", std::string{path}, {}, std::move(fields), R"({"name": "x"})"};
 }
 
-service_response refusal(const service_request& x, std::string_view path = greet) {
-  const auto result = call_of(x, method_in(path));
+external_call call(const http_request& x) {
+  return std::get<external_call>(call_at_path(x, {}));
+}
+
+service_response refusal(const http_request& x) {
+  const auto result = call_at_path(x, "1 MiB (http.body_max)");
   REQUIRE(std::holds_alternative<service_response>(result));
   return std::get<service_response>(result);
 }
@@ -31,80 +34,84 @@ bool has(const service_response& x, const std::string& text) {
 } // namespace
 
 TEST_CASE("service_http: the path names service and method") {
-  auto request = post();
-  request.idempotency_key = "k1";
-  request.trace = trace_id{uuid{1, 2}};
-  const auto simple = call(request);
+  const auto simple = call(post({{"Idempotency-Key", "k1"}}));
   CHECK(simple.service == "hello.Greeter");
-  CHECK(simple.method == "Greet");
-  CHECK(simple.content == R"({"name": "x"})");
+  CHECK(simple.request.method == "Greet");
+  CHECK(simple.request.content == R"({"name": "x"})");
   CHECK(simple.key == "k1");
-  CHECK(simple.trace == request.trace);
-  CHECK(simple.form == content_form::json);
-  const auto grouped = call(post(), "/svc/shop/hello.Greeter:2/Greet");
+  CHECK(simple.request.form == content_form::json);
+  const auto grouped = call(post({}, "/svc/shop/hello.Greeter:2/Greet"));
   CHECK(grouped.service == "shop/hello.Greeter:2");
-  CHECK(grouped.method == "Greet");
+  CHECK(grouped.request.method == "Greet");
 }
 
-TEST_CASE("service_http: fields give a call its attachments and its deadline") {
-  auto request = post();
-  request.attached_fields = {{"tenant", "acme"}};
-  request.timeout_ms = "4000";
+TEST_CASE(
+  "service_http: fields give a call its attachments, its deadline and its trace") {
+  const auto request = post(
+    {{"Troupe-Attached-Tenant", "acme"},
+     {"Connect-Timeout-Ms", "4000"},
+     {"traceparent", "00-00000000000000010000000000000002-00f067aa0ba902b7-01"}});
   const auto made = call(request);
-  CHECK(made.attachments == attachments{{"tenant", "acme"}});
-  CHECK(made.deadline == duration{std::chrono::seconds{4}});
+  CHECK(made.request.attachments == attachments{{"tenant", "acme"}});
+  CHECK(made.request.deadline == duration{std::chrono::seconds{4}});
   CHECK(made.limits_deadline);
-  request.timeout_ms = "4s";
-  CHECK(has(refusal(request), "Connect-Timeout-Ms must be"));
-  request = post();
-  request.attached_fields = {{"job-run", "1"}};
-  CHECK(refusal(request).status == 400);
-  request.attached_fields = {{"a", "1"}, {"a", "2"}};
-  CHECK(has(refusal(request), "given twice"));
+  CHECK(made.request.trace == trace_id{uuid{1, 2}});
+  CHECK(has(refusal(post({{"Connect-Timeout-Ms", "4s"}})), "Connect-Timeout-Ms must be"));
+  CHECK(refusal(post({{"Troupe-Attached-Job-Run", "1"}})).status == 400);
+  CHECK(has(
+    refusal(post({{"Troupe-Attached-A", "1"}, {"troupe-attached-a", "2"}})),
+    "given twice"));
+}
+
+TEST_CASE("service_http: the client of a route chooses neither attachments nor trace") {
+  const auto request = post(
+    {{"Troupe-Attached-Tenant", "acme"},
+     {"traceparent", "00-00000000000000010000000000000002-00f067aa0ba902b7-01"}});
+  const auto made = std::get<external_call>(call_of(request, {"shop.Cart", "Add"}, {}));
+  CHECK(made.service == "shop.Cart");
+  CHECK(made.request.attachments.empty());
+  CHECK(made.request.trace.value().nil());
 }
 
 TEST_CASE("service_http: a byte order mark is no part of the request") {
   auto request = post();
   request.body.insert(0, "\xef\xbb\xbf");
-  CHECK(call(request).content == post().body);
+  CHECK(call(request).request.content == post().body);
 }
 
 TEST_CASE("service_http: a request without a body has no fields") {
   auto request = post();
   request.body.clear();
-  CHECK(call(request).content == "{}");
+  CHECK(call(request).request.content == "{}");
 }
 
 TEST_CASE("service_http: what cannot be a call is refused with a remedy") {
   for (const auto* path : {"/svc/", "/svc/hello.Greeter", "/svc/hello.Greeter/"}) {
     CAPTURE(path);
-    const auto answer = refusal(post(), path);
+    const auto answer = refusal(post({}, path));
     CHECK(answer.status == 404);
     CHECK(has(answer, "/svc/SERVICE/METHOD"));
   }
-  CHECK(refusal(post(), "/svc/hello.Greeter/\xff").status == 404);
+  CHECK(refusal(post({}, "/svc/hello.Greeter/\xff")).status == 404);
   auto request = post();
   request.method = "GET";
   CHECK(refusal(request).status == 405);
   CHECK(refusal(request).allow == "POST");
   request = post();
-  request.body_limit = "1 MiB (http.body_max)";
+  request.is_too_large = true;
   CHECK(refusal(request).status == 413);
   CHECK(has(refusal(request), "1 MiB (http.body_max)"));
-  request = post();
-  request.idempotency_key = std::string(256, 'k');
-  CHECK(refusal(request).status == 400);
+  CHECK(refusal(post({{"Idempotency-Key", std::string(256, 'k')}})).status == 400);
 }
 
 TEST_CASE("service_http: pages of other sites may not call services") {
-  auto request = post();
-  request.host = "127.0.0.1:8400";
-  request.origin = "http://127.0.0.1:8400";
-  CHECK(call(request).method == "Greet");
+  const auto from = [](const std::string& origin) {
+    return post({{"Host", "127.0.0.1:8400"}, {"Origin", origin}});
+  };
+  CHECK(call(from("http://127.0.0.1:8400")).request.method == "Greet");
   for (const auto* origin : {"https://example.org", "null", "http://127.0.0.1:84000"}) {
     CAPTURE(origin);
-    request.origin = origin;
-    CHECK(refusal(request).status == 403);
+    CHECK(refusal(from(origin)).status == 403);
   }
 }
 

@@ -135,11 +135,8 @@ struct pad_cluster {
     ++begun;
     attempt(
       {.service = "notes.Pad",
-       .method = method,
-       .content = note(name),
-       .form = content_form::protobuf,
-       .key = has_keys ? std::to_string(begun) : "",
-       .deadline = 5s},
+       .request = {.method = method, .content = note(name), .deadline = 5s},
+       .key = has_keys ? std::to_string(begun) : ""},
       [this, done](int count) {
         ++ended;
         done(count);
