@@ -117,6 +117,7 @@ public:
   void cancel(const call_id& x) override;
   void credit(const call_id& stream, std::uint64_t consumed) override;
   void report_progress(const call_id& x, const std::string& metadata) override;
+  void report_overload(const error& why) override { entrance_->shed(why); }
   void after(duration delay, std::function<void()> what) override;
   void post(std::function<void()> what) override;
   [[nodiscard]] time_point now() const override { return context().clock->now(); }

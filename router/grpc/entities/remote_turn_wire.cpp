@@ -122,7 +122,7 @@ public:
     if (owner_.expired())
       return nullptr;
     if (is_outdated()) {
-      refuse(fail(ec::busy, "its state is outdated"));
+      later([](remote_turn& self) { self.proceed(); });
       return nullptr;
     }
     const auto& in = turn_.in;
@@ -172,7 +172,11 @@ public:
   }
 
   void refuse(const error& why) override {
-    later([why](remote_turn& self) { self.take_status(why); });
+    later([why](remote_turn& self) {
+      if (why == ec::busy)
+        self.with_.runtime.report_overload(why);
+      self.take_status(why);
+    });
   }
 
 private:

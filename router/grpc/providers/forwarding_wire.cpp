@@ -207,6 +207,8 @@ private:
   }
 
   void refuse(call_place place, const error& why) {
+    if (why == ec::busy)
+      runtime_.report_overload(why);
     running_.extract(place).mapped().to(why, {outcome::not_executed});
   }
 
