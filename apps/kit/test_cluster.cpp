@@ -53,7 +53,14 @@ public:
       if (const auto calls = node_.calls())
         caf::anon_send(calls, std::move(message));
     };
-    auto outgoing = router::external_call{.service = std::move(what.service), .request = {.method = what.what->name, .content = std::move(what.request), .idempotent = what.what->idempotent, .deadline = what.deadline, .attachments = std::move(what.attachments)}, .ticket = ticket};
+    auto asked = router::call_request{
+      .method = what.what->name,
+      .content = std::move(what.request),
+      .idempotent = what.what->idempotent,
+      .deadline = what.deadline,
+      .attachments = std::move(what.attachments)};
+    auto outgoing = router::external_call{
+      .service = std::move(what.service), .request = std::move(asked), .ticket = ticket};
     outgoing.request.each = std::make_shared<const std::function<void(std::string)>>(
       [this, life, number](std::string x) {
         if (lives(life))

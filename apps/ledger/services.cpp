@@ -222,12 +222,15 @@ private:
       else
         to.deliver(apps::to_failure(answer.why));
     };
+    auto asked = router::call_request{
+      .method = x.is_idempotent() ? "Note" : "Enter",
+      .content = x.SerializeAsString(),
+      .deadline = desk_deadline};
     caf::anon_send(
       with_.part->get<router::external_calls_actor>(),
       router::external_request{
         {.service = v1::Book::methods().service,
-         .request
-         = {.method = x.is_idempotent() ? "Note" : "Enter", .content = x.SerializeAsString(), .deadline = desk_deadline},
+         .request = std::move(asked),
          .key = std::to_string(x.id())},
         answered});
     const auto got = co_await outcome_of(std::move(place));

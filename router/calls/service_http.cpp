@@ -101,10 +101,13 @@ checked_call(http_request& x, called_method what, const http_fields& attached) {
     return response_to(fail(
       ec::not_found, "a service or method has no such name; use letters and digits"));
   x.body.erase(0, x.body.size() - without_byte_order_mark(x.body).size());
+  auto asked = call_request{
+    .method = std::move(what.method),
+    .content = x.body.empty() ? "{}" : std::move(x.body),
+    .form = content_form::json};
   auto result = external_call{
     .service = std::move(what.service),
-    .request
-    = {.method = std::move(what.method), .content = x.body.empty() ? "{}" : std::move(x.body), .form = content_form::json},
+    .request = std::move(asked),
     .key = x.field(idempotency_key_field)};
   if (const auto wrong = take_attachments(attached, result.request.attachments))
     return response_to(wrong);

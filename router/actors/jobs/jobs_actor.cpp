@@ -349,10 +349,16 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
 void jobs_state::ask_service(
   const shard_jobs::request& x, const std::function<void(const error&)>& done) {
   const auto limit = x.spec->timeout;
+  auto asked = router::call_request{
+    .method = x.spec->method,
+    .content = x.spec->content,
+    .form
+    = x.spec->is_protobuf ? router::content_form::protobuf : router::content_form::json,
+    .deadline = limit,
+    .attachments = run_attachment(x.name, x.run)};
   auto call = router::external_call{
     .service = x.spec->service,
-    .request
-    = {.method = x.spec->method, .content = x.spec->content, .form = x.spec->is_protobuf ? router::content_form::protobuf : router::content_form::json, .deadline = limit, .attachments = run_attachment(x.name, x.run)},
+    .request = std::move(asked),
     .key = "job " + run_id(x.name, x.run.due, x.run.attempt)};
   router::mark_sender(
     call.request.attachments,

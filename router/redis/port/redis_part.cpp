@@ -310,9 +310,18 @@ void call_service(
   auto options = parse_call_options(x.options);
   if (!options)
     return done(error_reply("ERR " + troupe::sentence_of(options.error())));
+  auto asked = call_request{
+    .method = std::move(x.method),
+    .content = std::move(x.json),
+    .form = content_form::json,
+    .deadline = options->deadline,
+    .attachments = std::move(options->attachments)};
   caf::anon_send(
     calls, external_request{
-             {.service = std::move(x.service), .request = {.method = std::move(x.method), .content = std::move(x.json), .form = content_form::json, .deadline = options->deadline, .attachments = std::move(options->attachments)}, .who = std::move(x.who), .limits_deadline = true},
+             {.service = std::move(x.service),
+              .request = std::move(asked),
+              .who = std::move(x.who),
+              .limits_deadline = true},
              [done](const external_answer& answer) { done(service_reply(answer)); }});
 }
 

@@ -36,12 +36,13 @@ struct release_load {
   }
 
   void call(lab::machine& from, const std::string& name) {
+    auto asked = router::call_request{
+      .method = "Release",
+      .content = seat_item(name).SerializeAsString(),
+      .deadline = 30s};
     lab::ask<router::external_answer>(
       cluster.nodes.engine().system(), from.find<router::external_calls_actor>(), 60s,
-      router::external_call{
-        .service = "shop.Seat",
-        .request
-        = {.method = "Release", .content = seat_item(name).SerializeAsString(), .deadline = 30s}},
+      router::external_call{.service = "shop.Seat", .request = std::move(asked)},
       [this, name](const router::external_answer& x) {
         ++ended;
         auto reply = shop::Item{};

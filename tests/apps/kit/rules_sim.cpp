@@ -176,13 +176,13 @@ public:
     auto request = shop::Item{};
     request.set_name(key);
     auto result = std::optional<router::external_answer>{};
+    auto asked = router::call_request{
+      .method = method,
+      .content = request.SerializeAsString(),
+      .attachments = std::move(attached)};
     lab::ask<router::external_answer>(
       nodes.engine().system(), nodes.at(through).find<router::external_calls_actor>(),
-      60s,
-      router::external_call{
-        .service = service,
-        .request
-        = {.method = method, .content = request.SerializeAsString(), .attachments = std::move(attached)}},
+      60s, router::external_call{.service = service, .request = std::move(asked)},
       [&](const router::external_answer& x) { result = x; },
       [](const error& why) { FAIL(render(why)); });
     REQUIRE(nodes.run_until(60s, [&] { return result.has_value(); }));
