@@ -1,8 +1,11 @@
 #include "storage/replica/row_index.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/bytes.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <new>
 #include <string>
 #include <utility>
@@ -36,6 +39,30 @@ constexpr auto collected_bytes_min = std::size_t{4} << 10;
 constexpr auto relaxed = std::memory_order_relaxed;
 
 std::size_t cell_after(std::size_t x) { return (x + 1) % cell_count; }
+
+std::uint64_t space_number(slot_space in) {
+  return std::uint64_t{in.slot.value()} << 8U | static_cast<unsigned>(in.space);
+}
+
+using key_ends = std::pair<std::uint64_t, std::uint64_t>;
+
+/// Returns the first and the last eight bytes, which may overlap.
+[[gnu::always_inline]] inline key_ends ends_of(std::string_view key) {
+  auto result = key_ends{};
+  auto& [first, last] = result;
+  if (key.size() < sizeof(last))
+    return {0, load_little_endian(key)};
+  std::memcpy(&first, key.data(), sizeof(first));
+  std::memcpy(&last, &key[key.size() - sizeof(last)], sizeof(last));
+  return result;
+}
+
+/// Most keys of families are so short that they need no call of `memcmp`.
+[[gnu::always_inline]] inline bool is_same_key(std::string_view a, std::string_view b) {
+  const auto ends_decide
+    = a.size() >= sizeof(std::uint64_t) && a.size() <= sizeof(key_ends);
+  return a.size() == b.size() && (ends_decide ? ends_of(a) == ends_of(b) : a == b);
+}
 
 std::size_t cost_of(const row_block& x) {
   return x.size_bytes() + row_index::row_overhead_bytes;
@@ -157,9 +184,8 @@ row_index::~row_index() {
 
 // Many slots have rows with the same key, such as the first field of their first hash.
 std::uint32_t row_index::hash_of(slot_space in, std::string_view key) const {
-  const auto place
-    = std::uint64_t{in.slot.value()} << 8U | static_cast<unsigned>(in.space);
-  return static_cast<std::uint32_t>(sip_hash_1_3({seed_[0], seed_[1] ^ place}, key));
+  return static_cast<std::uint32_t>(
+    sip_hash_1_3({seed_[0], seed_[1] ^ space_number(in)}, key));
 }
 
 row_index::segment& row_index::segment_of(std::uint32_t hash) const {
@@ -171,7 +197,7 @@ const row_block*
 row_index::find(std::uint32_t hash, slot_space in, std::string_view key) const {
   const row_block* result = nullptr;
   static_cast<void>(segment_of(hash).search(hash, [&](cell& x, const row_block& block) {
-    if (block.in() != in || block.key() != key)
+    if (block.in() != in || !is_same_key(block.key(), key))
       return false;
     if (!x.is_used.load(relaxed)) // A write would take the line from the other cores.
       x.is_used.store(true, relaxed);
@@ -232,12 +258,66 @@ std::size_t row_index::longest_search() const {
   return result;
 }
 
+// -- repeated reads
+
+// Fibonacci hashing (Knuth, volume 3, section 6.4).
+inline std::size_t
+row_index::recent_rows::place_for(slot_space in, std::string_view key) {
+  constexpr auto golden_ratio = std::uint64_t{0x9e37'79b9'7f4a'7c15};
+  const auto [first, last] = ends_of(key);
+  const auto mixed = (std::rotl(first, 32) ^ last) + space_number(in);
+  return mixed * golden_ratio >> (64U - place_bits);
+}
+
+[[gnu::always_inline]] inline const row_index::recent_rows::entry*
+row_index::recent_rows::find(slot_space in, std::string_view key) const {
+  if (is_empty_)
+    return nullptr;
+  const auto place = place_for(in, key);
+  const auto& x = entries_[place];
+  return is_valid_[place] && x.block->in() == in && is_same_key(x.block->key(), key)
+           ? &x
+           : nullptr;
+}
+
+void row_index::recent_rows::add(const entry& x) {
+  const auto place = place_for(x.block->in(), x.block->key());
+  entries_[place] = x;
+  is_valid_[place] = true;
+  is_empty_ = false;
+}
+
+void row_index::recent_rows::remove(const row_block& x) {
+  if (!is_empty_)
+    is_valid_[place_for(x.in(), x.key())] = false;
+}
+
+void row_index::recent_rows::clear() {
+  if (!std::exchange(is_empty_, true))
+    is_valid_.reset();
+}
+
+const row_block* row_index::find_again(slot_space in, std::string_view key) {
+  if (const auto* known = recent_.find(in, key))
+    return known->block;
+  const auto hash = hash_of(in, key);
+  const auto* result = find(hash, in, key);
+  if (result != nullptr)
+    recent_.add({result, hash});
+  return result;
+}
+
+std::uint32_t row_index::hash_again(slot_space in, std::string_view key) const {
+  const auto* known = recent_.find(in, key);
+  return known != nullptr ? known->hash : hash_of(in, key);
+}
+
 // -- growing
 
 const row_block& row_index::put(std::uint32_t hash, row_block::pointer x) {
   auto& home = segment_of(hash);
   auto& place = home.place_for(hash, [&](const cell&, const row_block& other) {
-    return other.in() == x->in() && other.key() == x->key();
+    return other.in() == x->in() && is_same_key(other.key(), x->key());
   });
   auto* old = place.load();
   auto& result = *x;
@@ -359,11 +439,13 @@ void row_index::sweep_group(sweep& x) {
 }
 
 void row_index::retire(row_block* x) {
+  recent_.remove(*x);
   bytes_ -= cost_of(*x);
   retired_.add(row_block::pointer{x}, x->size_bytes());
 }
 
 void row_index::collect() {
+  recent_.clear(); // Only a `find` tells the next `shrink` that a row is in use.
   if (retired_.bytes() >= collected_bytes_min)
     retired_.collect();
 }

@@ -16,6 +16,7 @@
 
 #include <array>
 #include <atomic>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -119,6 +120,11 @@ public:
 
   // -- for the owner. Blocks that leave the table stay valid until `collect`.
 
+  /// Like `find` and `hash_of`, but several times cheaper for most rows that `find_again` has
+  /// returned since the last `collect`. A write uses each of its rows four to six times.
+  [[nodiscard]] const row_block* find_again(slot_space in, std::string_view key);
+  [[nodiscard]] std::uint32_t hash_again(slot_space in, std::string_view key) const;
+
   /// Adds a row, or replaces its block.
   const row_block& put(std::uint32_t hash, row_block::pointer x);
 
@@ -148,6 +154,28 @@ private:
   struct directory;
   struct sweep;
 
+  /// A direct-mapped cache. Its hash has no secret, because a collision only costs a `find`.
+  class recent_rows {
+  public:
+    struct entry {
+      const row_block* block = nullptr;
+      std::uint32_t hash = 0; ///< The result of `hash_of`.
+    };
+
+    [[nodiscard]] const entry* find(slot_space in, std::string_view key) const;
+    void add(const entry& x);
+    void remove(const row_block& x);
+    void clear();
+
+  private:
+    static constexpr auto place_bits = 9U;
+    [[nodiscard]] static std::size_t place_for(slot_space in, std::string_view key);
+
+    bool is_empty_ = true;
+    std::bitset<1U << place_bits> is_valid_;
+    std::array<entry, 1U << place_bits> entries_{};
+  };
+
   [[nodiscard]] segment& segment_of(std::uint32_t hash) const;
   void split(segment& full, std::uint32_t hash);
   void double_directory();
@@ -165,6 +193,7 @@ private:
   std::size_t hand_segment_ = 0; // Where `shrink` goes on.
   std::size_t hand_group_ = 0;
   retired_memory retired_;
+  recent_rows recent_;
 };
 
 } // namespace troupe::storage

@@ -78,12 +78,12 @@ void row_table::add(
 void row_table::add(slot_space in, const effect_view& x, lsn at) {
   if (is_last_family(in, x.key))
     without_families_.reset(in.slot.value());
-  const auto hash = index_->hash_of(in, x.key);
+  const auto hash = index_->hash_again(in, x.key);
   auto value = std::optional<row_ref>{};
   if (x.has_value)
     value = row_ref{x.type, x.version, x.expire_at_ms, x.bytes};
   if (x.patch) {
-    const auto* found = index_->find(hash, in, x.key);
+    const auto* found = index_->find_again(in, x.key);
     const auto old = found != nullptr ? found->value() : std::nullopt;
     TROUPE_ASSERT(value && old && patch_fits(x, old->version, old->bytes));
     index_->put(
@@ -115,9 +115,9 @@ void row_table::mark_family(slot_space in, std::string_view key) {
   if (id.empty())
     return;
   const auto marks = slot_space{in.slot, family_marks};
-  if (const auto hash = index_->hash_of(marks, id);
-      index_->find(hash, marks, id) == nullptr)
-    index_->put(hash, row_block::make(marks, id, stored_, std::nullopt));
+  if (index_->find_again(marks, id) == nullptr)
+    index_->put(
+      index_->hash_of(marks, id), row_block::make(marks, id, stored_, std::nullopt));
 }
 
 void row_table::stored(lsn last) {
@@ -150,11 +150,11 @@ bool row_table::is_congested() const {
 const row_block* row_table::find(slot_space in, std::string_view key) const {
   if (is_last_family(in, key) && without_families_.test(in.slot.value()))
     return absent_.get();
-  const auto* found = index_->find(in, key);
+  const auto* found = index_->find_again(in, key);
   const auto family = family_with(in, key);
   if (family.empty())
     return found;
-  const auto* mark = index_->find({in.slot, family_marks}, family);
+  const auto* mark = index_->find_again({in.slot, family_marks}, family);
   if (
     found != nullptr
     && (mark != nullptr ? found->at() >= mark->at() : found->at() > stored_))

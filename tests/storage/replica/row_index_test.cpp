@@ -76,6 +76,55 @@ TEST_CASE("row_index: gives up if the store lacks all rows, and keeps them") {
   CHECK(index.bytes() == 0);
 }
 
+TEST_CASE("row_index: a repeated read has the result of a first one") {
+  auto index = row_index{{1, 2}};
+  auto random = random_source{1};
+  auto wrong_count = 0;
+  for (auto at = std::uint64_t{1}; at <= 30'000; ++at) {
+    // These keys differ only in their middle, so they share their place in the cache.
+    const auto number = std::to_string(random.below(10));
+    const auto key = random.chance(0.5) ? number : "in front" + number + "the back";
+    const auto in = slot_space{
+      slot_of_number(random.below(8)), random.chance(0.5) ? space::keys : space::app};
+    if (random.chance(0.3))
+      index.put(index.hash_of(in, key), row_block::make(in, key, lsn{at}, std::nullopt));
+    else if (random.chance(0.01))
+      index.drop({in.slot, in.slot});
+    else if (random.chance(0.01))
+      static_cast<void>(index.shrink(index.bytes() / 2, lsn{at}));
+    else if (random.chance(0.01))
+      index.collect();
+    wrong_count += index.hash_again(in, key) != index.hash_of(in, key) ? 1 : 0;
+    wrong_count += index.find_again(in, key) != index.find(in, key) ? 1 : 0;
+  }
+  CHECK(wrong_count == 0);
+}
+
+TEST_CASE(
+  "row_index: tells the rows of one key in all slots apart when it reads them again") {
+  auto index = row_index{{1, 2}};
+  auto wrong_count = 0;
+  for (auto i = std::uint16_t{0}; i < 2'000; ++i) {
+    const auto in = slot{i};
+    const auto& added
+      = index.put(index.hash_of(in, "k"), row_block::make(in, "k", lsn{1}, std::nullopt));
+    wrong_count += index.find_again(in, "k") != &added ? 1 : 0;
+  }
+  CHECK(wrong_count == 0);
+}
+
+TEST_CASE("row_index: keeps a row that is read again and again") {
+  auto index = row_index{{1, 2}};
+  put_numbered(index, 0, 1);
+  const auto bytes_max = 20 * index.bytes();
+  for (auto i = std::uint64_t{1}; i < 1'000; ++i) {
+    REQUIRE(index.find_again(slot_of_number(0), "0") != nullptr);
+    put_numbered(index, i, 1);
+    REQUIRE(index.shrink(bytes_max, lsn{1}));
+    index.collect();
+  }
+}
+
 /// What the threads of the next test share.
 struct shared_index {
   static constexpr auto key_count = std::uint64_t{5'000};
