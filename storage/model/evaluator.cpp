@@ -10,7 +10,7 @@ namespace troupe::storage {
 namespace {
 
 struct holds {
-  const std::optional<row>& found;
+  const std::optional<row_ref>& found;
 
   bool operator()(const is_absent&) const { return !found; }
   bool operator()(const has_version& x) const {
@@ -56,16 +56,44 @@ void add_owner(
     to.push_back({key, std::move(found)});
 }
 
+bool are_met(const std::vector<precondition>& all, slot in, const row_view& rows) {
+  return std::ranges::all_of(all, [&](const precondition& x) {
+    auto copies = row_copies{};
+    return std::visit(holds{rows.read({in, x.space}, x.key, copies)}, x.what);
+  });
+}
+
+effect patched_copy(const effect& x, const row_patch& patch) {
+  auto value = ref_to(*x.value);
+  value.bytes = changed_part(value.bytes, patch);
+  return {x.key, value.copy(), x.space, patch};
+}
+
 } // namespace
 
 evaluation evaluate(const conditional_write& what, slot in, const row_view& rows) {
-  auto met = std::ranges::all_of(what.when, [&](const precondition& x) {
-    auto found = rows.get({in, x.space}, x.key);
-    return std::visit(holds{found}, x.what);
-  });
-  if (!met)
+  if (!are_met(what.when, in, rows))
     return {{}, what.refusal};
   auto result = evaluation{what.effects, what.reply, revised_by(what)};
+  if (what.owner)
+    add_owner(*what.owner, in, rows, result.effects);
+  return result;
+}
+
+evaluation
+evaluate_to_patches(const conditional_write& what, slot in, const row_view& rows) {
+  if (!are_met(what.when, in, rows))
+    return {{}, what.refusal};
+  auto result = evaluation{{}, what.reply, revised_by(what)};
+  result.effects.reserve(what.effects.size());
+  for (std::uint32_t i = 0; i < what.effects.size(); ++i) {
+    const auto& x = what.effects[i];
+    const auto is_tried = x.space != space::fields && std::erase(result.revised, i) > 0;
+    if (const auto patch = is_tried ? patch_for(x, in, rows) : std::nullopt)
+      result.effects.push_back(patched_copy(x, *patch));
+    else
+      result.effects.push_back(x);
+  }
   if (what.owner)
     add_owner(*what.owner, in, rows, result.effects);
   return result;

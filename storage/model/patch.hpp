@@ -12,6 +12,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace troupe::storage {
@@ -23,6 +24,22 @@ inline constexpr std::size_t patch_keeps_min = 32;
 /// that is clearly shorter. Reads no other rows. `in` is their hash slot.
 /// @pre `rows` are unchanged since the evaluation, and the shard's format allows patches.
 void make_patches(evaluation& done, slot in, const row_view& rows);
+
+/// Like `evaluate`, but makes patches at once, so that the bytes which stay are never copied. Only
+/// the effects on families (`space::fields`) are left whole, and in `revised`.
+/// @pre the shard's format allows patches.
+[[nodiscard]] evaluation
+evaluate_to_patches(const conditional_write& what, slot in, const row_view& rows);
+
+/// Compares an effect with its row. Returns none unless a patch is clearly shorter.
+[[nodiscard]] std::optional<row_patch>
+patch_for(const effect& x, slot in, const row_view& rows);
+
+/// Returns the bytes of a whole new value that its patch must hold.
+[[nodiscard]] inline std::string_view
+changed_part(std::string_view whole, const row_patch& x) {
+  return whole.substr(x.front, whole.size() - x.kept());
+}
 
 /// Whether the patch was made for the row with this version and these bytes.
 /// @pre `x.patch`

@@ -91,8 +91,12 @@ void wait_for(turn& t, const write_request& request, lsn seq) {
 
 evaluation
 evaluate_now(const turn& t, const write_request& request, const row_view& rows) {
-  if (const auto* plain = std::get_if<conditional_write>(&request.what))
-    return evaluate(*plain, request.in, rows);
+  if (const auto* plain = std::get_if<conditional_write>(&request.what)) {
+    // While a disk is short of space, `execute` must judge whole rows.
+    if (t.s.config().format < patches_format || is_any_disk_short(t))
+      return evaluate(*plain, request.in, rows);
+    return evaluate_to_patches(*plain, request.in, rows);
+  }
   TROUPE_ASSERT(t.s.commands != nullptr);
   return t.s.commands->evaluate_at_level(
     t.s.config().format, std::get<command>(request.what), request.in, rows,

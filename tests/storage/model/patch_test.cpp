@@ -23,11 +23,19 @@ struct patched_store {
     REQUIRE(!store.apply({{make_write(1, 1, "k", bytes)}, {}}));
   }
 
+  /// Both ways to patches must have the same result.
+  [[nodiscard]] evaluation patched(const conditional_write& write) const {
+    auto result = evaluate(write, in, store);
+    make_patches(result, in, store);
+    auto direct = evaluate_to_patches(write, in, store);
+    make_patches(direct, in, store);
+    CHECK(direct.effects == result.effects);
+    CHECK(direct.reply == result.reply);
+    return result;
+  }
+
   [[nodiscard]] effect logged(const row& next) const {
-    auto done = evaluate(
-      conditional_write{{{"k", has_version{1}}}, {{"k", next}}, "", ""}, in, store);
-    make_patches(done, in, store);
-    return done.effects.at(0);
+    return patched({{{"k", has_version{1}}}, {{"k", next}}, "", ""}).effects.at(0);
   }
 
   [[nodiscard]] record_ptr record_with(const effect& x, std::uint64_t at = 2) const {
@@ -82,10 +90,43 @@ TEST_CASE_FIXTURE(patched_store, "patch: a row that differs mostly is logged who
 TEST_CASE_FIXTURE(patched_store, "patch: a row that a write changes twice gets none") {
   const auto effects = std::vector<effect>{
     {"k", std::nullopt}, {"k", row{1, 2, 0, std::string(1'000, 'v')}}};
-  auto done
-    = evaluate(conditional_write{{{"k", has_version{1}}}, effects, "", ""}, in, store);
-  make_patches(done, in, store);
-  CHECK(done.effects == effects);
+  CHECK(patched({{{"k", has_version{1}}}, effects, "", ""}).effects == effects);
+}
+
+TEST_CASE("patch: it holds only the byte that differs, wherever that is") {
+  const auto old = std::string(2'200, 'v');
+  const auto shard = patched_store{old};
+  for (auto at = std::uint32_t{0}; at < old.size(); ++at) {
+    auto next = old;
+    next[at] = 'w';
+    const auto change = shard.logged({1, 2, 0, next});
+    REQUIRE(change.patch == row_patch{1, at, 2'199 - at});
+    REQUIRE(change.value->bytes == "w");
+  }
+}
+
+TEST_CASE_FIXTURE(
+  patched_store, "patch: a write whose precondition fails changes nothing") {
+  const auto change = effect{"k", row{1, 2, 0, std::string(1'000, 'v')}};
+  const auto done = patched({{{"k", has_version{5}}}, {change}, "done", "refused"});
+  CHECK(done.effects.empty());
+  CHECK(done.reply == "refused");
+}
+
+TEST_CASE_FIXTURE(
+  patched_store, "patch: only the row of a family is left to the master") {
+  const auto value = row{0, 2, 0, std::string(1'000, 'v')};
+  const auto member = effect{"familyid1", value, space::fields};
+  REQUIRE(!store.apply({{record_with(member)}, {}}));
+  const auto done = evaluate_to_patches(
+    {{{"k", has_version{1}}, {member.key, has_version{2}, space::fields}},
+     {{"k", value}, member},
+     "",
+     ""},
+    in, store);
+  CHECK(done.effects.at(0).patch);
+  CHECK(done.effects.at(1) == member);
+  CHECK(done.revised == std::vector<std::uint32_t>{1});
 }
 
 TEST_CASE_FIXTURE(patched_store, "patch: a row whose family the write ends gets none") {
@@ -127,9 +168,9 @@ TEST_CASE_FIXTURE(patched_store, "patch: one in the outbox or in a move is damag
 TEST_CASE_FIXTURE(patched_store, "conditional_write: it writes the owner that it names") {
   auto write = conditional_write{{}, {{"familyid1", row{}, space::fields}}, "", ""};
   write.owner = "k";
-  CHECK(evaluate(write, in, store).effects.at(1) == effect{"k", store.get(in, "k")});
+  CHECK(patched(write).effects.at(1) == effect{"k", store.get(in, "k")});
   write.owner = "none";
-  CHECK(evaluate(write, in, store).effects == write.effects);
+  CHECK(patched(write).effects == write.effects);
 }
 
 } // namespace troupe::storage::test
