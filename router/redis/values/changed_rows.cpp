@@ -1,10 +1,10 @@
 #include "router/redis/values/changed_rows.hpp"
 
 #include "actors/base/containers.hpp"
+#include "router/redis/values/packed_bytes.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 
-#include <cstring>
 #include <utility>
 
 namespace troupe::router::redis {
@@ -42,11 +42,7 @@ void restore_changes(Log& log, Changes& changes) {
 } // namespace
 
 bool changed_rows::key_order::operator()(std::string_view a, std::string_view b) const {
-  constexpr auto size = storage::family_id_bytes; // A constant, so `memcmp` is inlined.
-  if (a.size() >= size && b.size() >= size)
-    if (const auto order = std::memcmp(a.data(), b.data(), size); order != 0)
-      return order < 0;
-  return a < b;
+  return compare_keys(a, b) < 0;
 }
 
 void changed_rows::look_at_time(duration ahead) const {

@@ -201,7 +201,7 @@ std::string_view counted_tree::whole(const tree_text& x) const {
 
 int counted_tree::compare(const tree_text& x, std::string_view key) const {
   if (x.row == 0)
-    return x.start.compare(key);
+    return compare_keys(x.start, key);
   if (const auto order = x.start.compare(key.substr(0, x.start.size())); order != 0)
     return order;
   return key.size() == x.start.size() ? 1 : whole(x).compare(key);

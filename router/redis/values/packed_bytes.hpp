@@ -3,8 +3,10 @@
 
 #include "actors/base/bytes.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -25,6 +27,27 @@ inline void put_packed_text(std::string& out, std::string_view text) {
 /// Appends 8 bytes, the highest first, so that keys have the order of their numbers.
 inline void put_ordered(std::string& out, std::uint64_t x) {
   append_big_endian(out, x, 8);
+}
+
+/// Like `a.compare(b)`. Most keys differ so early that a call of `memcmp` would cost more.
+[[nodiscard, gnu::always_inline]] inline int
+compare_keys(std::string_view a, std::string_view b) {
+  constexpr auto word_bytes = std::size_t{8}; // A constant, so `memcmp` is inlined.
+  const auto common = std::min(a.size(), b.size());
+  if (common < word_bytes) {
+    for (auto i = std::size_t{0}; i < common; ++i)
+      if (a[i] != b[i])
+        return std::char_traits<char>::lt(a[i], b[i]) ? -1 : 1;
+  } else {
+    const auto last = common - word_bytes; // It may overlap the word before it.
+    auto at = std::size_t{0};
+    while (at < last && std::memcmp(&a[at], &b[at], word_bytes) == 0)
+      at += word_bytes;
+    at = std::min(at, last);
+    if (const auto order = std::memcmp(&a[at], &b[at], word_bytes); order != 0)
+      return order;
+  }
+  return a.size() < b.size() ? -1 : a.size() > b.size() ? 1 : 0;
 }
 
 /// Turns the hash of an element into its position in a scan. With the bits in this order, a bucket

@@ -157,8 +157,9 @@ std::string_view slot_database::row_of(std::string_view key) {
 std::string_view slot_database::row_to_change(std::string_view key) {
   const auto result = row_of(key);
   const auto found = rows_->find(result);
-  if (!unlisted_.contains(key))
-    unlisted_.emplace(key, listing_of(found));
+  if (const auto next = unlisted_.lower_bound(key);
+      next == unlisted_.end() || next->first != key)
+    unlisted_.emplace_hint(next, key, listing_of(found));
   has_changed_ = true;
   return result;
 }

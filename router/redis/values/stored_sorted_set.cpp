@@ -114,7 +114,7 @@ std::optional<double> score_index::find(std::string_view member) const {
   return found ? std::optional{found->score()} : std::nullopt;
 }
 
-void score_index::put(std::string_view member, double score) {
+void score_index::put(std::string_view member, double score, bool is_new) {
   const auto hash = hash_of(member);
   auto key = key_of(score_bucket_mark, bucket_of(hash));
   const auto old = read_row(key);
@@ -122,7 +122,7 @@ void score_index::put(std::string_view member, double score) {
   bucket.reserve(
     old.size() + 2 * record_head_bytes + std::min(member.size(), member_bytes_in_bucket));
   bucket += old;
-  if (const auto found = find_in(old, hash, member))
+  if (const auto found = is_new ? std::nullopt : find_in(old, hash, member))
     store_u64(
       reinterpret_cast<std::byte*>(bucket.data()) + found->offset_in(old)
         + record_score_at,
@@ -406,7 +406,7 @@ void stored_sorted_set::put(
     order_.erase(scored_key(*old_score, member));
   order_.put(scored_key(score, member), {});
   if (scores_.exists()) {
-    scores_.put(member, score);
+    scores_.put(member, score, !old_score);
     scores_.fit(size());
   } else if (family_.exists()) {
     scores_.create(copy({0, size()}));

@@ -62,8 +62,8 @@ public:
 
   [[nodiscard]] std::optional<double> find(std::string_view member) const;
 
-  /// Adds the member, or changes its score.
-  void put(std::string_view member, double score);
+  /// Adds the member, or changes its score. `is_new` says that `find` has not found it.
+  void put(std::string_view member, double score, bool is_new);
   void remove(std::string_view member);
 
   /// Splits or merges buckets until they suit that many members. Call it when that number changes.

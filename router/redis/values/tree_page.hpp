@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace troupe::router::redis {
 
@@ -54,6 +55,7 @@ inline void put_tree_child(std::string& out, const tree_child& x) {
 }
 
 /// A cursor at byte offset `at`. `number` (a varint), `text` and `child` each read and advance.
+/// They are always inlined, so that a loop over a page keeps the cursor in a register.
 class tree_page_reader {
 public:
   explicit tree_page_reader(std::string_view page, std::size_t at = 0)
@@ -62,13 +64,15 @@ public:
   [[nodiscard]] bool at_end() const { return at_ >= page_.size(); }
   [[nodiscard]] std::size_t at() const { return at_; }
 
-  std::uint64_t number() {
+  [[gnu::always_inline]] std::uint64_t number() {
     if (!at_end() && static_cast<std::uint8_t>(page_[at_]) < 0x80)
       return static_cast<std::uint8_t>(page_[at_++]);
-    return long_number();
+    const auto [result, end] = long_number(page_, at_);
+    at_ = end;
+    return result;
   }
 
-  tree_text text() {
+  [[gnu::always_inline]] tree_text text() {
     const auto mark = number();
     const auto size = std::min<std::size_t>(mark >> 1, page_.size() - at_);
     auto result = tree_text{{page_.data() + at_, size}, size};
@@ -80,7 +84,7 @@ public:
     return result;
   }
 
-  tree_child child() {
+  [[gnu::always_inline]] tree_child child() {
     auto result = tree_child{text()};
     result.row = number();
     result.count = number();
@@ -88,7 +92,7 @@ public:
   }
 
   /// Skips an entry. Returns how many entries of leaves it stands for.
-  std::uint64_t skip(bool is_leaf) {
+  [[gnu::always_inline]] std::uint64_t skip(bool is_leaf) {
     if (!is_leaf)
       return child().count;
     text();
@@ -97,16 +101,17 @@ public:
   }
 
 private:
-  /// Not inlined, so that `number` is.
-  [[gnu::noinline]] std::uint64_t long_number() {
+  /// Returns the number and the offset behind it.
+  [[gnu::noinline]] static std::pair<std::uint64_t, std::size_t>
+  long_number(std::string_view page, std::size_t at) {
     auto result = std::uint64_t{0};
-    for (auto shift = 0U; shift < 64 && !at_end(); shift += 7) {
-      const auto byte = static_cast<std::uint8_t>(page_[at_++]);
+    for (auto shift = 0U; shift < 64 && at < page.size(); shift += 7) {
+      const auto byte = static_cast<std::uint8_t>(page[at++]);
       result |= std::uint64_t{byte & 0x7fU} << shift;
       if (byte < 0x80)
         break;
     }
-    return result;
+    return {result, at};
   }
 
   std::string_view page_;

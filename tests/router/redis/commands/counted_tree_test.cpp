@@ -1,8 +1,10 @@
 // The tree against containers of the standard library. TROUPE_TREE_STEPS makes the runs longer.
 #include "actors/base/random.hpp"
 #include "router/redis/values/counted_tree.hpp"
+#include "router/redis/values/packed_bytes.hpp"
 #include "tests/router/redis/commands/evaluator_fixture.hpp"
 
+#include <compare>
 #include <cstdlib>
 #include <iterator>
 #include <map>
@@ -290,4 +292,20 @@ TEST_CASE_FIXTURE(counted_tree_fixture, "counted_tree: damaged pages do not cras
     tree.put("a", "b");
     tree.erase_range(0, 3);
   }
+}
+
+TEST_CASE("counted_tree: keys of any length are compared as bytes without a sign") {
+  const auto sign_of = [](int x) { return x <=> 0; };
+  auto keys = std::vector<std::string>{};
+  for (auto size = std::size_t{0}; size < 26; ++size) {
+    keys.emplace_back(size, 'a');
+    for (auto at = std::size_t{0}; at < size; ++at)
+      for (const auto other : {'\0', '\xff'})
+        keys.emplace_back(size, 'a')[at] = other;
+  }
+  auto wrong_count = 0;
+  for (const auto& a : keys)
+    for (const auto& b : keys)
+      wrong_count += sign_of(compare_keys(a, b)) != sign_of(a.compare(b)) ? 1 : 0;
+  CHECK(wrong_count == 0);
 }
