@@ -304,8 +304,11 @@ TEST_CASE("counted_tree: keys of any length are compared as bytes without a sign
         keys.emplace_back(size, 'a')[at] = other;
   }
   auto wrong_count = 0;
-  for (const auto& a : keys)
+  for (const auto& a : keys) {
+    const auto page = a + "the next entry"; // The bytes behind a key must not count.
+    const auto in_page = std::string_view{page}.substr(0, a.size());
     for (const auto& b : keys)
-      wrong_count += sign_of(compare_keys(a, b)) != sign_of(a.compare(b)) ? 1 : 0;
+      wrong_count += sign_of(compare_keys(in_page, b)) != sign_of(a.compare(b)) ? 1 : 0;
+  }
   CHECK(wrong_count == 0);
 }
