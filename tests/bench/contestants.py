@@ -84,8 +84,7 @@ class Contestant:
                 return int(re.findall(r"^Pss: +(\d+)", text, re.MULTILINE)[0]) * 1024 / 1e6
             return 0
 
-        servers, workers = (sum(pss(y) for pid in pids_of(x) for y in family_of(pid))
-                            for x in (self.servers, self.workers))
+        servers, workers = (sum(map(pss, pids_of(x))) for x in (self.servers, self.workers))
         return servers, workers
 
 
