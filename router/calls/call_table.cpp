@@ -309,10 +309,10 @@ void call_table::answered(invocation_result x, time_point now, output& out) {
       number, streams_.answered(*call, id_of(number), service_, std::move(x), now, out),
       now, out);
   // An entity stores no reply of a first attempt that has changed nothing. So the later attempt can
-  // still take effect, and only its answer is final.
+  // still take effect, and only its answer is final. The flag `idempotent` says nothing here,
+  // because the ports set it for all methods of entities.
   if (
-    x.attempt > 0 && x.attempt < call->attempt && !call->request.idempotent && routes_
-    && routes_->entity_field() != 0)
+    x.attempt > 0 && x.attempt < call->attempt && routes_ && routes_->entity_field() != 0)
     return;
   const auto is_latest = x.attempt == call->attempt && !call->waiting && !call->failure;
   switch (x.outcome) {

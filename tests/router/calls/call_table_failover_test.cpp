@@ -113,9 +113,12 @@ TEST_CASE("call_table: an entity learns of the oldest call that may be repeated"
 
 TEST_CASE("call_table: only the latest attempt tells what an entity has done") {
   const auto x = cast{2};
-  for (const auto late : {outcome::answered, outcome::failed}) {
+  for (const auto& [late, idempotent] :
+       {std::pair{outcome::answered, false},
+        {outcome::failed, false},
+        {outcome::failed, true}}) {
     auto calls = subject{{}, entity_routes(x, 2, 2)};
-    const auto first = calls.call(request_of(false)).sends.at(0);
+    const auto first = calls.call(request_of(idempotent)).sends.at(0);
     const auto second = calls.lost(*x.loads[first.provider], link_cut).sends.at(0);
     CHECK(calls.answered(result_for(first, late, ec::app_failed)).endings.empty());
     CHECK(calls.answered(result_for(second, outcome::answered)).endings.at(0).result);
