@@ -50,6 +50,7 @@ running_job::running_job(
 running_job::output running_job::start(moment at) {
   auto out = output{};
   compare_runs(at, out);
+  has_started_ = true;
   go_on(at, out);
   return out;
 }
@@ -131,7 +132,8 @@ void running_job::adopt(const job_run& x, moment at, output& out) {
   run.what = x;
   run.since = at.wall;
   run.first_sent = at.now;
-  if (x.master == master_.id) {
+  // This master's own run may have been sent before the job left the shard, and came back.
+  if (x.master == master_.id && has_started_) {
     run.since = x.began;
     ask(run, at, out);
     return;

@@ -150,6 +150,7 @@ private:
   duration delay_;
   std::map<wall_point, live_run> runs_; // By due time.
   std::optional<changes> writing_;
+  bool has_started_ = false;
   bool fetching_ = false;
   time_point fetch_at_ = time_point::max();
 };

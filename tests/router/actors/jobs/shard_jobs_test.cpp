@@ -429,3 +429,15 @@ TEST_CASE_FIXTURE(
   confirm();
   CHECK(asked().due == noon);
 }
+
+TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a job that returns repeats no skipped run") {
+  spec.on_crash = crash_rule::skip;
+  add();
+  confirm();
+  REQUIRE(out.requests.size() == 1);
+  jobs->keep_only([](const std::string&) { return false; });
+  out = jobs->read({row}, at);
+  CHECK(out.requests.empty());
+  confirm();
+  CHECK(stored().history.at(0).outcome == run_outcome::unknown);
+}
