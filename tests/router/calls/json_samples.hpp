@@ -236,7 +236,9 @@ private:
   static constexpr auto others
     = std::to_array<std::string_view>({"null", "true", "false", "{}", "[]", "[[1]]"});
 
-  static std::string url(const message_type& x) { return "types/" + x.full_name(); }
+  static std::string url(const message_type& x) {
+    return "type.googleapis.com/" + x.full_name();
+  }
 
   static int below(int bound, random_source& random) {
     return static_cast<int>(random.below(static_cast<std::uint64_t>(bound)));
@@ -361,7 +363,8 @@ private:
   google::protobuf::DescriptorPool pool_;
   google::protobuf::DynamicMessageFactory factory_;
   std::unique_ptr<google::protobuf::util::TypeResolver> types_{
-    google::protobuf::util::NewTypeResolverForDescriptorPool("types", &pool_)};
+    google::protobuf::util::NewTypeResolverForDescriptorPool(
+      "type.googleapis.com", &pool_)};
 };
 
 } // namespace troupe::router::test
