@@ -12,6 +12,9 @@ namespace {
 constexpr auto backlog_calls_max = 10'000;
 constexpr auto calls_per_message = 3;
 
+// The calls of an entity wait behind its message, which can wait in the outbox instead.
+constexpr auto message_wait_max = duration{std::chrono::milliseconds{500}};
+
 // Calls leave in batches, so a shorter time would not show their pace.
 constexpr auto pace_period = duration{std::chrono::milliseconds{200}};
 
@@ -30,8 +33,13 @@ error backlog::add(const wait_terms& terms, continuation then, time_point now) {
   measure(now);
   const auto left = terms.deadline - now;
   // Even a method that needs nearly all its time may wait for a burst to pass.
+  const auto patience = std::max(left / 10, left - std::max(left / 4, 2 * terms.usual));
+  if (terms.is_resumed) {
+    calls_.push_front({terms.deadline, std::move(then)});
+    return {};
+  }
   const auto until
-    = now + std::max(left / 10, left - std::max(left / 4, 2 * terms.usual));
+    = now + (terms.is_message ? std::min(patience, message_wait_max) : patience);
   const auto calls = std::ssize(calls_);
   const auto messages = std::ssize(messages_);
   const auto ahead = terms.is_message
@@ -52,7 +60,8 @@ backlog::released backlog::take(time_point now) {
   if (first.until < now)
     return {std::move(first.then), overloaded()};
   calls_in_a_row_ = is_message ? 0 : calls_in_a_row_ + 1;
-  ++counted_;
+  if (counted_++ == 0)
+    counted_since_ = now;
   measure(now);
   return {std::move(first.then), {}};
 }

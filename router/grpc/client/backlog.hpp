@@ -20,6 +20,7 @@ struct wait_terms {
   time_point deadline;
   bool is_message = false; ///< An outbox delivers it.
   duration usual{};        ///< How long the server usually takes to answer it.
+  bool is_resumed = false; ///< The server has worked on it already, so it goes first.
 };
 
 class backlog {

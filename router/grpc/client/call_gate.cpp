@@ -38,7 +38,7 @@ void call_gate::ended(time_point sent_at, time_point deadline, time_point now) {
   // The server may notice the deadline first.
   if (took >= allowed - allowed / 20) {
     ++period_.timeouts;
-    if (limit_ && !period_.has_quick_answer)
+    if (limit_ && period_.timeouts > period_.answers && !period_.has_quick_answer)
       limit_ = std::max(gate_limit_min, *limit_ - 1);
   } else {
     ++period_.answers;
@@ -63,11 +63,17 @@ void call_gate::withdrawn(time_point now) {
   is_releasing_ = false;
 }
 
+void call_gate::tick(time_point now) {
+  for (const auto& x : waiting_.take_overdue(now))
+    x.then(x.why);
+}
+
 void call_gate::end_period(time_point now) {
   const auto last = std::exchange(period_, {.since = now, .peak = under_way_});
   if (!limit_)
     best_mean_.reset();
-  const auto is_calm = limit_ && last.timeouts == 0 && last.peak < *limit_;
+  const auto is_healthy = limit_ && 8 * last.timeouts <= last.answers;
+  const auto is_calm = is_healthy && last.peak < *limit_;
   calm_periods_ = is_calm ? calm_periods_ + 1 : 0;
   if (
     last.timeouts >= collapse_timeouts_min && last.timeouts > last.answers
@@ -76,8 +82,8 @@ void call_gate::end_period(time_point now) {
       = std::max(gate_limit_min, std::min(limit_.value_or(last.peak), last.peak) / 2);
   else if (calm_periods_ >= calm_periods_max)
     limit_.reset();
-  else if (limit_ && last.timeouts == 0 && !is_calm && is_as_quick_as_ever(last))
-    *limit_ += *limit_ / 4 + 1;
+  else if (is_healthy && !is_calm && is_as_quick_as_ever(last))
+    *limit_ *= 2;
 }
 
 // A method that is slow by nature takes no longer when it gets more calls at once.
@@ -87,7 +93,7 @@ bool call_gate::is_as_quick_as_ever(const period& x) {
   const auto mean = x.answers_time / static_cast<duration::rep>(x.answers);
   // The best time fades, because the method may have become slower for good.
   best_mean_ = std::min(mean, best_mean_.value_or(mean) * 101 / 100);
-  return mean <= *best_mean_ * 3 / 2;
+  return mean <= *best_mean_ * 5 / 4;
 }
 
 } // namespace troupe::router::grpc

@@ -27,6 +27,10 @@ public:
   void ended(time_point sent_at, time_point deadline, time_point now);
   void withdrawn(time_point now); ///< It was not sent, or says nothing about the load.
 
+  /// Refuses the calls that have waited too long. Call it regularly while calls wait.
+  void tick(time_point now);
+
+  [[nodiscard]] bool has_waiting_calls() const { return !waiting_.empty(); }
   [[nodiscard]] std::optional<std::size_t> limit() const { return limit_; }
 
 private:
@@ -48,7 +52,7 @@ private:
   std::size_t under_way_ = 0;
   period period_;
   int calm_periods_ = 0;
-  std::optional<duration> best_mean_; // Of the periods without a timeout.
+  std::optional<duration> best_mean_; // Of the periods with few timeouts.
   usual_time usual_;
   backlog waiting_;
   bool is_releasing_ = false;

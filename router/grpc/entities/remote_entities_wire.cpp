@@ -76,7 +76,7 @@ public:
     origin->attachments = x.attachments;
     origin->from = x.from;
     origin->keyed = x.keyed;
-    origin->arrived.taken_at = x.arrived.taken_at ? *x.arrived.taken_at : runtime_.now();
+    origin->arrived.taken_at = runtime_.now(); // A view repeats an old invocation.
     host_.take(
       x, {method, std::move(request), {}, std::move(origin)},
       letting_others_try(std::move(to)));

@@ -119,7 +119,8 @@ public:
   std::shared_ptr<sent_chain> write(
     code_v1::Chain& result, const turn_token& first, bool may_chain,
     time_point now) override {
-    if (owner_.expired())
+    const auto owner = owner_.lock();
+    if (!owner)
       return nullptr;
     if (is_outdated()) {
       later([](remote_turn& self) { self.proceed(); });
@@ -156,6 +157,8 @@ public:
       const auto& next = in.asked.at(id).request;
       if (next.method + 1 == with_.host.methods().size())
         break; // The host decides what a timer does.
+      if (chain->calls.size() >= owner->methods_[next.method].chain_turns_max)
+        break;
       auto& x = add_turn(*next.origin, with_.host.methods()[next.method]);
       next.content->SerializeToString(x.mutable_request());
       bytes += x.ByteSizeLong();
@@ -220,8 +223,8 @@ private:
        .call = origin_->id,
        .is_retry = origin_->attempt > 1,
        .wait = {
-         deadline_, origin_->keyed && !origin_->from.empty(),
-         record_.answer_time.value()}});
+         deadline_, origin_->keyed && !origin_->from.empty(), record_.answer_time.value(),
+         sent_at_ != time_point{} || runs_ > 0}});
   }
 
   /// At least the size of the turn with its state.

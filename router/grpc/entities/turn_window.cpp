@@ -10,6 +10,8 @@ namespace {
 // Long enough for a garbage collection, and a tenth of the default deadline.
 constexpr auto begin_wait_max = duration{std::chrono::milliseconds{100}};
 
+constexpr auto closed_window_max = duration{std::chrono::seconds{30}};
+
 constexpr auto window_min = std::size_t{2}; // One chain runs while the next arrives.
 // Quick methods open the window fully, and slow ones may follow them.
 constexpr auto window_max = std::size_t{256};
@@ -34,6 +36,13 @@ void turn_window::begun(std::uint32_t id, time_point now) {
 }
 
 void turn_window::adapt(const chain& x, duration waited) {
+  // A closed window shows the round trip, which may have become longer.
+  if (limit_ > window_min || x.place > window_min)
+    open_at_ = x.sent_at;
+  if (x.sent_at - open_at_ >= closed_window_max) {
+    open_at_ = x.sent_at;
+    round_trip_ = waited;
+  }
   round_trip_ = std::min(round_trip_, waited);
   const auto queued = waited - round_trip_;
   if (queued > begin_wait_max) {

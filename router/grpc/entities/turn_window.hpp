@@ -51,6 +51,7 @@ private:
   std::size_t bytes_ = 0;
   std::size_t limit_ = 8;
   duration round_trip_ = duration::max();
+  time_point open_at_; // When the limit was last above its minimum.
 };
 
 } // namespace troupe::router::grpc

@@ -3,8 +3,8 @@
 ///
 /// Turns travel on one stream, within its `turn_window`; the others wait in a `backlog`. Until the
 /// worker has greeted on that stream, and for ever if it offers none, each turn is a unary call.
-/// The turns of calls that are retried go one at a time, because one of them may have killed a
-/// worker, and should not take the others with it again.
+/// A call that is retried may have killed a worker. So its turn has a chain of its own, and waits
+/// briefly until the worker has begun the retry before it, which has then usually been answered.
 /// Not thread-safe: the services run on the thread of the channel.
 #pragma once
 

@@ -118,6 +118,8 @@ void worker_client::tick() {
     stream_->tick(now);
   for (const auto& x : waiting_.take_overdue(now))
     x.then(x.why);
+  for (auto& [method, gate] : gates_)
+    gate.tick(now);
   go_on();
   std::erase_if(retries_, [&](const auto& x) {
     const auto is_overdue = now - x.second.since >= retry_wait_max;

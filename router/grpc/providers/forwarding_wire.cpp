@@ -12,6 +12,7 @@
 #include "router/http/trace_parent.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <map>
 #include <utility>
@@ -155,6 +156,7 @@ public:
       = wait_terms{place->second.call->deadline, x.keyed && !x.from.empty()};
     if (const auto why = gate.wait(terms, then, runtime_.now()))
       refuse(place, why);
+    watch_gates();
   }
 
   void cancel(const call_id& id) {
@@ -204,6 +206,19 @@ private:
     result->deadline
       = (x.arrived.taken_at ? *x.arrived.taken_at : runtime_.now()) + x.remaining;
     return result;
+  }
+
+  void watch_gates() {
+    if (std::exchange(watches_gates_, true))
+      return;
+    runtime_.after(std::chrono::milliseconds{50}, [this] {
+      watches_gates_ = false;
+      for (auto& [method, gate] : gates_) {
+        gate.tick(runtime_.now());
+        if (gate.has_waiting_calls())
+          watch_gates();
+      }
+    });
   }
 
   void refuse(call_place place, const error& why) {
@@ -265,6 +280,7 @@ private:
   std::string fields_;
   std::multimap<call_id, running_call> running_;
   std::map<const MethodDescriptor*, call_gate> gates_;
+  bool watches_gates_ = false;
 };
 
 std::vector<method_definition> forwarded_methods(

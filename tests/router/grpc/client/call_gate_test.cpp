@@ -4,6 +4,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -95,8 +96,15 @@ TEST_CASE_FIXTURE(gated_server, "call_gate: the limit opens again after an outag
     offer(5ms, 5s, awaiting(50ms));
   }
   SUBCASE("for a slow method") {
-    offer(5ms, 30s, awaiting(700ms));
+    offer(5ms, 15s, awaiting(700ms));
     offer(5ms, 5s, awaiting(700ms));
+  }
+  SUBCASE("for a slow method that sometimes hangs") {
+    const auto answer_at = [this, count = std::make_shared<int>()] {
+      return now + (++*count % 30 == 0 ? 1min : 700ms);
+    };
+    offer(5ms, 20s, answer_at);
+    offer(5ms, 5s, answer_at);
   }
   CHECK(refused == 0);
 }
@@ -110,6 +118,32 @@ TEST_CASE("backlog: messages get every fourth place") {
   while (!queue.empty())
     queue.take({}).then({});
   CHECK(order == "cccmcccmcm");
+}
+
+TEST_CASE("backlog: a resumed call goes first, and a message gives up soon") {
+  auto queue = backlog{};
+  auto order = std::string{};
+  const auto add = [&](char name, const wait_terms& terms) {
+    REQUIRE(!queue.add(terms, [&order, name](const error&) { order += name; }, {}));
+  };
+  add('c', {.deadline = time_point{1s}});
+  add('m', {.deadline = time_point{10s}, .is_message = true});
+  add('r', {.deadline = time_point{1s}, .is_resumed = true});
+  queue.take({}).then({});
+  for (const auto& x : queue.take_overdue(time_point{600ms}))
+    x.then(x.why);
+  CHECK(order == "rm");
+}
+
+TEST_CASE("backlog: a pause of the server is not taken for its pace") {
+  auto queue = backlog{};
+  for (auto i = 0; i < 40; ++i)
+    REQUIRE(!queue.add({time_point{1s}}, [](auto) {}, {}));
+  const auto now = time_point{500ms};
+  for (auto i = 0; i < 2; ++i)
+    REQUIRE(!queue.take(now).why);
+  CHECK(!queue.add(
+    {now + 1s}, [](auto) {}, now));
 }
 
 TEST_CASE("backlog: refuses on arrival what the queue would not reach in time") {

@@ -77,7 +77,8 @@ struct pad {
       .content = what.content,
       .attachments = what.attachments,
       .from = what.from,
-      .keyed = what.keyed};
+      .keyed = what.keyed,
+      .arrived = {.taken_at = time_point{}}}; // Long ago, as that of a view is.
     answers.erase(last);
     std::ranges::find(methods, x.method, &method_definition::name)
       ->handle(x, responder{[this, number = last](const expected<std::string>& y) {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -298,6 +299,19 @@ TEST_CASE_FIXTURE(streamed_pad, "turn stream: retries go one at a time, and alon
   server->receive();
   CHECK(std::ranges::any_of(
     server->chains, [](const auto& x) { return x.turns(0).key() == "b"; }));
+}
+
+TEST_CASE("sent_chain: holds only a few large answers") {
+  auto chain = sent_chain{};
+  chain.calls.resize(5);
+  chain.keeps_state = true;
+  while (!chain.is_complete())
+    chain.answered(std::optional{std::string(std::size_t{3} << 20U, 'x')}, {});
+  auto held = std::string{};
+  for (std::size_t i = 0; i < 5; ++i)
+    chain.await(i, [&](const turn_answer& x) { held += *x ? 'y' : 'n'; });
+  CHECK(held == "yyynn");
+  CHECK(!chain.keeps_state);
 }
 
 TEST_CASE("turn stream: a worker without one is asked again on a new connection") {

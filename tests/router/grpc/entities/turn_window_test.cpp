@@ -42,14 +42,16 @@ struct busy_worker {
 TEST_CASE_FIXTURE(busy_worker, "turn_window: follows the time for which methods block") {
   run(1'000, 50us, 100us);
   CHECK(window.limit() == 256);
-  run(600, 40ms, 100us);
+  run(550, 40ms, 100us);
   CHECK(window.limit() == 2);
   run(1'000, 50us, 100us);
   CHECK(window.limit() == 256);
 }
 
 TEST_CASE_FIXTURE(busy_worker, "turn_window: a distant worker gets a wide one") {
-  run(1'000, 50us, 150ms);
+  SUBCASE("from the start") {}
+  SUBCASE("after a change of its route") { run(1'000, 50us, 100us); }
+  run(3'000, 50us, 300ms);
   CHECK(window.limit() == 256);
 }
 
