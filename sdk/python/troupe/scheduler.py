@@ -1,15 +1,15 @@
 """Begins jobs in their order, and no faster than the process can run them.
 
 One thread at a time is the leader, which takes jobs from the queue. It runs them in a row, so a
-quick job costs no thread switch. If it blocks, a watchdog makes another thread the leader. While
-the next job is async, the asyncio loop is the leader.
+quick job costs no thread switch. If it blocks or computes outside the GIL, a watchdog makes another
+thread the leader. While the next job is async, the asyncio loop is the leader.
 """
 
 import asyncio
 import threading
 import time
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from typing import Protocol
 
 from .loop import method_loop
@@ -19,18 +19,19 @@ THREADS_MAX = 256
 WATCH_SECONDS, WATCH_AGAIN_SECONDS = 0.001, 0.0002
 # How long a thread waits for the GIL before it interrupts another. The worker sets it.
 SWITCH_SECONDS = 0.002
-# How long a job that computes can hold up the queue. It doubles with each such job that still runs.
+# How long a job that holds the GIL can hold up the queue. It doubles with each that still runs.
 PATIENCE_SECONDS = 0.25
 # The loop continues the jobs that have begun before it begins more than this.
 TASKS_AT_ONCE = 8
-# The watchdog asks the kernel only about the latest threads, because each question is costly.
-WATCHED_THREADS_MAX = 3
+# Jobs that take more CPU time than this begin no faster than the watchdog sees them block.
+LIGHT_SECONDS = 0.005
 
 
 class Job(Protocol):
     """Both ways to run it return whether it is done. If not, `is_async` has changed."""
 
     is_async: bool
+    kind: Hashable  # Jobs of one kind are likely to behave alike. There are few kinds.
 
     def run(self) -> bool: ...
 
@@ -58,6 +59,10 @@ class _Runner(threading.Thread):
         super().__init__(target=scheduler._work, args=[self], name="troupe-turns", daemon=True)
         self.appointed = Signal()
         self.computes = False  # It has lost the lead without having blocked.
+        self.kind: Hashable = None  # Of its latest job.
+
+    def cpu_ns(self) -> int:
+        return time.clock_gettime_ns(time.pthread_getcpuclockid(self.ident or 0))
 
     def wants_cpu(self) -> bool:
         """CPU time cannot tell this, because a thread on a busy machine gets little of it."""
@@ -77,6 +82,7 @@ class Scheduler:
         self._busy: list[_Runner] = []
         self._idle: list[_Runner] = []
         self._tasks: dict[Job, asyncio.Task[None]] = {}  # The loop has only weak references.
+        self._blocking: set[Hashable] = set()  # The kinds whose latest job has blocked.
         self._jobs_wait = Signal()
         threading.Thread(target=self._watch, name="troupe-watchdog", daemon=True).start()
 
@@ -125,15 +131,28 @@ class Scheduler:
     def _work(self, runner: _Runner) -> None:
         while runner.appointed.wait():
             while job := self._take(runner):
-                if not job.run():
+                if not (self._run_aside(runner, job) if job.kind in self._blocking else job.run()):
                     self._resume(job)
+
+    def _run_aside(self, runner: _Runner, job: Job) -> bool:
+        """Passes on the lead first, so that a burst of such jobs does not wait for the watchdog."""
+        with self._lock:
+            if self._leader is runner:
+                self._appoint()
+        kind, start, cpu_start = job.kind, time.monotonic(), time.thread_time()
+        is_done = job.run()
+        if (time.monotonic() < start + WATCH_SECONDS
+                or time.thread_time() > cpu_start + LIGHT_SECONDS):
+            self._blocking.discard(kind)
+        return is_done
 
     def _take(self, runner: _Runner) -> Job | None:
         with self._lock:
             if self._leader is runner and self._jobs and not self._jobs[0].is_async:
                 self._steps += 1
+                runner.kind = self._jobs[0].kind
                 return self._jobs.popleft()
-            runner.computes = False
+            runner.computes, runner.kind = False, None
             self._busy.remove(runner)
             self._idle.append(runner)
             if self._leader is runner or self._leader is None:
@@ -160,26 +179,35 @@ class Scheduler:
 
     def _watch(self) -> None:
         while self._jobs_wait.wait():
-            pause, steps, since = WATCH_SECONDS, self._steps, time.monotonic()
-            while self._jobs and isinstance(self._leader, _Runner):
-                is_busy = self._is_busy_after(pause, steps)
-                pause = WATCH_SECONDS
-                with self._lock:
-                    if steps == self._steps and self._jobs and isinstance(self._leader, _Runner):
-                        if not is_busy:
-                            pause = WATCH_AGAIN_SECONDS
-                        elif time.monotonic() < since + self._patience():
-                            continue
-                        self._leader.computes = is_busy
-                        self._appoint()
-                    steps, since = self._steps, time.monotonic()
+            pause = WATCH_SECONDS
+            while self._jobs and isinstance(leader := self._leader, _Runner):
+                has_replaced = self._watch_job(leader, pause)
+                pause = WATCH_AGAIN_SECONDS if has_replaced else WATCH_SECONDS
 
-    def _is_busy_after(self, pause: float, steps: int) -> bool:
-        """Sleeps. Waking up late means that other threads have kept the GIL."""
-        late = time.monotonic() + pause + SWITCH_SECONDS
-        time.sleep(pause)
-        return (steps != self._steps or time.monotonic() > late
-                or any(x.wants_cpu() for x in reversed(self._busy[-WATCHED_THREADS_MAX:])))
+    def _watch_job(self, leader: _Runner, pause: float) -> bool:
+        """Returns when the leader has gone on, or has been replaced, and says whether it was."""
+        steps, since, free_looks = self._steps, time.monotonic(), 0
+        while True:
+            cpu_ns, late = leader.cpu_ns(), time.monotonic() + pause + SWITCH_SECONDS
+            time.sleep(pause)
+            if steps != self._steps:
+                return False
+            # A thread that waits for the GIL wakes in each switch interval, so its clock moves.
+            wants_cpu, has_run = leader.wants_cpu(), leader.cpu_ns() != cpu_ns
+            is_blocked = not (wants_cpu or has_run)
+            # Being on time means that the GIL was free. Once, that can be chance.
+            free_looks = free_looks + 1 if has_run and time.monotonic() < late else 0
+            with self._lock:
+                if steps != self._steps or self._leader is not leader or not self._jobs:
+                    return False
+                if is_blocked and leader.kind is not None:
+                    self._blocking.add(leader.kind)
+                computes = not is_blocked and free_looks < 2
+                if not computes or time.monotonic() > since + self._patience():
+                    leader.computes = computes
+                    self._appoint()
+                    return True
+            pause = WATCH_AGAIN_SECONDS if free_looks else WATCH_SECONDS
 
     def _patience(self) -> float:
         return PATIENCE_SECONDS * 2.0 ** sum(x.computes for x in self._busy)

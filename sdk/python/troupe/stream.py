@@ -6,7 +6,7 @@ import threading
 import time
 import traceback
 from collections import deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 from typing import Any
 
 import grpc
@@ -168,6 +168,7 @@ class ChainJob:
             turn = self._turns[self._next]
             self._target = self._stream.shared.methods.get((turn.service, turn.method))
         self.is_async = self._target is not None and self._target[2]
+        self.kind: Hashable = id(self._target)  # A target lives as long as the worker.
 
     def _begin(self) -> None:
         stream = self._stream

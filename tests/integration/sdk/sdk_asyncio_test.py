@@ -2,7 +2,7 @@
 
 from unittest import mock
 
-from integration.lib import main
+from integration.lib import ROOT, main
 from integration.sdk.projects import HERE, SERVICES, Python, SdkTest
 
 
@@ -18,6 +18,9 @@ class AsyncioTest(SdkTest):
 
     def test_without_a_node(self):
         self.check("WithoutNode")
+
+    def test_the_scheduler(self):
+        self.project.must("env/bin/python", ROOT / "sdk/python/test/scheduler_test.py")
 
     def test_on_a_node_and_on_the_stream(self):
         self.first_up(1)

@@ -1,0 +1,65 @@
+"""Which jobs let the next one begin. The scheduler's patience has no end here."""
+
+import hashlib
+import sys
+import threading
+import unittest
+from collections.abc import Callable, Hashable
+from dataclasses import dataclass
+from unittest import mock
+
+from troupe import scheduler
+
+SECONDS = 30
+
+
+@dataclass(eq=False)
+class Job:
+    work: Callable[[], object]
+    kind: Hashable = "method"
+    is_async: bool = False
+
+    def run(self) -> bool:
+        self.work()
+        return True
+
+    async def run_async(self) -> bool:
+        return self.run()
+
+
+class SchedulerTest(unittest.TestCase):
+    def setUp(self) -> None:
+        sys.setswitchinterval(scheduler.SWITCH_SECONDS)
+        self.enterContext(mock.patch.object(scheduler, "PATIENCE_SECONDS", 1e9))
+        self.scheduler = scheduler.Scheduler()
+        self.done = threading.Event()
+        self.addCleanup(self.done.set)
+
+    def repeat(self, work: Callable[[], object]) -> None:
+        while not self.done.is_set():
+            work()
+
+    def check_next_begins_beside(self, work: Callable[[], object]) -> None:
+        self.scheduler.add([Job(work), Job(self.done.set)])
+        self.assertTrue(self.done.wait(SECONDS))
+
+    def test_a_job_that_computes_outside_the_gil(self) -> None:
+        self.check_next_begins_beside(
+            lambda: self.repeat(lambda: hashlib.pbkdf2_hmac("sha256", b"a", b"b", 100_000)))
+
+    def test_a_job_that_blocks_while_another_thread_computes(self) -> None:
+        threading.Thread(target=self.repeat, args=[int]).start()
+        self.check_next_begins_beside(self.done.wait)
+
+    def test_a_kind_that_has_blocked_needs_no_watchdog(self) -> None:
+        first = threading.Event()
+        self.addCleanup(first.set)
+        has_begun = threading.Event()
+        self.scheduler.add([Job(first.wait), Job(has_begun.set, "other")])
+        self.assertTrue(has_begun.wait(SECONDS))
+        with mock.patch.object(self.scheduler, "_watch_job", lambda *_: self.done.wait()):
+            self.check_next_begins_beside(self.done.wait)
+
+
+if __name__ == "__main__":
+    unittest.main()
