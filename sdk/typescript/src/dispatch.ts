@@ -58,15 +58,9 @@ export function methodOf(code: ServiceClass, name: string): DescMethod {
   return method;
 }
 
-function invoke(service: Service, method: DescMethod, request: Uint8Array): unknown {
-  return Reflect.get(service, method.name).call(service, parse(method.input, request));
-}
-
-const encodeReply = (method: DescMethod, reply: unknown) =>
-  encode(method.output, reply, `the reply of ${method.parent.typeName}.${method.name}`);
-
 export async function runMethod(service: Service, method: DescMethod, request: Uint8Array) {
-  return encodeReply(method, await invoke(service, method, request));
+  const reply = await Reflect.get(service, method.name).call(service, parse(method.input, request));
+  return encode(method.output, reply, `the reply of ${method.parent.typeName}.${method.name}`);
 }
 
 function warnOfLateUse(this: { $context: Context }): unknown {
@@ -79,15 +73,15 @@ const lateState = { get: warnOfLateUse, set: warnOfLateUse };
 function failed(run: Run, error: unknown): Outcome {
   if (run.needs) return { effects: run.needs, state: run.before };
   if (!(error instanceof Failure)) throw error;
-  const failure = { code: error.code, message: error.message };
+  const failure = { code: String(error.code), message: error.message };
   return { effects: create(EffectsSchema, { failure }), state: run.before };
 }
 
-/** Runs the turn on `state`, not on `turn.state`. Returns a promise only if the method does. */
-export function runTurn(
+/** Runs the turn on `state`, not on `turn.state`. */
+export async function runTurn(
   code: ServiceClass, turn: Turn, state: State,
   { transport, deadline, traceparent }: Pick<Context, "transport" | "deadline" | "traceparent">,
-): Outcome | Promise<Outcome> {
+): Promise<Outcome> {
   const run = new Run(turn, state);
   const { caller, attachments } = turn;
   try {
@@ -95,19 +89,15 @@ export function runTurn(
     const nowMs = Number(turn.nowMs);
     const entity = new code({ transport, deadline, traceparent, nowMs, caller, attachments, run });
     const field = stateField(entity, run);
-    const finish = (reply: unknown): Outcome => {
-      if (run.needs) return { effects: run.needs, state };
-      const bytes = encodeReply(method, reply);
-      if (run.state && field) {
-        run.state.value = Reflect.get(entity, field); // It may be assigned.
-        Object.defineProperty(entity, field, lateState);
-      }
-      return run.finish(bytes);
-    };
-    const reply = invoke(entity, method, turn.request);
-    if (typeof (reply as PromiseLike<unknown> | undefined)?.then !== "function")
-      return finish(reply);
-    return Promise.resolve(reply).then(finish).catch((error) => failed(run, error));
+    // Also if the method is not async: apps can rely on what its callbacks change until then, as
+    // in `items.forEach(async (x) => this.cart.items.push(await checked(x)))`.
+    const reply = await runMethod(entity, method, turn.request);
+    if (run.needs) return { effects: run.needs, state };
+    if (run.state && field) {
+      run.state.value = Reflect.get(entity, field); // It may be assigned.
+      Object.defineProperty(entity, field, lateState);
+    }
+    return run.finish(reply);
   } catch (error) {
     return failed(run, error);
   }

@@ -111,13 +111,11 @@ export class TurnStream {
         nowMs = performance.now();
         continue;
       }
-      const beforeMs = nowMs;
-      if (this.#run(chain, turn, deadline))
-        return afterMicrotasks(() => {
-          noteDuration(name, beforeMs);
-          this.#work(startMs);
-        });
-      nowMs = noteDuration(name, beforeMs);
+      void this.#run(chain, turn, deadline);
+      return afterMicrotasks(() => {
+        noteDuration(name, nowMs);
+        this.#work(startMs);
+      });
     }
   }
 
@@ -142,26 +140,18 @@ export class TurnStream {
     else if (turns.length > 0) chain.state = new State(turns[0].state.slice());
   }
 
-  /** Returns whether the method has returned a promise. */
-  #run(chain: Chain, turn: wire.Turn, deadline: number): boolean {
-    let outcome: Outcome | Promise<Outcome>;
+  async #run(chain: Chain, turn: wire.Turn, deadline: number): Promise<void> {
+    ++this.#awaitingCount;
     try {
       const context = { transport: this.transport, deadline, traceparent: turn.traceparent };
-      outcome = runTurn(entityOf(this.classes, turn.service), turn, chain.state!, context);
+      const code = entityOf(this.classes, turn.service);
+      // Encoding the effects can throw too.
+      this.#ran(chain, await runTurn(code, turn, chain.state!, context));
     } catch (error) {
       this.#threw(chain, error);
-      return false;
     }
-    if (!(outcome instanceof Promise)) {
-      this.#ran(chain, outcome);
-      return false;
-    }
-    ++this.#awaitingCount;
-    void outcome.then((x) => this.#ran(chain, x)).catch((x) => this.#threw(chain, x)).then(() => {
-      --this.#awaitingCount;
-      this.#wake();
-    });
-    return true;
+    --this.#awaitingCount;
+    this.#wake();
   }
 
   #ran(chain: Chain, { effects, state }: Outcome): void {
@@ -200,10 +190,7 @@ export class TurnStream {
   }
 }
 
-/** Returns the time. */
-function noteDuration(name: string, beforeMs: number): number {
-  const nowMs = performance.now();
+function noteDuration(name: string, beforeMs: number): void {
   if (durationsMs.size >= methodsMax) durationsMs.clear(); // A node can send any name.
-  durationsMs.set(name, nowMs - beforeMs);
-  return nowMs;
+  durationsMs.set(name, performance.now() - beforeMs);
 }

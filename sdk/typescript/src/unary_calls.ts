@@ -42,7 +42,7 @@ function fail(exchange: Exchange, error: unknown): void {
   const failure = error instanceof Failure ? error : new Failure("internal", report(error));
   const status = statuses.get(failure.code) ?? Status.failedPrecondition;
   // The method has run, so its caller must not get a code that says otherwise.
-  const code = status === Status.unavailable ? "link_lost" : percentEncoded(failure.code);
+  const code = status === Status.unavailable ? "link_lost" : percentEncoded(String(failure.code));
   exchange.finish(status, failure.message, { "troupe-code": code });
 }
 

@@ -42,6 +42,11 @@ export class Probe extends ProbeBase {
       for (const x of saved) x.small = -1;
       return {};
     }
+    if (step.verb === "callbacks") {
+      [1, 2].forEach(async (x) => this.tree.children.push(create(TreeSchema, { small: await x })));
+      return {};
+    }
+    if (step.verb === "expire") this.setExpiry(Number(step.word));
     this.tree.children.push(create(TreeSchema, { small: this.tree.children.length }));
     saved = [...this.tree.children];
     return act(step);

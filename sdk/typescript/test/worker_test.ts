@@ -225,3 +225,14 @@ withWorker("a plain service speaks gRPC", async (to) => {
   ] as const) assert.equal((await call(to, body, more)).status, expected);
   assert.equal((await call(to, good, { "content-type": "text/plain" })).fields[":status"], 415);
 });
+
+withWorker("a method that is not async keeps what its callbacks change at once", async (to) => {
+  const turns = new Turns(to).send([{ id: 1, turns: [turn("callbacks"), turn("read")] }]);
+  assert.deepEqual(await turns.texts(2), ["", "1,2"]);
+});
+
+withWorker("effects that cannot be encoded fail only their turn", async (to) => {
+  const turns = new Turns(to)
+    .send([{ id: 1, turns: [turn("expire", "1e30")] }, { id: 2, turns: [turn("a")] }]);
+  assert.deepEqual(await turns.texts(2), ["exception", "a"]);
+});
