@@ -185,8 +185,8 @@ def source_violations(tree: Tree, permits: Permits) -> list[Violation]:
     violations = [Violation(path, 1, problem) for path in sorted(tree.files)
                   if (problem := place_problem(tree, path))]
     for path in tree.having(*SOURCES):
-        if path.startswith("examples/"):
-            continue  # They use the installed package.
+        if path.startswith(("examples/", "sdk/")):
+            continue  # They use the installed package, or an SDK.
         for include in tree.includes(path):
             problem = None
             if include.quoted or include.target in tree.files:
@@ -210,7 +210,7 @@ def place_problem(tree: Tree, path: str) -> str | None:
         rest = INCLUDE.sub("", tree.text(path)).replace("#pragma once", "")
         return "is a forwarding header, and may only include" if code_of(rest).strip() else None
     if (not path.endswith(SOURCES) or folder in LAYERS or path in PRECOMPILED
-            or path.startswith((PUBLIC, "examples/"))):
+            or path.startswith((PUBLIC, "examples/", "sdk/"))):
         return None
     if any(path.startswith(x + "/") or x.startswith(folder + "/") for x in LAYERS):
         return "a folder has sources or folders, not both"

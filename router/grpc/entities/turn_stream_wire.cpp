@@ -1,6 +1,7 @@
+#include "router/grpc/entities/turn_stream_wire.hpp"
+
 #include "router/calls/call_errors.hpp"
 #include "router/grpc/entities/raw_answers.pb.h"
-#include "router/grpc/entities/turn_stream.hpp"
 #include "router/grpc/protocol/status.hpp"
 
 #include <chrono>

@@ -11,7 +11,7 @@
 #include "actors/base/log.hpp"
 #include "actors/base/noncopyable.hpp"
 #include "router/grpc/client/call_gate.hpp"
-#include "router/grpc/entities/turn_stream.hpp"
+#include "router/grpc/entities/turn_stream_wire.hpp"
 
 #include <cstddef>
 #include <cstdint>

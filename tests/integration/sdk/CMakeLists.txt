@@ -15,7 +15,14 @@ troupe_script_covers(sdk_tickets_test sdk examples/tickets)
 troupe_script_covers(sdk_typescript_test sdk/typescript)
 troupe_script_covers(sdk_typescript_worker_test sdk/typescript)
 
-# The driver compiles these files itself.
-set(suite_protos ../../../sdk/conformance/book.proto ../../../sdk/conformance/suite.proto)
-list(TRANSFORM suite_protos PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
-set_property(TEST "integration: sdk_conformance_test" PROPERTY REQUIRED_FILES ${suite_protos})
+# The scripts compile these files themselves.
+function(sdk_test_reads name)
+  list(TRANSFORM ARGN PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+  set_property(TEST "integration: ${name}" PROPERTY REQUIRED_FILES ${ARGN})
+endfunction()
+
+sdk_test_reads(sdk_asyncio_test asyncio_app/relay.proto)
+sdk_test_reads(sdk_conformance_test
+  ../../../sdk/conformance/book.proto ../../../sdk/conformance/suite.proto)
+sdk_test_reads(sdk_typescript_worker_test
+  ../../../sdk/typescript/test/legacy.proto ../../../sdk/typescript/test/probe.proto)
