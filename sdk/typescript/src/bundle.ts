@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import { byService, type Classes } from "./dispatch.js";
 import { Service, type ServiceClass } from "./service.js";
 
-// It is beside the app, so that it finds the app's packages.
+// The bundle lies beside the app, so that Node.js finds the app's packages from there.
 export const bundleOf = (app: string) => `${app}.worker.mjs`;
 
 export async function load(app: string): Promise<Classes> {

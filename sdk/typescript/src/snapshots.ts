@@ -75,7 +75,7 @@ function settleEach(field: DescField | DescOneof, value: unknown, old: unknown, 
   if (field.fieldKind === "message") return settled(value, old);
   if (field.fieldKind === "list" && Array.isArray(value))
     return settleList(schema, value, old as Fields[], where);
-  // The encoder may change a new key, such as "07" for a number.
+  // Encoding can change a new key of a map: a numeric key "07" becomes "7".
   const isExact = (key: string) => own(old, key) || (field.fieldKind === "map"
     && field.mapKey === ScalarType.STRING && !/\p{Surrogate}/u.test(key));
   if (field.fieldKind === "map" && Object.keys(value).every(isExact))
