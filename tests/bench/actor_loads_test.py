@@ -1,6 +1,10 @@
 """Runs the loads of `make bench BENCH=actors` against a server whose faults are given."""
 
 import json
+import os
+import subprocess
+import sys
+import tempfile
 import threading
 import unittest
 from collections import Counter
@@ -11,6 +15,7 @@ import contestants
 from actor_loads import (CONNECTIONS, COUNTER, HOT_KEY, READ, TRANSFER, Load, check_counts,
                          create_counters)
 from http_load import body_of, open_loop
+from resident_memory import resident_bytes
 
 KEYS = 100
 
@@ -87,6 +92,21 @@ class LoadsTest(unittest.TestCase):
               self.assertRaisesRegex(SystemExit, "must not run with a network")):
             self.enterContext(contestants.restate(None, 1))
         worker.assert_not_called()
+
+
+class MemoryTest(unittest.TestCase):
+    def test_shared_pages_count_in_full_and_once(self) -> None:
+        size = 64 << 20
+        file = self.enterContext(tempfile.TemporaryFile())
+        os.truncate(file.fileno(), size)
+        reader = (f"import mmap; x = mmap.mmap({file.fileno()}, 0); x[::mmap.PAGESIZE]; "
+                  "print(flush=True); open(0).read()")
+        readers = [self.enterContext(subprocess.Popen(
+            [sys.executable, "-S", "-c", reader], pass_fds=[file.fileno()], stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE)) for _ in range(3)]
+        self.assertEqual([x.stdout and x.stdout.readline() for x in readers], [b"\n"] * 3)
+        for count in 1, 3:
+            self.assertEqual(resident_bytes(x.pid for x in readers[:count]) // size, 1)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,6 @@ import contextlib
 import json
 import os
 import pwd
-import re
 import signal
 import subprocess
 import tempfile
@@ -20,6 +19,7 @@ from http_load import closed_loop, post_of
 from measure import Running, pids_of
 from own_network import has_only_loopback
 from processes import Cluster, fail, free_base_port
+from resident_memory import resident_bytes
 
 START_SECONDS_MAX = 120
 SHARDS = 4
@@ -77,15 +77,9 @@ class Contestant:
                    for x in self.ports)
 
     def megabytes(self) -> tuple[float, float]:
-        """The PSS of the servers, and of the workers."""
-        def pss(pid: int) -> float:
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # It has ended.
-                text = Path(f"/proc/{pid}/smaps_rollup").read_text()
-                return int(re.findall(r"^Pss: +(\d+)", text, re.MULTILINE)[0]) * 1024 / 1e6
-            return 0
-
-        servers, workers = (sum(map(pss, pids_of(x))) for x in (self.servers, self.workers))
-        return servers, workers
+        """Of the servers, and what the workers add to that."""
+        servers = resident_bytes(pids_of(self.servers))
+        return servers / 1e6, (resident_bytes(pids_of(self.processes)) - servers) / 1e6
 
 
 def family_of(pid: int) -> list[int]:
