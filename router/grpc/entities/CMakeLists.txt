@@ -1,5 +1,6 @@
 troupe_library(NAME router_grpc_entities
   SOURCES
+    chain_wire.cpp
     effects_wire.cpp
     entity_code.proto
     raw_answers.proto
@@ -7,6 +8,7 @@ troupe_library(NAME router_grpc_entities
     remote_turn_wire.cpp
     schema_wire.cpp
     sent_chain.cpp
+    turn_rows_wire.cpp
     turn_stream_wire.cpp
     turn_window.cpp
     worker_client_wire.cpp

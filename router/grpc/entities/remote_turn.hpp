@@ -5,13 +5,13 @@
 
 #include "actors/base/noncopyable.hpp"
 #include "router/actors/entities/entity_host.hpp"
+#include "router/grpc/entities/chain_wire.hpp"
 #include "router/grpc/entities/schema_wire.hpp"
 #include "router/grpc/entities/worker_client.hpp"
 
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <string>
 #include <vector>
 
 namespace troupe::router::grpc {
@@ -37,13 +37,6 @@ public:
 
 private:
   class remote_turn;
-
-  /// What is known about one method.
-  struct method_record {
-    std::string full_name;
-    usual_time answer_time{};
-    std::size_t chain_turns_max = 4;
-  };
 
   /// Runs `what` in the service's actor. The answers of one message share one actor message.
   void post(std::function<void()> what);
