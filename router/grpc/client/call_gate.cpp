@@ -13,6 +13,11 @@ constexpr auto gate_limit_min = std::size_t{2}; // One call runs while the next 
 constexpr auto collapse_timeouts_min = std::size_t{4};
 constexpr auto calm_periods_max = 10;
 
+bool shows_collapse(const auto& period) {
+  return period.timeouts >= collapse_timeouts_min && period.timeouts > period.answers
+         && !period.has_quick_answer;
+}
+
 } // namespace
 
 bool call_gate::enter() {
@@ -32,7 +37,9 @@ error call_gate::wait(wait_terms terms, backlog::continuation then, time_point n
 void call_gate::ended(time_point sent_at, time_point deadline, time_point now) {
   const auto took = now - sent_at;
   const auto allowed = deadline - sent_at;
-  if (now - period_.since >= gate_period)
+  // Until there is a limit, the server gets more and more calls that it will run in vain.
+  const auto is_urgent = !limit_ && shows_collapse(period_);
+  if (now - period_.since >= (is_urgent ? gate_period / 2 : gate_period))
     end_period(now);
   usual_.add(took);
   // The server may notice the deadline first.
@@ -75,9 +82,7 @@ void call_gate::end_period(time_point now) {
   const auto is_healthy = limit_ && 8 * last.timeouts <= last.answers;
   const auto is_calm = is_healthy && last.peak < *limit_;
   calm_periods_ = is_calm ? calm_periods_ + 1 : 0;
-  if (
-    last.timeouts >= collapse_timeouts_min && last.timeouts > last.answers
-    && !last.has_quick_answer)
+  if (shows_collapse(last))
     limit_
       = std::max(gate_limit_min, std::min(limit_.value_or(last.peak), last.peak) / 2);
   else if (calm_periods_ >= calm_periods_max)

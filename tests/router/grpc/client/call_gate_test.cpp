@@ -78,6 +78,11 @@ TEST_CASE_FIXTURE(gated_server, "call_gate: an overloaded server keeps its capac
   CHECK(!gate.limit());
 }
 
+TEST_CASE_FIXTURE(gated_server, "call_gate: a collapse is noticed within two deadlines") {
+  offer(10ms, 1'800ms, blocking(40ms));
+  CHECK(gate.limit());
+}
+
 TEST_CASE_FIXTURE(gated_server, "call_gate: methods that await have no limit") {
   SUBCASE("slow ones") { offer(1ms, 10s, awaiting(900ms)); }
   SUBCASE("most hang, and the others are quick") {
