@@ -89,6 +89,7 @@ public:
     return {{}, calls.size()};
   }
   void cancel(const router::call_id&) override {}
+  void report_overload(const error&) override { ++overloads_count; }
   void after(duration, std::function<void()> what) override {
     timers.push_back(std::move(what));
   }
@@ -124,6 +125,7 @@ public:
   int reads_count = 0;
   storage::read_terms last_terms; ///< Of the last read.
   int writes_count = 0;
+  int overloads_count = 0;
 
 private:
   shared_rows& rows_;

@@ -266,6 +266,7 @@ TEST_CASE_FIXTURE(
     answer("begun: 8");
     server->receive();
     CHECK(server->chains.size() == 20);
+    CHECK(runtime.overloads_count == 0);
   }
   SUBCASE("the worker hangs") {
     runtime.present += 800ms;
@@ -274,6 +275,7 @@ TEST_CASE_FIXTURE(
     runtime.settle();
     CHECK(answers.size() == 12);
     check_has(answers[20], "busy: ");
+    CHECK(runtime.overloads_count == 12);
     runtime.present += 10s;
     run_timers();
     CHECK(!server->has_stream());
