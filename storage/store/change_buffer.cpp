@@ -45,6 +45,10 @@ constexpr auto family_key_bytes = row_key_prefix_bytes + family_id_bytes;
 constexpr auto cache_line_bytes = std::size_t{64};
 constexpr auto spare_bytes_max = std::size_t{4} << 10;
 
+// Small values would cost more time to copy than their memory is worth.
+constexpr auto large_value_bytes = std::size_t{8} << 10;
+constexpr auto outdated_bytes_min = std::size_t{2} << 20;
+
 std::uint32_t first_bytes_of(std::string_view key) {
   auto result = std::uint32_t{0};
   for (std::size_t i = 0; i < sizeof(result); ++i)
@@ -200,9 +204,14 @@ change_buffer::version& change_buffer::next_version(entry& of, std::size_t bytes
   of.last_change_ = ++last_change_;
   // A value that has grown within this batch, such as the page of a queue, may grow again.
   const auto room = bytes + (is_unseen ? std::min(bytes / 2, spare_bytes_max) : 0);
-  if (!is_unseen || result->capacity < bytes)
+  if (!is_unseen || result->capacity < bytes) {
+    if (result != nullptr) {
+      outdated_bytes_ += sizeof(version) + room;
+      large_outdated_bytes_ += room >= large_value_bytes ? room : 0;
+    }
     result = new (values_.allocate(sizeof(version) + room))
       version{.older = result, .capacity = static_cast<std::uint32_t>(room)};
+  }
   result->number.store(last_change_, std::memory_order_relaxed);
   result->size = static_cast<std::uint32_t>(bytes);
   of.newest_.store(result, std::memory_order_release);
@@ -252,6 +261,41 @@ void change_buffer::publish() {
     unpublished_.clear();
   }
   published_.store(last_change_, std::memory_order_release);
+}
+
+// -- old versions
+
+// So a copy has at most a third of the bytes that were written since the last one.
+bool change_buffer::is_mostly_outdated() const {
+  return large_outdated_bytes_ >= outdated_bytes_min
+         && large_outdated_bytes_ >= 3 * (bytes() - outdated_bytes_);
+}
+
+// Changes keep their numbers, which order them among dropped slots and ended families.
+std::shared_ptr<change_buffer> change_buffer::without_old_versions() const {
+  auto result = std::make_shared<change_buffer>();
+  for (const auto& x : *tables_.back())
+    if (const auto* from = x.what.load(std::memory_order_relaxed)) {
+      const auto& newest = *from->newest_.load(std::memory_order_relaxed);
+      auto& to = result->enter(from->key_);
+      auto& copy = result->next_version(to, newest.size);
+      copy.number = to.last_change_ = from->last_change_;
+      copy.is_deleted = newest.is_deleted;
+      newest.bytes().copy(copy.data(), newest.size);
+    }
+  auto drops = std::vector<const dropping*>{};
+  for (const auto* x = last_drop_.load(); x != nullptr; x = x->older)
+    drops.push_back(x);
+  for (auto i = drops.rbegin(); i != drops.rend(); ++i) {
+    result->last_change_ = (*i)->number - 1;
+    result->drop((*i)->slots);
+  }
+  for (const auto& x : expiries_)
+    result->add_expiry({x.at_ms, result->entry_of(x.what->key_)});
+  result->ends_families_ = ends_families_.load();
+  result->last_change_ = last_change_;
+  result->publish();
+  return result;
 }
 
 // -- times of expiry

@@ -117,6 +117,12 @@ public:
   /// Returns the buffer's memory use, including that for sorting. 0 if it has no changes.
   [[nodiscard]] std::size_t bytes() const;
 
+  /// Whether old versions of large values take most of the memory, so that a copy is worth its cost.
+  [[nodiscard]] bool is_mostly_outdated() const;
+
+  /// Returns a copy for readers of `published()` and later changes. @pre All changes are published.
+  [[nodiscard]] std::shared_ptr<change_buffer> without_old_versions() const;
+
   // -- for any thread
 
   [[nodiscard]] change_number published() const {
@@ -180,6 +186,9 @@ private:
   arena values_;
   std::vector<std::unique_ptr<table>> tables_; // Readers may still use the smaller ones.
   std::size_t entry_count_ = 0;
+  // Estimates, which take a value to be as large as the one that has replaced it.
+  std::size_t outdated_bytes_ = 0;
+  std::size_t large_outdated_bytes_ = 0;
   change_number last_change_ = 0;
   sorted_entries unpublished_;
   std::vector<expiring_entry> expiries_; // A heap with the earliest first.

@@ -446,6 +446,11 @@ void rocksdb_store::put_own(const std::string& key, const std::string& value) {
 
 void rocksdb_store::publish() {
   open_->publish();
+  if (open_->is_mostly_outdated()) {
+    auto other = open_->without_old_versions(); // The old one is freed without the lock.
+    const auto lock = std::scoped_lock{buffers_mutex_};
+    open_.swap(other);
+  }
   open_bytes_ = open_->bytes();
   memory_.set(open_bytes_ + flushing_bytes_);
 }

@@ -1,3 +1,4 @@
+#include "storage/model/families.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/change_buffer.hpp"
 
@@ -46,6 +47,35 @@ TEST_CASE("change_buffer: a value that grows within a batch is seldom copied") {
   for (auto i = 0; i < 1'000; ++i)
     buffer.put(row_key(slot{1}, "k"), {}, value.append("xy"));
   CHECK(buffer.bytes() < 8 * value.size());
+}
+
+TEST_CASE("change_buffer: a copy without old versions has all that is present") {
+  auto buffer = change_buffer{};
+  const auto dropped = row_key(slot{1}, "dropped");
+  const auto later = row_key(slot{1}, "later");
+  const auto removed = row_key(slot{2}, "removed");
+  const auto family
+    = row_key({slot{2}, space::fields}, std::string(family_id_bytes, 'f'));
+  for (const auto& key : {dropped, later, removed, family + "ended"})
+    buffer.put(key, {}, "old");
+  buffer.publish();
+  buffer.drop({slot{0}, slot{1}});
+  buffer.remove(removed);
+  buffer.remove(family);
+  buffer.put(family + "later", {}, "new");
+  buffer.put(later, {}, "new", 7);
+  buffer.publish();
+  const auto copy = buffer.without_old_versions();
+  const auto now = copy->published();
+  CHECK(now == buffer.published());
+  for (const auto& key : {dropped, removed, family + "ended", row_key(slot{0}, "stored")})
+    CHECK(shown(*copy, key, now) == "deleted");
+  CHECK(shown(*copy, later, now) == "new");
+  CHECK(shown(*copy, family + "later", now) == "new");
+  CHECK(copy->in_order()->size() == buffer.in_order()->size());
+  CHECK(copy->take_expiry(7).value().what->key() == later);
+  copy->put(later, {}, "raw");
+  CHECK(shown(*copy, later, now) == "new");
 }
 
 TEST_CASE("change_buffer: a value can be made of its own ends") {

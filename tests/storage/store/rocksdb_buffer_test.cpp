@@ -170,6 +170,24 @@ TEST_CASE("rocksdb_store: scans, digests and searches write no file") {
   CHECK(t.rows().buffered_bytes() == 0);
 }
 
+TEST_CASE("rocksdb_store: old versions of a large row are freed without a flush") {
+  const auto engine = storage::rocksdb_engine{{}};
+  const auto directory = temporary_directory{};
+  const auto rows = engine.open_store(directory.path()).value();
+  auto first = std::unique_ptr<row_view>{};
+  const auto value
+    = [](std::uint64_t x) { return std::string(50'000, 'x') + std::to_string(x); };
+  for (auto seq = std::uint64_t{1}; seq <= 200; ++seq) {
+    REQUIRE(!rows->apply({{make_write(1, seq, "k", value(seq))}, {}}));
+    if (seq == 1)
+      first = rows->snapshot();
+  }
+  CHECK(engine.buffered_bytes() < 50 * value(1).size());
+  CHECK(rows->files().empty());
+  CHECK(rows->get(slot{7}, "k").value().bytes == value(200));
+  CHECK(first->get(slot{7}, "k").value().bytes == value(1));
+}
+
 TEST_CASE("rocksdb_store: a patch of another row is damage, and nobody sees its batch") {
   auto t = store_contract<rocksdb_world>{};
   t.write(here, {put("a", "1")});
