@@ -1,8 +1,9 @@
-"""Which jobs let the next one begin. The scheduler's patience has no end here."""
+"""Which jobs let the next one begin. The scheduler's patience has no end, unless a case says so."""
 
 import hashlib
 import sys
 import threading
+import time
 import unittest
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass
@@ -30,7 +31,8 @@ class Job:
 class SchedulerTest(unittest.TestCase):
     def setUp(self) -> None:
         sys.setswitchinterval(scheduler.SWITCH_SECONDS)
-        self.enterContext(mock.patch.object(scheduler, "PATIENCE_SECONDS", 1e9))
+        self.enterContext(mock.patch.multiple(scheduler, PATIENCE_SECONDS=1e9,
+                                              SHORT_PATIENCE_SECONDS=1e9))
         self.scheduler = scheduler.Scheduler()
         self.done = threading.Event()
         self.addCleanup(self.done.set)
@@ -50,6 +52,34 @@ class SchedulerTest(unittest.TestCase):
     def test_a_job_that_blocks_while_another_thread_computes(self) -> None:
         threading.Thread(target=self.repeat, args=[int]).start()
         self.check_next_begins_beside(self.done.wait)
+
+    def test_light_jobs_begin_beside_one_that_holds_the_gil(self) -> None:
+        with mock.patch.object(scheduler, "SHORT_PATIENCE_SECONDS", 0.004):
+            self.check_next_begins_beside(lambda: self.repeat(int))
+
+    def test_a_light_job_does_not_wait_behind_a_heavy_one(self) -> None:
+        self.run_heavy_job()
+        with mock.patch.object(scheduler, "SHORT_PATIENCE_SECONDS", 0.004):
+            self.scheduler.add([Job(lambda: self.repeat(int), "heavy") for _ in range(2)]
+                               + [Job(self.done.set)])
+            self.assertTrue(self.done.wait(SECONDS))
+
+    def test_heavy_jobs_have_the_long_patience(self) -> None:
+        self.run_heavy_job()
+        with mock.patch.object(scheduler, "PATIENCE_SECONDS", 0.004):
+            self.scheduler.add([Job(lambda: self.repeat(int)), Job(self.done.set, "heavy")])
+            self.assertTrue(self.done.wait(SECONDS))
+
+    def run_heavy_job(self) -> None:
+        def compute() -> None:
+            until = time.thread_time() + 2 * scheduler.HEAVY_SECONDS
+            while time.thread_time() < until:
+                pass
+            has_ended.set()
+
+        has_ended = threading.Event()
+        self.scheduler.add([Job(compute, "heavy")])
+        self.assertTrue(has_ended.wait(SECONDS))
 
     def test_a_kind_that_has_blocked_needs_no_watchdog(self) -> None:
         first = threading.Event()

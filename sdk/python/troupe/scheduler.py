@@ -1,8 +1,9 @@
 """Begins jobs in their order, and no faster than the process can run them.
 
 One thread at a time is the leader, which takes jobs from the queue. It runs them in a row, so a
-quick job costs no thread switch. If it blocks or computes outside the GIL, a watchdog makes another
-thread the leader. While the next job is async, the asyncio loop is the leader.
+quick job costs no thread switch. If it blocks or computes, a watchdog makes another thread the
+leader. Only heavy jobs wait long for one that holds the GIL, because they would all end later if
+they shared it. While the next job is async, the asyncio loop is the leader.
 """
 
 import asyncio
@@ -10,6 +11,7 @@ import threading
 import time
 from collections import deque
 from collections.abc import Hashable, Iterable
+from itertools import islice
 from typing import Protocol
 
 from .loop import method_loop
@@ -19,8 +21,11 @@ THREADS_MAX = 256
 WATCH_SECONDS, WATCH_AGAIN_SECONDS = 0.001, 0.0002
 # How long a thread waits for the GIL before it interrupts another. The worker sets it.
 SWITCH_SECONDS = 0.002
-# How long a job that holds the GIL can hold up the queue. It doubles with each that still runs.
-PATIENCE_SECONDS = 0.25
+# A kind of jobs is heavy if its latest job has taken more CPU time than this.
+HEAVY_SECONDS = 0.02
+# How long a job that holds the GIL can hold up heavy jobs, and how long others. Both times grow
+# with each job that still computes.
+PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS = 0.25, 0.004
 # The loop continues the jobs that have begun before it begins more than this.
 TASKS_AT_ONCE = 8
 # Jobs that take more CPU time than this begin no faster than the watchdog sees them block.
@@ -83,6 +88,7 @@ class Scheduler:
         self._idle: list[_Runner] = []
         self._tasks: dict[Job, asyncio.Task[None]] = {}  # The loop has only weak references.
         self._blocking: set[Hashable] = set()  # The kinds whose latest job has blocked.
+        self._heavy: set[Hashable] = set()
         self._jobs_wait = Signal()
         threading.Thread(target=self._watch, name="troupe-watchdog", daemon=True).start()
 
@@ -131,7 +137,13 @@ class Scheduler:
     def _work(self, runner: _Runner) -> None:
         while runner.appointed.wait():
             while job := self._take(runner):
-                if not (self._run_aside(runner, job) if job.kind in self._blocking else job.run()):
+                kind, cpu_start = job.kind, time.thread_time()
+                is_done = self._run_aside(runner, job) if kind in self._blocking else job.run()
+                if time.thread_time() > cpu_start + HEAVY_SECONDS:
+                    self._heavy.add(kind)
+                else:
+                    self._heavy.discard(kind)
+                if not is_done:
                     self._resume(job)
 
     def _run_aside(self, runner: _Runner, job: Job) -> bool:
@@ -210,4 +222,8 @@ class Scheduler:
             pause = WATCH_AGAIN_SECONDS if free_looks else WATCH_SECONDS
 
     def _patience(self) -> float:
-        return PATIENCE_SECONDS * 2.0 ** sum(x.computes for x in self._busy)
+        computing = sum(x.computes for x in self._busy)
+        # Jobs begin in their order, so a heavy one begins early for a light one right behind it.
+        if all(x.kind in self._heavy for x in islice(self._jobs, 2)):
+            return PATIENCE_SECONDS * 2.0 ** computing
+        return SHORT_PATIENCE_SECONDS * 4.0 ** computing
