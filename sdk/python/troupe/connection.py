@@ -89,8 +89,11 @@ class Connection:
             for x in addresses]
         self._access_key = access_key.strip()
         self._answering: int | None = None
+        self._is_closed = False
 
     def close(self) -> None:
+        """Calls that are under way fail, and are not repeated."""
+        self._is_closed = True
         for channel in self._channels:
             channel.close()
 
@@ -139,6 +142,8 @@ class Connection:
             if time.monotonic() + pause >= last_start:
                 raise lost or failure  # A later refusal must not hide that the call may have run.
             await sleep(random.uniform(pause / 2, pause))
+            if self._is_closed:  # The channel would raise a ValueError instead.
+                raise lost or failure
             node, pause = (node + 1) % len(self._channels), min(2 * pause, 0.5)
 
     async def _probe(self, node: int, timeout: float, invoke: Invoke) -> Failure | None:

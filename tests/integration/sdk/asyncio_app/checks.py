@@ -63,6 +63,14 @@ class OnNode(WithoutNode):
         with self.assertRaises(TimeoutError):
             await asyncio.wait_for(self.tallies.Hang(Ask(name="hangs"), timeout=2), 0.1)
 
+    async def test_a_call_that_loses_its_closed_connection_may_have_run(self):
+        await self.tallies.Read(Ask(name="closed"))  # Finds a node.
+        call = asyncio.create_task(self.tallies.Hang(Ask(name="closed"), timeout=5))
+        await asyncio.sleep(0)
+        self.transport.close()
+        with self.assertRaisesRegex(Failure, "^link_lost"):
+            await call
+
 
 class OnStream(unittest.TestCase):
     def run_chains(self, chains, timeout_ms=1000 * SECONDS):
