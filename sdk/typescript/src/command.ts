@@ -1,8 +1,9 @@
 #!/usr/bin/env node
-// The command troupe-ts. It lives as long as its worker, so it loads few modules.
+// The command troupe-ts. It may live as long as its worker, so it loads few modules.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { statSync } from "node:fs";
+import { accessSync, constants, statSync } from "node:fs";
+import { delimiter, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Command, program } from "commander";
 import type { PrepareOptions } from "./prepare_main.js";
@@ -19,8 +20,9 @@ interface Flags {
   caFile?: string;
 }
 
-// The default space for young objects takes 25 MB more, and makes a worker no faster.
-const nodeFlags = ["--enable-source-maps",
+// The default space for young objects takes 25 MB more, and makes a worker no faster. With large
+// states, the default growth of the space for old objects takes 45 MB more.
+const nodeFlags = ["--enable-source-maps", "--heap-growing-percent=50",
   ...(/semi.space/.test(process.env.NODE_OPTIONS ?? "") ? [] : ["--max-semi-space-size=4"])];
 
 const repeated = (value: string, before: string[] = []) => [...before, value];
@@ -42,17 +44,36 @@ function prepare(options: PrepareOptions): string[] {
   return JSON.parse(done.output[3]);
 }
 
+function isProgram(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/** Replaces this process, which frees its memory. Returns if that is impossible. */
+function becomeTroupe(words: string[]): void {
+  // Node.js has it since 22.15. It searches no PATH, and aborts if it fails.
+  const { execve } = process as { execve?: (path: string, words: string[], env: object) => void };
+  const path = process.env.PATH?.split(delimiter).map((x) => resolve(x, "troupe")).find(isProgram);
+  if (path) execve?.(path, ["troupe", ...words], process.env);
+}
+
 /** Runs `troupe run`, which starts the worker. */
 async function launch(proto: string, app: string, others: string[], flags: Flags): Promise<void> {
   const prepared = prepare({ proto, app, includes: flags.I ?? [], only: flags.service });
   const { host, nodes, accessKeyFile, caFile } = flags;
   const options: WorkerOptions =
     { app, host, nodes, accessKeyFile, caFile, launcherPid: process.pid };
-  // Detached, because it would get Ctrl-C twice, and then not wait for its calls.
-  const runner = spawn("troupe", [
+  const words = [
     "run", ...prepared, `--host=${host}`, ...others,
     "--", process.execPath, ...nodeFlags, ...script("worker_main.js", options),
-  ], { stdio: "inherit", detached: true });
+  ];
+  becomeTroupe(words);
+  // Detached, because it would get Ctrl-C twice, and then not wait for its calls.
+  const runner = spawn("troupe", words, { stdio: "inherit", detached: true });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => runner.kill());
   const [code] = await once(runner, "exit").catch(() => {
     throw new UsageError("troupe is not in PATH; install it, or add its folder");
