@@ -9,7 +9,8 @@ from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from unittest import mock
 
-from troupe import scheduler
+from troupe import Failure, scheduler
+from troupe.heavy_calls import HeavyCalls
 
 SECONDS = 30
 
@@ -26,6 +27,27 @@ class Job:
 
     async def run_async(self) -> bool:
         return self.run()
+
+
+def compute() -> bytes:
+    until = time.thread_time() + 2 * scheduler.HEAVY_SECONDS
+    while time.thread_time() < until:
+        pass
+    return b"computed"
+
+
+class HeavyCallsTest(unittest.TestCase):
+    def test_only_calls_of_a_heavy_kind_are_queued(self) -> None:
+        calls, deadline = HeavyCalls(), time.monotonic() + 10 * SECONDS
+
+        def thread_of(kind: str) -> bytes:
+            return calls.run(kind, deadline, lambda: threading.current_thread().name.encode())
+
+        self.assertEqual(calls.run("heavy", deadline, compute), b"computed")
+        with self.assertRaisesRegex(Failure, "^deadline_exceeded"):
+            calls.run("heavy", 0, compute)
+        self.assertEqual([thread_of(x) for x in ("light", "heavy", "heavy")],
+                         [b"MainThread", b"troupe-turns", b"MainThread"])
 
 
 class SchedulerTest(unittest.TestCase):
@@ -71,14 +93,8 @@ class SchedulerTest(unittest.TestCase):
             self.assertTrue(self.done.wait(SECONDS))
 
     def run_heavy_job(self) -> None:
-        def compute() -> None:
-            until = time.thread_time() + 2 * scheduler.HEAVY_SECONDS
-            while time.thread_time() < until:
-                pass
-            has_ended.set()
-
         has_ended = threading.Event()
-        self.scheduler.add([Job(compute, "heavy")])
+        self.scheduler.add([Job(lambda: (compute(), has_ended.set()), "heavy")])
         self.assertTrue(has_ended.wait(SECONDS))
 
     def test_a_kind_that_has_blocked_needs_no_watchdog(self) -> None:

@@ -16,6 +16,7 @@ from .clients import DualTransport
 from .dispatch import text_of, wait_for_method, wait_for_turn
 from .entity import Entity
 from .entity_code_pb2 import Batch, Turn
+from .heavy_calls import HeavyCalls
 from .scheduler import SWITCH_SECONDS, THREADS_MAX
 from .service import Context, Service
 from .stream import Streams
@@ -69,7 +70,8 @@ def serve(classes: Mapping[str, type[Service]], address: str,
                       attachments={x: fields[x] for x in fields if x not in NO_ATTACHMENTS},
                       traceparent=fields.get("traceparent", ""))
         context = Context(transport, deadline, origin, time.time())
-        return wait_for_method(code, name, request, context)
+        return heavy_calls.run((code, name), deadline,
+                               partial(wait_for_method, code, name, request, context))
 
     def add(service: str, name: str, handler: grpc.RpcMethodHandler) -> None:
         server.add_generic_rpc_handlers(
@@ -83,7 +85,7 @@ def serve(classes: Mapping[str, type[Service]], address: str,
         server.stop(STOP_SECONDS)
 
     sys.setswitchinterval(SWITCH_SECONDS)
-    streams = Streams(classes, transport)
+    streams, heavy_calls = Streams(classes, transport), HeavyCalls()
     server = grpc.server(ThreadPoolExecutor(THREADS_MAX + STREAMS_EXPECTED), options=[
         ("grpc.so_reuseport", 0), ("grpc.max_receive_message_length", REQUEST_BYTES_MAX)])
     add("troupe.entities.v1.EntityCode", "Run", unary(run_entity))
