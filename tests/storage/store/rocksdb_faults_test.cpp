@@ -320,7 +320,8 @@ TEST_CASE("rocksdb_store: what failed in the background is told by a later batch
   t.files->fail_after(0, rocksdb::IOStatus::IOError("ordered"));
   auto failure = error{};
   for (auto seq = std::uint64_t{1}; !failure && seq < 1'000; ++seq)
-    failure = t.rows().apply({{make_write(1, seq, "k", std::string(100'000, 'x'))}, {}});
+    failure = t.rows().apply(
+      {{make_write(1, seq, std::to_string(seq), std::string(100'000, 'x'))}, {}});
   REQUIRE(failure);
   CHECK(code_of(failure) == ec::system);
 }
