@@ -6,7 +6,8 @@
 ///
 /// One thread writes at a time. Any thread may read meanwhile, and `find` takes no lock: nothing
 /// is changed once it is published, or freed before the buffer. Changes are numbered, and a
-/// reader sees those up to a number of its choice.
+/// reader sees those up to a number of its choice. To free old versions, the store replaces the
+/// buffer with a copy that lacks them.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"

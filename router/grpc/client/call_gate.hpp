@@ -1,8 +1,8 @@
 /// An adaptive limit on the unary calls of one method that are under way at one server.
 ///
 /// A unary call does not show whether it waits for the server's thread, or for something slow that
-/// many calls can wait for at once. So there is no limit until the server collapses: for a second,
-/// most calls run into their deadlines, and none is quick. The limit then shrinks with each
+/// many calls can wait for at once. So there is no limit until the server collapses: for half a
+/// second, most calls run into their deadlines, and none is quick. The limit then shrinks with each
 /// timeout, and grows again while calls end in time. Calls beyond it wait in a `backlog`.
 /// Does no I/O. Not thread-safe.
 #pragma once
