@@ -125,7 +125,7 @@ public:
   /// Sends a `call_progress` to the caller of a call that this service executes.
   virtual void report_progress(const call_id& /*x*/, const std::string& /*metadata*/) {}
   /// Notes that a call was refused for overload. Several such calls raise an alert.
-  virtual void report_overload(const error& /*why*/) {}
+  virtual void report_overload(const error& why) = 0;
   virtual void after(duration delay, std::function<void()> what) = 0;
   /// Queues `what` to run in the host. Any thread may call this while the methods exist.
   virtual void post(std::function<void()> what) { after({}, std::move(what)); }

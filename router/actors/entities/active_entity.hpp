@@ -19,7 +19,8 @@ class Message;
 
 namespace troupe::router {
 
-/// Base class for what an entity's code keeps between calls. Destroyed when the state is reloaded.
+/// Base class for what an entity's code keeps between calls. When the state is reloaded,
+/// `entity_code::renew` decides whether it stays.
 class entity_cache {
 public:
   virtual ~entity_cache() = default;

@@ -59,6 +59,7 @@ public:
   void cancel(const router::call_id& x) override {
     calls.at(x.number - 1).done(fail(ec::cancelled, "as wanted"));
   }
+  void report_overload(const error&) override {}
   void after(duration delay, std::function<void()> what) override {
     timers.emplace_back(delay, std::move(what));
   }

@@ -78,6 +78,7 @@ public:
 
   call_id call(const std::string&, call_request, call_ended) override { return {}; }
   void cancel(const call_id&) override {}
+  void report_overload(const error&) override {}
   void after(duration delay, std::function<void()> what) override {
     events_.emplace(present_ + delay, std::move(what));
   }
