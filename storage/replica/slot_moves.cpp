@@ -219,6 +219,13 @@ void take_export(turn& t, move_request&& request) {
   if (x.what == export_kind::clients)
     return reply_to(t, request.from, export_clients(t.s, x));
   if (x.what == export_kind::changes) {
+    // After the freeze, no later write can replace a change that is missed.
+    if (
+      x.from.after < t.s.applied
+      && (buggify<"moves: changes leave the memory before their export">()
+          || (t.s.slots.is_moving(x.slots.first)
+              && buggify<"moves: the last changes leave the memory after a freeze">())))
+      t.s.log.evict(t.s.applied, 0);
     request.changes = find_changes(t.s, x);
     if (!request.changes) {
       mark<"moves: the changes have left the memory">();

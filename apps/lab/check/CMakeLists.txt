@@ -8,6 +8,7 @@ troupe_library(NAME apps_lab_check LEVEL 1
     linearizability.cpp
     lists.cpp
     lost_records.cpp
+    moved_rows.cpp
     queues.cpp
     registers.cpp
     replication_checker.cpp

@@ -206,6 +206,7 @@ void replica_watch::handled(const replica& core, const replica_output& out) {
   groups_->check(shard, [&](replication_checker& x) {
     x.handled(core, out);
     groups_->slots_.handled(shard, out);
+    groups_->moved_rows_.handled(shard, out);
     if (out.install)
       x.installing(s.id(), out.install->at);
   });

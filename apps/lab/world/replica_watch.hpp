@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/engine/node_clock.hpp"
+#include "apps/lab/check/moved_rows.hpp"
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/world/life.hpp"
@@ -77,6 +78,7 @@ private:
   /// The replicas that each node has ever had.
   std::map<std::string, std::set<std::pair<shard_id, replica_id>>> hosted_;
   slot_checker slots_;
+  moved_rows_checker moved_rows_;
   std::vector<const replica_watch*> watches_; // In order of their lives.
 };
 

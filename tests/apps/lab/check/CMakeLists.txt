@@ -8,6 +8,7 @@ troupe_test(RING unit
     lists_test.cpp
     lost_records_test.cpp
     masterships_test.cpp
+    moved_rows_test.cpp
     register_sessions_test.cpp
     registers_test.cpp
     replication_checker_test.cpp
