@@ -46,7 +46,8 @@ private:
 
 ordered_client::ordered_client(
   const probe_environment& in, machine& to, duration deadline, random_source random)
-    : engine_{in.engine}, late_answers_{std::make_shared<late_write_check>(in)}, to_{&to},
+    : engine_{in.engine}, violated_{in.violated},
+      late_answers_{std::make_shared<late_write_check>(in)}, to_{&to},
       life_{to.life_count()}, random_{random},
       calls_{to.config().of<router::data_calls_config>(), random_.fork()},
       order_{{&calls_, &out_, to.find<router::session_table*>(), simulated_record_max}} {
@@ -77,6 +78,8 @@ void ordered_client::close() {
 
 void ordered_client::take(shard_id from, std::vector<storage::data_answer> answers) {
   later({}, [this, from, answers = std::move(answers)] {
+    for (const auto& x : answers)
+      check_not_overtaken(x);
     const auto master = to_->find<router::snapshot_cell*>()->read()->map->master_of(from);
     if (master && random_.chance(answer_loss_chance))
       calls_.lost(*master, now(), out_);
@@ -107,6 +110,7 @@ void ordered_client::perform() {
     for (auto& x : out.dispatches)
       forward(std::move(x));
     for (auto& x : out.endings) {
+      open_writes_.erase(x.request_number);
       release_if_overtaken(x);
       const auto is_fence = order_.awaits_fence();
       order_.ended(x, now());
@@ -139,6 +143,7 @@ bool ordered_client::holds_back(const storage::data_request& x) {
   const auto number = number_of_write(x);
   if (number == 0)
     return false;
+  open_writes_[number].insert(x.id);
   if (
     sent_writes_.insert(number).second && !held_back_
     && std::get<storage::data_write>(x.what).after
@@ -160,6 +165,15 @@ void ordered_client::release_if_overtaken(const router::data_calls::ending& x) {
   if (const auto to = to_->find<router::data_router_actor>(); to && master)
     caf::anon_send(
       to, router::forward{*shard, *master, {std::move(late)}, late_answers_});
+}
+
+/// The master refuses a write that was overtaken, and the client reports an unknown outcome. So the
+/// replies alone do not show the wrong order.
+void ordered_client::check_not_overtaken(const storage::data_answer& x) const {
+  if (
+    x.status == storage::answer_status::answered && !open_writes_.empty()
+    && open_writes_.begin()->second.contains(x.id))
+    violated_("pipelines: a write is overtaken while its client waits for it");
 }
 
 time_point ordered_client::now() const { return time_point{} + engine_->now(); }

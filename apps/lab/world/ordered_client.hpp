@@ -1,7 +1,7 @@
 /// Carries the requests of a simulated Redis connection to the shards as the port does it: through
 /// a `call_order`. It also refuses and loses some of them, as a full or broken link would.
 /// In a run with a focus, it also holds a write back until a later one is done. No master may
-/// execute that write any more.
+/// execute that write any more. Nor may it execute a later write while the client still waits.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -11,9 +11,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 namespace troupe::lab {
@@ -48,9 +50,11 @@ private:
   void forward(router::data_calls::dispatch x);
   [[nodiscard]] bool holds_back(const storage::data_request& x);
   void release_if_overtaken(const router::data_calls::ending& x);
+  void check_not_overtaken(const storage::data_answer& x) const;
   [[nodiscard]] time_point now() const;
 
   virtual_engine* engine_;
+  std::function<void(const std::string&)> violated_;
   std::shared_ptr<router::data_sink> late_answers_;
   machine* to_;
   std::uint64_t life_;
@@ -61,6 +65,8 @@ private:
   router::call_order order_;
   receiver done_;
   std::set<std::uint64_t> sent_writes_; // Their numbers.
+  // The request ids of all attempts of the writes that have not ended, by their numbers.
+  std::map<std::uint64_t, std::set<std::uint64_t>> open_writes_;
   std::optional<storage::data_request> held_back_;
   bool is_ticking_ = false;
   bool is_closed_ = false;
