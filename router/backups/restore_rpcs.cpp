@@ -17,11 +17,13 @@
 #include "router/data/snapshot_cell.hpp"
 #include "router/documents/documents_actor.hpp"
 #include "storage/model/record_wire.hpp"
+#include "storage/model/row_fetch.hpp"
 #include "storage/shards/restore_gate.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -189,9 +191,50 @@ void restore_entries(
 
 // -- gates
 
-/// Writes `what` to each shard with slots. `done` gets these shards.
+using shard_fences = std::map<shard_id, lsn>;
+
+/// Asks each shard with slots how far it has committed. A closed one answers a read of no rows.
+void read_fences(
+  const parts::rpc_context& in, const parts::receiver<shard_fences>& done) {
+  const auto client = in.get<restore_client>().actor;
+  if (!client)
+    return done(parts::not_joined());
+  const auto map = in.get<const snapshot_cell*>()->read()->map;
+  const auto fences = std::make_shared<shard_fences>();
+  const auto all = parts::gathering<error>::make(1, [done, fences](error& why) {
+    if (why)
+      done(why);
+    else
+      done(*fences);
+  });
+  for (const auto& range : map->ranges()) {
+    if (!fences->emplace(range.shard, lsn{0}).second)
+      continue;
+    ++all->missing;
+    ask_data(
+      in.self, client,
+      data_read_request{
+        range.shard,
+        range.slots.first,
+        {},
+        storage::row_fetch{},
+        storage::read_level::master,
+        restore_deadline},
+      [all, fences, shard = range.shard](const expected<data_reply>& reply) {
+        if (reply)
+          fences->at(shard) = reply->at.seq;
+        else
+          all->state = reply.error();
+        all->one_less();
+      });
+  }
+  all->one_less();
+}
+
+/// Writes its mark to each shard with slots. `done` gets these shards.
 void write_marks(
-  const parts::rpc_context& in, const storage::conditional_write& what,
+  const parts::rpc_context& in,
+  const std::function<storage::conditional_write(shard_id)>& mark_for,
   const parts::receiver<std::vector<shard_id>>& done) {
   const auto map = in.get<const snapshot_cell*>()->read()->map;
   auto shards = std::vector<shard_id>{};
@@ -199,7 +242,7 @@ void write_marks(
   for (const auto& range : map->ranges())
     if (!has_element(shards, range.shard)) {
       shards.push_back(range.shard);
-      writes.push_back({range.shard, range.slots.first, what, {}, {}});
+      writes.push_back({range.shard, range.slots.first, mark_for(range.shard), {}, {}});
     }
   if (shards.empty())
     return done(fail(ec::wrong_state, "the shards of the cluster are not placed yet"));
@@ -287,8 +330,9 @@ void answer_beginning(
     unless_failed(to, [to, reply] { to(*reply); }));
 }
 
+/// @param fences must be read before the catalog is asked (`restore_gate.hpp`).
 void close_shards(
-  const parts::rpc_context& in, const v1::RestoreBeginning& x,
+  const parts::rpc_context& in, const v1::RestoreBeginning& x, const shard_fences& fences,
   const parts::answer<v1::RestoreBeginning>& to) {
   const auto begin = [x, author = parts::author_of(in, x.author())](RestoreEntry& entry) {
     if (x.request_id() != 0 && x.request_id() == entry.request_id()) {
@@ -305,14 +349,17 @@ void close_shards(
     entry.set_author(author);
     return error{};
   };
-  change_restore(in, begin, [in, to](const expected<RestoreEntry>& entry) {
+  change_restore(in, begin, [in, to, fences](const expected<RestoreEntry>& entry) {
     if (!entry)
       return to.fail(entry.error());
     note_restore(in, *entry, "has begun");
     const auto answer = [in, to, number = entry->number()](const auto& closed) {
       answer_beginning(in, number, closed, to);
     };
-    write_marks(in, storage::closing_write(entry->number()), or_fail(to, answer));
+    const auto closing = [&](shard_id of) {
+      return storage::closing_write(entry->number(), find_or(fences, of, lsn{0}));
+    };
+    write_marks(in, closing, or_fail(to, answer));
   });
 }
 
@@ -327,7 +374,10 @@ void begin_restore(
       write_catalog(
         acme_drill_entry_key, storage::catalog_put{acme_drill_entry_key, {}, {}},
         restore_deadline)};
-  write_all(in, std::move(holds), unless_failed(to, [=] { close_shards(in, x, to); }));
+  const auto close = [=](const shard_fences& fences) { close_shards(in, x, fences, to); };
+  write_all(in, std::move(holds), unless_failed(to, [=] {
+              read_fences(in, or_fail(to, close));
+            }));
 }
 
 /// Returns the writes that restore the rows. Without a `number`, they are those of any client.
@@ -392,7 +442,8 @@ void open_shards(
     to({});
   };
   const auto opened = [=](const auto&) { change_restore(in, end, or_fail(to, ended)); };
-  write_marks(in, storage::opening_write(number), or_fail(to, opened));
+  const auto opening = [number](shard_id) { return storage::opening_write(number); };
+  write_marks(in, opening, or_fail(to, opened));
 }
 
 // The stage OPENING comes first: clients write to a shard as soon as it is open, so a repeated

@@ -301,7 +301,7 @@ void replica_shell::hold_applying() {
 
 void replica_shell::start_gate(
   const applied_state& applied, const std::vector<record_ptr>& tail) {
-  gate_.reset(restore_in(*rows_, applied.slots));
+  gate_.reset(restore_in(*rows_, applied.slots), applied.at.seq);
   for (const auto& x : tail)
     gate_.appended(*x, applied.at.seq);
 }

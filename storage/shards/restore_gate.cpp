@@ -20,6 +20,14 @@ std::uint64_t restore_number(std::string_view text) {
   return take_number<std::uint64_t>(text).value_or(0);
 }
 
+/// Returns the number that follows the one of the restore.
+std::optional<lsn> fence_of(const conditional_write& x) {
+  const auto gap = x.refusal.find(' ', restore_prefix.size());
+  if (gap == std::string::npos)
+    return std::nullopt;
+  return lsn{restore_number(std::string_view{x.refusal}.substr(gap + 1))};
+}
+
 bool is_mark(const effect_view& x) {
   return x.space == space::app && x.key == restore_mark_key;
 }
@@ -65,8 +73,11 @@ bool passes_closed_gate(const data_request& x) {
 
 } // namespace
 
-conditional_write closing_write(std::uint64_t number) {
-  return mark_write(number, row{0, 0, 0, std::to_string(number)});
+conditional_write closing_write(std::uint64_t number, std::optional<lsn> fence) {
+  auto result = mark_write(number, row{0, 0, 0, std::to_string(number)});
+  if (fence)
+    result.refusal += ' ' + std::to_string(fence->value());
+  return result;
 }
 
 conditional_write opening_write(std::uint64_t number) {
@@ -86,8 +97,9 @@ restore_in(const row_view& rows, const slot_ownership& slots) {
   return mark ? std::optional{restore_number(mark->bytes)} : std::nullopt;
 }
 
-void restore_gate::reset(std::optional<std::uint64_t> closed_by) {
+void restore_gate::reset(std::optional<std::uint64_t> closed_by, lsn applied) {
   changes_.clear();
+  seen_after_ = applied;
   if (!closed_by)
     return;
   mark<"backups: a replica starts with a closed store">();
@@ -151,6 +163,10 @@ answer_status restore_gate::admit_restore(
   const auto closes = x.effects.front().value.has_value();
   if (number < last.restore || (closes && number == last.restore && !is_under_way)) {
     mark<"backups: a late mark of a restore is refused">();
+    return answer_status::session_expired;
+  }
+  if (const auto fence = fence_of(x); fence && *fence < seen_after_ && !last.closes) {
+    mark<"backups: a closing mark is older than the start of its replica">();
     return answer_status::session_expired;
   }
   const auto& slots = *replica.slots;

@@ -7,6 +7,11 @@
 /// Restores are numbered. A shard accepts only the writes of the restore that has closed it
 /// last, so a late write of an earlier one changes nothing.
 ///
+/// The store of an open shard has no trace of its last restore. So a closing write has a *fence*: a
+/// log index that the shard had committed before the catalog confirmed that the restore still runs.
+/// The end of that restore lies behind the fence. A replica refuses the write unless it has seen
+/// all records from there on.
+///
 /// Does no I/O and is not thread-safe. Cost: O(1) for a request or a record.
 /// Source: docs/internals/decisions/0019-backups.md.
 #pragma once
@@ -24,8 +29,10 @@ namespace troupe::storage {
 inline constexpr auto restore_mark_key = std::string_view{"restore"};
 
 /// Build the writes with which the restore `number` closes a shard, opens it, and stores the row
-/// changes `effects`. Send the first two to the shard's first slot.
-[[nodiscard]] conditional_write closing_write(std::uint64_t number);
+/// changes `effects`. Send the first two to the shard's first slot. Releases up to 0.4 send no
+/// `fence`, and ignore it.
+[[nodiscard]] conditional_write
+closing_write(std::uint64_t number, std::optional<lsn> fence = std::nullopt);
 [[nodiscard]] conditional_write opening_write(std::uint64_t number);
 [[nodiscard]] conditional_write
 restoring_write(std::uint64_t number, std::vector<effect> effects);
@@ -43,8 +50,9 @@ public:
     bool slots_are_current = false; ///< No record behind `applied` can change them.
   };
 
-  /// Starts over with a new store. `closed_by` is the result of `restore_in` for that store.
-  void reset(std::optional<std::uint64_t> closed_by);
+  /// Starts over with a new store, which has the log up to `applied`. `closed_by` is the result of
+  /// `restore_in` for that store.
+  void reset(std::optional<std::uint64_t> closed_by, lsn applied);
 
   /// Call it for each record that is appended to the log. `applied` is as in `replica_info`.
   void appended(const record& x, lsn applied);
@@ -75,6 +83,7 @@ private:
     const replica_info& replica) const;
 
   std::vector<change> changes_; // Ascending.
+  lsn seen_after_;              // The marks up to here are unknown.
 };
 
 } // namespace troupe::storage

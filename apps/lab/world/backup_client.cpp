@@ -15,7 +15,7 @@ namespace troupe::lab {
 namespace {
 
 constexpr auto backup_step_deadline = duration{std::chrono::seconds{4}};
-constexpr auto patient_deadline = duration{std::chrono::seconds{40}};
+constexpr auto patient_deadline = duration{std::chrono::seconds{50}};
 
 } // namespace
 
@@ -29,7 +29,7 @@ app_row_write(std::string key, std::optional<std::string> bytes) {
 }
 
 void backup_client::ask_admin_of(
-  const machine& whom, std::string method, std::string body, const step_outcome& done,
+  const machine& whom, std::string method, std::string body, const request_outcome& done,
   const body_reader& read) const {
   const auto admin
     = whom.ready() && !whom.paused()
@@ -37,28 +37,35 @@ void backup_client::ask_admin_of(
           parts::admin_name)
         : nullptr;
   if (!admin)
-    return done(false);
+    return done(fail(ec::unreachable, "the node is not ready"));
   ask<parts::admin_reply>(
     in_.engine->system(), caf::actor_cast<parts::admin_actor>(admin),
     is_patient_ ? patient_deadline : 2 * backup_step_deadline,
     parts::admin_request{std::move(method), std::move(body), backup_step_deadline},
-    [read, done](const parts::admin_reply& answer) { done(read(answer.body)); },
-    [done](const error&) { done(false); });
+    [read, done](const parts::admin_reply& answer) {
+      done(read(answer.body) ? error{} : fail(ec::malformed, "the reply is malformed"));
+    },
+    done);
 }
 
-void backup_client::send_write(router::data_write_request x, const step_outcome& done) {
+void backup_client::send_write(
+  router::data_write_request x, const request_outcome& done) {
   const auto& through = in_.any_machine(random_);
   if (!through.ready())
-    return done(false);
+    return done(fail(ec::unreachable, "the node is not ready"));
   ask<router::data_reply>(
     in_.engine->system(), through.find<router::data_client_actor>(),
     2 * backup_step_deadline, std::move(x),
-    [done](const router::data_reply&) { done(true); },
-    [done](const error&) { done(false); });
+    [done](const router::data_reply&) { done({}); }, done);
 }
 
 void backup_client::write(
   slot in, storage::conditional_write what, const step_outcome& done) {
+  try_write(in, std::move(what), [done](const error& why) { done(!why); });
+}
+
+void backup_client::try_write(
+  slot in, storage::conditional_write what, const request_outcome& done) {
   send_write(
     {std::nullopt, in, std::move(what), storage::ack_mode::quorum, backup_step_deadline},
     done);
@@ -68,7 +75,7 @@ void backup_client::put_entry(const storage::catalog_put& x, const step_outcome&
   send_write(
     router::write_catalog(
       router::declared_entry::of_other_part(), x, backup_step_deadline),
-    done);
+    [done](const error& why) { done(!why); });
 }
 
 void backup_client::add_copy(storage::copy_answer& made, cluster_cut& to) const {
@@ -83,7 +90,8 @@ void backup_client::add_copy(storage::copy_answer& made, cluster_cut& to) const 
   for (const auto& each : *in_.machines)
     ask_admin_of(
       *each, parts::method_of(storage::v1::CopyQuery::descriptor()),
-      parts::serialize(give_back), [](bool) {}, [](const std::string&) { return true; });
+      parts::serialize(give_back), [](const error&) {},
+      [](const std::string&) { return true; });
 }
 
 void backup_client::take_cut(cluster_cut& to, const step_outcome& done) {

@@ -39,6 +39,9 @@ template <class Query>
   return result;
 }
 
+/// Gets the error of a request; none if it has succeeded.
+using request_outcome = std::function<void(const error&)>;
+
 class backup_client : public noncopyable {
 public:
   backup_client(backup_environment in, random_source random)
@@ -57,7 +60,8 @@ public:
     const std::function<void(typename Query::Reply&)>& answered = {}) {
     ask_admin_of(
       in_.any_machine(random_), parts::method_of(Query::descriptor()),
-      parts::serialize(x), done, [answered](const std::string& body) {
+      parts::serialize(x), [done](const error& why) { done(!why); },
+      [answered](const std::string& body) {
         auto reply = typename Query::Reply{};
         const auto is_read = parts::parse(body, reply);
         if (is_read && answered)
@@ -65,6 +69,15 @@ public:
         return is_read;
       });
   }
+
+  /// Like `ask_node` and `write`, but `done` learns why they have failed.
+  template <class Query>
+  void try_node(const Query& x, const request_outcome& done) {
+    ask_admin_of(
+      in_.any_machine(random_), parts::method_of(Query::descriptor()),
+      parts::serialize(x), done, [](const std::string&) { return true; });
+  }
+  void try_write(slot in, storage::conditional_write what, const request_outcome& done);
 
   /// These await a majority. A write whose condition does not hold succeeds, too.
   void write(slot in, storage::conditional_write what, const step_outcome& done);
@@ -77,9 +90,9 @@ private:
   using body_reader = std::function<bool(const std::string&)>;
 
   void ask_admin_of(
-    const machine& whom, std::string method, std::string body, const step_outcome& done,
-    const body_reader& read) const;
-  void send_write(router::data_write_request x, const step_outcome& done);
+    const machine& whom, std::string method, std::string body,
+    const request_outcome& done, const body_reader& read) const;
+  void send_write(router::data_write_request x, const request_outcome& done);
   void add_copy(storage::copy_answer& made, cluster_cut& to) const;
 
   backup_environment in_;

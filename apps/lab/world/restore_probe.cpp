@@ -1,6 +1,7 @@
 #include "apps/lab/world/restore_probe.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 #include "router/backups/backups.pb.h"
 #include "router/backups/slot_restore.hpp"
 #include "storage/catalog/genesis.hpp"
@@ -61,6 +62,13 @@ RestorePart foreign_part(std::uint64_t number) {
   return result;
 }
 
+/// Whether the catalog or a gate has rejected a request as late. The code of a gate's refusal is
+/// ec::busy, as for an overload, so only its text tells them apart.
+bool is_rejected_as_late(const error& why) {
+  return why == ec::cancelled
+         || has_substring(sentence_of(why), "the session of this write");
+}
+
 } // namespace
 
 // -- single requests
@@ -85,10 +93,10 @@ void restore_probe::begin(const step_outcome& done) {
   });
 }
 
-void restore_probe::end(std::uint64_t number, const step_outcome& done) {
-  auto query = with_entries<router::v1::RestoreEnd>(backup_->entries());
-  query.set_number(number);
-  client_->ask_node(query, done);
+router::v1::RestoreEnd restore_probe::end_of(std::uint64_t number) const {
+  auto result = with_entries<router::v1::RestoreEnd>(backup_->entries());
+  result.set_number(number);
+  return result;
 }
 
 void restore_probe::lose_power() {
@@ -163,10 +171,10 @@ void restore_probe::maybe_strike(double probability) {
 void restore_probe::must_refuse(std::string what, attempt x) {
   steps_->then(
     [this, what = std::move(what), x = std::move(x)](const step_outcome& done) {
-      x([this, what, done](bool has_succeeded) {
-        if (has_succeeded)
+      x([this, what, done](const error& why) {
+        if (!why)
           violated(what + " is accepted");
-        done(true);
+        done(!why || is_rejected_as_late(why));
       });
     });
 }
@@ -220,11 +228,11 @@ void restore_probe::restore(const std::function<void()>& judge) {
           !fault.empty())
         violated(fault);
       is_closed_ = has_intruders_ = false;
-      lives_before_end_ = trouble_->life_count();
     });
   }
   maybe_strike(0.5);
-  steps_->then([this](const step_outcome& done) { end(number_, done); });
+  steps_->then(
+    [this](const step_outcome& done) { client_->ask_node(end_of(number_), done); });
   // Before the next cut flushes the stores, only the logs say that the restore has ended.
   if (trouble_ && client_->random().chance(0.3))
     steps_->then_call([this] { trouble_->restart_all(); });
@@ -295,18 +303,18 @@ void restore_probe::write_repeatedly() {
 
 void restore_probe::send_superseded_requests() {
   maybe_strike(0.25);
-  must_refuse("a part of a superseded restore", [this](const step_outcome& done) {
+  must_refuse("a part of a superseded restore", [this](const request_outcome& done) {
     auto part = foreign_part(superseded_);
     part.set_pulse(client_->random().chance(0.3));
-    client_->ask_node(part, done);
+    client_->try_node(part, done);
   });
-  must_refuse("the end of a superseded restore", [this](const step_outcome& done) {
-    end(superseded_, done);
+  must_refuse("the end of a superseded restore", [this](const request_outcome& done) {
+    client_->try_node(end_of(superseded_), done);
   });
-  must_refuse("a mark of a superseded restore", [this](const step_outcome& done) {
-    const auto write
-      = client_->random().chance(0.5) ? storage::opening_write : storage::closing_write;
-    client_->write(any_first_slot(), write(superseded_), done);
+  must_refuse("a mark of a superseded restore", [this](const request_outcome& done) {
+    auto write = client_->random().chance(0.5) ? storage::opening_write(superseded_)
+                                               : storage::closing_write(superseded_);
+    client_->try_write(any_first_slot(), std::move(write), done);
   });
 }
 
@@ -315,16 +323,20 @@ void restore_probe::send_requests_after_end() {
   steps_->then([this](const step_outcome& done) {
     client_->put_entry({"rights", "# new", storage::is_anything{}}, done);
   });
-  must_refuse("a part of a restore that has ended", [this](const step_outcome& done) {
-    client_->ask_node(foreign_part(number_), done);
+  must_refuse("a part of a restore that has ended", [this](const request_outcome& done) {
+    client_->try_node(foreign_part(number_), done);
   });
-  must_refuse("a mark of a restore that has ended", [this](const step_outcome& done) {
-    // An open shard has the number of its last restore only in memory.
-    if (!trouble_->is_over() || trouble_->life_count() != lives_before_end_)
-      return done(false);
-    client_->write(any_first_slot(), storage::closing_write(number_), done);
+  // The last cut has flushed the stores, so the replicas forget the number of the restore.
+  if (client_->random().chance(0.5))
+    steps_->then_call([this] { trouble_->restart_all(); });
+  must_refuse("a mark of a restore that has ended", [this](const request_outcome& done) {
+    const auto in = any_first_slot();
+    const auto& store = closed_.shards.at(closed_.sources.at(in.value()).value());
+    const auto fence = store->clone()->load()->at.seq;
+    client_->try_write(in, storage::closing_write(number_, fence), done);
   });
-  steps_->then([this](const step_outcome& done) { end(number_, done); });
+  steps_->then(
+    [this](const step_outcome& done) { client_->ask_node(end_of(number_), done); });
   cut(opened_);
   steps_->then_call([this] {
     judge_open(opened_);

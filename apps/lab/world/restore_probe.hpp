@@ -20,6 +20,7 @@
 #include <utility>
 
 namespace troupe::router::v1 {
+class RestoreEnd;
 class RestorePart;
 } // namespace troupe::router::v1
 
@@ -47,7 +48,7 @@ public:
 
 private:
   /// Makes one attempt, with the outcome of the request.
-  using attempt = step_queue::step;
+  using attempt = std::function<void(const request_outcome&)>;
 
   // These add steps.
   void write_everywhere(const storage::conditional_write& what);
@@ -61,7 +62,7 @@ private:
   void send_requests_after_end();
 
   void begin(const step_outcome& done);
-  void end(std::uint64_t number, const step_outcome& done);
+  [[nodiscard]] router::v1::RestoreEnd end_of(std::uint64_t number) const;
   void lose_power();
   void intrude();
   /// Returns the changes for the slots whose number leaves `rest` when divided by `count`.
@@ -82,7 +83,6 @@ private:
   std::uint64_t answered_id_ = 0;
   std::uint64_t number_ = 0;
   std::uint64_t superseded_ = 0;
-  std::uint64_t lives_before_end_ = 0;
   bool is_closed_ = false; // From the answer to the beginning until the end is sent.
   bool has_intruders_ = false;
 };

@@ -66,11 +66,4 @@ std::function<void()> restore_trouble::hit(machine& victim) {
   };
 }
 
-std::uint64_t restore_trouble::life_count() const {
-  auto result = std::uint64_t{0};
-  for (const auto& x : *in_.machines)
-    result += x->life_count();
-  return result;
-}
-
 } // namespace troupe::lab

@@ -7,7 +7,6 @@
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 
-#include <cstdint>
 #include <functional>
 #include <utility>
 
@@ -33,11 +32,6 @@ public:
 
   /// Lets all running machines lose power, and start again.
   void restart_all() const;
-
-  [[nodiscard]] bool is_over() const { return !is_lasting_; }
-
-  /// How often machines have started.
-  [[nodiscard]] std::uint64_t life_count() const;
 
 private:
   [[nodiscard]] machine& any_master();

@@ -195,6 +195,22 @@ TEST_CASE_FIXTURE(backed_up_shard, "restore_gate: it stays closed with other mas
   CHECK(client_write() == answer_status::ok);
 }
 
+TEST_CASE_FIXTURE(
+  backed_up_shard, "restore_gate: a late mark does not close a restarted shard") {
+  const auto late = closing_write(1, status(master).applied);
+  REQUIRE(send_write(late) == answer_status::ok);
+  REQUIRE(send_write(opening_write(1)) == answer_status::ok);
+  system.advance(40s); // The stores are flushed.
+  for (std::uint64_t i = 1; i <= 3; ++i) {
+    kill(i);
+    start(i);
+  }
+  master = elect();
+  CHECK(send_write(late) == answer_status::session_expired);
+  CHECK(client_write() == answer_status::ok);
+  CHECK(send_write(closing_write(2, status(master).applied)) == answer_status::ok);
+}
+
 TEST_CASE("restore_gate: a mark counts as long as the log has it") {
   const auto record_of = [](std::uint64_t seq, const conditional_write& x) {
     return record{{epoch{1}, lsn{seq}}, write_record{{}, 0, slot{0}, x.effects, x.reply}};
