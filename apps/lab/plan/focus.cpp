@@ -29,18 +29,24 @@ parse_focus(std::string_view text, const std::vector<std::string>& rotation) {
   known.erase(std::string{no_focus_name});
   auto result = focus{};
   for (const auto& word : split(text, ',')) {
+    if (word == no_focus_name)
+      return fail(
+        ec::invalid_argument,
+        fmt::format(
+          "'none' must stand alone; or write one or two of {}", fmt::join(known, ", ")));
     if (!known.contains(word))
       return fail(
         ec::invalid_argument,
         fmt::format(
-          "'{}' is no feature of this program; write none, or one or two of {}", word,
+          "'{}' is no feature of this simulation; write none, or one or two of {}", word,
           fmt::join(known, ", ")));
     if (!has_element(result, word))
       result.push_back(word);
   }
   if (result.size() > 2)
     return fail(
-      ec::invalid_argument, "a focus has one or two features; for all, write none");
+      ec::invalid_argument,
+      "a focus has one or two features; omit --focus to take all in turn");
   return result;
 }
 

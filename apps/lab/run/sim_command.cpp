@@ -129,12 +129,19 @@ error take_faults(const sim_flags& x, const fault_kinds& supported, sim_options&
 }
 
 error take_focus(const sim_flags& x, const simulator& what, sim_options& into) {
+  // A run without a focus plans no buggify, so it would have no fault at all.
+  const auto needs_focus
+    = !into.scenario && into.request.fault_kinds == fault_kinds{fault_kind::buggify};
   if (!x.focus) {
     if (!into.scenario) // It has its own plan.
       into.rotation = what.rotation;
+    if (needs_focus)
+      std::erase(into.rotation, no_focus_name);
     return {};
   }
-  if (into.cores_only)
+  if (needs_focus && *x.focus == no_focus_name)
+    return refused("the fault buggify needs a focus; omit --focus none");
+  if (into.cores_only && *x.focus != no_focus_name)
     return refused("--focus needs whole nodes; omit --cores-only");
   auto wanted = parse_focus(*x.focus, what.rotation);
   if (!wanted)

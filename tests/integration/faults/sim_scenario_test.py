@@ -87,6 +87,11 @@ class SimScenarioTest(unittest.TestCase):
             self.assertEqual(run.returncode, 2, run.stderr)
             self.assertIn(words, run.stderr)
 
+    def test_buggify_alone_needs_a_focus(self) -> None:
+        run = troupe("sim", "--focus", "none", "--faults", "buggify")
+        self.assertEqual(run.returncode, 2, run.stderr)
+        self.assertIn("needs a focus", run.stderr)
+
 
 if __name__ == "__main__":
     sys.exit(main())

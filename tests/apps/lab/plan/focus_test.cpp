@@ -36,6 +36,11 @@ TEST_CASE("focus: a wrong name gets the list of features") {
   CHECK_FALSE(parse_focus("a,b,c", {"a", "b", "c"}));
 }
 
+TEST_CASE("focus: none is not called a wrong name") {
+  CHECK(sentence_of(parse_focus("moves,none", three_turns).error())
+          .starts_with("'none' must stand alone"));
+}
+
 TEST_CASE("marks: they are known before they are reached, and count only in a run") {
   CHECK(all_marks().contains("test: a rare path"));
   mark<"test: a rare path">();
