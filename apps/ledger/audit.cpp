@@ -128,8 +128,8 @@ std::string audit::saw(const std::string& book, const Place& before, const Place
   if (end.first_id() == before.first_id() && end.number() < before.number())
     return stale_answer(book, before.id());
   if (end.first_id() != before.first_id() && before.id() != 0)
-    sights_.push_back(
-      {book, before.id(), end.id()}); // The order of volumes is not known yet.
+    // The order of volumes is not known yet.
+    sights_.push_back({book, before.id(), end.id(), seen_.now()});
   auto& last = newest_[book];
   if (
     end.id() != 0 && (end.first_id() != last.first_id() || end.number() > last.number()))
@@ -182,8 +182,6 @@ private:
       const auto is_archived
         = !volume.erased_book().empty() && id == *volume.ids().rbegin();
       demand(x.erases() == is_archived, x, "has not erased its book");
-      if (x.erases())
-        last_erasures_[book] = to.size();
       to.push_back(&x);
     }
   }
@@ -200,16 +198,20 @@ private:
       demand(known.may_count, x, "has counted, although each attempt was refused");
   }
 
-  [[nodiscard]] bool is_erased(const std::string& book, std::size_t position) const {
-    const auto* last = find_or_null(last_erasures_, book);
-    return last != nullptr && *last >= position;
+  /// Whether the erasure of the entry at `position` had run when the answer came.
+  [[nodiscard]] bool is_erased(const sight& x, std::size_t position) const {
+    const auto& entries = histories_.at(x.book);
+    const auto erasure = std::find_if(
+      entries.begin() + static_cast<std::ptrdiff_t>(position), entries.end(),
+      [](const Entry* each) { return each->erases(); });
+    return erasure != entries.end() && of_.seen_.first_run((*erasure)->id()) <= x.at;
   }
 
   void judge_sight(const sight& x) {
     if (!violation.empty()) // Entries may be missing.
       return;
     const auto before = positions_.at(x.before);
-    if (x.id == 0 ? !is_erased(x.book, before) : positions_.at(x.id) < before)
+    if (x.id == 0 ? !is_erased(x, before) : positions_.at(x.id) < before)
       violation = stale_answer(x.book, x.before);
   }
 
@@ -218,7 +220,7 @@ private:
     for (const auto* sender : senders)
       for (const auto& x : sender->sends())
         if (x.way() == Entry::TO_DESK) {
-          demand(state_.has_reached_desk(x.id()), x, "has not run");
+          demand(of_.seen_.has_run(x.id()), x, "has not run");
         } else if (may_be_dead_letter(x)) {
           demand(has(x) || !state_.needs_dead_letters, x, "is lost as a dead letter");
         } else if (
@@ -265,7 +267,10 @@ private:
     for (const auto* sender : entries)
       for (const auto& x : sender->sends())
         if (x.way() >= Entry::JOB)
-          last_changes[x.name()] = &x;
+          if (const auto* former = std::exchange(last_changes[x.name()], &x))
+            demand(
+              !of_.seen_.still_ticks(former->id()), *former,
+              "goes on, although it was removed or replaced");
     for (const auto& [name, x] : last_changes)
       if (x->way() == Entry::JOB)
         demand_outcome(*x);
@@ -284,7 +289,6 @@ private:
   const final_state& state_;
   std::map<std::string, history> histories_; // Erased volumes come first.
   std::map<std::uint64_t, std::size_t> positions_;
-  std::map<std::string, std::size_t> last_erasures_;
 };
 
 std::string audit::judge(const final_state& x) const {

@@ -3,10 +3,10 @@
 #pragma once
 
 #include "apps/ledger/entries.hpp"
+#include "apps/ledger/witness.hpp"
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -19,6 +19,9 @@ namespace troupe::ledger {
 
 class audit {
 public:
+  /// @pre `seen` outlives this object.
+  explicit audit(const witness& seen) : seen_{seen} {}
+
   /// Adds an entry that a client sends, with all that it causes. The result stays valid.
   const Entry& add(Entry x);
 
@@ -37,7 +40,6 @@ public:
 
   struct final_state {
     std::map<std::string, Volume> books{}; ///< With the archive.
-    std::function<bool(std::uint64_t id)> has_reached_desk{};
     bool needs_dead_letters = false; ///< They were retried, so they must be in the books.
   };
 
@@ -61,6 +63,7 @@ private:
     std::string book;
     std::uint64_t before = 0;
     std::uint64_t id = 0;
+    duration at{};
   };
 
   void add_records(const Entry& x, std::uint64_t cause);
@@ -68,6 +71,7 @@ private:
   [[nodiscard]] std::string
   saw(const std::string& book, const Place& before, const Place& end);
 
+  const witness& seen_;
   std::deque<Entry> sent_;
   std::map<std::uint64_t, record> records_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> ids_by_place_;

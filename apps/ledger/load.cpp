@@ -40,10 +40,14 @@ constexpr auto desk_service = "troupe.ledger.v1.Desk";
 
 bool is_certain(const error& why) { return detail::is_refusal(apps::to_failure(why)); }
 
+bool is_job_with_own_name(const Entry& x) {
+  return x.way() == Entry::JOB && x.name().ends_with(fmt::format(" {}", x.id()));
+}
+
 class ledger_load final : public lab::workload {
 public:
   ledger_load(lab::stage& on, witness& seen)
-      : on_{on}, seen_{seen}, random_{on.random().fork()}, maker_{on} {}
+      : on_{on}, seen_{seen}, random_{on.random().fork()}, maker_{on}, audit_{seen} {}
 
   void start() override {
     watch();
@@ -218,10 +222,10 @@ private:
       });
   }
 
-  /// Notes the messages that must follow from `x`, whatever other entries do.
+  /// Notes the messages and jobs that must follow from `x`, whatever other entries do.
   void await_sends(const Entry& x) {
     for (const auto& each : x.sends())
-      if (each.way() == Entry::MESSAGE) {
+      if (each.way() == Entry::MESSAGE || is_job_with_own_name(each)) {
         awaited_.push_back(each.id());
         if (each.trouble() != Entry::REFUSES)
           await_sends(each);
@@ -270,9 +274,8 @@ private:
     looked_at_ = on_.now();
     has_read_failed_ = false;
     on_.note("check", "begins");
-    const auto state = std::make_shared<audit::final_state>(audit::final_state{
-      .has_reached_desk = [this](std::uint64_t id) { return seen_.has_run(id); },
-      .needs_dead_letters = needs_dead_letters_});
+    const auto state = std::make_shared<audit::final_state>(
+      audit::final_state{.needs_dead_letters = needs_dead_letters_});
     auto books = maker_.books();
     books.emplace_back(archive_name);
     for (const auto& book : books)

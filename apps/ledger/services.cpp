@@ -127,7 +127,8 @@ private:
       && seen_.may_have_expired(x.id()))
       return fail(code::deadline_exceeded, "the first reply may have expired");
     seen_.ran(x.id());
-    const auto early = wall_point{milliseconds{x.due_ms()}} - seen_.latest_time();
+    const auto early
+      = wall_point{milliseconds{x.due_ms()}} - seen_.latest_time_for(x.id());
     if (early > earliness_max)
       seen_.violation = fmt::format(
         "timers: entry {} runs {} ms before it is due by any clock", x.id(),
@@ -166,6 +167,8 @@ private:
 
   void send(const Entry& x) {
     const auto delay = milliseconds{x.delay_ms()};
+    if (x.way() >= Entry::TIMER && x.way() != Entry::CANCEL && delay != endless_delay)
+      seen_.planned(x.id(), delay);
     switch (x.way()) {
       case Entry::EVENT:
         return publish(x);
@@ -249,6 +252,7 @@ private:
       co_return wrong_clock();
     const auto due = now() + milliseconds{x.delay_ms()};
     const auto entry = with_due_time(x, wall);
+    with_.seen->planned(x.id(), milliseconds{x.delay_ms()});
     co_await schedule(*this, x.name(), at(due), &v1::Book::client::Enter, entry);
     co_return Place{};
   }

@@ -27,14 +27,20 @@ public:
   /// Must be called more often than a clock can go wrong and right again.
   void read_clocks();
 
-  /// The latest time that any node's clock has shown. Nothing may fire that is due later.
-  [[nodiscard]] wall_point latest_time() const { return latest_time_; }
+  /// The latest time that any node's clock has shown since the timer or job `id` was set. It must
+  /// not fire if it is due later.
+  [[nodiscard]] wall_point latest_time_for(std::uint64_t id) const;
   [[nodiscard]] bool is_ahead(wall_point x) const;
   [[nodiscard]] duration skipped_time() const { return skipped_time_; }
+
+  /// A method sets or changes a timer or a job. Its `delay` counts as activity.
+  void planned(std::uint64_t id, duration delay);
 
   void ran(std::uint64_t id);
   void ticked(std::uint64_t id); ///< A recurring job has run.
   [[nodiscard]] bool has_run(std::uint64_t id) const { return first_runs_.contains(id); }
+  [[nodiscard]] duration first_run(std::uint64_t id) const; ///< `max` if there is none.
+  [[nodiscard]] bool still_ticks(std::uint64_t id) const;
   [[nodiscard]] duration last_activity() const { return last_activity_; }
 
   /// Whether a clock has jumped or been wrong since the first run of `id`.
@@ -48,7 +54,9 @@ private:
   lab::stage* on_;
   wall_point began_at_;
   std::vector<std::weak_ptr<const actors::node_clock* const>> clocks_;
-  wall_point latest_time_;
+  std::map<duration, wall_point> peaks_; // The readings that no later one has reached.
+  std::map<std::uint64_t, duration> planned_at_;
+  std::map<std::uint64_t, duration> last_ticks_;
   duration skipped_time_{};
   duration last_wrong_clock_ = duration::min();
   std::map<std::uint64_t, duration> first_runs_;
