@@ -78,6 +78,19 @@ void entity_host::take(
     auto& asked = *known;
     if (!hash.empty() && !asked.hash.empty() && asked.hash != hash)
       return reply_target.respond(key_reused());
+    // A first attempt that changes nothing stores no reply, so the second one could still take
+    // effect on another node. A later attempt stops that by its own reply, so it runs afterwards.
+    if (
+      !arrived.keyed && arrived.attempt > 2 && !with_.methods[request.method].idempotent)
+      reply_target.respond = responder{[this, arrived, request, respond,
+                                        now](expected<std::string> result) {
+        if (!result && result.error() == ec::internal) // Also when this host ends.
+          return respond(std::move(result));
+        with_.runtime.after({}, [this, later = arrived, request, respond, now]() mutable {
+          later.remaining -= std::min(later.remaining, with_.runtime.now() - now);
+          take(later, std::move(request), respond);
+        });
+      }};
     return asked.others.push_back(std::move(reply_target));
   }
   auto call = entity_call_of(

@@ -53,6 +53,21 @@ TEST_CASE_FIXTURE(pad, "remote entities: a repeat gets the stored reply without 
   CHECK(answers[1] == "x");
 }
 
+TEST_CASE_FIXTURE(
+  pad, "remote entities: a third attempt that joins the first stops the second") {
+  const auto refusal = effects("failure { code: 'full' message: 'no room' }");
+  call();
+  call({.attempt = 3, .method = "Write", .content = note("a")});
+  end(refusal);
+  run_timers();
+  runtime.settle();
+  if (waiting)
+    end(refusal);
+  CHECK(answers[1] == "full: no room");
+  call({.attempt = 2, .method = "Write", .content = note("a")});
+  CHECK(!waiting);
+}
+
 TEST_CASE_FIXTURE(pad, "remote entities: a failure drops the changes") {
   CHECK(
     run("state: NOTE failure { code: 'full' message: 'no room' }") == "full: no room");
