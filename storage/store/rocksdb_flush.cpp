@@ -1,7 +1,9 @@
 #include "storage/store/rocksdb_flush.hpp"
 
+#include "actors/base/text.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/store_rows.hpp"
+#include "storage/store/rocksdb_failure.hpp"
 
 #include <algorithm>
 #include <set>
@@ -18,11 +20,32 @@ namespace {
 
 constexpr auto unfinished_file = "/flush.partial";
 constexpr auto single_rows_max = std::size_t{256};
+constexpr auto merge_poll_us = 10'000;
 
 rocksdb::Options options_of_file(const rocksdb::DB& of) {
   auto result = of.GetOptions();
   result.bottommost_compression = rocksdb::kDisableCompressionOption;
   return result;
+}
+
+/// Whether RocksDB would slow down its own writes with one more file.
+bool is_behind_with_merges(rocksdb::DB& files) {
+  using names = rocksdb::DB::Properties;
+  const auto options = files.GetOptions();
+  auto count = std::string{};
+  auto bytes = std::uint64_t{0};
+  files.GetProperty(names::kNumFilesAtLevelPrefix + "0", &count);
+  files.GetIntProperty(names::kEstimatePendingCompactionBytes, &bytes);
+  return parse_number<int>(count).value_or(0) + 1
+           >= options.level0_slowdown_writes_trigger
+         || bytes >= options.soft_pending_compaction_bytes_limit;
+}
+
+/// Whether the disk is below its reserve, up to 1 GiB. The first level has a quarter of that size.
+bool is_short_of_room(rocksdb::DB& files) {
+  auto free_bytes = std::uint64_t{0};
+  return files.GetEnv()->GetFreeSpace(files.GetName(), &free_bytes).ok()
+         && free_bytes < 4 * files.GetOptions().max_bytes_for_level_base;
 }
 
 /// Throws `unreadable_row` at the first error.
@@ -213,10 +236,21 @@ private:
   /// Opens the files that may have `key`, and leaves its blocks in the page cache.
   void touch(const std::string& key) const { seek(key, 1); }
 
+  /// RocksDB would take any number of files, so this waits while it is behind with merging them.
+  /// Its own wait, in `Flush`, would never end on a full disk: the merge needs the room of the log,
+  /// which keeps its records until this flush is done.
+  void wait_for_merges() const {
+    auto& files = *to_->files;
+    while (is_behind_with_merges(files) && !is_short_of_room(files)) {
+      if (auto failure = to_->failure->first()) // RocksDB merges no more.
+        to_->give_up(std::move(failure));
+      files.GetEnv()->SleepForMicroseconds(merge_poll_us);
+    }
+  }
+
   void hand_over(const rocksdb::ExternalSstFileInfo& written) {
     members_.reset();
-    // RocksDB would take any number of files. This waits while it is behind with merging them.
-    check(to_->files->Flush(rocksdb::FlushOptions{}));
+    wait_for_merges();
     // RocksDB seeks the file's first key while it holds a lock that readers on loops need.
     touch(written.smallest_key);
     if (written.num_range_del_entries > 0)

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
+#include <future>
 #include <map>
 #include <memory>
 #include <string>
@@ -58,10 +60,11 @@ struct tight_disk final : rocksdb::FileSystemWrapper {
   rocksdb::IOStatus GetFreeSpace(
     const std::string&, const rocksdb::IOOptions&, std::uint64_t* out,
     rocksdb::IODebugContext*) override {
-    *out = 0;
+    *out = roomy_answer_count-- > 0 ? UINT64_MAX : 0;
     return rocksdb::IOStatus::OK();
   }
 
+  std::atomic<int> roomy_answer_count = 0; // After these, it reports no free space.
   std::atomic<std::uint64_t> room = UINT64_MAX;
   std::atomic<std::uint64_t> used = 0;
   std::atomic<std::uint64_t> written = 0;
@@ -169,6 +172,24 @@ TEST_CASE_FIXTURE(
   disk->room = UINT64_MAX;
   flush();
   check_compacts();
+}
+
+TEST_CASE_FIXTURE(
+  tight_store, "rocksdb_merges: flushes wait for merges only until the disk is full") {
+  constexpr auto flush_count = 30; // RocksDB is behind with 20 files.
+  disk->room = 0;
+  disk->roomy_answer_count = 2 * flush_count;
+  auto flushes = std::async(std::launch::async, [this] {
+    for (auto i = 0; i < flush_count; ++i) {
+      change(i, false);
+      flush();
+    }
+  });
+  CHECK(flushes.wait_for(std::chrono::minutes{1}) == std::future_status::ready);
+  CHECK(disk->roomy_answer_count < 0); // So one flush has asked again and again.
+  disk->room = UINT64_MAX;
+  flushes.get();
+  check_rows();
 }
 
 TEST_CASE_FIXTURE(
