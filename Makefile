@@ -96,7 +96,11 @@ ifdef FEATURE
 	tools/ctest.sh build $(in_feature) -LE '^full$$'
 else
 	cmake --build build -j $(JOBS)
+ifeq ($(LONG_SAMPLES),yes)
+	python3 tests/long_tests.py build --jobs $(JOBS) --with-quick
+else
 	@tools/ctest.sh build -LE '^(long|full)$$'
+endif
 ifeq ($(CHECKS),yes)
 	@$(MAKE) --no-print-directory static-samples
 endif

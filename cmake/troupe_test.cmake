@@ -18,8 +18,12 @@ add_custom_target(sanitized-tests)
 add_custom_target(all-tests)
 add_dependencies(all-tests quick-tests)
 
-# Simulations use whole cores for minutes; what waits for real time beside them goes first.
+# The rings simulation and tidy only compute, and wait for no real time. So they run in the
+# background, in the time that the other tests leave: with a low priority, one on each core
+# (tools/ctest.sh), and from the start of a run.
 set(TROUPE_LAST nice -n 10)
+set(TROUPE_BACKGROUND RESOURCE_GROUPS cores:1)
+set(TROUPE_BACKGROUND_COST 10000)
 
 set(TROUPE_TIMEOUT_tidy 1200)
 set(TROUPE_TIMEOUT_unit 60)
@@ -34,11 +38,11 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # These builds run many times slower.
 endif()
 
 # The share of the processor that a case needs, in quarters of a core. ctest runs with four
-# jobs for each core.
-set(TROUPE_WEIGHT_tidy 3)
+# jobs for each core. A test in the background counts with the share that it takes from others.
+set(TROUPE_WEIGHT_tidy 1)
 set(TROUPE_WEIGHT_unit 2)
 set(TROUPE_WEIGHT_actor 2)
-set(TROUPE_WEIGHT_simulation 3)
+set(TROUPE_WEIGHT_simulation 1)
 set(TROUPE_WEIGHT_integration 2)
 if(TROUPE_SANITIZED) # These programs compute where others wait.
   foreach(ring IN ITEMS unit actor simulation integration)
@@ -141,6 +145,11 @@ function(troupe_label_test TEST)
   if(arg_LONG AND NOT has_cost)
     math(EXPR cost "${TROUPE_WEIGHT_${arg_RING}} * ${arg_LONG}")
     set_property(TEST "${TEST}" PROPERTY COST ${cost})
+  endif()
+  if(arg_RING STREQUAL "simulation") # Its command must begin with TROUPE_LAST.
+    get_property(cost TEST "${TEST}" PROPERTY COST)
+    math(EXPR cost "${TROUPE_BACKGROUND_COST} + 0${cost}")
+    set_tests_properties("${TEST}" PROPERTIES ${TROUPE_BACKGROUND} COST ${cost})
   endif()
 endfunction()
 
@@ -246,7 +255,12 @@ set(TROUPE_NO_CASE "test cases: +0 [|]")
 # The two ways to run a suite. Both read the arguments of troupe_test().
 function(troupe_whole_suite NAME PROGRAM FILTER)
   set(test "suite: ${NAME}")
-  add_test(NAME "${test}" COMMAND ${PROGRAM} ${FILTER} WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
+  set(launcher "")
+  if(arg_RING STREQUAL "simulation")
+    set(launcher ${TROUPE_LAST})
+  endif()
+  add_test(NAME "${test}" COMMAND ${launcher} $<TARGET_FILE:${PROGRAM}> ${FILTER}
+    WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
   set_tests_properties("${test}" PROPERTIES FAIL_REGULAR_EXPRESSION "${TROUPE_NO_CASE}")
   if(arg_ALONE)
     set_tests_properties("${test}" PROPERTIES RUN_SERIAL ON)
@@ -270,8 +284,10 @@ function(troupe_single_cases NAME PROGRAM FILTER)
   set(timeout ${TROUPE_TIMEOUT_${arg_RING}})
   set(weight ${TROUPE_WEIGHT_${arg_RING}})
   set(launcher "")
+  set(background "")
   if(arg_RING STREQUAL "simulation")
     list(JOIN TROUPE_LAST " " launcher)
+    string(JOIN " " background ${TROUPE_BACKGROUND} COST ${TROUPE_BACKGROUND_COST})
   endif()
   set(script "${CMAKE_CURRENT_BINARY_DIR}/${NAME}_cases.cmake")
   configure_file("${PROJECT_SOURCE_DIR}/cmake/test_cases.cmake.in" "${script}" @ONLY)

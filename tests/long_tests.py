@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds and runs about 20 minutes of long tests.
 
-    long_tests.py BUILD_DIR [--jobs N] [--list]
+    long_tests.py BUILD_DIR [--jobs N] [--list] [--with-quick]
 
 The tests of the folders that have changed most recently get the time first, and a rotation over
 all long tests gets the rest. A quarter of that rotation always runs, so four runs reach each test.
@@ -30,6 +30,7 @@ from turn import number
 QUARTERS = 8
 WORK_OF_RUN = 18 * 60 * QUARTERS  # The last test, and linking the programs, fill the 20 minutes.
 RUNS_OF_ROTATION = 4
+WEIGHT_IN_BACKGROUND = 3  # Such a test uses more than its weight, which counts what others lose.
 
 SECONDS_MAX = 3_600
 PATTERNS = ("*.cpp", "*.hpp", "*.proto", "*.py", "*.ts", "*.tsx", "*.js", "*.java", "*.sh",
@@ -56,6 +57,8 @@ def long_tests(build: Path) -> list[LongTest]:
         for kind, _, value in (x.partition(":") for x in properties["LABELS"]):
             labels.setdefault(kind, set()).add(value)
         weight = QUARTERS if properties.get("RUN_SERIAL") else properties.get("PROCESSORS", 1)
+        if "RESOURCE_GROUPS" in properties:
+            weight = max(weight, WEIGHT_IN_BACKGROUND)
         result.append(LongTest(
             test["name"], weight * int(labels["seconds"].pop()), frozenset(labels["folder"]),
             frozenset(labels["needs"]),
@@ -122,16 +125,22 @@ def choose(tests: Sequence[LongTest], history: History,
     return chosen
 
 
-def run(tests: Iterable[LongTest], build: Path, jobs: int) -> bool:
-    """Whether all pass."""
+def pattern_of(tests: Iterable[LongTest]) -> str:
+    return f"^({'|'.join(re.escape(test.name) for test in tests)})$"
+
+
+def run(tests: Sequence[LongTest], build: Path, jobs: int, with_quick: bool = False) -> bool:
+    """Whether all pass. The quick tests must be built already."""
     needs = sorted({target for test in tests for target in test.needs})
     if subprocess.run(["cmake", "--build", str(build), "-j", str(jobs), "--target", *needs],
                       check=False, timeout=SECONDS_MAX).returncode != 0:
         return False
-    names = "|".join(re.escape(test.name) for test in tests)
-    return subprocess.run([ROOT / "tools" / "ctest.sh", str(build), "-R", f"^({names})$"],
+    flags = ["-R", pattern_of(tests)]
+    if with_quick:
+        flags = ["-LE", "^full$", "-E", pattern_of(x for x in long_tests(build) if x not in tests)]
+    return subprocess.run([ROOT / "tools" / "ctest.sh", str(build), *flags],
                           env=os.environ | {"JOBS": str(jobs)}, check=False,
-                          timeout=SECONDS_MAX).returncode == 0
+                          timeout=SECONDS_MAX * (2 if with_quick else 1)).returncode == 0
 
 
 def failures(build: Path) -> list[str]:
@@ -147,6 +156,7 @@ def main() -> int:
     parser.add_argument("build", type=Path)
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--list", action="store_true", help="only say which tests would run")
+    parser.add_argument("--with-quick", action="store_true", help="run the quick tests among them")
     options = parser.parse_args()
     if not (tests := long_tests(options.build)):
         parser.error(f"{options.build} has no long test; run 'make build' first")
@@ -157,8 +167,8 @@ def main() -> int:
           f"{work_of(tests) / QUARTERS / 60:.0f} minutes on two cores", flush=True)
     if options.list:
         return 0
-    if not run(list(chosen), options.build, options.jobs):
-        passes.add_run([], failures(options.build))
+    if not run(list(chosen), options.build, options.jobs, options.with_quick):
+        passes.add_run([], {test.name for test in chosen}.intersection(failures(options.build)))
         return 1
     passes.add_run(chosen)
     return 0

@@ -15,10 +15,16 @@ TURN=$(python3 "$tools/../tests/turn.py")
 export TURN
 echo "TURN=$TURN repeats the samples and seeds of this run"
 
+# As many tests as there are cores run in the background: see RESOURCE_GROUPS in the tests.
+jobs=${JOBS:-$(nproc)}
+cores=$build/test-cores.json
+echo '{"version": {"major": 1, "minor": 0},
+  "local": [{"cores": [{"id": "all", "slots": '"$jobs"'}]}]}' > "$cores"
+
 # Most tests wait, so ctest counts in quarters of a core: see PROCESSORS in the tests.
 rm -f "$report"
 if ! ctest --test-dir "$build" --output-on-failure --no-tests=error --no-label-summary \
-  -j $((4 * ${JOBS:-$(nproc)})) --output-junit "$report" "${@:2}"; then
+  -j $((4 * jobs)) --resource-spec-file "$cores" --output-junit "$report" "${@:2}"; then
   [[ ! -e $report ]] || python3 "$tools/failures.py" "$report" || python3 "$tools/room.py" || true
   echo "TURN=$TURN repeats the samples and seeds of this run"
   exit 1

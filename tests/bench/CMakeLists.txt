@@ -50,7 +50,7 @@ endif()
 
 # So that neither rots between two measurements.
 add_test(NAME "bench: membership is measured"
-  COMMAND membership_bench --nodes 10 --node-hours 0.1 --crashes 2)
+  COMMAND ${TROUPE_LAST} $<TARGET_FILE:membership_bench> --nodes 10 --node-hours 0.1 --crashes 2)
 set_tests_properties("bench: membership is measured" PROPERTIES
   TIMEOUT 60 PASS_REGULAR_EXPRESSION "starved.*crashes\":2,.*missed\":0")
 troupe_label_test("bench: membership is measured" RING simulation LONG 30

@@ -66,9 +66,8 @@ function(troupe_script_run TEST NAME WEIGHT SECONDS)
     WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
   set_tests_properties("${TEST}" PROPERTIES SKIP_RETURN_CODE 77)
   if(WEIGHT STREQUAL "ALONE")
-    # Before all others, so that it need not wait until they have ended.
-    math(EXPR cost "100000 + ${SECONDS}")
-    set_tests_properties("${TEST}" PROPERTIES RUN_SERIAL ON COST ${cost})
+    # At the end, when the checks that CI runs beside the tests are done, too.
+    set_tests_properties("${TEST}" PROPERTIES RUN_SERIAL ON COST 1)
   else()
     math(EXPR cost "${WEIGHT} * ${SECONDS}")
     set_tests_properties("${TEST}" PROPERTIES PROCESSORS ${WEIGHT} COST ${cost})

@@ -5,7 +5,8 @@ function(troupe_tidy_test NAME)
   add_test(NAME "tidy: ${NAME}" COMMAND ${TROUPE_LAST} ${Python3_EXECUTABLE} ${ARGN}
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set_tests_properties("tidy: ${NAME}" PROPERTIES LABELS tidy TIMEOUT ${TROUPE_TIMEOUT_tidy}
-    PROCESSORS ${TROUPE_WEIGHT_tidy} ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+    PROCESSORS ${TROUPE_WEIGHT_tidy} ${TROUPE_BACKGROUND} COST ${TROUPE_BACKGROUND_COST}
+    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endfunction()
 
 troupe_tidy_test("includes follow the layering" layering.py)

@@ -240,6 +240,8 @@ add_custom_target(input COMMAND touch built)
 add_test(NAME "a: passes, (once)" COMMAND test -e built)
 add_test(NAME "b: fails" COMMAND false)
 add_test(NAME "c: is quick" COMMAND false)
+add_test(NAME "d: is a long form" COMMAND false)
+set_tests_properties("d: is a long form" PROPERTIES LABELS full)
 set_tests_properties("a: passes, (once)" "b: fails" PROPERTIES PROCESSORS 2
   LABELS "long;seconds:5;needs:input;folder:f")
 """})
@@ -250,6 +252,26 @@ set_tests_properties("a: passes, (once)" "b: fails" PROPERTIES PROCESSORS 2
         self.assertTrue(long_tests.run([passing], build, 1))
         self.assertFalse(long_tests.run([passing, failing], build, 1))
         self.assertEqual(long_tests.failures(build), ["b: fails"])
+        self.assertFalse(long_tests.run([passing], build, 1, with_quick=True))
+        self.assertEqual(long_tests.failures(build), ["c: is quick"])
+        self.assertFalse(long_tests.run([passing, failing], build, 1, with_quick=True))
+        self.assertCountEqual(long_tests.failures(build), ["b: fails", "c: is quick"])
+
+    def test_one_test_runs_in_the_background_of_each_core(self):
+        self.write({"CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+project(x NONE)
+enable_testing()
+add_custom_target(input)
+foreach(name IN ITEMS a b)
+  add_test(NAME ${name} COMMAND sh -c "mkdir core && sleep 0.3 && rmdir core")
+endforeach()
+set_tests_properties(a b PROPERTIES RESOURCE_GROUPS cores:1 LABELS "long;seconds:5;needs:input")
+"""})
+        build = self.root / "build"
+        subprocess.run(["cmake", "-S", self.root, "-B", build], check=True, capture_output=True)
+        tests = long_tests.long_tests(build)
+        self.assertEqual([test.work for test in tests], [15, 15])
+        self.assertTrue(long_tests.run(tests, build, 1))
 
 
 class CompilersTest(InRepository):
