@@ -1,6 +1,6 @@
 // The app of the conformance suite. book.proto describes it.
 import { create, fromBinary } from "@bufbuild/protobuf";
-import { type Call, Failure } from "troupe-sdk";
+import { type Call, Failure, messageIdOf, replyOf } from "troupe-sdk";
 import { Fact, ScriptSchema, StateSchema, WordsSchema } from "./book_pb.js";
 import type { Mail, Range, Script, Step } from "./book_pb.js";
 import { BookBase, BookCalls, NodeCalls, NodeClient } from "./book_troupe.js";
@@ -92,6 +92,12 @@ export class Book extends BookBase {
         return [service, method, fromBinary(ScriptSchema, request).name, failure.code,
           failure.message];
       }
+      case Fact.DOUBTS: {
+        const failed = this.failedMessage;
+        return failed ? [String(failed.mayHaveRun), String(failed.isRefusal)] : [];
+      }
+      case Fact.REPLY: return replyOf(this, WordsSchema).words;
+      case Fact.MESSAGE_ID: return [messageIdOf(this)];
     }
   }
 
@@ -118,6 +124,7 @@ export class Book extends BookBase {
       delayMs: mail.delayMs === undefined ? undefined : Number(mail.delayMs),
       name: mail.timer,
       attachments: mail.attachments,
+      onReply: mail.onReply && callOf(mail.onReply),
       onFailure: mail.onFailure && callOf(mail.onFailure),
     });
   }

@@ -2,12 +2,14 @@
 import { inspect } from "node:util";
 import { create, fromBinary, getOption, isMessage, toBinary } from "@bufbuild/protobuf";
 import type * as pb from "@bufbuild/protobuf";
-import { entity } from "./troupe/options_pb.js";
+import { entity, result_of, status_of } from "./troupe/options_pb.js";
 
 export const notExecuted = [
   "busy", "unreachable", "stopping", "provider_limit", "consumer_limit", "caller_limit",
 ];
 export const temporary = [...notExecuted, "link_lost", "deadline_exceeded", "cancelled"];
+/** The failure of a `result_of` method until its flow has ended. */
+export const flowRunning = "flow_running";
 
 /** A method throws it to refuse a call, and a client throws it when a call has failed. */
 export class Failure extends Error {
@@ -110,8 +112,17 @@ export function keyOf(method: pb.DescMethod, request: object): string | undefine
   return field && (Reflect.get(request, field.localName) ?? "");
 }
 
-/** A call that has not been made. */
-export class Call {
+/** What the .proto file says about the method of a call. */
+export interface Traits {
+  reply?: pb.DescMessage;
+  awaitsFlow?: boolean;
+}
+
+/** A call that has not been made. `R` is the type of its reply. */
+export class Call<R = unknown> {
+  /** Only for the type checker. */
+  declare readonly $reply?: R;
+
   constructor(
     readonly service: string,
     readonly method: string,
@@ -119,17 +130,37 @@ export class Call {
     readonly idempotent: boolean,
     readonly key?: string,
     readonly target: Target = {},
+    readonly traits: Traits = {},
   ) {}
 
-  to(target: Target): Call {
-    return new Call(this.service, this.method, this.request, this.idempotent, this.key, target);
+  to(target: Target): Call<R> {
+    const { service, method, request, idempotent, key, traits } = this;
+    return new Call(service, method, request, idempotent, key, target, traits);
   }
 }
 
-export function callOf<M extends pb.DescMethod>(method: M) {
+/** Makes the calls of one method. */
+export interface CallMaker<M extends pb.DescMethod> {
+  (request: pb.MessageInitShape<M["input"]>): Call<pb.MessageShape<M["output"]>>;
+  readonly method: M;
+}
+
+// Methods may make a client for each call, and reading options is slow.
+const makers = new WeakMap<pb.DescMethod, unknown>();
+
+export function callOf<M extends pb.DescMethod>(method: M): CallMaker<M> {
+  if (!makers.has(method)) makers.set(method, makerOf(method));
+  return makers.get(method) as CallMaker<M>;
+}
+
+function makerOf<M extends pb.DescMethod>(method: M): CallMaker<M> {
   const service = method.parent.typeName;
-  return (request: pb.MessageInitShape<M["input"]>): Call => {
+  const traits = { reply: method.output, awaitsFlow: getOption(method, result_of) !== "" };
+  const idempotent =
+    method.idempotency !== 0 || traits.awaitsFlow || getOption(method, status_of) !== "";
+  function make(request: pb.MessageInitShape<M["input"]>): Call<pb.MessageShape<M["output"]>> {
     const bytes = encode(method.input, request, `the request of ${service}.${method.name}`);
-    return new Call(service, method.name, bytes, method.idempotency !== 0, keyOf(method, request));
-  };
+    return new Call(service, method.name, bytes, idempotent, keyOf(method, request), {}, traits);
+  }
+  return Object.assign(make, { method });
 }

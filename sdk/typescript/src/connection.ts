@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { unescape } from "node:querystring";
 import { setTimeout as sleep } from "node:timers/promises";
 import type * as Grpc from "@grpc/grpc-js";
-import { type Call, Failure, notExecuted } from "./calls.js";
+import { type Call, Failure, flowRunning, notExecuted } from "./calls.js";
 import { defaultTimeoutMs, type Options, type Transport } from "./clients.js";
 import { UsageError } from "./usage.js";
 
@@ -15,6 +15,8 @@ const channelOptions = {
   "grpc.keepalive_timeout_ms": 3000,
 };
 const probeMs = 2000;
+// Two calls for the result of a flow begin at least this far apart.
+const resultPauseMs = 100;
 // Far below the time for which an entity remembers an idempotency key.
 const repeatMsMax = 60_000;
 
@@ -79,7 +81,30 @@ export class Connection implements Transport {
     for (const channel of this.#channels) channel.close();
   }
 
-  async send(call: Call, options: Options): Promise<Uint8Array> {
+  send(call: Call, options: Options): Promise<Uint8Array> {
+    return call.traits.awaitsFlow ? this.#awaitFlow(call, options) : this.#send(call, options);
+  }
+
+  /** A node waits for the end of a flow only as long as one call may take. */
+  async #awaitFlow(call: Call, options: Options): Promise<Uint8Array> {
+    const deadline = Date.now() + (options.timeoutMs ?? defaultTimeoutMs);
+    let running: Failure | undefined;
+    for (;;) {
+      const startMs = Date.now();
+      try {
+        return await this.#send(call, { ...options, timeoutMs: deadline - startMs });
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+        if (error.code === flowRunning) running = error;
+        else if (error.code !== "deadline_exceeded") throw error;
+        const nextMs = Math.max(startMs + resultPauseMs, Date.now());
+        if (nextMs + resultPauseMs >= deadline) throw running ?? error;
+        await sleep(Math.max(nextMs - Date.now(), 0));
+      }
+    }
+  }
+
+  async #send(call: Call, options: Options): Promise<Uint8Array> {
     const fields = metadataOf(call, options, this.#accessKey);
     grpc ??= await import("@grpc/grpc-js");
     if (this.#isClosed) throw new Error("the connection is closed");

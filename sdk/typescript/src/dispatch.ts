@@ -1,7 +1,9 @@
 // Checks the classes of an app and runs their methods, for a worker and for a test alike.
-import { create, type DescMethod } from "@bufbuild/protobuf";
+import { create, type DescMethod, type Message } from "@bufbuild/protobuf";
 import { encode, Failure, parse } from "./calls.js";
 import { Entity } from "./entity.js";
+import { roleOf } from "./flow_declarations.js";
+import { type FlowFunction, FlowTurn } from "./flow_turn.js";
 import type { Context, Service, ServiceClass } from "./service.js";
 import { State } from "./state.js";
 import { EffectsSchema, type Turn, TurnSchema } from "./troupe/entity_code_pb.js";
@@ -63,12 +65,26 @@ export async function runMethod(service: Service, method: DescMethod, request: U
   return encode(method.output, reply, `the reply of ${method.parent.typeName}.${method.name}`);
 }
 
-function warnOfLateUse(this: { $context: Context }): unknown {
+function checkedState(this: { $context: Context }): unknown {
   return this.$context.run!.checked().state?.value;
 }
 
 // With the same functions for all objects, these keep their fast layout.
-const lateState = { get: warnOfLateUse, set: warnOfLateUse };
+const lateState = { get: checkedState, set: checkedState };
+
+// Through these, a flow's use of the state is checked.
+const stateOfFlow = {
+  get: checkedState,
+  set(this: { $context: Context }, value: Message) {
+    this.$context.run!.checked().state!.value = value;
+  },
+};
+
+function bindFlow(entity: Service, method: DescMethod, run: Run): FlowFunction {
+  const field = stateField(entity, run);
+  if (field) Object.defineProperty(entity, field, stateOfFlow);
+  return Reflect.get(entity, method.name).bind(entity);
+}
 
 function failed(run: Run, error: unknown): Outcome {
   if (run.needs) return { effects: run.needs, state: run.before };
@@ -87,7 +103,13 @@ export async function runTurn(
   try {
     const method = methodOf(code, turn.method);
     const nowMs = Number(turn.nowMs);
-    const entity = new code({ transport, deadline, traceparent, nowMs, caller, attachments, run });
+    const context = { transport, deadline, traceparent, nowMs, caller, attachments, run };
+    const role = roleOf(method);
+    if (role?.kind === "flow")
+      return await new FlowTurn(run, role.flow).take(() => bindFlow(new code(context), method, run));
+    // A flow's calls of itself have only the key, and must not run a method that was a flow before.
+    if (turn.tag) throw new Failure("busy", `${turn.service}.${turn.method} is no longer a flow`);
+    const entity = new code(context);
     const field = stateField(entity, run);
     // Also if the method is not async: apps can rely on what its callbacks change until then, as
     // in `items.forEach(async (x) => this.cart.items.push(await checked(x)))`.

@@ -1,10 +1,12 @@
 // The base of entities.
 import { create } from "@bufbuild/protobuf";
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import { Call, encode, Failure } from "./calls.js";
+import { type Call, encode, Failure } from "./calls.js";
+import { checkErasable } from "./flow_operations.js";
+import { messageOf } from "./messages.js";
 import { Rows } from "./rows.js";
-import { Service } from "./service.js";
-import { EventSchema, type Later, LaterSchema } from "./troupe/entity_code_pb.js";
+import { Service, type ServiceClass } from "./service.js";
+import { EventSchema } from "./troupe/entity_code_pb.js";
 import { UsageError } from "./usage.js";
 
 export interface LaterOptions {
@@ -12,6 +14,9 @@ export interface LaterOptions {
   delayMs?: number;
   /** Of a timer. It replaces the one with this name. */
   name?: string;
+  /** A call of an entity, which is made if the message succeeds. It can use `replyOf`. */
+  onReply?: Call;
+  /** Is made if the message is given up. At most one of the two calls is made, once. */
   onFailure?: Call;
   attachments?: Record<string, string>;
 }
@@ -21,6 +26,12 @@ export interface FailedMessage {
   method: string;
   request: Uint8Array;
   failure: Failure;
+  /** An attempt may have had an effect: it threw, timed out or was lost. */
+  mayHaveRun: boolean;
+  /** The last attempt was refused, by the method or by a filter. */
+  isRefusal: boolean;
+  /** An operator has dropped the message. */
+  isDropped: boolean;
 }
 
 /**
@@ -33,7 +44,7 @@ export abstract class Entity extends Service {
   }
 
   get key(): string {
-    return this.#run.turn.key;
+    return this.$context.run!.turn.key;
   }
 
   /** Whether an earlier call has changed the entity, and none has erased it since. */
@@ -63,11 +74,18 @@ export abstract class Entity extends Service {
   }
 
   /** Stores a message or a timer. */
-  later(call: Call, { delayMs, name = "", onFailure, attachments }: LaterOptions = {}): void {
+  later(call: Call, options: LaterOptions = {}): void {
+    const { delayMs, name = "", onReply, onFailure, attachments } = options;
+    const { turn } = this.#run;
     if (name && delayMs === undefined) throw new TypeError("only a timer has a name; set delayMs");
-    const message = Object.assign(this.#message(call), { name, attachments: { ...attachments } });
+    const message = Object.assign(messageOf(turn, call), { name, attachments: { ...attachments } });
     if (delayMs !== undefined) message.delayMs = BigInt(Math.round(delayMs));
-    if (onFailure) message.onFailure = this.#message(onFailure);
+    if (onFailure) message.onFailure = messageOf(turn, onFailure);
+    if (onReply) message.onReply = messageOf(turn, onReply);
+    if (onReply && onReply.key === undefined)
+      throw new TypeError(`onReply must call an entity, but ${onReply.service} is none`);
+    if (onReply && delayMs !== undefined && !message.service && call.key === turn.key)
+      throw new TypeError("an entity's timer for itself cannot have onReply");
     if (name) this.#run.timers.set(name, message);
     else this.#run.messages.push(message);
   }
@@ -81,8 +99,9 @@ export abstract class Entity extends Service {
     this.#run.events.push(create(EventSchema, { type: schema.typeName, content }));
   }
 
-  /** Deletes the state, the rows and the timers when the method ends. */
+  /** Deletes the state, the rows and the timers when the method ends. No flow may be under way. */
   erase(): void {
+    checkErasable(this.#run, (this.constructor as ServiceClass).$service);
     this.#run.erase = true;
   }
 
@@ -92,17 +111,5 @@ export abstract class Entity extends Service {
 
   cancelExpiry(): void {
     this.#run.expiry = { case: "cancelExpiry", value: true };
-  }
-
-  #message(call: Call): Later {
-    if (!(call instanceof Call))
-      throw new TypeError("later() takes a call, such as SeatCalls.Sell(order)");
-    if (call.key === "" && this.key)
-      throw new TypeError(`the request of ${call.service}.${call.method} lacks its entity's key`);
-    const { group, version } = call.target;
-    const to = (group ? `${group}/` : "") + call.service + (version ? `:${version}` : "");
-    // An empty `service` means this entity's own service, group and version.
-    const service = to === this.#run.turn.service ? "" : to;
-    return create(LaterSchema, { service, method: call.method, request: call.request });
   }
 }

@@ -6,10 +6,12 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { createFileRegistry, fromBinary } from "@bufbuild/protobuf";
 import { type FileDescriptorSet, FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
+import { rolesOf } from "./flow_declarations.js";
 import { stubsOf } from "./stubs.js";
 import { UsageError } from "./usage.js";
 
 const locate = createRequire(import.meta.url).resolve;
+const shippedFiles = ["troupe/options.proto", "troupe/flow.proto", "troupe/http.proto"];
 
 /** Workers that start together share their files. An unchanged file may be read-only. */
 export function writeAtOnce(path: string, content: Uint8Array): void {
@@ -29,9 +31,9 @@ function writeModule(path: string, text: string): void {
 /** The last file of the result is `proto`. */
 export function generate(proto: string, includes: string[], out: string): FileDescriptorSet {
   function protoc(...words: string[]): void {
-    const options = `-Itroupe/options.proto=${locate("../troupe/options.proto")}`;
+    const shipped = shippedFiles.map((x) => `-I${x}=${locate(`../${x}`)}`);
     const folders = [...includes, dirname(proto)].map((x) => `-I${resolve(x)}`);
-    const done = spawnSync("protoc", [options, ...folders, ...words], { stdio: "inherit" });
+    const done = spawnSync("protoc", [...shipped, ...folders, ...words], { stdio: "inherit" });
     if (done.error) throw new UsageError("protoc is not in PATH; install protobuf-compiler");
     if (done.status !== 0) throw new UsageError(`protoc cannot compile ${proto}`);
   }
@@ -42,6 +44,7 @@ export function generate(proto: string, includes: string[], out: string): FileDe
     const files = fromBinary(FileDescriptorSetSchema, fs.readFileSync(join(work, "all")));
     const own = [...createFileRegistry(files).files]
       .filter((x) => !x.name.startsWith("google/protobuf/"));
+    for (const service of own.flatMap((x) => x.services)) rolesOf(service); // Checks the flows.
     protoc(`--plugin=${locate("@bufbuild/protoc-gen-es/bin/protoc-gen-es")}`, `--es_out=${work}`,
       "--es_opt=target=ts,import_extension=js", ...own.map((x) => x.proto.name));
     for (const file of own) {

@@ -1,7 +1,12 @@
 // Entities, services and clients for troupe. See docs/services/languages.md.
-export { Call, callOf, Failure, type Page, type Reply, type Request } from "./calls.js";
+export { Call, callOf, type CallMaker, Failure } from "./calls.js";
+export type { Page, Reply, Request } from "./calls.js";
 export { Client, EntityClient, type Options, type Transport } from "./clients.js";
 export { Connection, type ConnectionOptions } from "./connection.js";
 export { Entity, type FailedMessage, type LaterOptions } from "./entity.js";
+export type { Flow, FlowResult, SignalOptions, Step, StepOptions } from "./flow.js";
+export { UnknownOutcome } from "./flow.js";
+export { answerForFlow, sendSignal } from "./flow_operations.js";
+export { messageIdOf, replyOf } from "./messages.js";
 export type { Rows } from "./rows.js";
 export { Service } from "./service.js";

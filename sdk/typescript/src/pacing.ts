@@ -3,7 +3,37 @@
 /** After this time, methods pause so that answers leave and cancellations arrive. */
 export const sliceMs = 1;
 
-/** Runs `next` when all promises have settled that wait for no timer and no I/O. */
+const settled = Promise.resolve();
+let loopCount = 0;
+const behindLoops: (() => void)[] = [];
+
+/**
+ * Runs `next` when all promises have settled that wait for no timer and no I/O. The loops of
+ * `repeatAfterMicrotasks` end before that, because they hold the thread as a method does.
+ */
 export function afterMicrotasks(next: () => void): void {
-  void Promise.resolve().then(() => process.nextTick(next));
+  void settled.then(() => process.nextTick(runBehindLoops, next));
+}
+
+function runBehindLoops(next: () => void): void {
+  if (loopCount > 0) behindLoops.push(next);
+  else next();
+}
+
+/** Runs `round` whenever those promises have settled, until it returns false. */
+export function repeatAfterMicrotasks(round: () => boolean): Promise<void> {
+  ++loopCount;
+  return new Promise((resolve, reject) => {
+    const schedule = () => process.nextTick(run);
+    function run(): void {
+      try {
+        if (round()) return void settled.then(schedule);
+        resolve();
+      } catch (error) {
+        reject(error);
+      }
+      if (--loopCount === 0) behindLoops.splice(0).forEach(afterMicrotasks);
+    }
+    void settled.then(schedule);
+  });
 }

@@ -14,6 +14,8 @@ export interface Context {
   caller: string;
   attachments: Record<string, string>;
   traceparent?: string;
+  /** Only in a plain service that gets a message. */
+  messageId?: string;
   /** Only in an entity. */
   run?: Run;
 }
@@ -38,17 +40,23 @@ async function sendWithin(context: Context, call: Call, options: Options): Promi
 export abstract class Service {
   constructor(protected readonly $context: Context) {}
 
+  /** Each turn of a flow has another one, so a replay must not depend on it. */
+  get #callContext(): Context {
+    this.$context.run?.flow?.checkAccess();
+    return this.$context;
+  }
+
   /** When the call began, in milliseconds since 1970. */
   get nowMs(): number {
-    return this.$context.nowMs;
+    return this.#callContext.nowMs;
   }
 
   get caller(): string {
-    return this.$context.caller;
+    return this.#callContext.caller;
   }
 
   get attachments(): Readonly<Record<string, string | undefined>> {
-    return this.$context.attachments;
+    return this.#callContext.attachments;
   }
 
   /** For clients. Their calls get the deadline and the attachments of this one. */

@@ -4,6 +4,7 @@ import { getOption, ScalarType } from "@bufbuild/protobuf";
 import type { DescFile, DescMethod, DescService } from "@bufbuild/protobuf";
 import { keyField } from "./calls.js";
 import { Entity } from "./entity.js";
+import { roleOf } from "./flow_declarations.js";
 import { entity } from "./troupe/options_pb.js";
 import { UsageError } from "./usage.js";
 
@@ -21,6 +22,20 @@ function checkMethod(method: DescMethod, key: string): void {
       `${method.input.typeName} needs a field 'string ${key}', the key of the entity ${service}`);
 }
 
+function memberLines(method: DescMethod, described: (x: DescMethod) => string): string[] {
+  const request = `request: troupe.Request<typeof ${described(method)}>`;
+  const reply = `troupe.Reply<typeof ${described(method)}>`;
+  const role = roleOf(method);
+  if (!role) return [`  abstract ${method.name}(${request}): ${reply};`];
+  if (role.kind !== "flow")
+    return [`  ${method.name}(_${request}): ${reply} {`,
+      `    return troupe.answerForFlow(this, ${described(method)});`, "  }"];
+  const reader = method.parent.methods
+    .find((x) => roleOf(x)?.kind === "result_of" && roleOf(x)?.flow === role.flow);
+  const result = reader ? `troupe.FlowResult<typeof ${described(reader)}>` : "Promise<void>";
+  return [`  abstract ${method.name}(flow: troupe.Flow, ${request}): ${result};`];
+}
+
 function serviceLines(service: DescService, exported: string): string[] {
   const { name, methods } = service;
   const key = getOption(service, entity);
@@ -33,8 +48,7 @@ function serviceLines(service: DescService, exported: string): string[] {
     "};\n",
     `export abstract class ${name}Base extends troupe.${key ? "Entity" : "Service"} {`,
     `  static readonly $service = pb.${exported};`,
-    ...methods.map((x) => `  abstract ${x.name}(request: troupe.Request<typeof ${described(x)}>): `
-      + `troupe.Reply<typeof ${described(x)}>;`),
+    ...methods.flatMap((x) => memberLines(x, described)),
     "}\n",
     `export class ${name}Client extends troupe.${key ? "EntityClient" : "Client"} {`,
     `  protected readonly $service = "${service.typeName}";`,

@@ -1,10 +1,14 @@
 // What one run of an entity's method has read and changed.
-import { create, type DescMessage, type Message, type MessageInitShape } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
+import type { DescMessage, DescMethod, Message, MessageInitShape } from "@bufbuild/protobuf";
 import type { State } from "./state.js";
 import * as wire from "./troupe/entity_code_pb.js";
 
 /** Ends a run, so that the node repeats it with more rows. */
 export class RowsNeeded extends Error {}
+
+// One object for all runs, because a stack trace costs more than most methods.
+const rowsNeeded = new RowsNeeded("the method will run again with these rows");
 
 export interface Outcome {
   effects: wire.Effects;
@@ -24,6 +28,9 @@ export class Run {
   readonly timers = new Map<string, wire.Later | undefined>();
   /** Once set, this is the result, even if the method catches RowsNeeded and goes on. */
   needs?: wire.Effects;
+  /** In a turn of a flow's function, which may use its entity only in local steps. */
+  flow?: { method: DescMethod; checkAccess(): void };
+  #after?: State;
   #rows?: Map<string, Uint8Array | undefined>;
   #pagesUsed = 0;
   #finished = false;
@@ -39,6 +46,7 @@ export class Run {
     if (this.#finished)
       process.emitWarning(`${this.turn.service}.${this.turn.method} uses its entity after it `
         + "has returned, which stores nothing; await each promise");
+    else this.flow?.checkAccess();
     return this;
   }
 
@@ -59,13 +67,19 @@ export class Run {
 
   #need(needs: MessageInitShape<typeof wire.EffectsSchema>): never {
     this.needs ??= create(wire.EffectsSchema, needs);
-    throw new RowsNeeded("the method will run again with these rows");
+    throw rowsNeeded;
+  }
+
+  /** Returns the state with the method's changes. Later changes do not count. */
+  settleState(): State {
+    const { state, before } = this;
+    return this.#after ??= state ? before.with(state.schema, state.value) : before;
   }
 
   finish(reply: Uint8Array): Outcome {
     this.#finished = true;
-    const { state, before, erase, expiry } = this;
-    const after = state ? before.with(state.schema, state.value) : before;
+    const { before, erase, expiry } = this;
+    const after = this.settleState();
     const effects: wire.Effects = {
       $typeName: "troupe.entities.v1.Effects", reply, erase, expiry,
       state: after === before ? undefined : after.bytes,

@@ -1,4 +1,5 @@
 // Calls with one request and one reply: those of plain services, and single turns.
+import type { Attempts } from "./attempts.js";
 import { Failure, report, temporary } from "./calls.js";
 import { isMetadata } from "./connection.js";
 import { type Exchange, frame, percentEncoded, Status } from "./grpc_server.js";
@@ -35,6 +36,7 @@ function contextOf({ headers, deadline }: Exchange): Context {
     caller: text("troupe-from") ?? text("caller") ?? "",
     attachments: Object.fromEntries(attachments),
     traceparent: text("traceparent"),
+    messageId: text("idempotency-key"),
   };
 }
 
@@ -48,19 +50,27 @@ function fail(exchange: Exchange, error: unknown): void {
 
 const expire = (exchange: Exchange) => exchange.finish(Status.deadlineExceeded, "the time is over");
 
-async function answer(exchange: Exchange, method: Method, request: Uint8Array): Promise<void> {
+async function answer(
+  exchange: Exchange, method: Method, request: Uint8Array, attempts?: Attempts,
+): Promise<void> {
   const leftMs = exchange.deadline - Date.now();
   if (leftMs <= 0) expire(exchange);
   if (exchange.isOver) return;
+  const context = contextOf(exchange);
+  const id = attempts && context.messageId && `${exchange.headers[":path"]} ${context.messageId}`;
+  const refusal = id && attempts.begin(id, exchange.deadline);
+  if (refusal)
+    return exchange.finish(Status.unavailable, refusal.text, { "troupe-code": refusal.code });
   const timer = leftMs <= timerMsMax ? setTimeout(expire, leftMs, exchange) : undefined;
   try {
-    const reply = await method(request, contextOf(exchange));
+    const reply = await method(request, context);
     exchange.write(frame([reply]));
     exchange.finish(Status.ok);
   } catch (error) {
     fail(exchange, error);
   } finally {
     clearTimeout(timer);
+    if (id) attempts.end(id);
   }
 }
 
@@ -77,12 +87,13 @@ function beginWaiting(startMs = performance.now()): void {
   });
 }
 
-export const unary = (method: Method) => (exchange: Exchange): void => {
+/** `attempts` is for a method that may get messages. */
+export const unary = (method: Method, attempts?: Attempts) => (exchange: Exchange): void => {
   let request: Uint8Array | undefined;
   const refuse = () => exchange.finish(Status.unimplemented, "the method takes one request");
   exchange.read(requestBytesMax, (message) => request ? refuse() : request = message, () => {
     if (!request) refuse();
-    else if (waiting.push(() => answer(exchange, method, request!)) === 1)
+    else if (waiting.push(() => answer(exchange, method, request!, attempts)) === 1)
       setImmediate(beginWaiting);
   });
 };

@@ -1,8 +1,11 @@
 // The gRPC server that nodes call.
+import { setTimeout as sleep } from "node:timers/promises";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
+import { Attempts } from "./attempts.js";
 import type { Transport } from "./clients.js";
 import { type Classes, entityOf, runMethod, runTurn } from "./dispatch.js";
 import { Entity } from "./entity.js";
+import { errorsOfSteps } from "./flow_replay.js";
 import { type Handlers, listen } from "./grpc_server.js";
 import { State } from "./state.js";
 import { EffectsSchema, TurnSchema } from "./troupe/entity_code_pb.js";
@@ -11,11 +14,13 @@ import { TurnStream } from "./turn_stream.js";
 import { unary } from "./unary_calls.js";
 import { UsageError } from "./usage.js";
 
+// How long calls and turns may delay the end. Messages have until their deadlines.
 const stopMs = 5000;
 
 /** The process ends after SIGTERM. */
 export async function serve(classes: Classes, host: string, port: number, transport?: Transport) {
   const handlers: Handlers = new Map();
+  const attempts = new Attempts();
   const streams = new Set<TurnStream>();
   handlers.set("/troupe.entities.v1.EntityStream/Run", (exchange) => {
     const stream = new TurnStream(exchange, classes, transport);
@@ -31,19 +36,22 @@ export async function serve(classes: Classes, host: string, port: number, transp
   for (const [name, code] of classes)
     if (!(code.prototype instanceof Entity))
       for (const method of code.$service.methods)
-        handlers.set(`/${name}/${method.name}`,
-          unary((x, context) => runMethod(new code({ ...context, transport }), method, x)));
+        handlers.set(`/${name}/${method.name}`, unary(
+          (x, context) => runMethod(new code({ ...context, transport }), method, x), attempts));
 
   const close = await listen(host, port, handlers).catch(() => {
     throw new UsageError(`cannot listen on ${host}:${port}; check --host and --port`);
   });
-  // A run that ends for its rows may leave promises that it would have awaited.
+  // A run that ends for its rows, or a flow that waits, may leave promises that it would await.
   process.on("unhandledRejection", (error) => {
-    if (!(error instanceof RowsNeeded)) console.error(error);
+    if (!(error instanceof RowsNeeded || errorsOfSteps.has(error as object))) console.error(error);
   });
-  process.once("SIGTERM", () => {
+  // A service manager may signal all processes, and `troupe run` then sends a second SIGTERM.
+  void new Promise((resolve) => process.on("SIGTERM", resolve)).then(async () => {
     for (const stream of streams) stream.stop();
-    void close().then(() => process.exit());
-    setTimeout(() => process.exit(), stopMs);
+    const closed = close();
+    await attempts.finish();
+    await Promise.race([closed, sleep(stopMs)]);
+    process.exit();
   });
 }

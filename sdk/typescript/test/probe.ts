@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
-import { Failure } from "troupe-sdk";
+import { Failure, messageIdOf } from "troupe-sdk";
 import { type Step, type Tree, TreeSchema } from "./probe_pb.js";
 import { PlainBase, ProbeBase } from "./probe_troupe.js";
 
@@ -55,6 +55,8 @@ export class Probe extends ProbeBase {
 
 export class Plain extends PlainBase {
   Do(step: Step) {
+    if (step.verb === "id") return { text: messageIdOf(this) };
+    if (step.verb === "hang") return new Promise<never>(() => ++runs);
     if (step.verb !== "context") return act(step);
     return { text: JSON.stringify([this.caller, this.attachments]) };
   }

@@ -9,6 +9,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { attemptsMax } from "./node_modules/troupe-sdk/dist/attempts.js";
 import * as wire from "./node_modules/troupe-sdk/dist/troupe/entity_code_pb.js";
 import { ResultSchema, StepSchema, TreeSchema } from "./probe_pb.js";
 
@@ -204,6 +205,48 @@ withWorker("SIGTERM finishes what has begun, and begins nothing else", async (to
   assert.equal(await turns.status(), 14);
   assert.equal(turns.begun, 1);
   assert.equal((await plain).text, "waited");
+  assert.deepEqual(await exit, [0, null]);
+});
+
+const asMessage = (id: string, timeout = "1H") => ({ "idempotency-key": id, "grpc-timeout": timeout });
+const outcomeOf = ({ status, fields }: Awaited<ReturnType<typeof call>>) =>
+  [status, fields["troupe-code"]];
+
+withWorker("no attempt of a message begins while an earlier one runs", async (to) => {
+  const [file, id] = [randomUUID(), frame(step("id"))];
+  const first = request(to, "/probe.Plain/Do", asMessage("m")).stream;
+  first.end(frame(step("wait", file)));
+  while (await runs(to) < 1);
+  first.close(http2.constants.NGHTTP2_CANCEL);
+  assert.deepEqual(outcomeOf(await call(to, id, asMessage("m"))), [14, "busy"]);
+  assert.equal((await call(to, id, asMessage("other"))).text, "other");
+  assert.equal((await call(to, id)).text, "");
+  release(file);
+  while ((await call(to, id, asMessage("m"))).text !== "m");
+});
+
+withWorker("a worker that is full of messages still answers calls and checks", async (to) => {
+  for (let count = 0; count < attemptsMax;) {
+    do request(to, "/probe.Plain/Do", asMessage(String(count))).stream.end(frame(step("hang")));
+    while (++count % 500 > 0);
+    while (await runs(to) < count);
+  }
+  assert.deepEqual(outcomeOf(await call(to, frame(step("a")), asMessage("more"))), [14, "busy"]);
+  const health = { ":path": "/grpc.health.v1.Health/Check" };
+  assert.equal((await call(to, frame(Buffer.of()), health)).status, 12);
+});
+
+withWorker("SIGTERM waits for a message until its deadline, unlike for a call", async (to, stop) => {
+  const file = randomUUID();
+  const slow = call(to, frame(step("wait", file)), asMessage("slow"));
+  const hung = call(to, frame(step("hang")), asMessage("hung", "6S"));
+  while (await runs(to) < 2);
+  const exit = stop();
+  await once(to, "goaway");
+  void stop();
+  assert.equal((await hung).status, 4);
+  release(file);
+  assert.equal((await slow).text, "waited");
   assert.deepEqual(await exit, [0, null]);
 });
 
