@@ -18,6 +18,8 @@ import node_modules
 ROOT = Path(__file__).resolve().parent.parent
 VERSION = re.findall(r"project\(troupe VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
 PROTOS = {"troupe/options.proto": "apps/kit/include/troupe/options.proto",
+          "troupe/flow.proto": "apps/kit/include/troupe/flow.proto",
+          "troupe/http.proto": "apps/kit/include/troupe/http.proto",
           "troupe/entity_code.proto": "router/grpc/entities/entity_code.proto",
           "troupe/listing.proto": "router/actors/listing/listing.proto"}
 

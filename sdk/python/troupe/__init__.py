@@ -1,12 +1,16 @@
-"""Entities, services and clients for troupe. See docs/services/languages.md."""
+"""Entities, flows, services and clients for troupe. See docs/services/languages.md."""
 
-from .calls import Call, Failure, Method, Page
+from .calls import Call, CallOf, Failure, Method, Page
 from .clients import AsyncClient, AsyncEntityClient, AsyncTransport, Client, EntityClient, Transport
 from .connection import Connection
-from .entity import Entity, FailedMessage, State
+from .entity import Entity, FailedMessage, State, reply_of
+from .flows.context import Flow
+from .flows.operations import send_signal
+from .flows.steps import Step, UnknownOutcome
 from .rows import Rows
-from .service import Service
+from .service import Service, message_id_of
 
-__all__ = ["AsyncClient", "AsyncEntityClient", "AsyncTransport", "Call", "Client", "Connection",
-           "Entity", "EntityClient", "FailedMessage", "Failure", "Method", "Page", "Rows",
-           "Service", "State", "Transport"]
+__all__ = ["AsyncClient", "AsyncEntityClient", "AsyncTransport", "Call", "CallOf", "Client",
+           "Connection", "Entity", "EntityClient", "FailedMessage", "Failure", "Flow", "Method",
+           "Page", "Rows", "Service", "State", "Step", "Transport", "UnknownOutcome",
+           "message_id_of", "reply_of", "send_signal"]

@@ -1,8 +1,8 @@
 """Methods, calls and their outcomes, as values."""
 
 from collections.abc import Awaitable
-from dataclasses import dataclass, replace
-from typing import Generic, TypeVar, Union
+from dataclasses import dataclass, field, replace
+from typing import Generic, Self, TypeVar, Union
 
 from google.protobuf.message import Message
 
@@ -14,6 +14,7 @@ Returned = Union[Reply, Awaitable[Reply]]  # By a method, which may be async.
 NOT_EXECUTED = {"busy", "unreachable", "stopping", "provider_limit", "consumer_limit",
                 "caller_limit"}
 TEMPORARY = NOT_EXECUTED | {"link_lost", "deadline_exceeded", "cancelled"}
+FLOW_RUNNING = "flow_running"
 
 
 class Failure(Exception):
@@ -48,6 +49,15 @@ def encode(value: object, kind: type[Message], what: str) -> bytes:
     return value.SerializeToString(deterministic=True)
 
 
+def text_of(error: BaseException) -> str:
+    """Never raises, and returns what Protobuf accepts as a string."""
+    try:
+        text = f"{type(error).__name__}: {error}"
+    except Exception:
+        text = type(error).__name__
+    return text.encode(errors="replace").decode()
+
+
 @dataclass(frozen=True)
 class Call:
     """A call that has not been made."""
@@ -59,9 +69,23 @@ class Call:
     idempotent: bool
     group: str = ""
     version: str = ""
+    awaits_flow: bool = False
 
-    def to(self, *, group: str = "", version: str = "") -> "Call":
+    def to(self, *, group: str = "", version: str = "") -> Self:
         return replace(self, group=group, version=version)
+
+
+@dataclass(frozen=True)
+class CallOf(Call, Generic[Reply]):
+    """Knows the type of its reply. If `Call` were generic, mypy would refuse it as a plain type."""
+
+    reply: type[Reply] = field(kw_only=True)
+
+
+@dataclass(frozen=True)
+class FlowTerms:
+    retention_ms: int
+    result: type[Message] | None
 
 
 @dataclass(frozen=True)
@@ -76,8 +100,12 @@ class Method(Generic[Request, Reply]):
     idempotent: bool = False
     event: bool = False
     internal: bool = False
+    flow: FlowTerms | None = None  # Set if it starts a flow.
+    awaits_flow: bool = False  # It has the option `result_of`.
+    give_up_after_ms: int | None = None
 
-    def __call__(self, request: Request) -> Call:
+    def __call__(self, request: Request) -> CallOf[Reply]:
         content = encode(request, self.request, f"the request of {self.service}.{self.name}")
         key = getattr(request, self.key_field) if self.key_field else None
-        return Call(self.service, self.name, content, key, self.idempotent)
+        return CallOf(self.service, self.name, content, key, self.idempotent, "", "",
+                      self.awaits_flow, reply=self.reply)

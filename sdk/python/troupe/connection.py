@@ -12,7 +12,7 @@ from urllib.parse import unquote
 
 import grpc
 
-from .calls import NOT_EXECUTED, Call, Failure
+from .calls import FLOW_RUNNING, NOT_EXECUTED, Call, Failure
 from .clients import Options
 
 CHANNEL_OPTIONS = [
@@ -117,7 +117,8 @@ class Connection:
                     sleep: Callable[[float], Awaitable[None]]) -> bytes:
         metadata = metadata_of(call, options, self._access_key)
         deadline = time.monotonic() + options.timeout
-        last_start = time.monotonic() + min(options.timeout, REPEAT_SECONDS_MAX)
+        last_start = deadline if call.awaits_flow else min(
+            deadline, time.monotonic() + REPEAT_SECONDS_MAX)
         repeatable = call.idempotent or call.key is not None
         node, pause, lost = self._answering or 0, 0.02, None
         while True:
@@ -135,7 +136,12 @@ class Connection:
                            or status == "UNIMPLEMENTED" and lost is not None)
                 if failure.code in ("link_lost", "deadline_exceeded"):
                     self._answering = None
-                if failure.code == "link_lost" and repeatable:
+                # A node's limit for one call may be shorter than this timeout.
+                if call.awaits_flow and failure.code == FLOW_RUNNING:
+                    lost = failure
+                elif call.awaits_flow and status == "DEADLINE_EXCEEDED":
+                    lost = lost or failure
+                elif failure.code == "link_lost" and repeatable:
                     lost = failure
                 elif not refused:
                     raise lost if lost and failure.code == "unauthorized" else failure
@@ -144,7 +150,9 @@ class Connection:
             await sleep(random.uniform(pause / 2, pause))
             if self._is_closed:  # The channel would raise a ValueError instead.
                 raise lost or failure
-            node, pause = (node + 1) % len(self._channels), min(2 * pause, 0.5)
+            if failure.code != FLOW_RUNNING:
+                node = (node + 1) % len(self._channels)
+            pause = min(2 * pause, 0.5)
 
     async def _probe(self, node: int, timeout: float, invoke: Invoke) -> Failure | None:
         """gRPC does not say whether a failed call was sent, so a harmless one goes first."""

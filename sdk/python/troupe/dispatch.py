@@ -11,6 +11,7 @@ from .calls import Failure, Method, T, UsageError, encode
 from .clients import DualTransport
 from .entity import Entity, State
 from .entity_code_pb2 import Turn
+from .flows.turns import run_flow
 from .loop import run_on_method_loop
 from .rows import Rows
 from .service import Context, Service
@@ -27,6 +28,9 @@ def check_class(code: type[Service]) -> None:
             similar = difflib.get_close_matches(name, vars(code).keys() - code._methods, 1)
             raise UsageError(f"the class {code.__name__} lacks the method {name} of "
                              + code._service + "".join(f"; it has {x}" for x in similar))
+        if code._methods[name].flow and not inspect.iscoroutinefunction(getattr(code, name)):
+            raise UsageError(f"{code.__name__}.{name} is a flow, so write it as "
+                             f"'async def {name}(self, flow, request)'")
     if len(members(code, State)) > 1:
         raise UsageError(f"the class {code.__name__} can have only one state")
     if not issubclass(code, Entity) and [*members(code, State), *members(code, Rows)]:
@@ -43,7 +47,8 @@ def by_service(classes: Iterable[type[Service]]) -> dict[str, type[Service]]:
 
 
 def is_async(code: type[Service], name: str) -> bool:
-    return inspect.iscoroutinefunction(getattr(code, name, None))
+    """Whether the method runs on the asyncio loop, which a flow does not."""
+    return inspect.iscoroutinefunction(getattr(code, name, None)) and not code._methods[name].flow
 
 
 def call_method(code: type[Service], method: Method[Any, Any], request: bytes, context: Context,
@@ -77,6 +82,8 @@ async def await_method(code: type[Service], method: Method[Any, Any], request: b
 def run_turn(code: type[Service], method: Method[Any, Any], run: Run, context: Context) -> bytes:
     """Returns the encoded effects, or raises what the method has thrown."""
     try:
+        if method.flow:
+            return run.finish(run_flow(code, method, run, context), False)
         reply = call_method(code, method, run.turn.request, context, run)
         return run.finish(encode_reply(method, reply), reply is run.state)
     except BaseException as error:
@@ -102,21 +109,15 @@ def wait_for_turn(code: type[Service], turn: Turn, transport: DualTransport | No
     return run_turn(code, method, run, context)
 
 
+async def await_reply(code: type[Service], name: str, request: bytes, context: Context) -> bytes:
+    """Runs a plain service's async method, and encodes the reply before a task can change it."""
+    method = code._methods[name]
+    return encode_reply(method, await await_method(code, method, request, context, None))
+
+
 def wait_for_method(code: type[Service], name: str, request: bytes, context: Context) -> bytes:
     """Runs a plain service's method of either kind."""
-    async def reply() -> bytes:  # Encoded on the loop, before another task can change it.
-        return encode_reply(method, await await_method(code, method, request, context, None))
-
-    method = code._methods[name]
     if is_async(code, name):
-        return run_on_method_loop(reply())
+        return run_on_method_loop(await_reply(code, name, request, context))
+    method = code._methods[name]
     return encode_reply(method, call_method(code, method, request, context, None))
-
-
-def text_of(error: BaseException) -> str:
-    """Never raises, and returns what Protobuf accepts as a string."""
-    try:
-        text = f"{type(error).__name__}: {error}"
-    except Exception:
-        text = type(error).__name__
-    return text.encode(errors="replace").decode()

@@ -6,8 +6,8 @@ from typing import Generic, TypeVar, cast
 
 from google.protobuf.message import Message
 
-from .calls import Call, Failure, encode
-from .entity_code_pb2 import Later
+from .calls import Call, Failure, Reply, UsageError, encode
+from .flows.rows import refuse_erasure_during_flow
 from .service import Service
 from .turn import Run
 
@@ -20,6 +20,8 @@ class FailedMessage:
     method: str
     request: bytes
     failure: Failure
+    may_have_run: bool = False  # An attempt has thrown, timed out, or lost its reply.
+    is_refusal: bool = False  # The last attempt was refused, so the message has had no effect.
 
 
 class Entity(Service):
@@ -31,7 +33,7 @@ class Entity(Service):
 
     @property
     def key(self) -> str:
-        return self._troupe_run.turn.key
+        return self._troupe_run.key
 
     @property
     def exists(self) -> bool:
@@ -45,20 +47,30 @@ class Entity(Service):
             return None
         x = self._troupe_run.turn.failed
         return FailedMessage(x.service, x.method, x.request,
-                             Failure(x.failure.code, x.failure.message))
+                             Failure(x.failure.code, x.failure.message), x.may_have_run,
+                             x.is_refusal)
 
     def later(self, call: Call, *, delay: float | None = None, name: str = "",
-              on_failure: Call | None = None, attachments: Mapping[str, str] | None = None) -> None:
-        """Stores a message, or with a delay a timer, which replaces the one with its name."""
+              on_reply: Call | None = None, on_failure: Call | None = None,
+              attachments: Mapping[str, str] | None = None) -> None:
+        """Stores a message, or with a delay a timer, which replaces the one with its name.
+
+        When it has succeeded, `on_reply` is called, and when it is given up, `on_failure`."""
         if name and delay is None:
             raise ValueError("only a timer has a name; give it a delay")
-        message = self.__message(call)
+        message = self._troupe_run.message_for(call)
         message.name = name
         message.attachments.update(attachments or {})
         if delay is not None:
             message.delay_ms = round(delay * 1000)
         if on_failure is not None:
-            message.on_failure.CopyFrom(self.__message(on_failure))
+            message.on_failure.CopyFrom(self._troupe_run.message_for(on_failure))
+        if on_reply is not None:
+            message.on_reply.CopyFrom(self._troupe_run.message_for(on_reply))
+            if on_reply.key is None:
+                raise ValueError(f"on_reply must call an entity, and {on_reply.service} is none")
+            if delay is not None and not message.service and call.key == self.key:
+                raise ValueError("an entity's timer for itself cannot have on_reply")
         if name:
             self._troupe_run.timers[name] = message
         else:
@@ -72,7 +84,10 @@ class Entity(Service):
                                             content=event.SerializeToString())
 
     def erase(self) -> None:
-        """Deletes the state, the rows and the timers when the method ends."""
+        """Deletes the state, the rows and the timers when the method ends.
+
+        Fails with `wrong_state` while a flow of the entity has not ended."""
+        refuse_erasure_during_flow(self._troupe_run, self._methods.values())
         self._troupe_run.effects.erase = True
 
     def set_expiry(self, delay: float) -> None:
@@ -81,15 +96,16 @@ class Entity(Service):
     def cancel_expiry(self) -> None:
         self._troupe_run.effects.cancel_expiry = True
 
-    def __message(self, call: Call) -> Later:
-        if not isinstance(call, Call):
-            raise TypeError("later() takes a call, such as SeatCalls.Sell(order)")
-        if call.key == "" and self.key:
-            raise ValueError(f"the request of {call.service}.{call.method} lacks its entity's key")
-        to = f"{call.group}/{call.service}:{call.version}".strip("/:")
-        # An empty `service` means this entity's own service, group and version.
-        return Later(service="" if to == self._service else to, method=call.method,
-                     request=call.request)
+
+def reply_of(entity: Entity, kind: type[Reply]) -> Reply:
+    """In a call of `on_reply`, the reply. Fails with `too_large` if it was too large to store."""
+    if not entity._troupe_run.turn.HasField("replied"):
+        raise UsageError("only the call of an on_reply has a reply")
+    x = entity._troupe_run.turn.replied
+    if not x.HasField("reply"):
+        raise Failure("too_large", f"{x.service}.{x.method} has succeeded, but its reply is "
+                                   "too large to store")
+    return kind.FromString(x.reply)
 
 
 class State(Generic[Stored]):

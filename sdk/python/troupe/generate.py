@@ -14,7 +14,9 @@ from google.protobuf.descriptor_pool import DescriptorPool
 from .calls import UsageError
 from .stubs import is_name, module_of, stubs_of
 
-OPTIONS = Path(__file__).with_name("options.proto")
+# The package has these files, and their modules.
+OWN_PROTOS = [f"-Itroupe/{x}={Path(__file__).with_name(x)}"
+              for x in ("options.proto", "flow.proto", "http.proto")]
 
 
 def write_at_once(path: Path, content: bytes) -> None:
@@ -40,7 +42,7 @@ def generate(proto: Path, includes: Sequence[Path], out: Path) -> FileDescriptor
     """The last file of the result is `proto`."""
     def protoc(*arguments: str | Path) -> None:
         folders = [f"-I{x.absolute()}" for x in (*includes, proto.parent)]
-        if subprocess.call(["protoc", f"-Itroupe/options.proto={OPTIONS}", *folders, *arguments]):
+        if subprocess.call(["protoc", *OWN_PROTOS, *folders, *arguments]):
             raise UsageError(f"protoc cannot compile {proto}")
 
     if not shutil.which("protoc"):

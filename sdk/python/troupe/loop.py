@@ -3,10 +3,13 @@
 import asyncio
 import contextlib
 import threading
+import time
 from collections.abc import Coroutine
 from typing import Any
 
 from .calls import T
+
+BLOCKED_SECONDS = 1.5
 
 _loop: asyncio.AbstractEventLoop | None = None
 _starting = threading.Lock()
@@ -29,6 +32,32 @@ def is_on_method_loop() -> bool:
 
 def run_on_method_loop(work: Coroutine[Any, Any, T]) -> T:
     return asyncio.run_coroutine_threadsafe(work, method_loop()).result()
+
+
+class LoopWatch:
+    """Tells whether a method blocks the loop, without waiting for the loop."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._is_asking = False
+        self._task: object = None  # It has had the loop at each look since `_since`.
+        self._since = 0.0
+
+    def is_blocked(self) -> bool:
+        """A loop that goes from task to task is only busy, however long its queue is."""
+        if _loop is None:
+            return False
+        with self._lock:
+            task = asyncio.current_task(_loop)
+            if not self._is_asking or task is not self._task:
+                self._task, self._since = task, time.monotonic()
+            if not self._is_asking:
+                self._is_asking = True
+                _loop.call_soon_threadsafe(self._answer)
+            return time.monotonic() > self._since + BLOCKED_SECONDS
+
+    def _answer(self) -> None:
+        self._is_asking = False
 
 
 def _run(loop: asyncio.AbstractEventLoop) -> None:

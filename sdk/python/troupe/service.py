@@ -80,3 +80,10 @@ class Service(ABC):
     def connection(self) -> DualTransport:
         """For clients. Their calls get the deadline and the attachments of this one."""
         return self._troupe_context
+
+
+def message_id_of(service: Service) -> str:
+    """The id of the message that the method runs for, or "" in a call.
+
+    All attempts of a message have the same id, so it can be the idempotency key of an API."""
+    return service._troupe_context.origin.message_id

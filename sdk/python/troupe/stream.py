@@ -11,9 +11,10 @@ from typing import Any
 
 import grpc
 
-from .calls import Method
+from .attempts import Attempts, turn_in_progress
+from .calls import Method, text_of
 from .clients import DualTransport
-from .dispatch import is_async, run_async_turn, run_turn, text_of
+from .dispatch import is_async, run_async_turn, run_turn
 from .entity import Entity
 from .entity_code_pb2 import Answer, Answers, Batch, Chain
 from .kept import KeptStates
@@ -31,11 +32,12 @@ class Streams:
     """What the streams of all nodes share."""
 
     def __init__(self, classes: Mapping[str, type[Service]],
-                 transport: DualTransport | None) -> None:
+                 transport: DualTransport | None, attempts: Attempts) -> None:
         self.methods = {(service, name): (code, method, is_async(code, name))
                         for service, code in classes.items() if issubclass(code, Entity)
                         for name, method in code._methods.items()}
         self.transport = transport
+        self.attempts = attempts
         self.scheduler = Scheduler()
         self.kept = KeptStates()
         self.is_stopping = False
@@ -146,7 +148,7 @@ class ChainJob:
         while not (self._has_ended or self.is_async):
             try:
                 if turn := self._prepare():
-                    self._answer(turn[2], run_turn(*turn))
+                    self._answer(turn[2], self._run_turn(*turn))
             except BaseException as error:
                 self._throw(error)
         return self._has_ended
@@ -157,10 +159,25 @@ class ChainJob:
         while self.is_async and not self._has_ended:
             try:
                 if turn := self._prepare():
-                    self._answer(turn[2], await run_async_turn(*turn))
+                    self._answer(turn[2], await self._run_async_turn(*turn))
             except BaseException as error:
                 self._throw(error)
         return self._has_ended
+
+    def _run_turn(self, code: type[Service], method: Method[Any, Any], run: Run,
+                  context: Context) -> bytes:
+        if not run.turn.message_id:
+            return run_turn(code, method, run, context)
+        with self._stream.shared.attempts.of_turn(run.turn, context.deadline) as is_alone:
+            return run_turn(code, method, run, context) if is_alone else turn_in_progress()
+
+    async def _run_async_turn(self, code: type[Service], method: Method[Any, Any], run: Run,
+                              context: Context) -> bytes:
+        if not run.turn.message_id:
+            return await run_async_turn(code, method, run, context)
+        with self._stream.shared.attempts.of_turn(run.turn, context.deadline) as is_alone:
+            return (await run_async_turn(code, method, run, context) if is_alone
+                    else turn_in_progress())
 
     def _look_up(self) -> None:
         self._target = None

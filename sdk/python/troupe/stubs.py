@@ -5,7 +5,10 @@ from typing import Any
 
 from .calls import UsageError
 from .entity import Entity
+from .method_options import Terms, terms_of
 from .options_pb2 import entity, event, internal
+
+IMPORTS = ("abc", "troupe.calls", "troupe.clients", "troupe.flows.operations")
 
 
 def is_name(text: str) -> bool:
@@ -18,25 +21,58 @@ def module_of(proto: str, ending: str) -> str:
     return proto.removesuffix(".proto").replace("-", "_").replace("/", ".") + ending
 
 
+def alias_of(module: str) -> str:
+    """mypy finds the stubs of Protobuf's own modules only with `from`."""
+    return module.replace(".", "_") if module.startswith("google.protobuf.") else module
+
+
+def import_line(module: str) -> str:
+    package, _, name = module.rpartition(".")
+    alias = alias_of(module)
+    return f"import {module}" if alias == module else f"from {package} import {name} as {alias}"
+
+
 def class_of(message: Any) -> str:
     name = message.full_name.removeprefix(message.file.package + ".")
     if not all(map(is_name, name.split("."))):
         raise UsageError(f"rename {message.full_name}: Python reserves that name")
-    return f"{module_of(message.file.name, '_pb2')}.{name}"
+    return f"{alias_of(module_of(message.file.name, '_pb2'))}.{name}"
 
 
-def method_text(method: Any, declared: Any, key: str) -> str:
+def method_text(method: Any, declared: Any, key: str, terms: Terms) -> str:
     if not is_name(method.name) or method.name in ("keys", "abc", "troupe", *dir(Entity)):
         raise UsageError(f"the name of {method.full_name} is reserved; begin it with a capital")
     field = method.input_type.fields_by_name.get(key)
     if key and (field is None or field.type != field.TYPE_STRING):
         raise UsageError(f"{method.input_type.full_name} needs a field 'string {key}', "
                          f"the key of the entity {method.containing_service.full_name}")
+    is_idempotent = declared.options.idempotency_level != 0 or terms.role in ("result", "status")
+    more = ", awaits_flow=True" if terms.role == "result" else ""
+    if terms.role == "flow":
+        more += (f", flow=troupe.calls.FlowTerms({terms.retention_ms}, "
+                 f"{terms.result and class_of(terms.result)})")
+    if terms.give_up_after_ms is not None:
+        more += f", give_up_after_ms={terms.give_up_after_ms}"
     return (f"troupe.Method({method.containing_service.full_name!r}, {method.name!r}, "
             f"{class_of(method.input_type)}, {class_of(method.output_type)}, {key!r}, "
-            f"idempotent={declared.options.idempotency_level != 0}, "
+            f"idempotent={is_idempotent}, "
             f"event={declared.options.Extensions[event]}, "
-            f"internal={declared.options.Extensions[internal]})")
+            f"internal={declared.options.Extensions[internal]}{more})")
+
+
+def base_lines(method: Any, terms: Terms) -> list[str]:
+    request, reply = f"request: {class_of(method.input_type)}, /", class_of(method.output_type)
+    if terms.role == "flow":
+        return ["\n    @abc.abstractmethod",
+                f"    async def {method.name}(self, flow: troupe.Flow, {request})"
+                f" -> {terms.result and class_of(terms.result)}: ..."]
+    if terms.role:
+        kind = f", {reply}" if terms.role == "result" else ""
+        return [f"\n    def {method.name}(self, {request}) -> {reply}:",
+                f"        return troupe.flows.operations.{terms.role}("
+                f"self, {method.containing_service.name}Calls.{terms.flow}{kind})"]
+    return ["\n    @abc.abstractmethod",
+            f"    def {method.name}(self, {request}) -> troupe.calls.Returned[{reply}]: ..."]
 
 
 def service_lines(service: Any, declared: Any) -> list[str]:
@@ -48,17 +84,15 @@ def service_lines(service: Any, declared: Any) -> list[str]:
     client = [f"\n\nclass {name}Client(troupe.{kind}):", head]
     async_client = [f"\n\nclass {name}AsyncClient(troupe.Async{kind}):", head]
     table = []
-    for method, each in zip(service.methods, declared.method):
-        text = method_text(method, each, key)
+    for method, each, terms in zip(service.methods, declared.method, terms_of(service, declared)):
+        text = method_text(method, each, key, terms)
         if not (each.client_streaming or each.server_streaming):
             calls.append(f"    {method.name} = {text}")
             text = f"{name}Calls.{method.name}"
             client.append(f"    {method.name} = troupe.clients.ClientMethod({text})")
             async_client.append(f"    {method.name} = troupe.clients.AsyncClientMethod({text})")
         table.append(f"        {method.name!r}: {text},")
-        base += ["\n    @abc.abstractmethod",
-                 f"    def {method.name}(self, request: {class_of(method.input_type)}, /)"
-                 f" -> troupe.calls.Returned[{class_of(method.output_type)}]: ..."]
+        base += base_lines(method, terms)
     if f"{name}Async" in service.file.services_by_name:  # Its blocking client has that name.
         async_client = []
     return [*calls, *base, "\n    _methods = {", *table, "    }", *client, *async_client]
@@ -69,7 +103,7 @@ def stubs_of(file: Any, declared: Any) -> str:
     modules = {module_of(kind.file.name, "_pb2") for service in file.services_by_name.values()
                for x in service.methods for kind in (x.input_type, x.output_type)}
     lines = [f"# Generated by troupe-py from {file.name}. Do not edit.",
-             *(f"import {x}" for x in ("abc", "troupe.calls", "troupe.clients", *sorted(modules)))]
+             *map(import_line, (*IMPORTS, *sorted(modules)))]
     for service in declared.service:
         lines += service_lines(file.services_by_name[service.name], service)
     return "\n".join(lines) + "\n"

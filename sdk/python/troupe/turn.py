@@ -6,7 +6,7 @@ from typing import NoReturn
 
 from google.protobuf.message import Message
 
-from .calls import Failure
+from .calls import Call, Failure
 from .entity_code_pb2 import Effects, Later, Listing, Page, Row, Turn
 from .wire import effects_of
 
@@ -21,6 +21,7 @@ class Run:
     state: Message | None = None
     state_after: bytes | None = None  # Set if the turn has succeeded and changed the state.
     has_erased = False
+    running_flow = ""  # The name of the flow whose turn this is.
     # Once set, this is the result, even if the method catches RowsNeeded and goes on.
     needs: Effects | None = None
     _effects: Effects | None = None
@@ -33,6 +34,10 @@ class Run:
         self.state_before = stored_state if is_own_encoding else None
         self.written: dict[str, bytes | None] = {}
         self.timers: dict[str, Later | None] = {}  # The last change of a name wins.
+
+    @property
+    def key(self) -> str:
+        return self.turn.key
 
     @property
     def effects(self) -> Effects:
@@ -62,6 +67,21 @@ class Run:
     def _need(self, needs: Effects) -> NoReturn:
         self.needs = self.needs or needs
         raise RowsNeeded
+
+    def message_for(self, call: Call) -> Later:
+        if not isinstance(call, Call):
+            raise TypeError("later() takes a call, such as SeatCalls.Sell(order)")
+        if call.key == "" and self.key:
+            raise ValueError(f"the request of {call.service}.{call.method} lacks its entity's key")
+        to = f"{call.group}/{call.service}:{call.version}".strip("/:")
+        # An empty `service` means this entity's own service, group and version.
+        return Later(service="" if to == self.turn.service else to, method=call.method,
+                     request=call.request)
+
+    def discard_changes(self) -> None:
+        self.state = self._effects = None
+        self.written.clear()
+        self.timers.clear()
 
     def finish(self, reply: bytes, is_state: bool) -> bytes:
         """Returns the encoded effects. `is_state`: the method has replied with its state."""

@@ -1,104 +1,89 @@
 """The gRPC server that nodes call."""
 
+import os
 import signal
 import sys
-import time
-import traceback
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
-from functools import partial
-from urllib.parse import quote
 
 import grpc
 
-from .calls import TEMPORARY, Failure, UsageError
+from .attempts import Attempts
+from .calls import UsageError
 from .clients import DualTransport
-from .dispatch import text_of, wait_for_method, wait_for_turn
 from .entity import Entity
-from .entity_code_pb2 import Batch, Turn
-from .heavy_calls import HeavyCalls
-from .scheduler import SWITCH_SECONDS, THREADS_MAX
-from .service import Context, Service
+from .entity_code_pb2 import Batch
+from .loop import LoopWatch
+from .scheduler import SWITCH_SECONDS, Signal
+from .service import Service
+from .statuses import NotRun, report
 from .stream import Streams
+from .unary_calls import THREADS_NEEDED, UnaryCalls
 
-STREAMS_EXPECTED = 64  # Each holds a thread of the server, beside those for unary calls.
+STREAMS_EXPECTED = 64  # Each holds a thread of the server.
+SPARE_THREADS = 64  # For what ends at once: health checks, refusals, and beginning async methods.
 REQUEST_BYTES_MAX = (4 << 20) + (64 << 10)
-STOP_SECONDS = 5
-# A text travels in a trailer, whose size is limited.
-TEXT_LENGTH_MAX = 500
-STATUSES = ({x: "UNAVAILABLE" for x in TEMPORARY} | {"unauthorized": "PERMISSION_DENIED"}
-            | {x: x.upper() for x in ("invalid_argument", "not_found", "already_exists",
-                                      "deadline_exceeded", "cancelled", "internal")})
-NO_ATTACHMENTS = ("user-agent", "idempotency-key", "authorization", "cookie", "traceparent",
-                  "caller", "troupe-from", "tri-service-group", "tri-service-version")
-
-# Takes the request, the headers and the deadline.
-Unary = Callable[[bytes, Mapping[str, str], float], bytes]
+STOP_SECONDS = 5  # For calls, when the messages have ended.
+SERVING = b"\x08\x01"
 
 
-def answer(run: Unary, request: bytes, call: grpc.ServicerContext) -> bytes:
-    if (seconds_left := call.time_remaining()) <= 0 or not call.is_active():
-        call.abort(grpc.StatusCode.DEADLINE_EXCEEDED, "the call has ended before it could begin")
-    fields = {name: x for name, x in call.invocation_metadata() if isinstance(x, str)}
-    try:
-        return run(request, fields, time.monotonic() + seconds_left)
-    except Failure as refusal:
-        failure = refusal
-    except BaseException as error:
-        traceback.print_exc()
-        failure = Failure("internal", text_of(error))
-    status = STATUSES.get(failure.code, "FAILED_PRECONDITION")
-    # The method has run, so its caller must not get a code that says otherwise.
-    code = "link_lost" if status == "UNAVAILABLE" else failure.code
-    call.set_trailing_metadata([("troupe-code", quote(code))])
-    call.set_code(grpc.StatusCode[status])
-    call.set_details(failure.message[:TEXT_LENGTH_MAX])
-    return b""
+class Worker:
+    def __init__(self, classes: Mapping[str, type[Service]],
+                 transport: DualTransport | None) -> None:
+        self._attempts, self._loop_watch = Attempts(), LoopWatch()
+        self._streams = Streams(classes, transport, self._attempts)
+        self._calls = UnaryCalls(classes, transport, self._attempts)
+        self._server = grpc.server(
+            ThreadPoolExecutor(THREADS_NEEDED + STREAMS_EXPECTED + SPARE_THREADS), options=[
+                ("grpc.so_reuseport", 0), ("grpc.max_receive_message_length", REQUEST_BYTES_MAX)])
+        self._add("troupe.entities.v1.EntityCode", "Run", self._calls.turn_handler())
+        self._add("troupe.entities.v1.EntityStream", "Run", grpc.stream_stream_rpc_method_handler(
+            self._streams.serve, Batch.FromString))
+        for service, code in classes.items():
+            if not issubclass(code, Entity):
+                for name in code._methods:
+                    self._add(service, name, self._calls.method_handler(code, name))
+        # The first handler of a method counts, so an app can have a health service of its own.
+        self._add("grpc.health.v1.Health", "Check",
+                  grpc.unary_unary_rpc_method_handler(self._check_health))
+
+    def _add(self, service: str, name: str, handler: grpc.RpcMethodHandler) -> None:
+        self._server.add_generic_rpc_handlers(
+            [grpc.method_handlers_generic_handler(service, {name: handler})])
+
+    def _check_health(self, _: bytes, call: grpc.ServicerContext) -> bytes:
+        """`troupe run` counts the code `blocked` as silence, and restarts the worker in the end."""
+        if self._loop_watch.is_blocked():
+            report(call, NotRun("blocked", "an async method blocks the worker's loop"))
+        return SERVING
+
+    def start(self, address: str) -> int:
+        """Returns the port."""
+        try:
+            port: int = self._server.add_insecure_port(address)
+        except RuntimeError:
+            raise UsageError(f"cannot listen on {address}; check --host and --port") from None
+        self._server.start()
+        return port
+
+    def stop(self) -> bool:
+        """Finishes the messages up to their deadlines. False if one of them is stuck."""
+        self._calls.is_stopping = True
+        self._streams.stop()
+        self._attempts.drain()  # The server stays up, so that nodes do not take it for dead.
+        self._server.stop(STOP_SECONDS).wait()
+        return self._attempts.is_empty()
 
 
 def serve(classes: Mapping[str, type[Service]], address: str,
           transport: DualTransport | None) -> None:
     """Returns after SIGTERM."""
-    def run_entity(request: bytes, fields: Mapping[str, str], deadline: float) -> bytes:
-        turn = Turn.FromString(request)
-        turn.traceparent = fields.get("traceparent", "")
-        return wait_for_turn(classes[turn.service], turn, transport, deadline)
-
-    def run_service(code: type[Service], name: str, request: bytes, fields: Mapping[str, str],
-                    deadline: float) -> bytes:
-        origin = Turn(caller=fields.get("troupe-from", "") or fields.get("caller", ""),
-                      attachments={x: fields[x] for x in fields if x not in NO_ATTACHMENTS},
-                      traceparent=fields.get("traceparent", ""))
-        context = Context(transport, deadline, origin, time.time())
-        return heavy_calls.run((code, name), deadline,
-                               partial(wait_for_method, code, name, request, context))
-
-    def add(service: str, name: str, handler: grpc.RpcMethodHandler) -> None:
-        server.add_generic_rpc_handlers(
-            [grpc.method_handlers_generic_handler(service, {name: handler})])
-
-    def unary(run: Unary) -> grpc.RpcMethodHandler:
-        return grpc.unary_unary_rpc_method_handler(partial(answer, run))
-
-    def stop(*_: object) -> None:
-        streams.stop()
-        server.stop(STOP_SECONDS)
-
     sys.setswitchinterval(SWITCH_SECONDS)
-    streams, heavy_calls = Streams(classes, transport), HeavyCalls()
-    server = grpc.server(ThreadPoolExecutor(THREADS_MAX + STREAMS_EXPECTED), options=[
-        ("grpc.so_reuseport", 0), ("grpc.max_receive_message_length", REQUEST_BYTES_MAX)])
-    add("troupe.entities.v1.EntityCode", "Run", unary(run_entity))
-    add("troupe.entities.v1.EntityStream", "Run", grpc.stream_stream_rpc_method_handler(
-        streams.serve, Batch.FromString))
-    for service, code in classes.items():
-        if not issubclass(code, Entity):
-            for name in code._methods:
-                add(service, name, unary(partial(run_service, code, name)))
-    try:
-        server.add_insecure_port(address)
-    except RuntimeError:
-        raise UsageError(f"cannot listen on {address}; check --host and --port") from None
-    signal.signal(signal.SIGTERM, stop)
-    server.start()
-    server.wait_for_termination()
+    worker, terminated = Worker(classes, transport), Signal()
+    signal.signal(signal.SIGTERM, lambda *_: terminated.set())
+    worker.start(address)
+    while not terminated.wait(timeout=0.1):  # The signal may arrive at another thread.
+        pass
+    if not worker.stop():
+        print("troupe-py: a message still runs after its deadline", file=sys.stderr, flush=True)
+        os._exit(0)  # Python would wait for its thread.

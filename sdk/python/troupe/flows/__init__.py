@@ -1,0 +1,1 @@
+"""The runtime of flows, which docs/internals/formats/flows.md specifies."""

@@ -1,0 +1,37 @@
+"""Tells a node through gRPC's status why a call has no reply."""
+
+import contextlib
+import traceback
+from urllib.parse import quote
+
+import grpc
+
+from .calls import TEMPORARY, Failure, text_of
+
+# A text travels in a trailer, whose size is limited.
+TEXT_LENGTH_MAX = 500
+STATUSES = ({x: "UNAVAILABLE" for x in TEMPORARY} | {"unauthorized": "PERMISSION_DENIED"}
+            | {x: x.upper() for x in ("invalid_argument", "not_found", "already_exists",
+                                      "deadline_exceeded", "cancelled", "internal")})
+
+
+class NotRun(Exception):
+    """The worker has not begun the method. A method's own Failure cannot say that."""
+
+    def __init__(self, code: str, message: str) -> None:
+        super().__init__(code, message)
+        self.code, self.message = code, message
+
+
+def report(call: grpc.ServicerContext, error: BaseException) -> None:
+    if not isinstance(error, (Failure, NotRun)):
+        with contextlib.suppress(OSError, ValueError):  # The answer counts more than the log.
+            traceback.print_exception(error)
+        error = Failure("internal", text_of(error))
+    status = STATUSES.get(error.code, "UNAVAILABLE" if isinstance(error, NotRun)
+                          else "FAILED_PRECONDITION")
+    # The method has run, so its caller must not get a code that says otherwise.
+    code = "link_lost" if status == "UNAVAILABLE" and isinstance(error, Failure) else error.code
+    call.set_trailing_metadata([("troupe-code", quote(code))])
+    call.set_code(grpc.StatusCode[status])
+    call.set_details(error.message[:TEXT_LENGTH_MAX])
