@@ -1,6 +1,7 @@
 """Reads the cases, and compares answers with the expected ones. suite.proto has the rules."""
 
 import copy
+import functools
 import re
 import subprocess
 import tempfile
@@ -13,6 +14,7 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, te
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 IMPORTS = {"troupe/options.proto": ROOT / "apps/kit/include/troupe/options.proto",
+           "troupe/flow.proto": ROOT / "apps/kit/include/troupe/flow.proto",
            "troupe/entity_code.proto": ROOT / "router/grpc/entities/entity_code.proto"}
 # What the fields of bytes hold. A nested message is encoded as bytes are, so the driver only
 # changes the types of these fields, and converts nothing.
@@ -27,19 +29,22 @@ class Violation(Exception):
     """The worker has not done what the case demands."""
 
 
-def compile_protos() -> Any:
-    """Returns one file with all messages, because those of a turn now refer to those of the app."""
+def compile_files(*arguments: str) -> Any:
     with tempfile.TemporaryDirectory() as work:
         subprocess.run(["protoc", *(f"-I{name}={x}" for name, x in IMPORTS.items()), f"-I{HERE}",
-                        f"-o{work}/all", "troupe/entity_code.proto", "book.proto", "suite.proto"],
-                       check=True)
-        files = descriptor_pb2.FileDescriptorSet.FromString(Path(work, "all").read_bytes()).file
+                        f"-o{work}/all", *arguments], check=True)
+        return descriptor_pb2.FileDescriptorSet.FromString(Path(work, "all").read_bytes()).file
+
+
+def compile_protos() -> Any:
+    """Returns one file with all messages, because those of a turn now refer to those of the app."""
+    files = compile_files("troupe/entity_code.proto", "book.proto", "suite.proto")
     merged = descriptor_pb2.FileDescriptorProto(
         name="readable.proto", package="conformance", syntax="proto3",
         message_type=[x for file in files for x in file.message_type],
         enum_type=[x for file in files for x in file.enum_type])
     for field in (x for message in merged.message_type for x in message.field):
-        if field.type == field.TYPE_BYTES:
+        if field.type == field.TYPE_BYTES and field.name in CONTENTS:
             field.type, field.type_name = field.TYPE_MESSAGE, f".conformance.{CONTENTS[field.name]}"
         elif field.type_name:
             field.type_name = field.type_name.replace(".troupe.entities.v1.", ".conformance.")
@@ -48,13 +53,21 @@ def compile_protos() -> Any:
 
 POOL = descriptor_pool.DescriptorPool()
 POOL.Add(compile_protos())
-FACTORY = message_factory.MessageFactory(POOL)
+
+
+@functools.cache
+def factory_of(pool: Any) -> Any:
+    return message_factory.MessageFactory(pool)
+
+
+def class_in(pool: Any, name: str) -> Any:
+    # Protobuf 4.22 has added the function, and 6 has removed the method.
+    class_of = getattr(message_factory, "GetMessageClass", None) or factory_of(pool).GetPrototype
+    return class_of(pool.FindMessageTypeByName(name))
 
 
 def type_of(name: str) -> Any:
-    # Protobuf 4.22 has added the function, and 6 has removed the method.
-    class_of = getattr(message_factory, "GetMessageClass", None) or FACTORY.GetPrototype
-    return class_of(POOL.FindMessageTypeByName(f"conformance.{name}"))
+    return class_in(POOL, f"conformance.{name}")
 
 
 Act, Answer, Answers, Batch, Effects, Script, Suite, Words = map(

@@ -105,6 +105,12 @@ class Book(BookBase):
             case Fact.FAILED if x := self.failed_message:
                 name = Script.FromString(x.request).name
                 return [x.service, x.method, name, x.failure.code, x.failure.message]
+            case Fact.DOUBTS if x := self.failed_message:
+                return [str(x.may_have_run).lower(), str(x.is_refusal).lower()]
+            case Fact.REPLY:
+                return troupe.reply_of(self, Words).words
+            case Fact.MESSAGE_ID:
+                return [troupe.message_id_of(self)]
         return []
 
     def get(self, *keys: str) -> list[str]:
@@ -123,4 +129,5 @@ class Book(BookBase):
     def send(self, mail: Mail) -> None:
         self.later(call_of(mail), name=mail.timer, attachments=mail.attachments,
                    delay=mail.delay_ms / 1000 if mail.HasField("delay_ms") else None,
+                   on_reply=call_of(mail.on_reply) if mail.HasField("on_reply") else None,
                    on_failure=call_of(mail.on_failure) if mail.HasField("on_failure") else None)

@@ -15,20 +15,36 @@ exec "$@"
 
 
 class ConformanceTest(LocalClusterTest):
-    def check(self, project, app):
+    def start(self, project, *arguments):
         self.write_file("troupe", RUNNER).chmod(0o755)
-        node = f"127.0.0.1:{self.base + 1}"
         variables = {"PATH": f"{self.folder}:{ENVIRONMENT['PATH']}", "PORT": str(self.base)}
-        log = self.folder / "log"
-        worker = self.spawn(*project.command, "run", "book.proto", app,
-                            "--service", "conformance.Book", "--nodes", node, log=log,
-                            cwd=project.folder, env=ENVIRONMENT | variables, stop=signal.SIGTERM)
-        done = run_program("/usr/bin/python3", SUITE / "run.py", f"127.0.0.1:{self.base}",
-                           "--listen", node, "--pid", worker.pid, "--must-keep",
+        return self.spawn(*project.command, "run", *arguments, log=self.folder / "log",
+                          cwd=project.folder, env=ENVIRONMENT | variables, stop=signal.SIGTERM)
+
+    def drive(self, driver, *flags):
+        done = run_program("/usr/bin/python3", SUITE / driver, f"127.0.0.1:{self.base}", *flags,
                            timeout=3 * TIMEOUT)
         print(*(x for x in done.stdout.splitlines() if not x.startswith("passed")), sep="\n")
-        self.assertEqual(done.returncode, 0, done.stderr + log.read_text("utf-8")[-2000:])
+        log = (self.folder / "log").read_text("utf-8")
+        self.assertEqual(done.returncode, 0, done.stderr + log[-2000:])
+
+    def check(self, project, app):
+        node = f"127.0.0.1:{self.base + 1}"
+        worker = self.start(project, "book.proto", app, "--service", "conformance.Book",
+                            "--nodes", node)
+        self.drive("run.py", "--listen", node, "--pid", worker.pid, "--must-keep")
         self.assertEqual(worker.wait(TIMEOUT), 0)
+
+    def check_flows(self, project, app):
+        self.start(project, "saga.proto", app, "--service", "saga.Saga")
+        self.drive("run_flows.py")
+        self.succeeds(project.check_types(app))
+
+    def test_flows_in_python(self):
+        self.check_flows(Python(SUITE / "saga.proto", SUITE / "python/saga.py"), "saga.py")
+
+    def test_flows_in_typescript(self):
+        self.check_flows(TypeScript(SUITE / "saga.proto", SUITE / "typescript/saga.ts"), "saga.ts")
 
     def test_python(self):
         project = Python(SUITE / "book.proto", *SUITE.glob("python/*.py"))
