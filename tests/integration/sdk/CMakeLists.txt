@@ -2,18 +2,20 @@ troupe_script_test(sdk_asyncio_test 3 20 LONG FOLDERS router/grpc)
 troupe_script_test(sdk_conformance_test 4 25 FOLDERS router/grpc)
 troupe_script_test(sdk_earlier_test 3 45 LONG FOLDERS router/grpc)
 troupe_script_test(sdk_mistakes_test 4 45 LONG FOLDERS router/grpc)
+troupe_script_test(sdk_python_flows_test 2 45 LONG FOLDERS router/grpc)
 troupe_script_test(sdk_python_test 3 30 LONG FOLDERS router/grpc router/actors/listing)
 troupe_script_test(sdk_typescript_test 3 45 LONG FOLDERS router/grpc router/actors/listing)
-troupe_script_test(sdk_typescript_worker_test 4 25 LONG FOLDERS router/grpc)
+troupe_script_test(sdk_typescript_worker_test 4 65 LONG FOLDERS router/grpc)
 troupe_script_test(sdk_tickets_test 4 90 LONG FOLDERS router/grpc router/actors/listing)
 
 troupe_script_covers(sdk_asyncio_test sdk/python)
 troupe_script_covers(sdk_conformance_test sdk)
 troupe_script_covers(sdk_mistakes_test sdk examples/tickets)
+troupe_script_covers(sdk_python_flows_test sdk/python examples/checkout)
 troupe_script_covers(sdk_python_test sdk/python)
 troupe_script_covers(sdk_tickets_test sdk examples/tickets)
 troupe_script_covers(sdk_typescript_test sdk/typescript)
-troupe_script_covers(sdk_typescript_worker_test sdk/typescript)
+troupe_script_covers(sdk_typescript_worker_test sdk/typescript examples/checkout)
 
 # The scripts compile these files themselves.
 function(sdk_test_reads name)
@@ -23,6 +25,9 @@ endfunction()
 
 sdk_test_reads(sdk_asyncio_test asyncio_app/relay.proto)
 sdk_test_reads(sdk_conformance_test
-  ../../../sdk/conformance/book.proto ../../../sdk/conformance/suite.proto)
+  ../../../sdk/conformance/book.proto ../../../sdk/conformance/suite.proto
+  ../../../sdk/conformance/saga.proto ../../../sdk/conformance/flow_suite.proto)
+sdk_test_reads(sdk_python_flows_test ../../../sdk/python/test/lab.proto)
 sdk_test_reads(sdk_typescript_worker_test
-  ../../../sdk/typescript/test/legacy.proto ../../../sdk/typescript/test/probe.proto)
+  ../../../sdk/typescript/test/legacy.proto ../../../sdk/typescript/test/probe.proto
+  ../../../sdk/typescript/test/trip.proto)
