@@ -4,6 +4,8 @@ import { type Note, type Op, Op_Kind as Kind, type Plan, type Words } from "./sa
 import { WordsSchema } from "./saga_pb.js";
 import { OutsideCalls, SagaBase, SagaCalls } from "./saga_troupe.js";
 
+const elsewhere = { group: "eu", version: "2" };
+
 function throwIfTold({ kind, name }: Op): void {
   if (kind === Kind.FAIL) throw new Failure(name, "failed");
   if (kind === Kind.CRASH) throw new Error(name);
@@ -57,7 +59,7 @@ class Performance {
     switch (op.kind) {
       case Kind.CALL: return flow.step(name, OutsideCalls.Do(request), options);
       case Kind.CALL_OTHER:
-        return flow.step(name, OutsideCalls.Other(request).to({ group: "eu", version: "2" }), options);
+        return flow.step(name, OutsideCalls.Other(request).to(elsewhere), options);
       case Kind.SLEEP: return flow.sleep(name, number);
       case Kind.SLEEP_UNTIL: return flow.sleepUntil(name, number);
       case Kind.SIGNAL: return flow.signal(name, WordsSchema, { timeoutMs: number || undefined });

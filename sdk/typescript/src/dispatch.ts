@@ -105,8 +105,10 @@ export async function runTurn(
     const nowMs = Number(turn.nowMs);
     const context = { transport, deadline, traceparent, nowMs, caller, attachments, run };
     const role = roleOf(method);
-    if (role?.kind === "flow")
-      return await new FlowTurn(run, role.flow).take(() => bindFlow(new code(context), method, run));
+    if (role?.kind === "flow") {
+      const flowTurn = new FlowTurn(run, role.flow);
+      return await flowTurn.take(() => bindFlow(new code(context), method, run));
+    }
     // A flow's calls of itself have only the key, and must not run a method that was a flow before.
     if (turn.tag) throw new Failure("busy", `${turn.service}.${turn.method} is no longer a flow`);
     const entity = new code(context);

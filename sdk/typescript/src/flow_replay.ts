@@ -118,7 +118,8 @@ export class Replay implements Waiting {
     let answer = this.#patches.get(name);
     if (answer === undefined) {
       answer = this.#expectedCount === 0 && this.#deliveredCount === this.history.ended.length;
-      if (answer) this.#begin({ name, kind: Begun_Kind.PATCH, method: "", dueMs: 0, isHeld: false });
+      if (answer)
+        this.#begin({ name, kind: Begun_Kind.PATCH, method: "", dueMs: 0, isHeld: false });
       this.#patches.set(name, answer);
     }
     return answer;
@@ -182,9 +183,8 @@ export class Replay implements Waiting {
 
   #threw(who: string, error: unknown): void {
     if (this.#isStopped) return;
-    const code = error instanceof Failure || error instanceof UnknownOutcome ? ` (${error.code})` : "";
-    const what = error instanceof UnknownOutcome ? "not handled an unknown outcome," : "thrown";
-    this.pause(`${who} has ${what} ${report(error)}${code}`);
+    const hasCode = error instanceof Failure || error instanceof UnknownOutcome;
+    this.pause(`${who} has thrown ${report(error)}${hasCode ? ` (${error.code})` : ""}`);
   }
 
   #deliver({ step: number, atMs, outcome }: Ended): void {

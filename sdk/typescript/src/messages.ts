@@ -28,14 +28,14 @@ export function messageOf(turn: Turn, call: Call): Later {
  */
 export function replyOf<S extends DescMessage>(entity: Entity, schema: S): MessageShape<S> {
   const { replied } = runOf(entity).turn;
-  if (!replied) throw new TypeError("there is no reply, because this is not the call of an onReply");
+  if (!replied) throw new TypeError("there is no reply, because this is no call of an onReply");
   if (!replied.reply)
     throw new Failure("too_large",
       `${replied.service}.${replied.method} has succeeded, but its reply is too large`);
   return parse(schema, replied.reply);
 }
 
-/** It is the same in all attempts of a message, so it suits as an idempotency key. Empty in a call. */
+/** An idempotency key: it is the same in all attempts of a message. It is empty in a call. */
 export function messageIdOf(service: Service): string {
   const { run, messageId = "" } = service["$context"];
   return run ? run.checked().turn.messageId : messageId;

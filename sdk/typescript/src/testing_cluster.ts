@@ -124,7 +124,7 @@ export class Cluster implements Transport {
 
   /** Only one at a time may deliver, or a message would run twice. */
   #drive(work: () => Promise<void>): Promise<void> {
-    const done = (this.#lastDriver?.then(work) ?? work()).finally(() => {
+    const done = Promise.resolve(this.#lastDriver).then(work).finally(() => {
       if (this.#lastDriver === end) this.#lastDriver = undefined;
     });
     const end: Promise<unknown> = this.#lastDriver = done.catch(ignore);

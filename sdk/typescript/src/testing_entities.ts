@@ -143,7 +143,8 @@ export class Entities {
   #callsOf({ type, content: request }: wire.Event): wire.Later[] {
     return [...this.classes.values()].flatMap((x) => x.$service.methods)
       .filter((x) => x.input.typeName === type && getOption(x, isEvent))
-      .map((x) => create(wire.LaterSchema, { service: x.parent.typeName, method: x.name, request }));
+      .map((x) => ({ service: x.parent.typeName, method: x.name, request }))
+      .map((x) => create(wire.LaterSchema, x));
   }
 
   #store(turn: wire.Turn, effects: wire.Effects, stored: Stored): void {

@@ -5,7 +5,7 @@ import { Cluster, type ClusterOptions } from "./testing_cluster.js";
 const shownStepsMax = 300;
 
 export interface SeedOptions extends Omit<ClusterOptions, "seed"> {
-  /** A count of seeds from 1 on, or the seeds. The variable TROUPE_SEED names one in their place. */
+  /** A count of seeds from 1 on, or the seeds. The variable TROUPE_SEED overrides it. */
   seeds?: number | Iterable<number>;
 }
 

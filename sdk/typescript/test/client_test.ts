@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Connection } from "troupe-sdk";
-import { type Exchange, frame, listen, Status } from "./node_modules/troupe-sdk/dist/grpc_server.js";
+import {
+  type Exchange, frame, listen, Status,
+} from "./node_modules/troupe-sdk/dist/grpc_server.js";
 import { own } from "./trip.js";
 import { TripClient } from "./trip_troupe.js";
 

@@ -182,7 +182,7 @@ test("a step that keeps throwing is parked, until it is retried or dropped", asy
     await cluster.advance(170_000);
     assert.equal(cluster.parkedMessages.length, 0);
     await cluster.advance(30_000);
-    assert.deepEqual(cluster.parkedMessages.map((x) => [x.method, x.mayHaveRun]), [["Charge", true]]);
+    assert.deepEqual(cluster.parkedMessages.map((x) => x.mayHaveRun && x.method), ["Charge"]);
     isDown = false;
     cluster[isRetried ? "retryParked" : "dropParked"]();
     assert.equal((await trip.Result(own)).text, isRetried ? "paid" : "dropped");
@@ -200,8 +200,8 @@ test("a step that accepts it gets an unknown outcome", async () => {
 test("exactly one follow-up of a message runs", async () => {
   for (const [text, expected] of [["yes", "reply yes"], ["no", "refused true"]]) {
     const { cluster, trip } = await started({
-      Do: (x) =>
-        x.later(charge(text), { onReply: TripCalls.Replied(own), onFailure: TripCalls.Failed(own) }),
+      Do: (x) => x.later(charge(text),
+        { onReply: TripCalls.Replied(own), onFailure: TripCalls.Failed(own) }),
       Replied: (x) => x.log.text += `reply ${replyOf(x, TextSchema).text}`,
       Failed: (x) => x.log.text += `refused ${x.failedMessage!.isRefusal}`,
     });

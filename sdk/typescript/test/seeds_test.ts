@@ -48,7 +48,9 @@ function payInTime(isCareful: boolean): Promise<void> {
     await new TripClient(cluster).Do(own);
     await cluster.advance(3600_000);
     assert.notEqual(await logOf(cluster), "");
-  }, { invariant: async (x) => assert.match(await logOf(x), /^(shipped|released(, refunded)?)?$/) });
+  }, { async invariant(cluster) {
+    assert.match(await logOf(cluster), /^(shipped|released(, refunded)?)?$/);
+  } });
 }
 
 /** The different results of 50 seeds. */

@@ -208,7 +208,7 @@ withWorker("SIGTERM finishes what has begun, and begins nothing else", async (to
   assert.deepEqual(await exit, [0, null]);
 });
 
-const asMessage = (id: string, timeout = "1H") => ({ "idempotency-key": id, "grpc-timeout": timeout });
+const asMessage = (id: string, time = "1H") => ({ "idempotency-key": id, "grpc-timeout": time });
 const outcomeOf = ({ status, fields }: Awaited<ReturnType<typeof call>>) =>
   [status, fields["troupe-code"]];
 
@@ -236,7 +236,7 @@ withWorker("a worker that is full of messages still answers calls and checks", a
   assert.equal((await call(to, frame(Buffer.of()), health)).status, 12);
 });
 
-withWorker("SIGTERM waits for a message until its deadline, unlike for a call", async (to, stop) => {
+withWorker("SIGTERM waits for each message until its deadline", async (to, stop) => {
   const file = randomUUID();
   const slow = call(to, frame(step("wait", file)), asMessage("slow"));
   const hung = call(to, frame(step("hang")), asMessage("hung", "6S"));
