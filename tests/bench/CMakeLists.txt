@@ -74,3 +74,6 @@ troupe_label_test("bench: only a whole run replaces the table" RING unit FOLDERS
 add_test(NAME "bench: loads of actors count exactly"
   COMMAND ${Python3_EXECUTABLE} -B "${CMAKE_CURRENT_SOURCE_DIR}/actor_loads_test.py")
 troupe_label_test("bench: loads of actors count exactly" RING unit FOLDERS actors/engine)
+# Only the worker in TypeScript compiles this file.
+cmake_path(APPEND CMAKE_CURRENT_SOURCE_DIR actors/flows.proto OUTPUT_VARIABLE flows_proto)
+set_property(TEST "bench: loads of actors count exactly" PROPERTY REQUIRED_FILES ${flows_proto})

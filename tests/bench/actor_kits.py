@@ -8,6 +8,7 @@ import re
 import shutil
 import sys
 from pathlib import Path
+from typing import NamedTuple
 
 from processes import fail, run
 from yardsticks import ROOT, from_conda_forge, must_succeed
@@ -20,7 +21,17 @@ APPS = ROOT / "tests/bench/actors"
 PEERS = APPS / "peers"
 NODE_MAJOR = 22  # Debian 12 has 18, which Restate's SDK does not support.
 PYTHON = "/usr/bin/python3"  # The one that has Debian's packages.
-SERVICES = ("Counter", "Cart", "SlowEntity", "SlowService")
+
+
+class App(NamedTuple):
+    name: str  # Of its file in APPS, without the suffix.
+    proto: Path
+    services: tuple[str, ...]
+
+
+COUNTERS = App("counters", APPS.parent / "counter.proto",
+               ("Counter", "Cart", "SlowEntity", "SlowService"))
+FLOWS = App("flows", APPS / "flows.proto", ("Walk", "Tally"))
 
 
 def node_program(build: Path) -> Path:
@@ -61,14 +72,15 @@ def provide(build: Path, trees: list[Path], has_peers: bool) -> None:
         modules_of(project)
 
 
-def worker_command(language: str, sources: Path, folder: Path, node: Path) -> list[str | Path]:
+def worker_command(language: str, sources: Path, folder: Path, node: Path,
+                   app: App = COUNTERS) -> list[str | Path]:
     """Puts the app and the SDK of these sources into `folder`, where the command must run."""
     folder.mkdir()
     package = run(PYTHON, sources / "tools/sdk_packages.py", folder, "--only", language).strip()
-    app = "counters.py" if language == "python" else "counters.ts"
-    for file in APPS / app, APPS.parent / "counter.proto":
+    code = app.name + (".py" if language == "python" else ".ts")
+    for file in APPS / code, app.proto:
         shutil.copy(file, folder)
-    words = ["run", "counter.proto", app, *(f"--service=counting.{x}" for x in SERVICES)]
+    words = ["run", app.proto.name, code, *(f"--service=counting.{x}" for x in app.services)]
     if language == "python":
         run(PYTHON, "-m", "venv", "--system-site-packages", "--without-pip", folder / "env")
         run(folder / "env/bin/python", "-m", "pip", "install", "--no-index", package)

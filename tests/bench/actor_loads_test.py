@@ -14,6 +14,7 @@ from unittest.mock import patch
 import contestants
 from actor_loads import (CONNECTIONS, COUNTER, HOT_KEY, READ, TRANSFER, Load, check_counts,
                          create_counters)
+from flow_loads import Flows, check_steps
 from http_load import body_of, open_loop
 from resident_memory import resident_bytes
 
@@ -68,6 +69,14 @@ class LoadsTest(unittest.TestCase):
             load.take_round(0)
             with self.assertRaisesRegex(SystemExit, f"Counter {key} has {1 + self.server.step} "):
                 check_counts(self.contestant)
+
+    def test_a_wrong_result_or_count_of_steps_fails(self):
+        with self.assertRaisesRegex(SystemExit, "a flow of 3 steps has the result"):
+            Flows(self.contestant, "Walk", ["Read"]).run(3, 1, count=1)
+        self.assertEqual(check_steps(self.contestant), 0)
+        self.server.counts["all"] = 1
+        with self.assertRaisesRegex(SystemExit, "1 steps have run instead of 0"):
+            check_steps(self.contestant)
 
     def test_a_refused_call_fails_its_round(self):
         self.server.status = 503

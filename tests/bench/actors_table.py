@@ -9,11 +9,13 @@ from typing import NamedTuple
 
 import actor_kits
 import contestants
+import flows_table
 from actor_loads import (COUNTER, HOT_KEY, LARGE, LONE, OVERLOAD, READ, TRANSFER, Load, Work,
                          check_counts, create_carts, create_counters, overload)
 from bars import Bar, Bars, Pair, judged, verdict
 from contestants import Command, Contestant
 from earlier import NO_WORSE, program_of
+from flow_loads import READ_TALLY
 from measure import Others, Round, Side, TimedSide, mean_cpu_us, tell
 from tables import PATIENT
 from yardsticks import ROOT, versions_of
@@ -99,7 +101,8 @@ class Contest:
     folder: Path  # For the workers' files.
     workers: dict[Entrant, tuple[Command, Path]] = field(default_factory=dict)
     lines: dict[str, list[str]] = field(default_factory=lambda: {  # By the head of their table.
-        x: [] for x in (LATENCY_HEAD, MEMORY_HEAD, OVERLOAD_HEAD, DETAILS_HEAD)})
+        x: [] for x in (flows_table.STEPS_HEAD, LATENCY_HEAD, MEMORY_HEAD, OVERLOAD_HEAD,
+                        DETAILS_HEAD)})
 
     def started(self, entrant: Entrant, nodes: int,
                 settings: dict[str, str]) -> contextlib.AbstractContextManager[Contestant]:
@@ -121,11 +124,28 @@ class Contest:
         for nodes, works in WORKS.items():
             if chosen := [x for x in works if self.bars.wants(f"{x.name}, {NODES[nodes]}")]:
                 self.measure_cluster(nodes, chosen)
+        if Entrant("typescript") in self.entrants and flows_table.is_wanted(self.bars):
+            with self.bars.attempt("flows"):
+                self.measure_flows()
         for what, service in OVERLOADS.items():
             for entrant in self.entrants:
                 if entrant.kind in SDKS and self.bars.wants(what):
                     with self.bars.attempt(f"{what}, {entrant}"):
                         self.measure_overload(what, service, entrant)
+
+    def measure_flows(self) -> None:
+        """They get new servers, so that what they store does not count as the counters' memory."""
+        folder, node = self.folder / "flows", actor_kits.node_program(self.build)
+        command = actor_kits.worker_command("typescript", ROOT, folder, node, actor_kits.FLOWS)
+        program = program_of(self.build, "bin/troupe").absolute()
+        with contextlib.ExitStack() as stack:
+            ours = stack.enter_context(
+                contestants.troupe(program, 1, PATIENT, (command, folder), READ_TALLY))
+            peer = Entrant("restate")
+            theirs = (stack.enter_context(self.started(peer, 1, {}))
+                      if peer in self.entrants else None)
+            self.lines[flows_table.STEPS_HEAD] += flows_table.measure(
+                self.bars, ours, theirs, self.keys // 10)
 
     def measure_cluster(self, nodes: int, works: list[Work]) -> None:
         # Restate on three nodes would take minutes to create and read all counters.

@@ -140,7 +140,8 @@ FIRST_CALL = Call("Counter", "Read", "first")
 
 @contextlib.contextmanager
 def troupe(program: Path, nodes: int, settings: Mapping[str, str],
-           worker: tuple[Command, Path] | None = None) -> Iterator[Contestant]:
+           worker: tuple[Command, Path] | None = None,
+           first_call: Call = FIRST_CALL) -> Iterator[Contestant]:
     """`worker` is a command and its folder. Without one, the program has the entities."""
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(Cluster(program, nodes, "--shards", SHARDS, env=settings))
@@ -154,7 +155,7 @@ def troupe(program: Path, nodes: int, settings: Mapping[str, str],
             running = stack.enter_context(Worker(
                 [*command, "--connect", f"127.0.0.1:{cluster.base + 1}"], folder,
                 {"PATH": f"{links}:{Path(command[0]).parent}:{os.environ['PATH']}"}))
-            running.wait_until(lambda: result.answers(FIRST_CALL))
+            running.wait_until(lambda: result.answers(first_call))
             result.workers = [running]
         else:
             if not result.answers(FIRST_CALL._replace(method="Add")):

@@ -1,4 +1,5 @@
-// The entities of counter.proto as virtual objects of Restate. It serves HTTP/2 at PORT.
+// The entities of counter.proto as virtual objects of Restate, and the flow of flows.proto as a
+// workflow. It serves HTTP/2 at PORT.
 import { createServer } from "node:http2";
 import * as restate from "@restatedev/restate-sdk";
 
@@ -40,5 +41,32 @@ const cart = restate.object({
   },
 });
 
-createServer(restate.createEndpointHandler({ services: [counter, cart] }))
+let taken = 0;
+
+function take({ count }) {
+  ++taken;
+  return { count: count + 1 };
+}
+
+const steps = restate.service({ name: "Steps", handlers: { Take: async (_, x) => take(x) } });
+const tally =
+  restate.object({ name: "Tally", handlers: { Read: shared(async () => ({ count: taken })) } });
+
+const walk = (name, step) => restate.workflow({
+  name,
+  handlers: {
+    async run(context, route) {
+      let progress = { count: 0 };
+      for (let i = 0; i < route.steps; ++i) progress = await step(context, progress);
+      return progress;
+    },
+  },
+});
+
+const walks = [
+  walk("Walk", (context, x) => context.serviceClient(steps).Take(x)),
+  walk("WalkInProcess", (context, x) => context.run("take", () => take(x))),
+];
+
+createServer(restate.createEndpointHandler({ services: [counter, cart, steps, tally, ...walks] }))
   .listen(Number(process.env.PORT), "127.0.0.1");
