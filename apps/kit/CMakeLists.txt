@@ -4,7 +4,8 @@
 set(options_dir "${TROUPE_GENERATED_DIR}/options")
 file(MAKE_DIRECTORY "${options_dir}")
 troupe_archive(troupe_options)
-foreach(proto IN ITEMS include/troupe/options.proto include/troupe/http.proto)
+foreach(proto IN ITEMS include/troupe/options.proto include/troupe/http.proto
+    include/troupe/flow.proto)
   cmake_path(GET proto STEM name)
   add_custom_command(
     OUTPUT "${options_dir}/troupe/${name}.pb.cc" "${options_dir}/troupe/${name}.pb.h"
@@ -21,7 +22,7 @@ set_property(GLOBAL APPEND PROPERTY TROUPE_ARCHIVES troupe_options)
 
 find_library(PROTOC_LIBRARY protoc REQUIRED)
 add_executable(protoc-gen-troupe)
-troupe_compile(protoc-gen-troupe 0 generator_main.cpp hidden_names.cpp)
+troupe_compile(protoc-gen-troupe 0 generator_main.cpp flow_options.cpp hidden_names.cpp)
 target_include_directories(protoc-gen-troupe PRIVATE "${PROJECT_SOURCE_DIR}")
 target_link_libraries(protoc-gen-troupe PRIVATE
   "${PROTOC_LIBRARY}" troupe_options protobuf::libprotobuf troupe_warnings)
@@ -45,6 +46,8 @@ troupe_library(NAME ${kit}
     entity_object.cpp
     entity_service.cpp
     entity_timers.cpp
+    flow_methods.cpp
+    flow_turn.cpp
     scheduled_calls.cpp
     service_node.cpp
     service_object.cpp
@@ -53,6 +56,7 @@ troupe_library(NAME ${kit}
     json.cpp
     stream_inboxes.cpp
     stored_calls.cpp
+    stored_flow.cpp
     stored_types.cpp
     table_rows.cpp
     timing.cpp
@@ -120,7 +124,7 @@ if(" ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}" MATCHES " -g")
 endif()
 install(DIRECTORY include/troupe DESTINATION include)
 install(FILES "${options_dir}/troupe/options.pb.h" "${options_dir}/troupe/http.pb.h"
-  DESTINATION include/troupe)
+  "${options_dir}/troupe/flow.pb.h" DESTINATION include/troupe)
 install(
   FILES
     "${PROJECT_SOURCE_DIR}/cmake/troupeConfig.cmake"

@@ -1,11 +1,13 @@
 #include "apps/kit/entity_object.hpp"
 
+#include "actors/base/containers.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/kit/stored_calls.hpp"
 
 #include <stdexcept>
 
 #include <fmt/format.h>
+#include <google/protobuf/unknown_field_set.h>
 
 namespace troupe::apps {
 
@@ -34,6 +36,11 @@ void entity_calls::cancel(std::uint64_t call) {
     made.mapped().done(fail(code::cancelled, "the caller has withdrawn the call"));
   else if (const auto sent = sent_.find(call); sent != sent_.end())
     host_.cancel(sent->second);
+}
+
+void entity_calls::drop_unsent() {
+  while (!made_.empty()) // The destructors of a coroutine may make further calls.
+    made_.extract(made_.begin());
 }
 
 std::optional<std::string> entity_calls::forgotten() const {
@@ -90,6 +97,20 @@ bool lacks_receiver_key(const router::outgoing_message& x) {
   return x.to_entity && x.to_entity->empty();
 }
 
+void check_receiver_key(
+  const router::outgoing_message& follow_up, std::string_view kind,
+  const std::string& own_key) {
+  if (lacks_receiver_key(follow_up) && !own_key.empty())
+    throw std::invalid_argument{fmt::format(
+      "the request of the {} method {}.{} lacks the key of its entity", kind,
+      follow_up.service, follow_up.method)};
+}
+
+void throw_if(const error& why) {
+  if (why)
+    throw std::invalid_argument{sentence_of(why)};
+}
+
 } // namespace
 
 entity_object::entity_object(
@@ -105,6 +126,11 @@ entity_object::entity_object(
 expected<router::entity_changes> entity_object::take_changes(const router::call_id& by) {
   if (const auto why = calls_->forgotten())
     return troupe::fail(ec::invalid_argument, *why);
+  if (has_open_signals())
+    return troupe::fail(
+      ec::invalid_argument,
+      "the method has ended before its signal was stored; write co_await before "
+      "troupe::send_signal");
   auto result = router::entity_changes{};
   result.erases = std::exchange(erases_, false);
   auto timers = timers_.take(by, result.erases);
@@ -126,6 +152,8 @@ void entity_object::keep(detail::entity_state& x) {
 
 void entity_object::get(
   const std::string& row, std::function<void(outcome<std::optional<std::string>>)> done) {
+  if (detail::refused_in_flow("reads rows"))
+    return;
   if (const auto found = changed_rows_.find(row); found != changed_rows_.end())
     done(found->second);
   else if (const auto* unsaved = with_.unsaved(row))
@@ -135,15 +163,28 @@ void entity_object::get(
 }
 
 void entity_object::put(const std::string& row, std::optional<std::string> bytes) {
-  changed_rows_.insert_or_assign(row, std::move(bytes));
+  if (!detail::refused_in_flow("changes rows"))
+    changed_rows_.insert_or_assign(row, std::move(bytes));
+}
+
+std::optional<router::outgoing_message> entity_object::take_follow_up(
+  std::optional<std::uint64_t> call, std::string_view option) {
+  if (!call)
+    return std::nullopt;
+  auto what = calls_->take(*call);
+  if (!what)
+    throw std::logic_error{fmt::format(
+      "'{0}' needs a call that was made just now: troupe::{0}(client.Method(request))",
+      option)};
+  return message_of(to_message(std::move(*what)));
 }
 
 void entity_object::later(std::uint64_t call, const detail::later_options& options) {
   auto what = calls_->take(call);
-  auto undo = options.on_failure ? calls_->take(*options.on_failure) : std::nullopt;
-  if (options.on_failure && !undo)
-    throw std::logic_error{"'on_failure' needs a call that was made just now: "
-                           "troupe::on_failure(client.Method(request))"};
+  auto on_reply = take_follow_up(options.on_reply, "on_reply");
+  auto on_failure = take_follow_up(options.on_failure, "on_failure");
+  if (detail::refused_in_flow("uses 'later'"))
+    return;
   if (!what)
     throw std::logic_error{
       "'later' needs a call that was made just now: later(client.Method(request))"};
@@ -156,14 +197,13 @@ void entity_object::later(std::uint64_t call, const detail::later_options& optio
     service_log{*this}.warning(
       "the request of a message lacks the key of its entity", "to",
       message.service + "." + message.method);
-  if (undo) {
-    auto on_failure = message_of(to_message(std::move(*undo)));
-    if (lacks_receiver_key(on_failure) && !key().empty())
-      throw std::invalid_argument{fmt::format(
-        "the request of the failure method {}.{} lacks the key of its entity",
-        on_failure.service, on_failure.method)};
-    if (const auto why = add_failure_call(message, std::move(on_failure)))
-      throw std::invalid_argument{sentence_of(why)};
+  if (on_failure) {
+    check_receiver_key(*on_failure, "failure", key());
+    throw_if(add_failure_call(message, std::move(*on_failure)));
+  }
+  if (on_reply) {
+    check_receiver_key(*on_reply, "reply", key());
+    throw_if(add_reply_call(message, std::move(*on_reply)));
   }
   if (options.when)
     timers_.set(options.name, *options.when, std::move(message));
@@ -171,12 +211,57 @@ void entity_object::later(std::uint64_t call, const detail::later_options& optio
     messages_.push_back(encode(message));
 }
 
+std::shared_ptr<flow_work> entity_object::work_of_flows() {
+  if (!flow_work_) {
+    flow_work_ = std::make_shared<flow_work>();
+    calls_->report_to(flow_work_);
+  }
+  return flow_work_;
+}
+
+const std::optional<std::string>*
+entity_object::changed_row(const std::string& row) const {
+  return find_or_null(changed_rows_, row);
+}
+
+std::string entity_object::request_with_key() const {
+  auto fields = google::protobuf::UnknownFieldSet{};
+  if (!key().empty())
+    fields.AddLengthDelimited(static_cast<int>(with_.timers.key_field), key());
+  auto result = std::string{};
+  fields.SerializeToString(&result);
+  return result;
+}
+
+router::outgoing_message entity_object::tagged_call(
+  std::string method, std::string tag, attachments attached) const {
+  return message_of(
+    {.service = with_.timers.served_as,
+     .method = std::move(method),
+     .content = request_with_key(),
+     .attachments = std::move(attached),
+     .to_entity = key(),
+     .tag = std::move(tag)});
+}
+
+void entity_object::send_step(
+  detail::outgoing_call what, const router::outgoing_message& follow_up,
+  bool parks_if_unknown) {
+  auto step = message_of(to_message(std::move(what)));
+  step.parks_if_unknown = parks_if_unknown;
+  throw_if(add_failure_call(step, follow_up));
+  throw_if(add_reply_call(step, follow_up));
+  send(step);
+}
+
 void entity_object::publish(const std::string& type, std::string content) {
+  if (detail::refused_in_flow("publishes an event"))
+    return;
   messages_.push_back(encode(message_of({.content = std::move(content), .event = type})));
 }
 
 router::outgoing_message entity_object::message_of(router::outgoing_message x) const {
-  inherit_attachments(x, attached());
+  inherit_attachments(x, with_.host.attached());
   x.trace = trace();
   x.from = with_.service;
   return x;
@@ -186,6 +271,8 @@ router::outgoing_message entity_object::message_of(router::outgoing_message x) c
 void entity_object::schedule(
   std::string name, detail::job_time when, detail::outgoing_call what,
   std::function<void(outcome<bool>)> done) {
+  if (detail::refused_in_flow("schedules a job"))
+    return;
   auto resume = calls_->resuming(std::move(done));
   if (object_)
     timers_.schedule(name, when, std::move(what), std::move(resume));
@@ -196,6 +283,8 @@ void entity_object::schedule(
 
 void entity_object::unschedule(
   std::string name, std::function<void(outcome<bool>)> done) {
+  if (detail::refused_in_flow("removes a job"))
+    return;
   auto resume = calls_->resuming(std::move(done));
   if (object_)
     timers_.unschedule(name, std::move(resume));
@@ -212,6 +301,8 @@ void entity_object::after(std::chrono::milliseconds, std::function<void()>) {
 void entity_object::tables::get(
   const std::string& table, const std::string& key, detail::row_recency how_recent,
   std::function<void(detail::found_row)> done) {
+  if (detail::refused_in_flow("reads a table"))
+    return;
   of_.with_.host.rows().get(
     table, key, how_recent, of_.calls_->resuming(std::move(done)));
 }
@@ -219,6 +310,7 @@ void entity_object::tables::get(
 void entity_object::tables::put(
   const std::string& table, const std::string&, detail::row_change,
   std::function<void(outcome<bool>)> done) {
+  detail::refused_in_flow("changes a table");
   done(fail(
     code::invalid_argument, "an entity cannot change the table '" + table
                               + "', because it may run twice; use troupe::rows"));

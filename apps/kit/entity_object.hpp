@@ -8,6 +8,7 @@
 #include "router/actors/entities/active_entity.hpp"
 #include "router/actors/outbox/outgoing_message.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -21,6 +22,14 @@
 #include <troupe/service.hpp>
 
 namespace troupe::apps {
+
+/// What the methods of flows keep in an entity's object during a turn (flow_methods.hpp).
+struct flow_work {
+  std::string running{};               ///< The flow whose function is running, if any.
+  detail::flow_guard* guard = nullptr; ///< Of that flow.
+  std::function<void()> resumed{}; ///< Called after each callback into the app's code.
+  int open_signals_count = 0;      ///< Signals that still read the head of their flow.
+};
 
 /// The calls that the method of an entity makes. Each is sent when the method pauses or ends,
 /// because `later` may store it instead.
@@ -38,6 +47,16 @@ public:
   /// Removes and returns the call with this number from `add`. None if it was sent already.
   [[nodiscard]] std::optional<detail::outgoing_call> take(std::uint64_t call);
 
+  /// The oldest call that is neither sent nor taken, or null.
+  [[nodiscard]] const detail::outgoing_call* first_unsent() const {
+    return made_.empty() ? nullptr : &made_.begin()->second.what;
+  }
+  /// Destroys these calls, and the coroutines that wait for them.
+  void drop_unsent();
+
+  /// Makes each callback of `resuming` call `work->resumed`.
+  void report_to(std::weak_ptr<flow_work> work) { work_ = std::move(work); }
+
   /// Call it after a method. Returns an error text if a non-idempotent call was left unstored.
   [[nodiscard]] std::optional<std::string> forgotten() const;
 
@@ -51,6 +70,8 @@ public:
     return [self = shared_from_this(), done = std::move(done)](T x) {
       done(std::move(x));
       self->send();
+      if (const auto work = self->work_.lock(); work && work->resumed)
+        work->resumed();
       self->after_();
     };
   }
@@ -64,6 +85,7 @@ private:
   detail::host& host_;
   std::string mark_;
   std::function<void()> after_;
+  std::weak_ptr<flow_work> work_;
   std::uint64_t last_ = 0;
   std::map<std::uint64_t, made_call> made_; // Not sent yet.
   // Maps the number of each sent call to the number that the host has given it.
@@ -112,7 +134,33 @@ public:
   /// or if the method has made a non-idempotent call without `later`.
   [[nodiscard]] expected<router::entity_changes> take_changes(const router::call_id& by);
 
-  // The interfaces that the app's object calls. `after` throws: entities use timers.
+  // For the methods of flows.
+  [[nodiscard]] const std::string& service_name() const { return with_.service; }
+  [[nodiscard]] const std::shared_ptr<entity_calls>& calls() const { return calls_; }
+  [[nodiscard]] std::shared_ptr<flow_work> work_of_flows();
+  [[nodiscard]] bool has_open_signals() const {
+    return flow_work_ && flow_work_->open_signals_count > 0;
+  }
+  [[nodiscard]] bool erases() const { return erases_; }
+  /// The running method's change to `row`, or null.
+  [[nodiscard]] const std::optional<std::string>*
+  changed_row(const std::string& row) const;
+  [[nodiscard]] std::string request_with_key() const;
+  /// Returns a call of this entity with `request_with_key`, for the following three.
+  [[nodiscard]] router::outgoing_message
+  tagged_call(std::string method, std::string tag, attachments attached) const;
+  void send(const router::outgoing_message& x) { messages_.push_back(encode(x)); }
+  void send_step(
+    detail::outgoing_call what, const router::outgoing_message& follow_up,
+    bool parks_if_unknown);
+  void set_timer(
+    const std::string& name, std::chrono::milliseconds delay,
+    router::outgoing_message x) {
+    timers_.set(name, in(delay), std::move(x));
+  }
+
+  // The interfaces that the app's object calls. `after` throws: entities use timers. In the
+  // function of a flow, what only a local step may do has no effect, and never calls `done`.
   void keep(detail::entity_state& x) override; ///< Registers the state member.
   void get(
     const std::string& row,
@@ -121,14 +169,22 @@ public:
   void list(
     const std::string& name, const detail::page_request& which,
     detail::page_receiver done) override {
-    with_.list(name, which, changed_rows_, calls_->resuming(std::move(done)));
+    if (!detail::refused_in_flow("reads rows"))
+      with_.list(name, which, changed_rows_, calls_->resuming(std::move(done)));
   }
   void later(std::uint64_t call, const detail::later_options& options) override;
   [[nodiscard]] const std::string& key() const override { return with_.key; }
-  void erase() override { erases_ = true; }
-  void cancel_timer(const std::string& name) override { timers_.cancel(name); }
+  void erase() override {
+    if (!detail::refused_in_flow("erases the entity"))
+      erases_ = true;
+  }
+  void cancel_timer(const std::string& name) override {
+    if (!detail::refused_in_flow("cancels a timer"))
+      timers_.cancel(name);
+  }
   void set_expiry(const std::optional<detail::job_time>& when) override {
-    timers_.set_expiry(when);
+    if (!detail::refused_in_flow("changes the expiry"))
+      timers_.set_expiry(when);
   }
   void publish(const std::string& type, std::string content) override;
   [[nodiscard]] detail::entity_access* entity() override { return this; }
@@ -150,21 +206,35 @@ public:
     return with_.host.setting(name);
   }
   [[nodiscard]] const attachments& attached() const override {
+    detail::refused_in_flow("reads the attachments");
     return with_.host.attached();
   }
+  [[nodiscard]] detail::incoming_message message() const override {
+    detail::refused_in_flow("asks for the message of the turn");
+    return with_.host.message();
+  }
   [[nodiscard]] std::chrono::system_clock::time_point wall_time() const override {
+    detail::refused_in_flow("uses now() instead of flow.now()");
     return with_.host.wall_time();
   }
-  [[nodiscard]] std::uint64_t random_bits() override { return with_.host.random_bits(); }
+  [[nodiscard]] std::uint64_t random_bits() override {
+    detail::refused_in_flow("uses random() instead of flow.random(name)");
+    return with_.host.random_bits();
+  }
   void pause(
     std::chrono::milliseconds length, std::function<void(outcome<void>)> done) override {
-    with_.host.pause(length, calls_->resuming(std::move(done)));
+    if (!detail::refused_in_flow("uses sleep() instead of flow.sleep(name, length)"))
+      with_.host.pause(length, calls_->resuming(std::move(done)));
   }
   [[nodiscard]] std::function<void()> expect(
     const detail::expectation& terms, std::function<void(outcome<void>)> done) override {
+    if (detail::refused_in_flow("waits for a thread or an actor"))
+      return [] {};
     return with_.host.expect(terms, calls_->resuming(std::move(done)));
   }
-  [[nodiscard]] detail::actor_access* actors() override { return with_.host.actors(); }
+  [[nodiscard]] detail::actor_access* actors() override {
+    return detail::refused_in_flow("uses an actor") ? nullptr : with_.host.actors();
+  }
   [[nodiscard]] std::string trace() const override { return with_.host.trace(); }
   [[nodiscard]] const std::string& node() const override { return with_.host.node(); }
   [[nodiscard]] detail::row_access& rows() override { return tables_; }
@@ -191,12 +261,17 @@ private:
     void list(
       const std::string& table, const detail::page_request& which,
       detail::page_receiver done) override {
-      of_.with_.host.rows().list(table, which, of_.calls_->resuming(std::move(done)));
+      if (!detail::refused_in_flow("reads a table"))
+        of_.with_.host.rows().list(table, which, of_.calls_->resuming(std::move(done)));
     }
 
   private:
     const entity_object& of_;
   };
+
+  /// Takes the call with this number, if there is one. Throws if it is no call of just now.
+  [[nodiscard]] std::optional<router::outgoing_message>
+  take_follow_up(std::optional<std::uint64_t> call, std::string_view option);
 
   /// Adds the sender, and the attachments and trace of the current call, to `x`.
   [[nodiscard]] router::outgoing_message message_of(router::outgoing_message x) const;
@@ -211,6 +286,7 @@ private:
   entity_timers timers_{with_.timers, with_.host, with_.key, with_.stored_timers};
   bool erases_ = false;
   std::unique_ptr<service> object_;
+  std::shared_ptr<flow_work> flow_work_; // May own coroutines, which use the object.
 };
 
 } // namespace troupe::apps

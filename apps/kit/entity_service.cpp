@@ -4,7 +4,9 @@
 #include "actors/base/noncopyable.hpp"
 #include "apps/kit/entity_object.hpp"
 #include "apps/kit/entity_timers.hpp"
+#include "apps/kit/flow_methods.hpp"
 #include "apps/kit/row_callbacks.hpp"
+#include "cluster/model/uuid_wire.hpp"
 #include "router/actors/entities/entity_host.hpp"
 #include "router/actors/entities/entity_rows.hpp"
 #include "router/actors/listing/app_listings.hpp"
@@ -70,11 +72,15 @@ public:
       try {
         if (!in.object)
           create_object(in);
-        what.run(
-          object_of(in).object(), request,
-          [once](const detail::Message* reply, const failure* why) {
-            once->end(reply, why);
-          });
+        if (what.for_flow)
+          run_flow_method(
+            std::make_shared<turn_of_flow>(once), what, request, cause_in(object_of(in)));
+        else
+          what.run(
+            object_of(in).object(), request,
+            [once](const detail::Message* reply, const failure* why) {
+              once->end(reply, why);
+            });
       } catch (const std::exception& x) {
         once->threw(x.what());
       }
@@ -113,6 +119,48 @@ private:
     router::entity_turn turn;
     bool has_ended = false;
   };
+
+  class turn_of_flow final : public flow_entity {
+  public:
+    explicit turn_of_flow(std::shared_ptr<method_run> run) : run_{std::move(run)} {}
+
+    entity_object& object() override {
+      if (!run_->turn.in.object)
+        run_->runner.create_object(run_->turn.in);
+      return object_of(run_->turn.in);
+    }
+    void forget_object() override { run_->turn.in.object.reset(); }
+    void soon(std::function<void()> what) override {
+      auto& runner = run_->runner;
+      runner.runtime_.after(
+        duration::zero(), [&runner, alive = run_->alive, code = std::move(what),
+                           on_behalf = runner.with_.host.answering()] {
+          if (alive.expired())
+            return;
+          on_behalf(code);
+          runner.entities_.go_on();
+        });
+    }
+    void end(const detail::Message* reply, const failure* why) override {
+      run_->end(reply, why);
+    }
+
+  private:
+    std::shared_ptr<method_run> run_;
+  };
+
+  [[nodiscard]] flow_cause cause_in(entity_object& of) {
+    auto result = flow_cause{
+      std::chrono::floor<std::chrono::milliseconds>(of.wall_time().time_since_epoch())
+        .count(),
+      of.message(), failed_message_of(of.object())};
+    if (result.message.tag.empty()) {
+      const auto high = of.random_bits();
+      result.seed = cluster::uuid_to_wire(uuid{high, of.random_bits()});
+      result.attached = of.attached();
+    }
+    return result;
+  }
 
   void create_object(router::active_entity& in) {
     in.object = std::make_unique<entity_object>(
@@ -159,13 +207,34 @@ private:
       entities_.threw(turn.in, why->why);
     else if (why != nullptr)
       entities_.failed(turn.in, to_error(*why));
-    else if (auto changes = object_of(turn.in).take_changes(turn.id))
-      entities_.replied(turn, *reply, std::move(*changes));
+    else if (has_flows_ && object_of(turn.in).erases())
+      reply_unless_flow_runs(turn, *reply);
+    else
+      store_changes(turn, *reply);
+  }
+
+  void
+  reply_unless_flow_runs(const router::entity_turn& turn, const detail::Message& reply) {
+    const auto kept = std::shared_ptr<detail::Message>{reply.New()};
+    kept->CopyFrom(reply);
+    check_erasure(
+      object_of(turn.in), with_.methods, [this, turn, kept](const outcome<void>& x) {
+        if (x)
+          store_changes(turn, *kept);
+        else
+          entities_.failed(turn.in, to_error(x.why()));
+      });
+  }
+
+  void store_changes(const router::entity_turn& turn, const detail::Message& reply) {
+    if (auto changes = object_of(turn.in).take_changes(turn.id))
+      entities_.replied(turn, reply, std::move(*changes));
     else
       entities_.failed(turn.in, changes.error());
   }
 
   tools with_;
+  bool has_flows_ = has_flows(with_.methods);
   router::service_runtime& runtime_;
   const actors::actor_context& context_;
   timer_tools timers_;

@@ -3,6 +3,7 @@
 //
 // troupe_app also runs it as: protoc-gen-troupe --hidden-names warning|error WORD...
 
+#include "apps/kit/flow_options.hpp"
 #include "apps/kit/hidden_names.hpp"
 
 #include <iostream>
@@ -75,6 +76,7 @@ namespace {
 
 using namespace google::protobuf;
 using troupe::apps::cpp_name_of;
+using troupe::apps::flow_option_of;
 
 std::string replaced(std::string text, const std::string& from, const std::string& to) {
   for (auto at = text.find(from); at != std::string::npos;
@@ -99,7 +101,9 @@ std::string lacks_key(const Descriptor& request, const std::string& key) {
 }
 
 bool is_idempotent(const MethodDescriptor& x) {
-  return x.options().idempotency_level() != MethodOptions::IDEMPOTENCY_UNKNOWN;
+  const auto role = flow_option_of(x).role;
+  return x.options().idempotency_level() != MethodOptions::IDEMPOTENCY_UNKNOWN
+         || role == "result" || role == "status";
 }
 
 bool is_event_method(const MethodDescriptor& x) {
@@ -175,6 +179,8 @@ std::string problem_of(const ServiceDescriptor& x) {
       return where + "the generated class uses this name; rename the method";
     if (auto problem = problem_of(*method.input_type()); !problem.empty())
       return problem;
+    if (const auto problem = troupe::apps::problem_with_options(method); !problem.empty())
+      return where + problem;
     if (key.empty())
       continue;
     const auto number = key_number(*method.input_type(), key);
@@ -182,6 +188,50 @@ std::string problem_of(const ServiceDescriptor& x) {
       return where + lacks_key(*method.input_type(), key);
   }
   return {};
+}
+
+bool has_flows(const FileDescriptor& x) {
+  for (int i = 0; i < x.service_count(); ++i)
+    for (int j = 0; j < x.service(i)->method_count(); ++j)
+      if (!flow_option_of(*x.service(i)->method(j)).role.empty())
+        return true;
+  return false;
+}
+
+/// Declares the member that the app overrides. troupe implements the other methods of a flow.
+void write_virtual(const MethodDescriptor& x, io::Printer& out) {
+  const auto role = flow_option_of(x).role;
+  if (role.empty()) {
+    out.Print(
+      "  virtual ::troupe::$kind$<$reply$>\n"
+      "  $method$(const $request$& request) = 0;\n",
+      "kind", is_view(x) ? "result" : returned_by(x), "reply", class_of(*x.output_type()),
+      "method", cpp_name_of(x), "request", class_of(*x.input_type()));
+  } else if (role == "start") {
+    const auto* type = troupe::apps::result_type_of(x);
+    out.Print(
+      "  virtual ::troupe::result<$value$>\n"
+      "  $method$(::troupe::flow& flow, const $request$& request) = 0;\n",
+      "value", type == nullptr ? "void" : class_of(*type), "method", cpp_name_of(x),
+      "request", class_of(*x.input_type()));
+  }
+}
+
+/// The expression that makes the `detail::method` of `x`.
+std::string description_of(const MethodDescriptor& x) {
+  const auto option = flow_option_of(x);
+  const auto begin = '"' + x.name() + (is_idempotent(x) ? "\", true, " : "\", false, ");
+  const auto member = '&' + cpp_name_of(*x.service()) + "::" + cpp_name_of(x);
+  const auto* end = is_event_method(x) ? ", true)" : ")";
+  if (option.role.empty())
+    return "::troupe::detail::describe(" + begin + member + end;
+  auto details
+    = "::troupe::detail::flow_role::" + option.role + ", \"" + option.flow + '"';
+  if (option.role == "start")
+    details += ", ::troupe::detail::flow_function(" + member + ")";
+  return "::troupe::detail::describe_for_flow(" + begin + class_of(*x.input_type())
+         + "::default_instance(), " + class_of(*x.output_type())
+         + "::default_instance(), {" + details + "}" + end;
 }
 
 void write_header(const ServiceDescriptor& x, io::Printer& out) {
@@ -192,12 +242,7 @@ void write_header(const ServiceDescriptor& x, io::Printer& out) {
     "full", x.full_name(), "name", cpp_name_of(x), "base",
     entity_key_of(x).empty() ? "service" : "detail::entity_base");
   for (int i = 0; i < x.method_count(); ++i)
-    out.Print(
-      "  virtual ::troupe::$kind$<$reply$>\n"
-      "  $method$(const $request$& request) = 0;\n",
-      "kind", is_view(*x.method(i)) ? "result" : returned_by(*x.method(i)), "reply",
-      class_of(*x.method(i)->output_type()), "method", cpp_name_of(*x.method(i)),
-      "request", class_of(*x.method(i)->input_type()));
+    write_virtual(*x.method(i), out);
   out.Print(
     "\n"
     "  /// Calls $full$ from another service.\n"
@@ -236,12 +281,9 @@ void write_source(const ServiceDescriptor& x, io::Printer& out) {
     "name", cpp_name_of(x), "full", x.full_name());
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "$comma$\n      $view$(::troupe::detail::describe("
-      "\"$rpc$\", $once$, &$name$::$method$$event$))",
-      "view", is_view(*x.method(i)) ? "::troupe::detail::as_view" : "", "comma",
-      i > 0 ? "," : "", "rpc", x.method(i)->name(), "method", cpp_name_of(*x.method(i)),
-      "once", is_idempotent(*x.method(i)) ? "true" : "false", "name", cpp_name_of(x),
-      "event", is_event_method(*x.method(i)) ? ", true" : "");
+      "$comma$\n      $view$($description$)", "comma", i > 0 ? "," : "", "view",
+      is_view(*x.method(i)) ? "::troupe::detail::as_view" : "", "description",
+      description_of(*x.method(i)));
   const auto key = entity_key_of(x);
   out.Print(
     "}$key$};\n  return result;\n}\n", "key", key.empty() ? "" : ", \"" + key + "\"");
@@ -273,7 +315,8 @@ public:
     const auto stem = stem_of(*file);
     write(
       *file, *context, stem + ".troupe.h",
-      "#pragma once\n\n#include \"" + stem + ".pb.h\"\n\n#include <troupe/app.hpp>\n",
+      "#pragma once\n\n#include \"" + stem + ".pb.h\"\n\n#include <troupe/app.hpp>\n"
+        + (has_flows(*file) ? "#include <troupe/flow.hpp>\n" : ""),
       write_header);
     // The header takes seconds to compile, and messages alone do not need it.
     write(

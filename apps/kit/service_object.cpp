@@ -8,6 +8,7 @@
 #include "apps/kit/stream_inboxes.hpp"
 #include "apps/kit/table_rows.hpp"
 #include "cluster/model/uuid_wire.hpp"
+#include "router/actors/outbox/message_marks.hpp"
 #include "router/actors/outbox/subscribe.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/service_wire.hpp"
@@ -215,6 +216,7 @@ public:
   [[nodiscard]] const attachments& attached() const override {
     return answering_.attached;
   }
+  [[nodiscard]] detail::incoming_message message() const override;
   [[nodiscard]] std::string trace() const override {
     return cluster::uuid_to_wire(answering_.trace.value());
   }
@@ -358,6 +360,15 @@ stream<std::string> service_object::open(detail::outgoing_call what) {
     });
 }
 
+detail::incoming_message service_object::message() const {
+  const auto& marks = answering_.attached;
+  auto replied = router::reply_in(marks, answering_.id);
+  return {
+    router::message_id_in(marks, answering_.id),
+    std::string{router::tag_in(marks, answering_.id)}, replied.has_value(),
+    replied ? std::move(replied->content) : std::nullopt};
+}
+
 // What the method waits for fails, and so the method ends.
 void service_object::give_up(const router::call_id& x) {
   auto waits_for = std::vector<router::call_id>{};
@@ -396,7 +407,9 @@ std::uint64_t service_object::call(detail::outgoing_call what, reply done) {
     .deadline = what.deadline,
     .attachments = std::move(what.attachments),
     .each = std::move(what.each)};
-  request.attachments.insert(answering_.attached.begin(), answering_.attached.end());
+  for (const auto& x : answering_.attached)
+    if (router::is_inherited_by_calls(x.first))
+      request.attachments.insert(x);
   if (answering_.deadline != time_point::max())
     request.time_left = std::max(answering_.deadline - runtime_.now(), duration::zero());
   const auto number = ++last_call_;

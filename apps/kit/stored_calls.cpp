@@ -4,6 +4,7 @@
 #include "router/actors/outbox/subscription.hpp"
 #include "router/calls/entity_key.hpp"
 
+#include <stdexcept>
 #include <utility>
 
 #include <google/protobuf/descriptor.h>
@@ -21,7 +22,25 @@ std::optional<failed_message> failed_message_of(service& receiver) {
     {std::move(found->failure->code), std::move(found->failure->why)},
     std::move(found->service),
     std::move(found->method),
-    std::move(found->content)};
+    std::move(found->content),
+    found->failure->may_have_run,
+    found->failure->is_refusal,
+    found->failure->is_dropped};
+}
+
+outcome<std::string> detail::reply_bytes_of(service& receiver) {
+  auto message = host_of(receiver).message();
+  if (!message.is_reply)
+    throw std::logic_error{
+      "only the method that troupe::on_reply names has a reply, when it is called for it"};
+  if (!message.reply)
+    return fail(
+      code::too_large, "the message has succeeded, but its reply has more than 256 KiB");
+  return std::move(*message.reply);
+}
+
+std::string message_id_of(service& receiver) {
+  return detail::host_of(receiver).message().id;
 }
 
 namespace apps {

@@ -2,6 +2,7 @@
 
 #include "router/actors/types/type_check.hpp"
 #include "router/actors/types/type_record.hpp"
+#include "router/calls/method_options_wire.hpp"
 
 #include <map>
 #include <memory>
@@ -44,7 +45,8 @@ public:
     auto result = std::vector<router::declared_types>{};
     if (key_number != 0)
       result.push_back(
-        {router::entity_types_key(service), router::declare_types(own_, key_number)});
+        {router::entity_types_key(service),
+         router::declare_types(roots_of(service), key_number)});
     for (const auto& [name, type] : tables_)
       result.push_back(
         {router::table_types_key(name), router::declare_types({{std::nullopt, type}})});
@@ -52,6 +54,17 @@ public:
   }
 
 private:
+  [[nodiscard]] std::vector<router::declared_root>
+  roots_of(const std::string& entity) const {
+    auto result = own_;
+    if (
+      const auto* found
+      = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(entity))
+      if (const auto* type = router::stored_flow_type(*found))
+        result.push_back({std::string{router::flow_rows_name}, type});
+    return result;
+  }
+
   router::service_runtime& runtime_;
   std::vector<router::declared_root> own_;
   std::map<std::string, const google::protobuf::Descriptor*> tables_;

@@ -4,6 +4,7 @@ troupe_test(RING unit OWN_PROGRAM
     entity_refusals_test.cpp
     entity_service_test.cpp
     extension_test.cpp
+    flow_conformance_test.cpp
     result_test.cpp
     service_object_test.cpp
     table_test.cpp
@@ -16,6 +17,7 @@ troupe_test(RING simulation
   FULL TROUPE_MESSAGES_SEEDS=50 TROUPE_LISTING_SEEDS=60 TIMER_ENTITIES=100000
   SOURCES
     actors_sim.cpp
+    flows_sim.cpp
     jobs_sim.cpp
     listing_sim.cpp
     messages_sim.cpp
@@ -33,6 +35,11 @@ troupe_test(RING simulation
 troupe_generate(apps_kit_unit shop.proto)
 troupe_generate(apps_kit_simulation shop.proto)
 troupe_generate(apps_kit_simulation post.proto)
+troupe_generate(apps_kit_simulation trip.proto)
+
+set(conformance "${PROJECT_SOURCE_DIR}/sdk/conformance")
+troupe_generate(apps_kit_unit "${conformance}/saga.proto" "${conformance}/flow_suite.proto"
+  PROTO_DIRS "${conformance}")
 
 troupe_generate(apps_kit_simulation archive.proto)
 troupe_test_tool(archive_app SOURCES archive_main.cpp DEPS troupe::kit)

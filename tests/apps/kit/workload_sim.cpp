@@ -7,8 +7,12 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <stdexcept>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 #include <google/protobuf/struct.pb.h>
@@ -77,6 +81,95 @@ lab::sim_result fill_shelf(std::uint64_t seed, const lab::fault_kinds& faults) {
      .client_count = 2,
      .length = 10s,
      .fault_kinds = faults});
+}
+
+/// Sends a message for each call.
+class ordering_shelf final : public shop::Shelf {
+  result<shop::Item> Put(const shop::Item& x) override {
+    later(stock_.Take(x));
+    return x;
+  }
+  result<shop::Item> Look(const shop::Item& x) override { return x; }
+
+  shop::Stock::client stock_{*this};
+};
+
+/// How often the outside world has executed the order with each number.
+using deliveries = std::shared_ptr<std::map<std::int64_t, int>>;
+
+class outside_stock final : public shop::Stock {
+public:
+  outside_stock(deliveries made, bool detects_repeats)
+      : made_{std::move(made)}, detects_repeats_{detects_repeats} {}
+
+private:
+  result<shop::Item> Take(const shop::Item& x) override {
+    auto& count = (*made_)[x.count()];
+    count = detects_repeats_ ? 1 : count + 1;
+    return x;
+  }
+  result<shop::Item> Read(const shop::Item& x) override { return x; }
+
+  deliveries made_;
+  bool detects_repeats_;
+};
+
+class orderers final : public workload {
+public:
+  explicit orderers(deliveries made) : made_{std::move(made)} {}
+
+private:
+  result<void> step(int) override {
+    auto item = shop::Item{};
+    item.set_name("lamp");
+    item.set_count(++last_number_);
+    co_await shelf_.Put(item);
+    accepted_.push_back(item.count());
+  }
+
+  result<void> check() override {
+    for (const auto number : accepted_)
+      expect((*made_)[number] == 1, "an order is not delivered once");
+    return {};
+  }
+
+  deliveries made_;
+  std::int64_t last_number_ = 0;
+  std::vector<std::int64_t> accepted_;
+  shop::Shelf::client shelf_{*this};
+};
+
+lab::sim_result order_from_outside(std::uint64_t seed, bool detects_repeats) {
+  const auto made = std::make_shared<deliveries::element_type>();
+  auto program = app{"shop"};
+  program.serve<ordering_shelf>()
+    .serve<outside_stock>(made, detects_repeats)
+    .workload<orderers>({.clients = 2, .settle_within = 40s}, made);
+  const auto nodes = lab::make_nodes_simulator(
+    {apps::services_of(program), apps::workload_of(program.workloads())});
+  return nodes.run(
+    {.seed = seed,
+     .node_count = 3,
+     .client_count = 2,
+     .length = 10s,
+     .fault_kinds = {lab::fault_kind::buggify},
+     .focus = {"app"}});
+}
+
+TEST_CASE("workload: only a receiver that detects repeats passes as a bad receiver") {
+  auto is_found = false;
+  for (auto seed = 1U; seed <= 12 && !is_found; ++seed) {
+    CAPTURE(seed);
+    const auto careful = order_from_outside(seed, true);
+    CHECK((careful.violations.empty() ? "" : careful.violations.front()) == "");
+    if (careful.marks.contains("messages: a receiver throws after its effect")) {
+      const auto careless = order_from_outside(seed, false);
+      REQUIRE_FALSE(careless.violations.empty());
+      CHECK(careless.violations.front() == "invariant: an order is not delivered once");
+      is_found = true;
+    }
+  }
+  CHECK(is_found);
 }
 
 TEST_CASE("workload: a correct entity passes, whatever the outcomes of its calls") {

@@ -95,7 +95,8 @@ class Mistakes(unittest.TestCase):
     def generate(self, text):
         (self.folder / "shop.proto").write_text(text, encoding="utf-8")
         return self.run_here("protoc", f"--plugin={BUILD / 'bin' / 'protoc-gen-troupe'}",
-                             "--troupe_out=.", "--cpp_out=.", "shop.proto")
+                             "--troupe_out=.", "--cpp_out=.", "-I.",
+                             f"-I{ROOT / 'apps/kit/include'}", "shop.proto")
 
     def errors_of(self, *compiler):
         """All mistakes share a file, because the headers take most of the time."""
@@ -130,6 +131,32 @@ class Mistakes(unittest.TestCase):
                  "S.do: its name in C++ is do_, which is taken")):
             run = self.generate('syntax = "proto3"; ' + text)
             self.assertEqual(run.returncode, 1)
+            self.assertIn(why, run.stderr)
+
+    def test_wrong_options_of_flows(self):
+        def rpc(name, reply, *options):
+            given = "".join(f"option (troupe.options.{x.replace('=', ') =', 1)};" for x in options)
+            return f"rpc {name}(M) returns ({reply}) {{ {given} }}"
+
+        status, entity = "troupe.flows.Status", 'option (troupe.options.entity) = "id";'
+        flow = entity + rpc("Run", status, "flow=true")
+        for methods, why in (
+                (rpc("Run", status, "flow=true"), "S.Run: only an entity has flows"),
+                (entity + rpc("Run", "M", "flow=true"), "must return troupe.flows.Status"),
+                (flow + rpc("Stop", "M", 'cancels="Run"'), "must return troupe.flows.Status"),
+                (flow + rpc("Get", "M", 'result_of="Ran"'), "S.Get: 'Ran' is no flow of S"),
+                (flow + rpc("Get", "M", 'result_of="Get"'), "'Get' is no flow"),
+                (flow + rpc("Get", "stream M", 'result_of="Run"'), "remove 'stream'"),
+                (flow + rpc("A", "M", 'result_of="Run"') + rpc("B", status, 'result_of="Run"'),
+                 "S.B: another method gives the result of Run the type M"),
+                (flow + rpc("A", status, 'status_of="Run"', 'cancels="Run"'), "only one of"),
+                (flow + rpc("A", "M", 'retention="1d"'), "has a retention"),
+                (flow + rpc("A", "M", 'result_of="Run"', "event=true"), "reply to an event"),
+                (rpc("A", "stream M", "delivery={at_once: 1}"), "gets no messages")):
+            run = self.generate('syntax = "proto3"; import "troupe/flow.proto"; '
+                                'import "troupe/options.proto"; message M { string id = 1; } '
+                                f"service S {{ {methods} }}")
+            self.assertEqual(run.returncode, 1, methods)
             self.assertIn(why, run.stderr)
 
 

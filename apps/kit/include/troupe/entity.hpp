@@ -39,6 +39,8 @@
 ///   changes, and takes effect once. Its name is optional, and belongs to this entity: a timer
 ///   replaces the one with its name. troupe/entity_base.hpp has `cancel_timer`, `key`, `erase` and
 ///   `set_expiry`.
+/// - troupe/message_reply.hpp gives it the replies to its messages, and troupe/flow.hpp lets one
+///   function await several of them.
 #pragma once
 
 #include <concepts>
@@ -62,11 +64,15 @@ public:
     detail::declare_stored<State>(detail::stored_in::state, {});
   }
 
-  [[nodiscard]] const State& operator*() const { return value_; }
-  [[nodiscard]] const State* operator->() const { return &value_; }
+  [[nodiscard]] const State& operator*() const {
+    detail::refused_in_flow("reads the state");
+    return value_;
+  }
+  [[nodiscard]] const State* operator->() const { return &**this; }
 
   /// Returns the state to change it. Do not keep the reference after the method.
   [[nodiscard]] State& change() {
+    detail::refused_in_flow("changes the state");
     changed_ = true;
     return value_;
   }

@@ -38,6 +38,12 @@ struct failed_message {
   std::string method;
   std::string content; ///< The request, as Protobuf.
 
+  /// An attempt may have had an effect: it threw, timed out or was lost.
+  bool may_have_run = false;
+  bool is_refusal
+    = false; ///< The last attempt was refused, by the method or by a filter.
+  bool is_dropped = false; ///< An operator has dropped the message.
+
   /// Parses `content`. Throws std::invalid_argument if it is not a `Request`.
   template <class Request>
   [[nodiscard]] Request request() const {

@@ -32,6 +32,8 @@ inline constexpr auto provider_limit = std::string_view{"provider_limit"};
 inline constexpr auto consumer_limit = std::string_view{"consumer_limit"};
 /// The calling node has reached its limit of concurrent calls of the method.
 inline constexpr auto caller_limit = std::string_view{"caller_limit"};
+/// A request, a reply or what is to be stored exceeds a limit.
+inline constexpr auto too_large = std::string_view{"too_large"};
 /// The method threw an exception, or never answered.
 inline constexpr auto internal = std::string_view{"internal"};
 

@@ -27,15 +27,22 @@ struct failure_option {
   std::uint64_t call = 0;
 };
 
+/// Identifies the call to make with the reply of the deferred call (troupe/message_reply.hpp).
+struct reply_option {
+  std::uint64_t call = 0;
+};
+
 struct later_options {
   std::optional<job_time> when{};    ///< If set, the call is a timer.
   std::optional<std::string> name{}; ///< Names the timer, to replace or cancel it.
   std::optional<std::uint64_t> on_failure{}; ///< See `failure_option`.
+  std::optional<std::uint64_t> on_reply{};   ///< See `reply_option`.
 };
 
 inline void add_option(later_options& to, job_time when) { to.when = std::move(when); }
 inline void add_option(later_options& to, std::string_view name) { to.name = name; }
 inline void add_option(later_options& to, failure_option x) { to.on_failure = x.call; }
+inline void add_option(later_options& to, reply_option x) { to.on_reply = x.call; }
 
 /// Whether the program passes any call with this reply type to `later`. In `later(client.F(x))`,
 /// the call is made before `later` sees it. So a service that is not an entity buffers calls of

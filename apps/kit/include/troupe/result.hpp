@@ -39,6 +39,7 @@
 #include <variant>
 
 #include <troupe/failure.hpp>
+#include <troupe/flow_guard.hpp>
 
 namespace troupe {
 
@@ -121,6 +122,7 @@ public:
   }
 
   [[nodiscard]] const std::optional<outcome<T>>& what() const { return what_; }
+  [[nodiscard]] bool is_awaited() const { return to_ != nullptr; }
 
   /// Makes `cancel` call `by.cancel(call)`.
   void cancel_with(canceller& by, std::uint64_t call) {
@@ -174,14 +176,21 @@ struct returns<void> {
   void return_void() const { to->deliver({}); }
 };
 
+/// The failure for a bug in the app's code.
+[[nodiscard]] inline failure bug_failure(const char* what) {
+  if (running_flow != nullptr)
+    running_flow->found_bug(what);
+  return {std::string{code::internal}, what, true};
+}
+
 /// The failure for the exception that is being handled.
 [[nodiscard]] inline failure thrown_failure() {
   try {
     throw;
   } catch (const std::exception& x) {
-    return {std::string{code::internal}, x.what(), true};
+    return bug_failure(x.what());
   } catch (...) {
-    return {std::string{code::internal}, "the method threw an exception", true};
+    return bug_failure("the method threw an exception");
   }
 }
 
@@ -235,10 +244,8 @@ public:
   [[nodiscard]] result once() {
     if (from_)
       return result{std::move(from_)};
-    return failure{
-      std::string{code::internal},
-      "a result is awaited twice; keep what the first co_await gives in a variable",
-      true};
+    return detail::bug_failure(
+      "a result is awaited twice; keep what the first co_await gives in a variable");
   }
 
   /// Moves the outcome out. @pre `now()` is not null.

@@ -24,6 +24,7 @@
 #include <troupe/environment.hpp>
 #include <troupe/failed_message.hpp>
 #include <troupe/later.hpp>
+#include <troupe/message_reply.hpp>
 #include <troupe/result.hpp>
 #include <troupe/row_access.hpp>
 #include <troupe/stored_type.hpp>
@@ -38,6 +39,8 @@ class service;
 namespace detail {
 
 using google::protobuf::Message;
+
+struct flow_method;
 
 /// A method of a service, as the generated code describes it.
 struct method {
@@ -55,6 +58,8 @@ struct method {
   std::function<stream<std::string>(service&, const Message&)> open{};
   /// In an entity, each new reply of `run` is a message of a stream.
   bool is_view = false;
+  /// Replaces `run` in the methods of a flow (troupe/flow.hpp).
+  std::shared_ptr<const flow_method> for_flow{};
 };
 
 struct method_table {
@@ -153,6 +158,14 @@ struct expectation {
   bool from_thread = false;                        ///< A thread delivers, not an actor.
 };
 
+/// What the receiver of a message knows about it. All is empty in other calls.
+struct incoming_message {
+  std::string id{};
+  std::string tag{};                  ///< Only an entity's messages to itself have one.
+  bool is_reply = false;              ///< An `on_reply` has caused the call.
+  std::optional<std::string> reply{}; ///< None in a reply: it is too large.
+};
+
 class actor_access;
 struct session_access;
 
@@ -189,6 +202,9 @@ public:
 
   /// Returns the attachments of the call that is being answered.
   [[nodiscard]] virtual const attachments& attached() const = 0;
+
+  /// Describes the message that is being answered.
+  [[nodiscard]] virtual incoming_message message() const { return {}; }
 
   /// Identifies the request that led to this call, in 16 bytes.
   [[nodiscard]] virtual std::string trace() const = 0;
@@ -240,7 +256,7 @@ protected:
 
   /// Makes a call once this method's changes are stored, and retries until it succeeds:
   /// `later(mail_.Send(request))`. `options` may be a time, which sets a timer, the timer's name,
-  /// and `troupe::on_failure`, a call to make if this one is refused. Only for entities
+  /// and the follow-ups `troupe::on_reply` and `troupe::on_failure`. Only for entities
   /// (troupe/entity.hpp): in other services it throws std::logic_error, and makes no call.
   template <class Reply, class... Options>
   void later(result<Reply> call, Options&&... options) {
@@ -252,6 +268,8 @@ protected:
       call.cancel();
     if (host_.entity() == nullptr && terms.on_failure)
       host_.cancel(*terms.on_failure);
+    if (host_.entity() == nullptr && terms.on_reply)
+      host_.cancel(*terms.on_reply);
     detail::entity_of(*this).later(call.call(), terms);
   }
 
