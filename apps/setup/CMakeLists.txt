@@ -13,7 +13,8 @@ troupe_library(NAME apps_setup
   DEPS troupe::apps_local troupe::cluster_authority troupe::router_join)
 
 # The files of `troupe protos` are compiled into the program.
-foreach(proto IN ITEMS apps/kit/include/troupe/options.proto router/grpc/entities/entity_code.proto)
+foreach(proto IN ITEMS apps/kit/include/troupe/options.proto apps/kit/include/troupe/flow.proto
+    apps/kit/include/troupe/http.proto router/grpc/entities/entity_code.proto)
   cmake_path(GET proto STEM name)
   set(header "${TROUPE_GENERATED_DIR}/apps/setup/${name}_proto.hpp")
   add_custom_command(

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include <apps/setup/entity_code_proto.hpp>
+#include <apps/setup/flow_proto.hpp>
+#include <apps/setup/http_proto.hpp>
 #include <apps/setup/options_proto.hpp>
 #include <fmt/format.h>
 
@@ -25,7 +27,8 @@ expected<int> write_protos(const std::filesystem::path& folder) {
       fmt::format("cannot create the folder {}: {}", folder.string(), failure.message()));
   for (const auto& [name, text] :
        {std::pair{"options.proto", options_proto},
-        std::pair{"entity_code.proto", entity_code_proto}}) {
+        std::pair{"entity_code.proto", entity_code_proto},
+        std::pair{"flow.proto", flow_proto}, std::pair{"http.proto", http_proto}}) {
     const auto path = (folder / name).string();
     if (
       auto why
@@ -45,7 +48,8 @@ app_command protos_command() {
     .about = "write the .proto files for services in other languages",
     .flags = {{"--dir", "DIR", "the folder that gets the folder troupe", folder.get()}},
     .run = [folder] { return write_protos(std::filesystem::path{*folder} / "troupe"); },
-    .details = "Writes or replaces troupe/options.proto and troupe/entity_code.proto."};
+    .details
+    = "Writes or replaces options.proto, entity_code.proto, flow.proto and http.proto."};
 }
 
 } // namespace troupe::apps
