@@ -190,6 +190,10 @@ class Examples(LocalClusterTest):
         wait_until(lambda: self.ask(program, node, "outbox") == [], "no message waits")
         self.assertEqual(entered(), ORDERS)
 
+    def test_checkout(self):
+        """The example's own test has the flow. g++ compiles its coroutines."""
+        self.build("checkout")
+
     if LONG:  # g++ needs one and a half minutes for it.
         def test_shop(self):
             self.build("shop")
