@@ -168,15 +168,20 @@ void restore_probe::maybe_strike(double probability) {
     steps_->then_call([this] { trouble_->strike(); });
 }
 
+// A write that was sent twice ends in doubt even if the gate refuses it, and some seeds send nearly
+// all writes twice. The next cut then shows whether it has had an effect.
 void restore_probe::must_refuse(std::string what, attempt x) {
-  steps_->then(
-    [this, what = std::move(what), x = std::move(x)](const step_outcome& done) {
-      x([this, what, done](const error& why) {
-        if (!why)
-          violated(what + " is accepted");
-        done(!why || is_rejected_as_late(why));
-      });
+  constexpr auto doubts_max = 5;
+  steps_->then([this, what = std::move(what), x = std::move(x),
+                doubts = std::make_shared<int>(0)](const step_outcome& done) {
+    x([this, what, doubts, done](const error& why) {
+      if (!why)
+        violated(what + " is accepted");
+      done(
+        !why || is_rejected_as_late(why)
+        || (why == ec::deadline_exceeded && ++*doubts >= doubts_max));
     });
+  });
 }
 
 void restore_probe::prepare_backup() {
