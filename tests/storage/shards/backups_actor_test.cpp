@@ -2,6 +2,7 @@
 #include "storage/shards/restore_gate.hpp"
 #include "tests/storage/shards/shard_fixture.hpp"
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -195,20 +196,19 @@ TEST_CASE_FIXTURE(backed_up_shard, "restore_gate: it stays closed with other mas
   CHECK(client_write() == answer_status::ok);
 }
 
-TEST_CASE_FIXTURE(
-  backed_up_shard, "restore_gate: a late mark does not close a restarted shard") {
-  const auto late = closing_write(1, status(master).applied);
-  REQUIRE(send_write(late) == answer_status::ok);
-  REQUIRE(send_write(opening_write(1)) == answer_status::ok);
-  system.advance(40s); // The stores are flushed.
-  for (std::uint64_t i = 1; i <= 3; ++i) {
-    kill(i);
-    start(i);
-  }
-  master = elect();
-  CHECK(send_write(late) == answer_status::session_expired);
-  CHECK(client_write() == answer_status::ok);
-  CHECK(send_write(closing_write(2, status(master).applied)) == answer_status::ok);
+TEST_CASE("restore_gate: a late mark does not close a restarted shard") {
+  const auto started_at = lsn{9};
+  const auto slots = slot_ownership{{{{slot{0}, slot{99}}}}};
+  auto gate = restore_gate{};
+  gate.reset(std::nullopt, started_at);
+  const auto answer_to_mark = [&](std::optional<lsn> fence) {
+    auto write = data_write{};
+    write.what = closing_write(1, fence);
+    return gate.admit({1, slot{0}, std::move(write), 5s}, {started_at, &slots, true});
+  };
+  CHECK(answer_to_mark(lsn{8}) == answer_status::session_expired);
+  CHECK(answer_to_mark(started_at) == answer_status::ok);
+  CHECK(answer_to_mark(std::nullopt) == answer_status::ok); // From release 0.4.
 }
 
 TEST_CASE("restore_gate: a mark counts as long as the log has it") {
