@@ -62,9 +62,13 @@ double mark_faults::buggify(const mark_site& x) {
   // By its name, so that a new place does not change which others a seed chooses.
   auto of_place
     = random_source{seed_ ^ (std::uint64_t{crc32c(as_bytes(x.name()))} << 32)};
-  if (!of_place.chance(has_element(areas_, x.area()) ? 0.5 : 0.15))
+  const auto is_in_focus = has_element(areas_, x.area());
+  if (!of_place.chance(is_in_focus ? 0.5 : 0.15))
     return 0;
-  if (!random_.chance(buggify_rates.at(of_place.below(buggify_rates.size()))))
+  // A place that a run passes only a few times would hardly ever act at a low rate.
+  const auto rate_min = is_in_focus ? 0.5 / static_cast<double>(++passes_[&x]) : 0;
+  const auto rate = buggify_rates.at(of_place.below(buggify_rates.size()));
+  if (!random_.chance(std::max(rate, rate_min)))
     return 0;
   reached(x);
   return 1 - random_.uniform();

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -50,6 +51,7 @@ private:
   random_source random_;
   std::deque<planned_fault> waiting_;
   duration buggifies_until_{};
+  std::map<const mark_site*, std::uint64_t> passes_; // Of the chosen places of `buggify`.
 };
 
 } // namespace troupe::lab
