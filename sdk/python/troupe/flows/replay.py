@@ -16,7 +16,8 @@ from .rows import CONTENT_BYTES_MAX
 from .steps import Halt, Runner, Step, Task, UnknownOutcome
 
 CANCELLED = Error(code="flow_cancelled", message="the flow was cancelled")
-KINDS = {Begun.SLEEP: "a sleep", Begun.SIGNAL: "a wait for a signal", Begun.LOCAL: "a local step"}
+KINDS: dict[int, str] = {Begun.SLEEP: "a sleep", Begun.SIGNAL: "a wait for a signal",
+                         Begun.LOCAL: "a local step"}
 
 
 def is_wait(step: Step[Any]) -> bool:

@@ -132,7 +132,7 @@ class Entities:
 
     def _turn_of(self, sender: Turn, x: Later) -> Turn:
         service = x.service.split("/")[-1].split(":")[0] or sender.service
-        attachments = {**({} if x.tag else sender.attachments), **x.attachments}
+        attachments = dict(x.attachments) if x.tag else {**sender.attachments, **x.attachments}
         turn = Turn(service=service, method=x.method, request=x.request, caller=sender.service,
                     attachments=attachments, tag=x.tag, message_id=f"test-{next(self._numbers)}")
         if service in self._classes and (method := self._classes[service]._methods.get(x.method)):
