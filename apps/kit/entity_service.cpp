@@ -10,6 +10,7 @@
 #include "router/actors/entities/entity_host.hpp"
 #include "router/actors/entities/entity_rows.hpp"
 #include "router/actors/listing/app_listings.hpp"
+#include "router/actors/outbox/message_marks.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -69,6 +70,9 @@ public:
     const auto& on_behalf = in.asked.at(turn.id).request.on_behalf;
     const auto body = [&] {
       const auto once = std::make_shared<method_run>(*this, std::move(turn));
+      const auto tag = router::tag_in(with_.host.attached(), once->turn.id);
+      if (const auto x = check_flow_tag(with_.methods.service, what, tag); !x)
+        return once->end(nullptr, &x.why());
       try {
         if (!in.object)
           create_object(in);

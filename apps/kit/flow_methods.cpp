@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/noncopyable.hpp"
 #include "apps/kit/flow_turn.hpp"
+#include "apps/kit/stored_calls.hpp"
 #include "apps/kit/stored_flow.hpp"
 #include "router/actors/outbox/subscription.hpp"
 #include "router/calls/method_options_wire.hpp"
@@ -231,12 +232,19 @@ private:
   [[nodiscard]] std::optional<detail::outgoing_call>
   take_step_call(std::uint64_t number) {
     auto call = calls_->take(number);
-    if (!call || call->request.size() + follow_up_bytes_ <= flow_value_bytes_max)
+    if (!call)
       return call;
-    // The message could not be stored with its follow-ups, and the turn would fail for ever.
+    // Such a message could not be stored with its follow-ups, and the turn would fail for ever.
+    const auto is_too_large
+      = call->request.size() + follow_up_bytes_ > flow_value_bytes_max;
+    if (!is_too_large) {
+      const auto receiver = to_message(*call).to_entity;
+      if (!receiver || !receiver->empty())
+        return call;
+    }
     turn_->found_bug(fmt::format(
-      "the request of a step for {}.{} has more than 256 KiB", call->service,
-      call->what->name));
+      "the request of a step for {}.{} {}", call->service, call->what->name,
+      is_too_large ? "has more than 256 KiB" : "lacks the key of its entity"));
     return std::nullopt;
   }
 
@@ -390,6 +398,14 @@ void run_flow_method(
   const auto call = std::make_shared<flow_call>(
     std::move(in), what, std::move(request), std::move(cause));
   call->begin();
+}
+
+outcome<void> check_flow_tag(
+  std::string_view service_name, const detail::method& what, std::string_view tag) {
+  if (tag.empty() || starts_flow(what))
+    return {};
+  return fail(
+    code::busy, fmt::format("{}.{} is no longer a flow", service_name, what.name));
 }
 
 void check_erasure(

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include <troupe/service.hpp>
 
@@ -44,6 +45,11 @@ struct flow_cause {
 void run_flow_method(
   std::shared_ptr<flow_entity> in, const detail::method& what,
   std::shared_ptr<const detail::Message> request, flow_cause cause);
+
+/// Fails with `code::busy` for a flow's call of itself, if its method is no longer a flow. Such a
+/// request has only the key, so the method must not run.
+[[nodiscard]] outcome<void> check_flow_tag(
+  std::string_view service_name, const detail::method& what, std::string_view tag);
 
 /// Calls `done` now or later: with a failure if a flow of the entity is running or paused.
 void check_erasure(

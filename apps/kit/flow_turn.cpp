@@ -140,13 +140,16 @@ void flow_turn::check_waits() {
     if (x.state == step_state::abandoned && x.sink->is_awaited())
       pause(fmt::format(
         "it awaits the step '{}', which 'first' has abandoned", x.begun->name()));
-  for (const auto& x : races_)
-    if (std::ranges::none_of(x.steps, [&](step_id id) {
-          return open_.contains(static_cast<std::uint32_t>(id));
-        }))
-      pause("it calls 'first' with steps that 'first' has abandoned");
   if (!end_ && races_.empty() && awaited_count() == 0)
     pause("it waits for something that is not one of its steps");
+}
+
+void flow_turn::check_race(const std::vector<step_id>& steps) {
+  for (const auto id : steps)
+    if (const auto& x = steps_[static_cast<std::size_t>(id)];
+        x.state == step_state::abandoned)
+      pause(fmt::format(
+        "it awaits the step '{}', which 'first' has abandoned", x.begun->name()));
 }
 
 // -- what the function calls
@@ -217,7 +220,7 @@ step_id flow_turn::begin(detail::step_plan plan, std::unique_ptr<detail::step_si
     return {};
   auto& made = steps_[*number];
   made.state = step_state::open;
-  made.accepts_unknown = plan.options.accepts_unknown;
+  made.options = plan.options;
   made.sink = std::move(to);
   made.run = std::move(plan.run);
   open_.insert(*number);
@@ -226,8 +229,7 @@ step_id flow_turn::begin(detail::step_plan plan, std::unique_ptr<detail::step_si
   return step_id{*number};
 }
 
-void flow_turn::first(
-  const std::vector<step_id>& steps, std::function<void(std::size_t)> done) {
+void flow_turn::first(const std::vector<step_id>& steps, race_receiver done) {
   if (!may_use("waits for steps"))
     return;
   if (steps.empty())
@@ -242,10 +244,13 @@ void flow_turn::first(
     if (x.state == step_state::ended && (!winner || x.delivered_as < winner->first))
       winner = {x.delivered_as, i};
   }
+  check_race(steps);
+  if (problem_)
+    return;
   if (!winner)
     return races_.push_back({steps, std::move(done)});
   abandon_waits(steps);
-  done(winner->second);
+  end_race(done, steps_[static_cast<std::size_t>(steps[winner->second])], winner->second);
 }
 
 bool flow_turn::patched(std::string_view name) {
@@ -303,18 +308,31 @@ void flow_turn::abandon_waits(const std::vector<step_id>& steps) {
       leave_open(number, step_state::abandoned);
 }
 
+void flow_turn::end_race(
+  const race_receiver& to, const step& winner, std::size_t position) {
+  for (const auto& other : races_)
+    check_race(other.steps);
+  if (problem_)
+    return;
+  if (winner.why)
+    to(*winner.why);
+  else
+    to(position);
+}
+
 void flow_turn::resume(step& which, const flows::Ended& x) {
   const auto& name = which.begun->name();
   if (x.has_failure()) {
-    which.sink->deliver(failure{x.failure().code(), x.failure().message()});
+    which.why = failure{x.failure().code(), x.failure().message()};
+    which.sink->deliver(*which.why);
   } else if (x.has_unknown()) {
     auto why = fmt::format(
       "the outcome of the step '{}' is unknown ({}{}{})", name, x.unknown().code(),
       x.unknown().message().empty() ? "" : ": ", x.unknown().message());
-    if (which.accepts_unknown)
-      which.sink->deliver(fail(code::unknown_outcome, std::move(why)));
-    else
-      pause(why + ", and the step does not accept that");
+    if (!which.options.accepts_unknown)
+      return pause(why + ", and the step does not accept that");
+    which.why = fail(code::unknown_outcome, std::move(why));
+    which.sink->deliver(*which.why);
   } else if (!which.sink->deliver(x.value())) {
     pause(fmt::format("the recorded value of the step '{}' has another type", name));
   }
@@ -336,7 +354,7 @@ void flow_turn::deliver(const flows::Ended& x) {
     return;
   which.delivered_as = delivered_count_;
   leave_open(number, step_state::ended);
-  auto won = std::vector<std::pair<std::function<void(std::size_t)>, std::size_t>>{};
+  auto won = std::vector<std::pair<race_receiver, std::size_t>>{};
   for (auto& each : races_)
     if (const auto found = std::ranges::find(each.steps, step_id{number});
         found != each.steps.end()) {
@@ -349,8 +367,7 @@ void flow_turn::deliver(const flows::Ended& x) {
   const auto guard = guarded_code{*this};
   resume(which, x);
   for (auto& [done, position] : won)
-    if (auto to = std::exchange(done, nullptr); !problem_)
-      to(position);
+    end_race(std::exchange(done, nullptr), which, position);
   check_calls();
 }
 
@@ -403,13 +420,20 @@ void flow_turn::replay(const std::function<result<std::string>(flow&)>& function
 }
 
 bool flow_turn::deliver_cancellation() {
-  if (!next_.is_cancellation_pending() || open_.empty())
+  if (!next_.is_cancellation_pending())
     return false;
-  for (const auto number : open_)
-    if (const auto& x = *steps_[number].begun; x.kind() == Begun::CALL && !x.is_held())
+  auto cancelled = std::vector<std::uint32_t>{};
+  for (const auto number : open_) {
+    const auto& x = steps_[number];
+    if (x.begun->kind() == Begun::CALL && !x.begun->is_held())
       return false;
+    if (x.begun->is_held() || x.options.cancellable)
+      cancelled.push_back(number);
+  }
+  if (cancelled.empty())
+    return false;
   next_.set_is_cancellation_pending(false);
-  for (const auto number : std::vector<std::uint32_t>(open_.begin(), open_.end()))
+  for (const auto number : cancelled)
     if (!is_over() && open_.contains(number))
       end_with_failure(number, code::flow_cancelled, "the flow was cancelled");
   return true;

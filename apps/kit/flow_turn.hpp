@@ -70,21 +70,23 @@ private:
   struct step {
     const flows::Begun* begun = nullptr;
     step_state state = step_state::recorded;
-    bool accepts_unknown = false;
+    step_options options{};
     std::size_t delivered_as = 0; // The position among the deliveries.
     std::unique_ptr<detail::step_sink> sink{};
     local_function run{};
+    std::optional<failure> why{}; // If it has ended without a value.
   };
+
+  using race_receiver = std::function<void(outcome<std::size_t>)>;
 
   /// A call of `flow::first` whose steps are all open.
   struct race {
     std::vector<step_id> steps;
-    std::function<void(std::size_t)> done;
+    race_receiver done;
   };
 
   step_id begin(detail::step_plan plan, std::unique_ptr<detail::step_sink> to) override;
-  void first(
-    const std::vector<step_id>& steps, std::function<void(std::size_t)> done) override;
+  void first(const std::vector<step_id>& steps, race_receiver done) override;
   bool patched(std::string_view name) override;
   [[nodiscard]] std::chrono::system_clock::time_point now() const override;
   double random(std::string_view name) override;
@@ -97,6 +99,7 @@ private:
   [[nodiscard]] std::string digest_of(std::string_view name);
   void check_calls();
   void check_waits();
+  void check_race(const std::vector<step_id>& steps);
 
   [[nodiscard]] flows::Begun* append_step(std::string_view name, flows::Begun::Kind kind);
   [[nodiscard]] std::optional<std::uint32_t>
@@ -109,6 +112,7 @@ private:
   void resume(step& which, const flows::Ended& x);
   void leave_open(std::uint32_t number, step_state to);
   void abandon_waits(const std::vector<step_id>& steps);
+  void end_race(const race_receiver& to, const step& winner, std::size_t position);
 
   // The rules of `go_on`. Each returns whether it has applied.
   [[nodiscard]] bool deliver_cancellation();

@@ -60,7 +60,8 @@ def expand(message: Any) -> None:
 
 def turn_of(step: Any) -> Any:
     turn = Turn(service="saga.Saga", method=step.method or "Run", key=KEY, now_ms=step.now_ms,
-                request=encode(with_key(step.start)), attachments=step.attachments, tag=step.tag)
+                request=encode(with_key(step.start)), attachments=step.attachments,
+                tag=step.tag or step.method_tag)
     if step.HasField("signal"):
         turn.method, turn.request = "Signal", encode(with_key(step.signal))
     elif step.HasField("replied"):

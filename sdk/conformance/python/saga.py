@@ -72,14 +72,17 @@ class Saga(SagaBase):
     def create(self, op: Op) -> troupe.Step[Any]:
         match op.kind:
             case Op.SLEEP:
-                return self.flow.sleep(op.name, op.number / 1000)
+                return self.flow.sleep(op.name, op.number / 1000, cancellable=not op.is_firm)
             case Op.SLEEP_UNTIL:
-                return self.flow.sleep_until(op.name, op.number / 1000)
+                return self.flow.sleep_until(op.name, op.number / 1000, cancellable=not op.is_firm)
             case Op.SIGNAL:
-                return self.flow.signal(op.name, Words, timeout=op.number / 1000 or None)
+                return self.flow.signal(op.name, Words, timeout=op.number / 1000 or None,
+                                        cancellable=not op.is_firm)
             case Op.LOCAL:
                 return self.flow.local(op.name, lambda: self.append(op), Words)
-        request = Words(words=[op.name])
+            case Op.CALL_KEYLESS:
+                return self.flow.step(op.name, SagaCalls.Erase(Plan()))
+        request = Words(words=[op.name, *(["x" * op.number] if op.number else [])])
         call = (OutsideCalls.Do(request) if op.kind == Op.CALL
                 else OutsideCalls.Other(request).to(group="eu", version="2"))
         return self.flow.step(op.name, call, cancellable=not op.is_firm,

@@ -55,14 +55,17 @@ class Performance {
   #create(op: Op): Step<Words | void> {
     const { flow } = this;
     const [name, number, request] = [op.name, Number(op.number), { words: [op.name] }];
+    if (number > 0 && op.kind === Kind.CALL) request.words.push("x".repeat(number));
     const options = { cancellable: !op.isFirm, acceptsUnknown: op.acceptsUnknown };
     switch (op.kind) {
       case Kind.CALL: return flow.step(name, OutsideCalls.Do(request), options);
       case Kind.CALL_OTHER:
         return flow.step(name, OutsideCalls.Other(request).to(elsewhere), options);
-      case Kind.SLEEP: return flow.sleep(name, number);
-      case Kind.SLEEP_UNTIL: return flow.sleepUntil(name, number);
-      case Kind.SIGNAL: return flow.signal(name, WordsSchema, { timeoutMs: number || undefined });
+      case Kind.CALL_KEYLESS: return flow.step(name, SagaCalls.Erase({}));
+      case Kind.SLEEP: return flow.sleep(name, number, options);
+      case Kind.SLEEP_UNTIL: return flow.sleepUntil(name, number, options);
+      case Kind.SIGNAL:
+        return flow.signal(name, WordsSchema, { ...options, timeoutMs: number || undefined });
       default: return flow.local(name, () => this.#local(op), WordsSchema);
     }
   }

@@ -26,7 +26,7 @@ CHARGE = BankCalls.Charge(Text(text="x"))
 
 
 class FlowTest(unittest.TestCase):
-    def start(self, function, charge=lambda x: x):
+    def start(self, function, charge=lambda x: x, keeps_state=False):
         test, self.ids = self, []
 
         class Job(JobBase):
@@ -34,6 +34,7 @@ class FlowTest(unittest.TestCase):
 
             def __init__(self):
                 self.kept_notes = self.notes
+                self.kept_state = self.state if keeps_state else None
 
             async def Run(self, flow, request):
                 return await function(self, flow)
@@ -55,12 +56,12 @@ class FlowTest(unittest.TestCase):
         self.jobs = JobClient(self.cluster)
         self.jobs.Run(A)
 
-    def check_pauses(self, function, text):
+    def check_pauses(self, function, text, **options):
         async def later(job, flow):
             await flow.step("first", CHARGE)
             return await function(job, flow)
 
-        self.start(later)
+        self.start(later, **options)
         self.cluster.advance()
         status = self.jobs.Status(A)
         self.assertEqual(status.state, Status.PAUSED)
@@ -152,6 +153,40 @@ class FlowTest(unittest.TestCase):
 
             with self.subTest():
                 self.check_pauses(run, "only a local step can use")
+
+    def test_a_change_through_a_kept_part_of_the_state_pauses_and_is_not_stored(self):
+        async def before_local(job, flow):
+            job.kept_state.text = "changed"
+            await flow.local("work", lambda: None)
+            return A
+
+        async def after_local(job, flow):
+            await flow.local("work", lambda: None)
+            job.kept_state.text = "changed"
+            return A
+
+        async def in_finally(job, flow):
+            try:
+                await flow.sleep("nap", 100)
+            finally:
+                job.kept_state.text = "changed"
+
+        for run in before_local, after_local, in_finally:
+            with self.subTest(run.__name__):
+                self.check_pauses(run, "state outside of a local step", keeps_state=True)
+                self.assertEqual(self.jobs.Poke(A).text, "")
+
+    def test_an_expiry_waits_for_the_end_of_the_flow(self):
+        async def run(job, flow):
+            await flow.local("expire", lambda: job.set_expiry(10))
+            await flow.sleep("nap", 100)
+            return A
+
+        self.start(run)
+        self.cluster.advance(129)
+        self.assertEqual(self.jobs.Status(A).state, Status.SUCCEEDED)
+        self.cluster.advance(2)
+        self.assertEqual(self.jobs.Status(A).state, Status.NOT_STARTED)
 
     def test_a_local_step_pauses_on_what_a_replay_would_not_repeat(self):
         for work, text in ((lambda job, flow: flow.sleep("nap", 1), "uses a step"),

@@ -53,6 +53,9 @@ def is_async(code: type[Service], name: str) -> bool:
 
 def call_method(code: type[Service], method: Method[Any, Any], request: bytes, context: Context,
                 run: Run | None) -> Any:
+    # A flow's calls of itself have only the key, and must not run a method that was a flow before.
+    if run is not None and run.turn.tag:
+        raise Failure("busy", f"{method.service}.{method.name} is no longer a flow")
     service = code.__new__(code)
     own = vars(service)  # For `__init__` too.
     own["_troupe_context"], own["_troupe_run"] = context, run

@@ -11,11 +11,17 @@ export class Attempts {
   readonly #deadlines = new Map<string, number>();
   #isStopping = false;
 
-  /** Returns why the attempt must not begin, with a code that says that it has not run. */
+  /**
+   * Returns why the attempt must not begin. Time with `busy` never counts for `give_up_after`, so
+   * an earlier attempt that hangs gives `deadline_exceeded`.
+   */
   begin(id: string, deadline: number): { code: string; text: string } | undefined {
     if (this.#isStopping) return { code: "stopping", text: "the worker stops" };
-    if (this.#deadlines.has(id))
-      return { code: "busy", text: "an earlier attempt of this message still runs" };
+    const earlier = this.#deadlines.get(id);
+    if (earlier !== undefined) {
+      const code = Date.now() < earlier ? "busy" : "deadline_exceeded";
+      return { code, text: "an earlier attempt of this message still runs" };
+    }
     if (this.#deadlines.size >= attemptsMax)
       return { code: "busy", text: `the worker already runs ${attemptsMax} messages` };
     this.#deadlines.set(id, deadline === Infinity ? Date.now() + defaultLimitMs : deadline);

@@ -14,7 +14,12 @@ export interface StepOptions {
   acceptsUnknown?: boolean;
 }
 
-export interface SignalOptions {
+export interface WaitOptions {
+  /** If false, a cancellation does not end the wait, and stays pending for a later step. */
+  cancellable?: boolean;
+}
+
+export interface SignalOptions extends WaitOptions {
   /** After this time, the wait fails with `timed_out`. */
   timeoutMs?: number;
 }
@@ -42,8 +47,8 @@ export interface Flow {
   /** Sends the call as a message. Gives its reply, or throws its failure. */
   step<Reply>(name: string, call: Call<Reply>, options?: StepOptions): Step<Reply>;
 
-  sleep(name: string, delayMs: number): Step<void>;
-  sleepUntil(name: string, time: number | Date): Step<void>;
+  sleep(name: string, delayMs: number, options?: WaitOptions): Step<void>;
+  sleepUntil(name: string, time: number | Date, options?: WaitOptions): Step<void>;
 
   /** Waits for `sendSignal` with this name, which may also have come earlier. */
   signal(name: string, options?: SignalOptions): Step<void>;
@@ -55,11 +60,11 @@ export interface Flow {
   local<S extends DescMessage>(
     name: string, action: () => MessageInitShape<S>, schema: S): Step<MessageShape<S>>;
 
-  /** Unlike `Promise.all`, it waits for all parts before it throws the error of one. */
+  /** Unlike `Promise.all`, it waits for all parts before it throws the failure of one. */
   all<Parts extends PromiseLike<unknown>[]>(
     ...parts: Parts): Promise<{ [I in keyof Parts]: Awaited<Parts[I]> }>;
 
-  /** Gives the position of the step that ends first, and ends the other sleeps and waits. */
+  /** Gives the position of the step that ends first, or throws its error. Ends the other waits. */
   first(...steps: Step<unknown>[]): Promise<number>;
 
   /** False in a flow that had passed this place before the code had this patch. */

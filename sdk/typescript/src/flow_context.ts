@@ -2,17 +2,21 @@
 import { createHash } from "node:crypto";
 import type { DescMessage } from "@bufbuild/protobuf";
 import { Call, Failure } from "./calls.js";
-import type { Flow, SignalOptions, Step, StepOptions } from "./flow.js";
+import {
+  type Flow, type SignalOptions, type Step, type StepOptions, UnknownOutcome, type WaitOptions,
+} from "./flow.js";
 import type { Replay } from "./flow_replay.js";
 import { ignore, LiveStep, type Plan } from "./flow_steps.js";
 import { Begun_Kind } from "./troupe/flow_pb.js";
 
 export class FlowContext implements Flow {
   readonly #replay: Replay;
+  readonly #requestBytesMax: number;
   #drawCounts?: Map<string, number>;
 
-  constructor(replay: Replay) {
+  constructor(replay: Replay, requestBytesMax: number) {
     this.#replay = replay;
+    this.#requestBytesMax = requestBytesMax;
   }
 
   get nowMs(): number {
@@ -23,25 +27,29 @@ export class FlowContext implements Flow {
     if (!(call instanceof Call))
       this.#replay.pause(`the step '${name}' needs a call, such as StockCalls.Reserve(purchase)`);
     else if (call.key === "")
-      this.#replay.pause(`the request of the step '${name}' lacks its entity's key`);
+      this.#replay.pause(`the request of the step '${name}' lacks the key of its entity`);
+    else if (call.request.length > this.#requestBytesMax)
+      this.#replay.pause(
+        `the request of the step '${name}' has more than 256 KiB, together with its follow-ups`);
     const method = `${call?.service}.${call?.method}`;
     const isHeld = this.#replay.holds(options?.cancellable ?? true);
     return this.#replay.create({ name, kind: Begun_Kind.CALL, method, dueMs: 0, isHeld },
       { schema: call?.traits?.reply, call, acceptsUnknown: options?.acceptsUnknown });
   }
 
-  sleep(name: string, delayMs: number): Step<void> {
-    return this.sleepUntil(name, this.nowMs + Math.round(delayMs));
+  sleep(name: string, delayMs: number, options?: WaitOptions): Step<void> {
+    return this.sleepUntil(name, this.nowMs + Math.round(delayMs), options);
   }
 
-  sleepUntil(name: string, time: number | Date): Step<void> {
-    return this.#create(name, Begun_Kind.SLEEP, {}, Number(time));
+  sleepUntil(name: string, time: number | Date, options?: WaitOptions): Step<void> {
+    const plan = { cancellable: options?.cancellable };
+    return this.#create(name, Begun_Kind.SLEEP, plan, Number(time));
   }
 
   signal<T>(name: string, type?: DescMessage | SignalOptions, options?: SignalOptions): Step<T> {
     const schema = type && "typeName" in type ? type : undefined;
-    const { timeoutMs } = options ?? type as SignalOptions | undefined ?? {};
-    return this.#create(name, Begun_Kind.SIGNAL, { schema },
+    const { timeoutMs, cancellable } = options ?? type as SignalOptions | undefined ?? {};
+    return this.#create(name, Begun_Kind.SIGNAL, { schema, cancellable },
       timeoutMs === undefined ? undefined : this.nowMs + Math.round(timeoutMs));
   }
 
@@ -50,6 +58,11 @@ export class FlowContext implements Flow {
   }
 
   all<Parts extends PromiseLike<unknown>[]>(...parts: Parts) {
+    const pauseAtBug = (error: unknown) => {
+      if (!(error instanceof Failure || error instanceof UnknownOutcome))
+        this.#replay.threw("it", error);
+    };
+    for (const x of parts) if (!(x instanceof LiveStep)) Promise.resolve(x).catch(pauseAtBug);
     const result = Promise.allSettled(parts as PromiseLike<unknown>[]).then((outcomes) => {
       const errors = outcomes.flatMap((x) => x.status === "rejected" ? [x.reason] : []);
       const worst = errors.findIndex((x) => !(x instanceof Failure));
@@ -63,7 +76,7 @@ export class FlowContext implements Flow {
   first(...parts: Step<unknown>[]): Promise<number> {
     const replay = this.#replay;
     const steps = parts as LiveStep[];
-    return new Promise((resolve) => {
+    const result = new Promise<number>((resolve, reject) => {
       if (steps.length === 0 || !steps.every((x) => x instanceof LiveStep && x.owner === replay))
         return replay.pause("first() takes one or more steps of this flow, and no other promises");
       for (const step of steps) step.checkAwaitable();
@@ -74,12 +87,20 @@ export class FlowContext implements Flow {
         --replay.waitCount;
         const places = steps.map((x) => x.deliveredAs);
         for (const step of steps) replay.abandon(step);
-        resolve(places.indexOf(Math.min(...places)));
+        const winner = places.indexOf(Math.min(...places));
+        if (steps[winner].error) reject(steps[winner].error);
+        else resolve(winner);
       };
+      const watch = (step: LiveStep) => step.watch((isAbandoned) => {
+        if (!isAbandoned) decide();
+        else if (!steps.some((x) => x.isDelivered)) step.checkAwaitable();
+      });
       ++replay.waitCount;
       if (steps.some((x) => x.isDelivered)) decide();
-      else for (const step of steps) step.watch(decide);
+      else steps.forEach(watch);
     });
+    result.catch(ignore);
+    return result;
   }
 
   patched(name: string): boolean {

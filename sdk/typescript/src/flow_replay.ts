@@ -8,6 +8,7 @@ import {
 import { contentBytesMax } from "./flow_rows.js";
 import { ignore, LiveStep, type Plan, type Waiting } from "./flow_steps.js";
 import { repeatAfterMicrotasks } from "./pacing.js";
+import type { State } from "./state.js";
 import { Begun_Kind, type StoredFlow } from "./troupe/flow_pb.js";
 import type { Run } from "./turn.js";
 
@@ -16,6 +17,9 @@ const nameBytesMax = 200;
 const cancelled: Outcome =
   { case: "failure", value: { code: "flow_cancelled", message: "the flow was cancelled" } };
 const kindTexts = ["a call", "a sleep", "a wait for a signal", "a local step", "a patch"];
+
+export const misuse = "it uses the state, rows, timers, messages, time, caller or attachments of "
+  + "its entity outside of a local step; use flow.local()";
 
 const describe = ({ kind, method }: Begun) => kindTexts[kind] + (method && ` of ${method}`);
 
@@ -36,7 +40,6 @@ export class Replay implements Waiting {
   /** Why the flow pauses. The first cause counts. */
   cause?: string;
   ending?: { hasThrown: boolean; value: unknown };
-  hasRunLocalStep = false;
   isInLocalStep = false;
   readonly newCalls: LiveStep[] = [];
   readonly #open = new Set<LiveStep>();
@@ -50,10 +53,13 @@ export class Replay implements Waiting {
   #deliveredCount = 0;
   #hasDeliveredError = false;
   #isOver = false;
+  /** As the constructor or the last local step has left it. */
+  #allowedState: State;
 
   /** It takes signals and the cancellation from `head`, and appends to `history`. */
   constructor(private readonly run: Run, readonly head: StoredFlow, readonly history: History) {
     this.nowMs = Number(head.status!.startedMs);
+    this.#allowedState = this.#stateAfter(run.before);
     this.#steps = new Array(history.begun.length);
     for (let number = history.begun.length - 1; number >= 0; --number) {
       const { name, kind } = history.begun[number];
@@ -81,6 +87,7 @@ export class Replay implements Waiting {
       (value) => this.ending = { hasThrown: true, value });
     await repeatAfterMicrotasks(() => {
       const goesOn = this.#advance();
+      if (!goesOn) this.#checkState();
       this.#isOver = !goesOn;
       return goesOn;
     });
@@ -129,6 +136,21 @@ export class Replay implements Waiting {
     if (step.isWait && this.#close(step)) step.abandon();
   }
 
+  /** Returns `known` itself if the state has not changed since. */
+  #stateAfter(known: State): State {
+    const { state } = this.run;
+    return state ? known.with(state.schema, state.value) : known;
+  }
+
+  /** Another field of the class may lead into the state, and nothing guards that one. */
+  #checkState(): void {
+    try {
+      if (this.#stateAfter(this.#allowedState) !== this.#allowedState) this.pause(misuse);
+    } catch (error) {
+      this.threw("it", error);
+    }
+  }
+
   #numberOf(wanted: Begun): number {
     const { name, kind, method } = wanted;
     if (kind === Begun_Kind.SIGNAL && this.#awaitedSignals.has(name))
@@ -164,7 +186,7 @@ export class Replay implements Waiting {
   /** Runs whenever the function waits. Returns whether it has given the function more to do. */
   #advance(): boolean {
     const { ending, history } = this;
-    if (ending?.hasThrown && !(ending.value instanceof Failure)) this.#threw("it", ending.value);
+    if (ending?.hasThrown && !(ending.value instanceof Failure)) this.threw("it", ending.value);
     if (!ending && (this.waitCount === 0 || this.#open.size === 0))
       this.pause("it waits for something that is not one of its steps, such as fetch() or "
         + "setTimeout(); use flow.step() or flow.sleep()");
@@ -181,7 +203,7 @@ export class Replay implements Waiting {
     return true;
   }
 
-  #threw(who: string, error: unknown): void {
+  threw(who: string, error: unknown): void {
     if (this.#isStopped) return;
     const hasCode = error instanceof Failure || error instanceof UnknownOutcome;
     this.pause(`${who} has thrown ${report(error)}${hasCode ? ` (${error.code})` : ""}`);
@@ -219,9 +241,9 @@ export class Replay implements Waiting {
     const local = open.find((x) => x.begun.kind === Begun_Kind.LOCAL);
     if (local) return this.#runLocal(local);
     if (head.isCancellationPending && open.every((x) => x.isWait || x.begun.isHeld)) {
-      head.isCancellationPending = false;
-      this.#toCancel = open;
-      return history.end(open[0].number, cancelled);
+      this.#toCancel = open.filter((x) => x.begun.isHeld || (x.plan.cancellable ?? true));
+      head.isCancellationPending = this.#toCancel.length === 0;
+      if (this.#toCancel.length > 0) return history.end(this.#toCancel[0].number, cancelled);
     }
     const place = head.signals.findIndex((x) => this.#awaitedSignals.has(x.name));
     if (place >= 0) {
@@ -238,7 +260,9 @@ export class Replay implements Waiting {
 
   #runLocal({ name, number, plan: { action, schema } }: LiveStep): void {
     const who = `the local step '${name}'`;
-    this.isInLocalStep = this.hasRunLocalStep = true;
+    this.#checkState();
+    if (this.#isStopped) return;
+    this.isInLocalStep = true;
     try {
       const result = action!();
       if (result instanceof Promise) {
@@ -248,9 +272,10 @@ export class Replay implements Waiting {
       const value = schema ? encode(schema, result, `the value of ${who}`) : noBytes;
       if (value.length > contentBytesMax)
         this.pause(`the value of ${who} has more than ${contentBytesMax} bytes`);
+      this.#allowedState = this.#stateAfter(this.#allowedState);
       this.history.end(number, { case: "value", value });
     } catch (error) {
-      this.#threw(who, error);
+      this.threw(who, error);
     } finally {
       this.isInLocalStep = false;
     }

@@ -12,6 +12,8 @@ export interface Plan {
   schema?: DescMessage;
   call?: Call;
   acceptsUnknown?: boolean;
+  /** Of a wait. */
+  cancellable?: boolean;
   action?: () => unknown;
 }
 
@@ -35,7 +37,7 @@ export class LiveStep<T = unknown> implements Step<T> {
   #promise?: Promise<T>;
   #resolve?: (value: T) => void;
   #reject?: (error: unknown) => void;
-  #watchers?: (() => void)[];
+  #watchers?: ((isAbandoned: boolean) => void)[];
 
   constructor(
     readonly owner: Waiting, readonly number: number, readonly begun: Begun, readonly plan: Plan,
@@ -57,6 +59,11 @@ export class LiveStep<T = unknown> implements Step<T> {
     return this.deliveredAs !== Infinity;
   }
 
+  /** What it throws, if it was delivered without a value. */
+  get error(): unknown {
+    return this.#hasFailed ? this.#result : undefined;
+  }
+
   then<A = T, B = never>(
     onValue?: ((value: T) => A | PromiseLike<A>) | null,
     onError?: ((error: unknown) => B | PromiseLike<B>) | null,
@@ -76,8 +83,8 @@ export class LiveStep<T = unknown> implements Step<T> {
     return derived;
   }
 
-  /** `watcher` runs within the delivery, before any code of the function. */
-  watch(watcher: () => void): void {
+  /** `watcher` runs when it is delivered or abandoned, before any code of the function. */
+  watch(watcher: (isAbandoned: boolean) => void): void {
     (this.#watchers ??= []).push(watcher);
   }
 
@@ -86,12 +93,13 @@ export class LiveStep<T = unknown> implements Step<T> {
     this.deliveredAs = place;
     this.#hasFailed = hasFailed;
     this.#result = result;
-    if (this.#watchers) for (const watcher of this.#watchers) watcher();
+    if (this.#watchers) for (const watcher of this.#watchers) watcher(false);
     if (this.#promise) this.#settle();
   }
 
   abandon(): void {
     this.#isAbandoned = true;
+    if (this.#watchers) for (const watcher of this.#watchers) watcher(true);
     if (this.#promise) this.checkAwaitable();
   }
 

@@ -6,7 +6,7 @@ import type { Flow } from "./flow.js";
 import { FlowContext } from "./flow_context.js";
 import type { Declaration } from "./flow_declarations.js";
 import { type History, noBytes, type Outcome, valuesBytesMax } from "./flow_history.js";
-import { earliestWait, Replay } from "./flow_replay.js";
+import { earliestWait, misuse, Replay } from "./flow_replay.js";
 import { contentBytesMax, FlowRows, timerTag, wakeTag } from "./flow_rows.js";
 import { messageOf } from "./messages.js";
 import { byBytes } from "./rows.js";
@@ -53,17 +53,15 @@ export class FlowTurn {
     const { run, flow: { method } } = this;
     const code = bind();
     const replay = new Replay(run, this.#rows.head, history);
-    const misuse = "it uses the state, rows, timers, messages, time, caller or attachments of its "
-      + "entity outside of a local step; use flow.local()";
     run.flow = { method, checkAccess: () => replay.isInLocalStep || replay.pause(misuse) };
-    await replay.play(
-      () => code(new FlowContext(replay), parse(method.input, this.#rows.head.request)));
+    const followUpBytes = 2 * this.#rows.continuation(wakeTag).request.length;
+    const context = new FlowContext(replay, contentBytesMax - followUpBytes);
+    await replay.play(() => code(context, parse(method.input, this.#rows.head.request)));
     if (replay.cause !== undefined) return this.#pause(replay.cause, history);
     if (run.needs) return { effects: run.needs, state: run.before };
     let result = noBytes;
     try {
-      // Another field of the class may lead into the state.
-      if (run.settleState() !== run.before && !replay.hasRunLocalStep) throw new Error(misuse);
+      run.settleState();
       if (replay.ending && !replay.ending.hasThrown && this.flow.result)
         result = encode(this.flow.result, replay.ending.value, "its result");
     } catch (error) {

@@ -4,7 +4,7 @@ export type { Page, Reply, Request } from "./calls.js";
 export { Client, EntityClient, type Options, type Transport } from "./clients.js";
 export { Connection, type ConnectionOptions } from "./connection.js";
 export { Entity, type FailedMessage, type LaterOptions } from "./entity.js";
-export type { Flow, FlowResult, SignalOptions, Step, StepOptions } from "./flow.js";
+export type { Flow, FlowResult, SignalOptions, Step, StepOptions, WaitOptions } from "./flow.js";
 export { UnknownOutcome } from "./flow.js";
 export { answerForFlow, sendSignal } from "./flow_operations.js";
 export { messageIdOf, replyOf } from "./messages.js";

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { promiseHooks } from "node:v8";
 import { create, equals, getOption } from "@bufbuild/protobuf";
-import { Failure, type Page } from "./calls.js";
+import { Failure, type Page, parse } from "./calls.js";
 import { type Classes, methodOf, runTurn } from "./dispatch.js";
 import { roleOf } from "./flow_declarations.js";
 import { ignore } from "./flow_steps.js";
@@ -12,11 +12,13 @@ import { State } from "./state.js";
 import type { Faults } from "./testing_faults.js";
 import { addressOf, type Message, type Outbox, titleOf } from "./testing_outbox.js";
 import * as wire from "./troupe/entity_code_pb.js";
+import { Status_State, StoredFlowSchema } from "./troupe/flow_pb.js";
 import { event as isEvent } from "./troupe/options_pb.js";
 
 const runsMax = 32;
 const neededRowsMax = 1000;
 const expiry = Symbol("the timer that erases an entity");
+const expiryPostponementMs = 60_000;
 
 type Timer = { atMs: number; address: string; name: string | symbol; message?: Message };
 
@@ -24,6 +26,12 @@ class Stored {
   state: Uint8Array = new Uint8Array();
   readonly rows = new Map<string, Uint8Array>();
   readonly timers = new Map<string | symbol, Timer>();
+
+  get hasFlowUnderWay(): boolean {
+    return [...this.rows].filter(([name]) => name.startsWith("troupe.flow/"))
+      .map(([, row]) => parse(StoredFlowSchema, row).status?.state)
+      .some((x) => x === Status_State.RUNNING || x === Status_State.PAUSED);
+  }
 }
 
 function pageOf(names: Iterable<string>, prefix: string, cursor: string, count: number) {
@@ -77,6 +85,10 @@ export class Entities {
     const isSet = () => this.#stored.get(address)?.timers.get(name) === timer;
     const end = () => void (isSet() && this.#stored.get(address)!.timers.delete(name));
     if (!isSet()) return;
+    if (!message && this.#stored.get(address)!.hasFlowUnderWay) {
+      timer.atMs += expiryPostponementMs;
+      return this.#addToAgenda(timer);
+    }
     if (!message) return void this.#stored.delete(address);
     // An entity's timer for itself can be cancelled until its method has run.
     if (addressOf(message.turn) === address) message.timer = { isSet, end };
@@ -168,7 +180,11 @@ export class Entities {
     const atMs = Number(turn.nowMs) + Math.max(Number(delayMs), 0) + lateMs;
     const timer = { atMs, address: addressOf(turn), name, message };
     stored.timers.set(name, timer);
-    const place = this.#agenda.findIndex((x) => x.atMs <= atMs);
+    this.#addToAgenda(timer);
+  }
+
+  #addToAgenda(timer: Timer): void {
+    const place = this.#agenda.findIndex((x) => x.atMs <= timer.atMs);
     this.#agenda.splice(place < 0 ? Infinity : place, 0, timer);
   }
 }

@@ -36,7 +36,8 @@ function contextOf({ headers, deadline }: Exchange): Context {
     caller: text("troupe-from") ?? text("caller") ?? "",
     attachments: Object.fromEntries(attachments),
     traceparent: text("traceparent"),
-    messageId: text("idempotency-key"),
+    // A gRPC client's own key passes through the node, but it cannot set these two headers.
+    messageId: text("troupe-from") ?? text("job-run") ? text("idempotency-key") : undefined,
   };
 }
 
@@ -59,8 +60,10 @@ async function answer(
   const context = contextOf(exchange);
   const id = attempts && context.messageId && `${exchange.headers[":path"]} ${context.messageId}`;
   const refusal = id && attempts.begin(id, exchange.deadline);
-  if (refusal)
-    return exchange.finish(Status.unavailable, refusal.text, { "troupe-code": refusal.code });
+  if (refusal) {
+    const status = statuses.get(refusal.code) ?? Status.unavailable;
+    return exchange.finish(status, refusal.text, { "troupe-code": refusal.code });
+  }
   const timer = leftMs <= timerMsMax ? setTimeout(expire, leftMs, exchange) : undefined;
   try {
     const reply = await method(request, context);

@@ -104,6 +104,26 @@ test("no catch hides a broken rule, and no loop of retries hangs", async () => {
   assert.match(await causeOfPause((flow) => flow.sleep("x", NaN)), /'x' is NaN/);
 });
 
+test("a change through a kept part of the state pauses, also beside a local step", async () => {
+  for (const isBefore of [true, false])
+    assert.match(await causeOfPause(async (flow, trip) => {
+      if (isBefore) trip.keptLog.text = "x";
+      await flow.local("work", () => {});
+      trip.keptLog.text = "x";
+    }), /outside of a local step/);
+});
+
+test("an expiry waits for the end of the flow", async () => {
+  const { cluster, trip } = await started({ async Book(flow, entity) {
+    await flow.local("expire", () => entity.setExpiry(10_000));
+    return flow.sleep("nap", 100_000).then(() => "");
+  } });
+  await cluster.advance(129_000);
+  assert.equal((await trip.Status(own)).state, Status_State.SUCCEEDED);
+  await cluster.advance(2000);
+  assert.equal((await trip.Status(own)).state, Status_State.NOT_STARTED);
+});
+
 test("a local step gets its rows, even if it catches everything", async () => {
   const { trip } = await started({
     Do: (x) => x.notes.put("n", { text: "stored" }),

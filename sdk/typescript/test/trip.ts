@@ -17,6 +17,7 @@ export interface Code {
 
 export abstract class Trip extends TripBase {
   log = this.state(TextSchema);
+  keptLog = this.log;
   notes = this.rows("note", TextSchema);
 
   Read() { return this.log; }

@@ -208,7 +208,8 @@ withWorker("SIGTERM finishes what has begun, and begins nothing else", async (to
   assert.deepEqual(await exit, [0, null]);
 });
 
-const asMessage = (id: string, time = "1H") => ({ "idempotency-key": id, "grpc-timeout": time });
+const asMessage = (id: string, time = "1H") => (
+  { "idempotency-key": id, "troupe-from": "test.Sender", "grpc-timeout": time });
 const outcomeOf = ({ status, fields }: Awaited<ReturnType<typeof call>>) =>
   [status, fields["troupe-code"]];
 
@@ -223,6 +224,17 @@ withWorker("no attempt of a message begins while an earlier one runs", async (to
   assert.equal((await call(to, id)).text, "");
   release(file);
   while ((await call(to, id, asMessage("m"))).text !== "m");
+});
+
+withWorker("a retry times out while an attempt hangs beyond its deadline", async (to) => {
+  const hang = frame(step("hang"));
+  assert.equal((await call(to, hang, asMessage("m", "1S"))).status, 4);
+  // The worker's timer may fire a moment before its clock shows the deadline.
+  let outcome: ReturnType<typeof outcomeOf>;
+  do outcome = outcomeOf(await call(to, hang, asMessage("m", "1S")));
+  while (outcome[1] === "busy");
+  assert.deepEqual(outcome, [4, "deadline_exceeded"]);
+  assert.equal(await runs(to), 1);
 });
 
 withWorker("a worker that is full of messages still answers calls and checks", async (to) => {

@@ -196,6 +196,8 @@ private:
       request = std::make_shared<saga::Note>(with_saga_key(turn.signal()));
     else
       request = std::make_shared<saga::Plan>(with_saga_key(turn.start()));
+    if (const auto x = check_flow_tag("saga.Saga", what, turn.method_tag()); !x)
+      return end(nullptr, &x.why());
     if (what.for_flow)
       return run_flow_method(
         {std::shared_ptr<char>{}, this}, what, request, cause_of(turn));

@@ -24,8 +24,10 @@ using op_list = google::protobuf::RepeatedPtrField<Op>;
 /// Performs the ops of one run of the flow.
 class script {
 public:
-  script(flow& context, state<Words>& stored, saga::Outside::client& outside)
-      : flow_{context}, state_{stored}, outside_{outside} {}
+  script(
+    flow& context, state<Words>& stored, saga::Outside::client& outside,
+    saga::Saga::client& sagas)
+      : flow_{context}, state_{stored}, outside_{outside}, sagas_{sagas} {}
 
   // NOLINTBEGIN(misc-no-recursion): ops are nested.
   result<void> perform(const op_list& ops) {
@@ -139,14 +141,15 @@ private:
   void begin(const Op& op) {
     const auto& name = op.name();
     const auto time = milliseconds{op.number()};
+    const auto options = wait_options{!op.is_firm()};
     if (op.kind() == Op::SLEEP)
-      steps_.push_back({flow_.sleep(name, time)});
+      steps_.push_back({flow_.sleep(name, time, options)});
     else if (op.kind() == Op::SLEEP_UNTIL)
       steps_.push_back(
-        {flow_.sleep_until(name, std::chrono::system_clock::time_point{time})});
+        {flow_.sleep_until(name, std::chrono::system_clock::time_point{time}, options)});
     else if (op.kind() == Op::SIGNAL)
       steps_.push_back({flow_.signal<Words>(
-        name, op.number() == 0 ? std::nullopt : std::optional{time})});
+        name, op.number() == 0 ? std::nullopt : std::optional{time}, options)});
     else if (op.kind() == Op::LOCAL)
       steps_.push_back({flow_.local(name, [this, &op] { return append(op); })});
     else
@@ -157,6 +160,10 @@ private:
   result<Words> call(const Op& op) {
     auto request = Words{};
     request.add_words(op.name());
+    if (op.number() > 0)
+      request.add_words(std::string(static_cast<std::size_t>(op.number()), 'x'));
+    if (op.kind() == Op::CALL_KEYLESS)
+      return sagas_.Erase(saga::Plan{});
     if (op.kind() == Op::CALL)
       return outside_.Do(request);
     return outside_.Other(request, {.to = client_options{"eu", "2"}});
@@ -175,12 +182,13 @@ private:
   flow& flow_;
   state<Words>& state_;
   saga::Outside::client& outside_;
+  saga::Saga::client& sagas_;
   std::deque<kept_step> steps_;
 };
 
 class saga_entity final : public saga::Saga {
   result<Words> Run(flow& context, const saga::Plan& plan) override {
-    auto run = script{context, state_, outside_};
+    auto run = script{context, state_, outside_, sagas_};
     co_await run.perform(plan.ops());
     co_return run.told;
   }
@@ -200,6 +208,7 @@ class saga_entity final : public saga::Saga {
 
   state<Words> state_{*this};
   saga::Outside::client outside_{*this};
+  saga::Saga::client sagas_{*this};
 };
 
 } // namespace troupe::saga_test

@@ -77,22 +77,35 @@ public:
   }
 
   /// Like a wait for a signal, these fail with `code::flow_cancelled` if the flow is cancelled.
-  [[nodiscard]] flow_step<void>
-  sleep(std::string_view name, std::chrono::milliseconds length) {
-    return begin<void>({.kind = detail::step_kind::sleep, .name = name, .delay = length});
+  [[nodiscard]] flow_step<void> sleep(
+    std::string_view name, std::chrono::milliseconds length, wait_options options = {}) {
+    return begin<void>(
+      {.kind = detail::step_kind::sleep,
+       .name = name,
+       .options = {.cancellable = options.cancellable},
+       .delay = length});
   }
-  [[nodiscard]] flow_step<void>
-  sleep_until(std::string_view name, std::chrono::system_clock::time_point time) {
-    return begin<void>({.kind = detail::step_kind::sleep, .name = name, .time = time});
+  [[nodiscard]] flow_step<void> sleep_until(
+    std::string_view name, std::chrono::system_clock::time_point time,
+    wait_options options = {}) {
+    return begin<void>(
+      {.kind = detail::step_kind::sleep,
+       .name = name,
+       .options = {.cancellable = options.cancellable},
+       .time = time});
   }
 
   /// Waits for `send_signal` with this name, which may have come earlier, and gives its content.
   /// Fails with `code::timed_out` after `timeout`. Only one wait for each name may be open.
   template <class Content = void>
-  [[nodiscard]] flow_step<Content>
-  signal(std::string_view name, std::optional<std::chrono::milliseconds> timeout = {}) {
+  [[nodiscard]] flow_step<Content> signal(
+    std::string_view name, std::optional<std::chrono::milliseconds> timeout = {},
+    wait_options options = {}) {
     return begin<Content>(
-      {.kind = detail::step_kind::signal, .name = name, .delay = timeout});
+      {.kind = detail::step_kind::signal,
+       .name = name,
+       .options = {.cancellable = options.cancellable},
+       .delay = timeout});
   }
 
   /// Runs `function` once, as a method of the entity would run, and stores its changes together
@@ -135,15 +148,15 @@ public:
     return joined->close();
   }
 
-  /// Gives the position of the step that ends first. Await that step for its outcome. The other
-  /// sleeps and waits for signals are then abandoned, and must not be awaited. Calls go on.
+  /// Gives the position of the step that ends first, or that step's failure. The other sleeps and
+  /// waits for signals are then abandoned: neither await them, nor pass them here. Calls go on.
   template <class... Values>
   [[nodiscard]] result<std::size_t> first(const flow_step<Values>&... steps) {
     return first(std::vector<step_id>{steps.id()...});
   }
   [[nodiscard]] result<std::size_t> first(const std::vector<step_id>& steps) {
     auto to = std::make_shared<detail::delivery<std::size_t>>();
-    turn_.first(steps, [to](std::size_t position) { to->deliver(position); });
+    turn_.first(steps, [to](outcome<std::size_t> x) { to->deliver(std::move(x)); });
     return result<std::size_t>{to};
   }
 

@@ -1,5 +1,5 @@
 /// What troupe/flow.hpp and the generated classes use of the runtime of flows. Apps need only
-/// `step_options` and the codes, and get them with troupe/flow.hpp.
+/// the options and the codes, and get them with troupe/flow.hpp.
 #pragma once
 
 #include <chrono>
@@ -43,6 +43,11 @@ struct step_options {
   /// If the message is given up and may have had its effect, the step fails with
   /// `code::unknown_outcome`. Otherwise the message is parked until an operator decides.
   bool accepts_unknown = false;
+};
+
+struct wait_options {
+  /// If false, a cancellation does not end the wait, and stays pending for a later step.
+  bool cancellable = true;
 };
 
 enum class step_id : std::uint32_t {};
@@ -104,7 +109,7 @@ class flow_access {
 public:
   [[nodiscard]] virtual step_id begin(step_plan plan, std::unique_ptr<step_sink> to) = 0;
   virtual void
-  first(const std::vector<step_id>& steps, std::function<void(std::size_t)> done)
+  first(const std::vector<step_id>& steps, std::function<void(outcome<std::size_t>)> done)
     = 0;
   [[nodiscard]] virtual bool patched(std::string_view name) = 0;
   [[nodiscard]] virtual std::chrono::system_clock::time_point now() const = 0;

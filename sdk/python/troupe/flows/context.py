@@ -24,8 +24,8 @@ class Flow:
 
     So it must decide only by its request and by what it gets from here. Times are in seconds."""
 
-    def __init__(self, replay: Replay, run: Run) -> None:
-        self._replay, self._run = replay, run
+    def __init__(self, replay: Replay, run: Run, request_bytes_max: int) -> None:
+        self._replay, self._run, self._request_bytes_max = replay, run, request_bytes_max
         self._draws: Counter[str] = Counter()
 
     @property
@@ -44,6 +44,9 @@ class Flow:
             replay.pause("flow.step takes a name and a call, such as StockCalls.Reserve(purchase)")
         if call.key == "":
             replay.pause(f"the request of the step '{name}' lacks the key of its entity")
+        if len(call.request) > self._request_bytes_max:
+            replay.pause(f"the request of the step '{name}' has more than 256 KiB, together with "
+                         "its follow-ups")
         step = replay.create(name, Begun.CALL, call.reply, method=f"{call.service}.{call.method}",
                              cancellable=cancellable)
         step._accepts_unknown = accepts_unknown
@@ -53,23 +56,29 @@ class Flow:
             replay.messages.append((step._number, message))
         return step
 
-    def sleep(self, name: str, seconds: float) -> Step[None]:
-        return self._replay.create(name, Begun.SLEEP, due_ms=self._after(seconds))
+    def sleep(self, name: str, seconds: float, *, cancellable: bool = True) -> Step[None]:
+        """Like a wait for a signal, it fails with `flow_cancelled` if it is cancellable."""
+        return self._replay.create(name, Begun.SLEEP, due_ms=self._after(seconds),
+                                   cancellable=cancellable)
 
-    def sleep_until(self, name: str, time: float) -> Step[None]:
-        return self._replay.create(name, Begun.SLEEP, due_ms=max(round(time * 1000), 1))
+    def sleep_until(self, name: str, time: float, *, cancellable: bool = True) -> Step[None]:
+        return self._replay.create(name, Begun.SLEEP, due_ms=max(round(time * 1000), 1),
+                                   cancellable=cancellable)
 
     @overload
-    def signal(self, name: str, kind: None = None, *, timeout: float | None = None) -> Step[None]:
+    def signal(self, name: str, kind: None = None, *, timeout: float | None = None,
+               cancellable: bool = True) -> Step[None]:
         ...
 
     @overload
-    def signal(self, name: str, kind: type[Reply], *, timeout: float | None = None) -> Step[Reply]:
+    def signal(self, name: str, kind: type[Reply], *, timeout: float | None = None,
+               cancellable: bool = True) -> Step[Reply]:
         ...
 
-    def signal(self, name: str, kind: Any = None, *, timeout: float | None = None) -> Step[Any]:
+    def signal(self, name: str, kind: Any = None, *, timeout: float | None = None,
+               cancellable: bool = True) -> Step[Any]:
         """Waits for `send_signal`, which may also have come before. Fails with `timed_out`."""
-        return self._replay.create(name, Begun.SIGNAL, kind,
+        return self._replay.create(name, Begun.SIGNAL, kind, cancellable=cancellable,
                                    due_ms=0 if timeout is None else self._after(timeout))
 
     @overload
@@ -112,8 +121,9 @@ class Flow:
         return All(self._replay, parts)
 
     def first(self, *steps: Step[object]) -> Awaitable[int]:
-        """Gives the position of the step that ends first, and ends the sleeps and signals among
-        the others. Their calls go on."""
+        """Gives the position of the step that ends first, or raises that step's error.
+
+        It ends the sleeps and signals among the others. Their calls go on."""
         self._replay.check_place("flow.first")
         return First(self._replay, steps)
 

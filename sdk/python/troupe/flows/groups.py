@@ -2,11 +2,12 @@
 
 import inspect
 from collections.abc import Awaitable, Sequence
+from functools import partial
 from typing import Any
 
-from ..calls import Failure
+from ..calls import Failure, text_of
 from .replay import Replay, is_wait
-from .steps import FOREIGN, Pending, Step, Task
+from .steps import FOREIGN, Pending, Step, Task, UnknownOutcome
 
 
 class First(Pending[int]):
@@ -17,26 +18,32 @@ class First(Pending[int]):
             return
         if not steps or not all(isinstance(x, Step) and x._runner is replay for x in steps):
             replay.pause("flow.first takes one or more steps, and no coroutines or groups")
-        if any(x._is_done for x in steps):
-            self._decide()
-        else:
-            for step in steps:
-                step._notify(self._decide)
+        for step in steps:
+            step._notify(self)  # Pauses if an earlier `first` has ended it.
+        if self._has_winner:
+            self()
 
-    def _decide(self) -> None:
+    @property
+    def _has_winner(self) -> bool:
+        return any(x._is_done for x in self._steps)
+
+    def __call__(self) -> None:
+        """One of its steps has ended."""
         if self._is_done:
             return
         for step in self._steps:
             if not step._is_done and is_wait(step):
-                if any(x != self._decide for x in step._waiters):
+                if not all(isinstance(x, First) and x._has_winner for x in step._waiters):
                     step._refuse_waiter()  # That waiter would wait for ever.
                 self._replay.abandon(step)
-        self._settle(min((x._position, i) for i, x in enumerate(self._steps) if x._is_done)[1])
+        _, winner = min((x._position, i) for i, x in enumerate(self._steps) if x._is_done)
+        self._settle(winner, self._steps[winner]._error)
 
 
 class All(Pending[tuple[Any, ...]]):
     def __init__(self, replay: Replay, parts: Sequence[Awaitable[Any]]) -> None:
         super().__init__(replay)
+        self._replay = replay
         # All tasks exist before one runs, so that each coroutine is closed in the end.
         made = [Task(replay, x) if inspect.iscoroutine(x) else x for x in parts]
         if replay.is_over:
@@ -49,9 +56,16 @@ class All(Pending[tuple[Any, ...]]):
             if isinstance(part, Task):
                 part.resume()
             if part._is_done:
-                self._count()
+                self._take(part)
             else:
-                part._notify(self._count)
+                part._notify(partial(self._take, part))
+        self._count()
+
+    def _take(self, part: Pending[Any]) -> None:
+        error, replay = part._error, self._replay
+        if not (error is None or isinstance(error, (Failure, UnknownOutcome)) or replay.is_over):
+            replay.error = error
+            replay.pause(f"the flow has thrown {text_of(error)}")
         self._count()
 
     def _count(self) -> None:

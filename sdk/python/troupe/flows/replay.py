@@ -10,12 +10,13 @@ from google.protobuf.message import DecodeError, Message
 from ..calls import Failure, encode, text_of
 from ..entity_code_pb2 import Later
 from ..flow_pb2 import Begun, Ended, Error, StoredFlow
-from ..turn import RowsNeeded
+from ..turn import RowsNeeded, Run
 from .history import NAME_RULE, STEPS_MAX, History, is_valid_name
 from .rows import CONTENT_BYTES_MAX
 from .steps import Halt, Runner, Step, Task, UnknownOutcome
 
 CANCELLED = Error(code="flow_cancelled", message="the flow was cancelled")
+STATE_CHANGED = "the flow has changed its entity's state outside of a local step; use flow.local"
 KINDS: dict[int, str] = {Begun.SLEEP: "a sleep", Begun.SIGNAL: "a wait for a signal",
                          Begun.LOCAL: "a local step"}
 
@@ -33,9 +34,9 @@ class Replay(Runner):
 
     main: Task
 
-    def __init__(self, head: StoredFlow, history: History, turn_ms: int) -> None:
+    def __init__(self, head: StoredFlow, history: History, run: Run) -> None:
         super().__init__()
-        self.head, self.history, self.turn_ms = head, history, turn_ms
+        self.head, self.history, self.turn_ms = head, history, run.turn.now_ms
         self.now_ms = head.status.started_ms
         self.open: dict[int, Step[Any]] = {}
         self.messages: list[tuple[int, Later]] = []  # Of new calls, by their numbers.
@@ -47,6 +48,9 @@ class Replay(Runner):
         self._patches: dict[str, bool] = {}
         self._delivered = 0
         self._has_seen_failure = False
+        self._run = run
+        # The guard cannot see a change through a part of the state that the entity has kept.
+        self._allowed_state: bytes | None = None
 
     @property
     def has_steps(self) -> bool:
@@ -54,6 +58,7 @@ class Replay(Runner):
 
     def run(self, coroutine: Coroutine[Any, Any, Any]) -> None:
         """Raises Halt if the flow pauses for another cause than the exception of `main`."""
+        self._allowed_state = self._encode_state()
         main = self.main = Task(self, coroutine)
         main.resume()
         for ended in self.history.ended:
@@ -68,6 +73,15 @@ class Replay(Runner):
         while not main._is_done and (self._run_local_step() or self._cancel()
                                      or self._take_signal() or self._end_due_wait()):
             pass
+
+    def close(self) -> None:
+        super().close()
+        if not self.cause and self._encode_state() != self._allowed_state:
+            self.cause = STATE_CHANGED
+
+    def _encode_state(self) -> bytes | None:
+        state = self._run.state
+        return None if state is None else state.SerializeToString(deterministic=True)
 
     def _lacks(self, begun: Begun) -> NoReturn:
         self.pause(f"the code does not fit the history: it does not create the step "
@@ -85,7 +99,7 @@ class Replay(Runner):
             return step  # An exception could keep a loop that catches everything busy for ever.
         self.check_place("a step")
         if (number := self.history.claim(name)) is None:
-            is_held = (cancellable and self.head.is_cancellation_pending
+            is_held = (kind == Begun.CALL and cancellable and self.head.is_cancellation_pending
                        and not self._has_seen_failure)
             number = self._begin(name, kind=kind, method=method, due_ms=due_ms, is_held=is_held)
         begun = self.history.begun[number]
@@ -94,6 +108,7 @@ class Replay(Runner):
                        f"{description(begun.kind, begun.method)}, and is now "
                        f"{description(kind, method)}")
         step._number, step._begun, step._type = number, begun, value_type
+        step._is_cancellable = cancellable
         if kind == Begun.SIGNAL and self._signal_waits.setdefault(name, step) is not step:
             self.pause(f"the flow waits for the signal '{name}' twice at the same time")
         self.open[number] = self._created[number] = step
@@ -177,6 +192,8 @@ class Replay(Runner):
     def _run_local_step(self) -> bool:
         if not self._locals:
             return False
+        if self._encode_state() != self._allowed_state:
+            self.pause(STATE_CHANGED)
         step, function = self._locals.popleft()
         name = self.local_step = step._begun.name
         try:
@@ -196,15 +213,19 @@ class Replay(Runner):
             raise Halt
         if len(value) > CONTENT_BYTES_MAX:
             self.pause(f"the value of the local step '{name}' has more than 256 KiB")
+        self._allowed_state = self._encode_state()
         self._end(step, value=value)
         return True
 
     def _cancel(self) -> bool:
-        if not (self.head.is_cancellation_pending and self.open
+        if not (self.head.is_cancellation_pending
                 and all(is_wait(x) or x._begun.is_held for x in self.open.values())):
             return False
+        numbers = [n for n, x in self.open.items() if x._begun.is_held or x._is_cancellable]
+        if not numbers:
+            return False
         self.head.is_cancellation_pending = False
-        for number in sorted(self.open):
+        for number in sorted(numbers):
             if number in self.open and not self.main._is_done:
                 self._end(self.open[number], failure=CANCELLED)
         return True

@@ -12,6 +12,7 @@ PREFIX = "troupe.flow/"
 HEAD_ENTRIES_BYTES_MAX = 16 << 10
 CONTENT_BYTES_MAX = 256 << 10  # Of a request, a result, a local value, and all waiting signals.
 WAKE, TIMER = "wake", "timer"
+UNDER_WAY = Status.RUNNING, Status.PAUSED
 
 
 class FlowRows:
@@ -35,7 +36,7 @@ class FlowRows:
 
     @property
     def is_under_way(self) -> bool:
-        return self.head.status.state in (Status.RUNNING, Status.PAUSED)
+        return self.head.status.state in UNDER_WAY
 
     @property
     def run_id(self) -> str:

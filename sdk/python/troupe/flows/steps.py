@@ -89,6 +89,7 @@ class Step(Pending[Value]):
     _begun: Begun
     _type: type[Message] | None = None
     _accepts_unknown = False
+    _is_cancellable = False
     _is_abandoned = False  # It is a wait that was not the first.
 
     def _notify(self, waiter: Callable[[], None]) -> None:

@@ -97,13 +97,14 @@ class FlowTurn:
         """Leaves the head as it is, for a pause. Also returns the result, if there is one."""
         head, run = StoredFlow(), self._run
         head.CopyFrom(self._rows.head)
-        replay, result = Replay(head, history, run.turn.now_ms), b""
+        replay, result = Replay(head, history, run), b""
         try:
             entity = self._code.__new__(self._code)
             vars(entity).update(_troupe_run=Guard(run, replay, run.key),
                                 _troupe_context=Guard(self._context, replay, run.key))
             self._code.__init__(entity)
-            replay.run(getattr(entity, self._method.name)(Flow(replay, run), self._request(replay)))
+            flow = Flow(replay, run, CONTENT_BYTES_MAX - 2 * len(self._rows.call(WAKE).request))
+            replay.run(getattr(entity, self._method.name)(flow, self._request(replay)))
             result = self._result(replay)
         except Halt:
             pass

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 
 from ..calls import Page
 from ..entity_code_pb2 import Effects, Later, Row, Turn
+from ..flow_pb2 import StoredFlow
+from ..flows.rows import PREFIX, UNDER_WAY
 from ..service import Service
 from .faults import Faults
 from .outbox import Message, Outbox
@@ -14,6 +16,7 @@ from .outbox import Message, Outbox
 RUNS_MAX = 32
 NEEDED_ROWS_MAX = 1000
 EXPIRY = object()  # The name of the timer that erases an entity.
+EXPIRY_POSTPONEMENT_MS = 60_000
 
 Address = tuple[str, str]
 
@@ -23,6 +26,10 @@ class _Stored:
     state: bytes = b""
     rows: dict[str, bytes] = field(default_factory=dict)
     timers: dict[object, int] = field(default_factory=dict)  # Their numbers, by name.
+
+    def has_flow_under_way(self) -> bool:
+        return any(name.startswith(PREFIX) and StoredFlow.FromString(x).status.state in UNDER_WAY
+                   for name, x in self.rows.items())
 
 
 def page_of(names: Iterable[str], cursor: str, count: int) -> Page[str]:
@@ -52,7 +59,11 @@ class Entities:
 
     def fire_timer(self) -> Message | None:
         """Takes the timer of `next_timer_ms`. An expiry has no message."""
-        _, _, address, name, message = heapq.heappop(self._agenda)
+        at_ms, number, address, name, message = heapq.heappop(self._agenda)
+        if message is None and self._stored[address].has_flow_under_way():
+            at_ms += EXPIRY_POSTPONEMENT_MS
+            heapq.heappush(self._agenda, (at_ms, number, address, name, None))
+            return None
         del self._stored[address].timers[name]
         if message is None:
             del self._stored[address]
