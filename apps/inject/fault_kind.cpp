@@ -79,7 +79,8 @@ constexpr auto faults = [] {
      "The same for a majority of one shard's replicas."},
     {set_back, "set_back", "", "A backup is taken, and the catalog is set back to it."},
     {buggify, "buggify", "",
-     "Some places in the code delay, refuse or evict without need. Only runs with a focus have it."},
+     "Some places in the code delay, refuse or evict without need, and receivers of messages are "
+     "slow or fail. Only runs with a focus have it."},
   });
 }();
 

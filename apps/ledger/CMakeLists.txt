@@ -4,6 +4,11 @@ troupe_library(NAME ledger LEVEL 1
     entry_maker.cpp
     load.cpp
     services.cpp
+    shop_audit.cpp
+    shop_load.cpp
+    shop_operator.cpp
+    shop_services.cpp
+    test_app.cpp
     witness.cpp
   DEPS troupe::kit)
-troupe_generate(troupe_ledger ledger.proto)
+troupe_generate(troupe_ledger ledger.proto ledger_shop.proto)

@@ -17,6 +17,7 @@ inline constexpr auto entities = "entities";
 inline constexpr auto messages = "messages";
 inline constexpr auto timers = "timers";
 inline constexpr auto jobs = "jobs";
+inline constexpr auto flows = "flows"; ///< The shop has it, and the books do not.
 
 } // namespace features
 

@@ -1,8 +1,9 @@
+#include "apps/ledger/load.hpp"
+
 #include "apps/kit/service_object.hpp"
 #include "apps/ledger/audit.hpp"
 #include "apps/ledger/entry_maker.hpp"
 #include "apps/ledger/services.hpp"
-#include "apps/ledger/test_app.hpp"
 #include "router/calls/call_errors.hpp"
 
 #include <algorithm>
@@ -31,9 +32,6 @@ constexpr auto watch_period = duration{20ms}; // A clock is wrong for at least 5
 constexpr auto pause_max = duration{200ms};
 constexpr auto open_calls_max = 24;
 constexpr auto keyed_attempts_max = 5;
-
-// Dead letters expire after 7 days, and a clock may be a day ahead.
-constexpr auto dead_letters_kept_for = duration{std::chrono::days{5}};
 
 constexpr auto book_service = "troupe.ledger.v1.Book";
 constexpr auto desk_service = "troupe.ledger.v1.Desk";
@@ -65,7 +63,7 @@ public:
   // Nodes may have restarted since the first look. And a retry is load, so it must wait until now.
   void check() override {
     needs_dead_letters_
-      = on_.uses(features::messages) && seen_.skipped_time() < dead_letters_kept_for;
+      = on_.uses(features::messages) && !seen_.may_have_lost_dead_letters();
     begin_wait([this] { is_checked_ = true; });
     look();
   }
@@ -319,17 +317,8 @@ private:
 
 } // namespace
 
-apps::app with_test_app(apps::app program) {
-  const auto seen = std::make_shared<witness>();
-  program.test_app = {
-    .features
-    = {features::entities, features::messages, features::timers, features::jobs},
-    .services = services(seen),
-    .workload = [seen](lab::stage& on) -> std::unique_ptr<lab::workload> {
-      *seen = witness{&on};
-      return std::make_unique<ledger_load>(on, *seen);
-    }};
-  return program;
+std::unique_ptr<lab::workload> make_load(lab::stage& on, witness& seen) {
+  return std::make_unique<ledger_load>(on, seen);
 }
 
 } // namespace troupe::ledger

@@ -281,10 +281,14 @@ private:
 
 } // namespace
 
+bool allows_few_calls(const apps::service_environment& node) {
+  return node.config->of<router::call_config>().calls_max < few_calls;
+}
+
 apps::service_maker services(std::shared_ptr<witness> seen) {
   return [seen = std::move(seen)](const apps::service_environment& node) {
     const auto with = node_tools{seen, node.part, seen->watch(node.context->clock)};
-    seen->has_few_calls = node.config->of<router::call_config>().calls_max < few_calls;
+    seen->has_few_calls = allows_few_calls(node);
     auto all = app{"ledger"};
     all.serve<book>(with).serve<desk>(with);
     all.serve<book>(serve_options{.group = twin_group}, with);

@@ -12,6 +12,9 @@ namespace troupe::ledger {
 /// has only while nodes disagree about its place.
 inline constexpr auto twin_group = "twin";
 
+/// Whether the node's settings allow only a few calls at a time.
+[[nodiscard]] bool allows_few_calls(const apps::service_environment& node);
+
 [[nodiscard]] apps::service_maker services(std::shared_ptr<witness> seen);
 
 } // namespace troupe::ledger

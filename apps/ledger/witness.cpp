@@ -19,6 +19,9 @@ constexpr auto active_ticks_max = 4;
 // The node that fires a timer may have another clock than the one that has set it.
 constexpr auto due_margin = duration{std::chrono::seconds{2}};
 
+// Dead letters expire after 7 days, and a clock may be a day ahead.
+constexpr auto dead_letters_kept_for = duration{std::chrono::days{5}};
+
 // Recurring jobs run every second.
 constexpr auto tick_gap_max = duration{std::chrono::milliseconds{2'500}};
 
@@ -57,6 +60,14 @@ void witness::read_clocks() {
 wall_point witness::latest_time_for(std::uint64_t id) const {
   const auto peak = peaks_.lower_bound(find_or(planned_at_, id, duration::min()));
   return peak != peaks_.end() ? peak->second : wall_point{};
+}
+
+wall_point witness::latest_time() const {
+  return peaks_.empty() ? wall_point{} : peaks_.begin()->second;
+}
+
+bool witness::may_have_lost_dead_letters() const {
+  return skipped_time_ >= dead_letters_kept_for;
 }
 
 void witness::planned(std::uint64_t id, duration delay) {

@@ -30,8 +30,9 @@ public:
   /// The latest time that any node's clock has shown since the timer or job `id` was set. It must
   /// not fire if it is due later.
   [[nodiscard]] wall_point latest_time_for(std::uint64_t id) const;
+  [[nodiscard]] wall_point latest_time() const; ///< The same since the run began.
   [[nodiscard]] bool is_ahead(wall_point x) const;
-  [[nodiscard]] duration skipped_time() const { return skipped_time_; }
+  [[nodiscard]] bool may_have_lost_dead_letters() const;
 
   /// A method sets or changes a timer or a job. Its `delay` counts as activity.
   void planned(std::uint64_t id, duration delay);
@@ -45,6 +46,11 @@ public:
 
   /// Whether a clock has jumped or been wrong since the first run of `id`.
   [[nodiscard]] bool may_have_expired(std::uint64_t id) const;
+
+  /// Whether a clock has jumped or been wrong at any time.
+  [[nodiscard]] bool has_had_wrong_clock() const {
+    return last_wrong_clock_ != duration::min();
+  }
 
   bool have_faults_ended = false;
   bool has_few_calls = false; ///< The settings allow only a few calls at a time.

@@ -40,7 +40,11 @@ foreach(program IN ITEMS troupe mall)
     --seeds 1..2 --seconds 30 --focus none --twice --jobs 1)
 endforeach()
 troupe_sim_test("nodes, a seed of each focus" troupe 50 "${nodes};apps/ledger"
-  --seeds 1..10 --twice --jobs 1)
+  --seeds 1..11 --twice --jobs 1)
+troupe_sim_test("nodes, 6 seeds of flows" troupe 15 "${nodes};apps/kit;apps/ledger"
+  --seeds 1..6 --focus flows --jobs 1)
+troupe_sim_test("nodes, flows from seed 1000" troupe 60 "${nodes};apps/kit;apps/ledger" LONG
+  --seeds 1000..1019 --focus flows --twice --jobs 1)
 
 # More of the cores. With another TROUPE_SEEDS each range is as long as it says.
 set(TROUPE_SEEDS 200 CACHE STRING "Seeds of each range of simulations")

@@ -14,6 +14,14 @@ public:
       : all_{std::move(all)} {}
 
   void start() override { std::ranges::for_each(all_, &workload::start); }
+  void await_progress(std::function<void()> done) override {
+    const auto open_count = std::make_shared<std::size_t>(all_.size());
+    for (const auto& x : all_)
+      x->await_progress([open_count, done] {
+        if (--*open_count == 0)
+          done();
+      });
+  }
   void stop() override { std::ranges::for_each(all_, &workload::stop); }
   void check() override { std::ranges::for_each(all_, &workload::check); }
 

@@ -46,6 +46,14 @@ public:
   call(const std::string& service, router::call_request what, router::call_ended done)
     = 0;
 
+  /// Calls an admin rpc of a node, as an operator does. Request and reply are Protobuf. Only `sim`
+  /// can do this.
+  virtual void administer(
+    const std::string& /*method*/, const std::string& /*request*/,
+    const std::function<void(const expected<std::string>&)>& done) {
+    done(fail(ec::wrong_state, "only a simulation lets a workload call admin rpcs"));
+  }
+
   /// Whether the run concentrates on this feature, or on none.
   [[nodiscard]] virtual bool uses(std::string_view /*feature*/) const { return true; }
 
@@ -62,8 +70,7 @@ public:
   virtual void start() = 0;
 
   /// All faults have ended, and no node will restart before `done` is called. Call it when all
-  /// timers, messages and jobs that are due by now have completed. Only `sim` calls this, and
-  /// not within `group_workloads`.
+  /// timers, messages and jobs that are due by now have completed. Only `sim` calls this.
   // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep `done`.
   virtual void await_progress(std::function<void()> done) { done(); }
 

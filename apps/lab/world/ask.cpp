@@ -4,6 +4,8 @@
 
 #include <chrono>
 
+#include <caf/actor_cast.hpp>
+
 namespace troupe::lab {
 
 namespace {
@@ -15,6 +17,13 @@ constexpr auto answer_max = duration{std::chrono::minutes{1}};
 
 bool takes_calls(const machine& x) {
   return x.up() && x.find<router::external_calls_actor>() != nullptr;
+}
+
+parts::admin_actor admin_of(const machine& x) {
+  if (!x.ready() || x.paused())
+    return {};
+  return caf::actor_cast<parts::admin_actor>(
+    x.find<const router::service_client_environment*>()->names->find(parts::admin_name));
 }
 
 void call_service(

@@ -3,6 +3,7 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
+#include "actors/parts/messages.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "router/calls/call_table.hpp"
 
@@ -45,6 +46,9 @@ void ask(
 
 /// Whether the simulated node is up, and accepts service calls from outside the cluster.
 [[nodiscard]] bool takes_calls(const machine& x);
+
+/// Null unless the node is ready and runs.
+[[nodiscard]] parts::admin_actor admin_of(const machine& x);
 
 /// Calls a service through a node, as a client outside of the cluster does. Fails as
 /// `service_client` does, and with ec::link_lost when the node ends.

@@ -31,15 +31,11 @@ app_row_write(std::string key, std::optional<std::string> bytes) {
 void backup_client::ask_admin_of(
   const machine& whom, std::string method, std::string body, const request_outcome& done,
   const body_reader& read) const {
-  const auto admin
-    = whom.ready() && !whom.paused()
-        ? whom.find<const router::service_client_environment*>()->names->find(
-          parts::admin_name)
-        : nullptr;
+  const auto admin = admin_of(whom);
   if (!admin)
     return done(fail(ec::unreachable, "the node is not ready"));
   ask<parts::admin_reply>(
-    in_.engine->system(), caf::actor_cast<parts::admin_actor>(admin),
+    in_.engine->system(), admin,
     is_patient_ ? patient_deadline : 2 * backup_step_deadline,
     parts::admin_request{std::move(method), std::move(body), backup_step_deadline},
     [read, done](const parts::admin_reply& answer) {

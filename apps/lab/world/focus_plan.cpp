@@ -174,7 +174,9 @@ focus areas_of(const focus& x) {
   if (has_element(x, features::moves) || has_element(x, features::data))
     result.emplace_back(features::storage);
   if (has_element(x, features::app))
-    result.insert(result.end(), {"entities", "messages", "timers", "jobs"});
+    result.insert(result.end(), {"entities", "messages", "timers", "jobs", "flows"});
+  if (has_element(x, features::flows))
+    result.emplace_back("messages");
   return result;
 }
 

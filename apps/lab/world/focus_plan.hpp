@@ -24,6 +24,9 @@ inline constexpr auto replay = std::string_view{"replay"}; ///< Of lost records.
 inline constexpr auto calls
   = std::string_view{"calls"}; ///< Services, and their registry.
 
+/// Of a test app. With it, that app's services are bad receivers, as those of other apps always are.
+inline constexpr auto flows = std::string_view{"flows"};
+
 /// Only the workload of the program's app, which also runs with each other focus.
 inline constexpr auto app = std::string_view{"app"};
 

@@ -98,6 +98,7 @@ node_world::node_world(const sim_request& request, simulated_app app)
       nemesis_{
         {&engine_, &network_, &machines_, &groups_, &trace_, options_.shard_count,
          options_.replica_count, options_.node_count, &backups_, &marks_}},
+      receivers_{for_receivers(), random_source{request.seed + 6}},
       clients_{
         {for_probes(), &groups_, &trace_, &nemesis_.calm()},
         clients_of(options_, request.focus),
@@ -183,6 +184,14 @@ std::optional<restore_trouble> node_world::trouble_for_restore() {
     random_source{request_.seed + 5}};
 }
 
+// Some plans end no process, so that no restart completes work that a bug has stranded.
+receiver_faults::environment node_world::for_receivers() {
+  const auto& kinds = options_.fault_kinds;
+  if (!has_element(kinds, fault_kind::kill) && !has_element(kinds, fault_kind::restart))
+    return {&engine_, {}};
+  return {&engine_, [this](const planned_fault& x) { nemesis_.strike(x); }};
+}
+
 config_set node_world::config_of(std::size_t index) const {
   auto result = config_set{};
   const auto name_of = [](std::size_t i) { return "n" + std::to_string(i + 1); };
@@ -230,6 +239,9 @@ apps::service_maker node_world::services_of(std::size_t index) {
   return [this, index](const apps::service_environment& node) {
     auto result
       = app_.services ? app_.services(node) : std::vector<router::service_definition>{};
+    if (app_.features.empty() || stage_.uses(features::flows))
+      for (auto& x : result)
+        x = receivers_.disturbed(std::move(x), machines_[index]->name());
     for (auto& x : calls_.services_of(index))
       result.push_back(std::move(x));
     service_count_ = result.size();
@@ -417,6 +429,9 @@ bool node_world::must_write() {
 bool node_world::must_complete_work() {
   if (!workload_)
     return true;
+  // The app's limits count from the end of all faults, and a slow receiver is one.
+  if (receivers_.held_until() > engine_.now())
+    run_until(receivers_.held_until(), [] { return false; });
   auto has_completed = std::make_shared<bool>(false);
   workload_->await_progress([has_completed] { *has_completed = true; });
   if (

@@ -15,6 +15,7 @@
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/pipeline_probe.hpp"
 #include "apps/lab/world/queue_probe.hpp"
+#include "apps/lab/world/receiver_faults.hpp"
 #include "apps/lab/world/reference_probe.hpp"
 #include "apps/lab/world/replay_probe.hpp"
 #include "apps/lab/world/replica_watch.hpp"
@@ -59,6 +60,7 @@ private:
   [[nodiscard]] config_set config_of(std::size_t index) const;
   [[nodiscard]] probe_environment for_probes();
   [[nodiscard]] std::optional<restore_trouble> trouble_for_restore();
+  [[nodiscard]] receiver_faults::environment for_receivers();
   void make_machines();
   [[nodiscard]] apps::service_maker services_of(std::size_t index);
   void boot_all();
@@ -109,6 +111,7 @@ private:
   backup_probe backups_;
   cut_probe cuts_;
   world_nemesis nemesis_;
+  receiver_faults receivers_;
   world_clients clients_;
   call_probe calls_;
   catalog_probe catalog_;

@@ -7,6 +7,7 @@
 #include "cluster/membership/membership_config.hpp"
 #include "registry/registry_config.hpp"
 #include "router/actors/entities/config.hpp"
+#include "router/actors/outbox/outbox_config.hpp"
 #include "router/calls/call_table.hpp"
 #include "router/calls/config.hpp"
 #include "router/data/calls.hpp"
@@ -175,6 +176,10 @@ const auto knobs = std::array{
       x.of<storage::storage_config>().format_at_founding = false;
       x.of<storage::storage_config>().format_after = 10s;
     }},
+  // A plain service has 10 s for a message instead of minutes, so a slow one misses its deadline.
+  knob{
+    "short_attempts",
+    [](config_set& x) { x.of<router::outbox_config>().has_deadline = true; }},
 };
 
 constexpr auto node_count_min = std::size_t{3}; // When it is drawn.

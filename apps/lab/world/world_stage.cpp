@@ -1,8 +1,10 @@
 #include "apps/lab/world/world_stage.hpp"
 
+#include "actors/parts/messages.hpp"
 #include "actors/sim/clock.hpp"
 #include "apps/lab/world/ask.hpp"
 
+#include <chrono>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,6 +14,7 @@ namespace troupe::lab {
 namespace {
 
 constexpr auto last_notes_max = std::size_t{30};
+constexpr auto operator_deadline = duration{std::chrono::seconds{2}};
 
 } // namespace
 
@@ -35,17 +38,35 @@ std::vector<std::string> world_stage::last_notes() const {
   return result;
 }
 
-void world_stage::call(
-  const std::string& service, router::call_request what, router::call_ended done) {
+const machine* world_stage::any_usable_node() {
   auto usable = std::vector<const machine*>{};
   for (const auto& x : *in_.machines)
     if (takes_calls(*x))
       usable.push_back(x.get());
-  if (usable.empty()) {
+  return usable.empty() ? nullptr : usable[random_.below(usable.size())];
+}
+
+void world_stage::administer(
+  const std::string& method, const std::string& request,
+  const std::function<void(const expected<std::string>&)>& done) {
+  const auto* through = any_usable_node();
+  const auto admin = through != nullptr ? admin_of(*through) : parts::admin_actor{};
+  if (!admin)
+    return after({}, [done] { done(fail(ec::unreachable, "no node is up")); });
+  ask<parts::admin_reply>(
+    in_.engine->system(), admin, 2 * operator_deadline,
+    parts::admin_request{method, request, operator_deadline},
+    [done](parts::admin_reply& x) { done(std::move(x.body)); },
+    [done](error& why) { done(std::move(why)); });
+}
+
+void world_stage::call(
+  const std::string& service, router::call_request what, router::call_ended done) {
+  const auto* through = any_usable_node();
+  if (through == nullptr) {
     after({}, [done] { done(fail(ec::unreachable, "no node is up")); });
     return;
   }
-  const auto* through = usable[random_.below(usable.size())];
   const auto dead = [through, life = through->life_count()] {
     return !through->up() || through->life_count() != life;
   };

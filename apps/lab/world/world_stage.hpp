@@ -37,6 +37,9 @@ public:
   void call(
     const std::string& service, router::call_request what,
     router::call_ended done) override;
+  void administer(
+    const std::string& method, const std::string& request,
+    const std::function<void(const expected<std::string>&)>& done) override;
   [[nodiscard]] bool uses(std::string_view feature) const override {
     return in_.focus->empty() || has_element(*in_.focus, feature);
   }
@@ -47,6 +50,8 @@ public:
   [[nodiscard]] std::vector<std::string> last_notes() const;
 
 private:
+  [[nodiscard]] const machine* any_usable_node(); // Null if there is none.
+
   environment in_;
   random_source random_;
   std::deque<std::string> notes_;
