@@ -1,1 +1,9 @@
-troupe_library(NAME apps_run COLD command.cpp DEPS troupe::apps_node)
+troupe_library(NAME apps_run
+  COLD
+    child_program.cpp
+    command.cpp
+    health_probe.cpp
+    local_address.cpp
+    server_run.cpp
+    silence_watch.cpp
+  DEPS troupe::apps_node)
