@@ -49,8 +49,9 @@ class server_connection final : public actors::socket_stream_owner,
 public:
   server_connection(
     const std::shared_ptr<channel_tools>& tools, const actors::address& to,
-    std::weak_ptr<grpc::channel> owner)
-      : tools_{tools}, to_{to}, owner_{std::move(owner)}, poller_{tools->poller()},
+    std::weak_ptr<grpc::channel> owner, std::shared_ptr<bool> has_greeted)
+      : tools_{tools}, to_{to}, owner_{std::move(owner)},
+        has_greeted_{std::move(has_greeted)}, poller_{tools->poller()},
         query_{tools->loop.sockets()}, socket_{tools->loop.sockets()},
         stream_{*poller_, *this}, heard_at_{tools->clock.now()},
         answer_by_{heard_at_ + tools->options.silence_max},
@@ -83,7 +84,7 @@ public:
     if (std::exchange(is_closed_, true))
       return;
     const auto self = shared_from_this();
-    const auto is_foreign = stream_.is_open() && !session_->is_greeted();
+    const auto is_foreign = stream_.is_open() && !*has_greeted_;
     const auto why = fmt::format(
       "the connection to {} has failed: {}{}", to_string(to_), cause,
       is_foreign ? "; is it a gRPC server without TLS?" : "");
@@ -131,8 +132,10 @@ private:
       return;
     heard_at_ = tools_->clock.now();
     session_->receive(in.bytes);
-    if (session_->is_greeted())
+    if (session_->is_greeted()) {
       answer_by_ = time_point::max();
+      *has_greeted_ = true;
+    }
   }
 
   void output_moved() override { wake(); }
@@ -162,6 +165,7 @@ private:
   std::shared_ptr<channel_tools> tools_;
   actors::address to_;
   std::weak_ptr<grpc::channel> owner_;
+  std::shared_ptr<bool> has_greeted_; // The server, on any connection of the channel.
   std::shared_ptr<actors::socket_poller> poller_;
   actors::name_query query_;
   tcp::socket socket_; // Until it is connected.
@@ -220,7 +224,8 @@ private:
       return *full;
     ++opened_;
     connections_
-      .emplace_back(std::make_shared<server_connection>(tools_, to_, weak_from_this()))
+      .emplace_back(
+        std::make_shared<server_connection>(tools_, to_, weak_from_this(), has_greeted_))
       ->open();
     return connections_.back()->session();
   }
@@ -228,6 +233,7 @@ private:
   std::shared_ptr<channel_tools> tools_;
   actors::address to_;
   std::size_t opened_ = 0;
+  std::shared_ptr<bool> has_greeted_ = std::make_shared<bool>(false);
   std::vector<std::shared_ptr<server_connection>> connections_;
 };
 
