@@ -27,6 +27,9 @@ constexpr auto adopter_step_max = 10s;
 constexpr auto callers_know_after = 500ms;
 constexpr auto refuses_for = 10s;
 
+// The host limits its own wait, by provider.finish_calls and the deadlines of its messages.
+constexpr auto withdrawal_max = duration{25h};
+
 // A server that starts or restarts is not worth an alert.
 constexpr auto alert_after = 10s;
 constexpr auto provider_down = "provider_down";
@@ -277,7 +280,7 @@ void adopter_state::finish(host& x) {
       found->end_at = now() + refuses_for;
   };
   const auto within = duration{in_->config.finish_calls};
-  self_->request(x.actor, within + adopter_step_max, atom::finish_v, within)
+  self_->request(x.actor, withdrawal_max, withdraw_server{within})
     .then(
       [finished](caf::ok_atom) { finished(); }, [finished](const error&) { finished(); });
 }
