@@ -1,0 +1,107 @@
+"""What clients and operators do with flows: wait, cancel, mend the code, and decide outcomes."""
+
+import json
+from concurrent.futures import ThreadPoolExecutor
+
+from integration.flows.apps import APPS
+from integration.flows.checkout_app import PRICE, CheckoutTest, with_lines
+from integration.flows.chores_app import QUICK_ALERTS, ChoresTest
+from integration.lib import http_reply, http_text, main, wait_until
+from integration.sdk.projects import Python, TypeScript
+
+UNRECORDED_STEP = {Python: 'await flow.sleep("think", 1)',
+                   TypeScript: 'await flow.sleep("think", 1000);'}
+
+
+class PythonOrders(CheckoutTest):
+    language = Python
+
+    def post(self, path, **request):
+        status, text = http_reply(f"http://127.0.0.1:{self.base + 41}{path}",
+                                  json.dumps(request).encode())
+        return status, json.loads(text or "{}")
+
+    def test_a_route_starts_awaits_and_cancels_orders(self):
+        self.start_payments()
+        self.begin(TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.base + 41}", TROUPE_CALL_DEADLINE="1min",
+                   TROUPE_FRONT_ROUTES=str(APPS["checkout"] / "routes.toml"))
+        self.worker(self.language)
+        self.stock(2)
+        self.assertEqual(self.post("/orders/Result", order="paid")[0], 404)
+        with ThreadPoolExecutor() as pool:
+            results = {}
+            for order in "paid", "cancelled":
+                self.assertEqual(self.post("/orders/Checkout", order=order, item="lamp")[0], 200)
+                results[order] = pool.submit(self.post, "/orders/Result", order=order)
+                self.await_reply({"waits_for": ["approved"]}, "Order/Status", order=order)
+            self.assertEqual(self.post("/webhook", order="paid")[0], 403)
+            self.assertGreaterEqual(self.post("/orders/Approve", order="paid")[0], 400)
+            self.assertEqual(self.attempt("Order/Result", seconds=1, order="paid")
+                             ["failure"]["code"], "flow_running")
+            self.assertFalse(any(x.done() for x in results.values()))
+            http_text(f"{self.payments}/approvals", b'{"order": "paid"}')
+            self.assertTrue(self.post("/orders/Cancel", order="cancelled")[1]["is_cancelled"])
+        self.assertEqual(results["paid"].result(), (200, {"charge": "ch_1", "cents": PRICE}))
+        self.assertEqual(results["cancelled"].result()[1]["code"], "flow_cancelled")
+        self.assertEqual(self.ledger()["orders"], {"paid": PRICE})
+        self.await_reply({"available": 1, "shipped": 1}, "Stock/Read", item="lamp")
+
+    def test_code_that_does_not_fit_pauses_a_flow_until_it_is_replaced(self):
+        self.start_payments()
+        self.begin()
+        first = self.worker(self.language)
+        self.stock(1)
+        self.start_order("a")
+        first.end()
+        unfit = self.worker(self.language,
+                            source=with_lines(self.language, [UNRECORDED_STEP[self.language]]))
+        self.call("Webhook/Receive", **self.webhook("a"))
+        self.await_reply({"state": "PAUSED"}, "Order/Status", order="a")
+        error = self.call("Order/Status", order="a")["error"]
+        self.assertEqual(error["code"], "flow_paused")
+        self.assertIn("approved", error["message"])
+        wait_until(lambda: any(error["message"] in x["last_error"] for x in self.ask("outbox")),
+                   "the cause in the outbox")
+        self.assertEqual(self.call("Stock/Read", item="lamp")["reserved"], 1)
+        self.assertEqual(self.ledger()["attempts"], 0)
+        unfit.end()
+        self.worker(self.language)
+        self.await_reply({"cents": PRICE}, "Order/Result", order="a")
+
+
+class TypeScriptOrders(PythonOrders):
+    language = TypeScript
+
+
+class PythonChores(ChoresTest):
+    language = Python
+
+    def test_an_operator_decides_a_step_with_an_unknown_outcome(self):
+        self.begin(**QUICK_ALERTS)
+        self.worker(self.language)
+        for name in "retried", "dropped":
+            self.fates[name] = "fail"
+            self.call("Job/Pay", name=name)
+        ids = {self.ask(f"outbox show {x['id']}")["from_key"]: x["id"]
+               for x in self.await_parked(2)}
+        self.await_alert("chores.Work", "Final")
+        for name in ids:
+            self.assertEqual(self.call("Job/Read", name=name)["failed"], 0)
+            self.assertEqual(self.attempt("Job/Paid", seconds=1, name=name)["failure"]["code"],
+                             "flow_running")
+        self.fates.clear()
+        self.ask(f"outbox retry {ids['retried']}")
+        self.ask(f"outbox drop {ids['dropped']}")
+        self.assertEqual(self.call("Job/Paid", name="retried")["name"], "retried")
+        self.assertEqual(len(set(self.keys["retried"])), 1)
+        self.assertEqual(self.attempt("Job/Paid", seconds=60, name="dropped")["failure"]["code"],
+                         "dropped")
+        self.await_reply({"failed": 1, "code": "dropped"}, "Job/Read", name="dropped")
+
+
+class TypeScriptChores(PythonChores):
+    language = TypeScript
+
+
+if __name__ == "__main__":
+    main()
