@@ -49,6 +49,18 @@ struct routable_field {
   friend bool operator==(const routable_field&, const routable_field&) = default;
 };
 
+/// How a method wants its messages to be delivered. 0: it does not say.
+struct delivery_option {
+  std::chrono::milliseconds deadline{0};
+  std::chrono::milliseconds give_up_after{0};
+  std::uint32_t at_once = 0;
+
+  friend bool operator==(const delivery_option&, const delivery_option&) = default;
+};
+
+using delivery_options
+  = std::map<std::string, delivery_option, std::less<>>; ///< By method.
+
 /// Wall-clock time, for display and for ages on other machines. Never used for ordering.
 using wall_time = std::chrono::sys_time<std::chrono::milliseconds>;
 
@@ -90,6 +102,7 @@ struct provider_entry {
   std::vector<std::string> upload_methods{};
   /// The provider supports gRPC metadata and request streams. Release 0.3 does not.
   bool takes_metadata = false;
+  delivery_options delivery{};
 
   friend bool operator==(const provider_entry&, const provider_entry&) = default;
 };

@@ -217,6 +217,13 @@ byte_buffer encode(const provider_entry& x) {
   message.mutable_upload_methods()->Assign(
     x.upload_methods.begin(), x.upload_methods.end());
   message.set_takes_metadata(x.takes_metadata);
+  for (const auto& [method, option] : x.delivery) {
+    auto& out = *message.add_delivery();
+    out.set_method(method);
+    out.set_deadline_ms(static_cast<std::uint32_t>(option.deadline.count()));
+    out.set_give_up_after_ms(static_cast<std::uint64_t>(option.give_up_after.count()));
+    out.set_at_once(option.at_once);
+  }
   for (const auto& field : x.routable) {
     auto& out = *message.add_routable();
     out.set_method(field.method);
@@ -257,6 +264,10 @@ expected<provider_entry> decode_provider(byte_view bytes) {
   result.upload_methods.assign(
     message.upload_methods().begin(), message.upload_methods().end());
   result.takes_metadata = message.takes_metadata();
+  for (const auto& x : message.delivery())
+    result.delivery[x.method()] = {
+      std::chrono::milliseconds{x.deadline_ms()},
+      std::chrono::milliseconds{x.give_up_after_ms()}, x.at_once()};
   for (const auto& field : message.routable())
     result.routable.push_back(
       {field.method(), field.name(), field.number(),

@@ -95,8 +95,12 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     const auto make_services = in.get<service_maker>();
     const auto services
       = make_services ? make_services(node) : std::vector<router::service_definition>{};
-    for (const auto& service : services)
-      all.push_back(hosts_of(in, tools, router::with_description(service)));
+    for (const auto& service : services) {
+      const auto described = router::with_description(service);
+      if (described.mistake)
+        return described.mistake;
+      all.push_back(hosts_of(in, tools, described));
+    }
     return actors::child_handle{engine.spawn(
       actors::make_supervisor, &in.context, "services", actors::supervisor_config{},
       std::move(all))};

@@ -12,6 +12,7 @@ namespace {
 constexpr auto inject_word = std::string_view{"inject"};
 constexpr auto clocks_word = std::string_view{"clocks"};
 constexpr auto order_word = std::string_view{"order"};
+constexpr auto replies_word = std::string_view{"replies"};
 constexpr auto zone_word = std::string_view{"zone="};
 constexpr auto roles_word = std::string_view{"roles="};
 constexpr auto resp_word = std::string_view{"resp_cluster="};
@@ -65,6 +66,8 @@ std::string encode(const member_meta& x) {
     words.emplace_back(clocks_word);
   if (x.checks_order)
     words.emplace_back(order_word);
+  if (x.knows_replies)
+    words.emplace_back(replies_word);
   if (x.resp_cluster_port)
     words.push_back(std::string{resp_word} + std::to_string(*x.resp_cluster_port));
   for (const auto& [set, where] : x.resp_ports)
@@ -83,6 +86,8 @@ member_meta decode_member_meta(std::string_view text) {
       result.compares_clocks = true;
     else if (word == order_word)
       result.checks_order = true;
+    else if (word == replies_word)
+      result.knows_replies = true;
     else if (word.starts_with(zone_word))
       result.zone = word.substr(zone_word.size());
     else if (word.starts_with(roles_word))

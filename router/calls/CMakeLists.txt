@@ -21,6 +21,7 @@ troupe_library(NAME router_calls
     json_tokens.cpp
     json_writer_wire.cpp
     keyed_calls.cpp
+    message_calls.cpp
     outside_attachments.cpp
     request_fields_wire.cpp
     router.proto
@@ -41,6 +42,7 @@ troupe_library(NAME router_calls
     call_policy_part.cpp
     calls_part.cpp
     collected_stream_wire.cpp
+    method_options_wire.cpp
     policy_texts.cpp
     raised_weight.cpp
     service_commands.cpp

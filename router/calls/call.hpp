@@ -63,6 +63,8 @@ struct passed_call {
   std::function<void(call_progress)> progressed{};
 };
 
+struct message_delivery;
+
 /// A call as a caller in this process submits it.
 struct call_request {
   std::string method{};
@@ -81,6 +83,7 @@ struct call_request {
   /// reports what it has consumed. Without `deadline` and `time_left`, an open stream has no limit.
   stream_receiver each{};
   std::shared_ptr<const passed_call> passed{};
+  std::shared_ptr<const message_delivery> message{}; ///< See message_calls.hpp.
 };
 
 /// What the provider's node notes on arrival, for load shedding (admission.hpp). Never sent.

@@ -5,6 +5,7 @@
 #include "router/calls/call_errors.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/keyed_calls.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/calls/request_fields_wire.hpp"
 #include "router/calls/stream_window.hpp"
 #include "router/rules/rule.hpp"
@@ -13,6 +14,32 @@
 #include <utility>
 
 namespace troupe::router {
+
+namespace {
+
+/// The error of an attempt that was not executed.
+error why_not_executed(const pending_call& call, invocation_result& x) {
+  if (!call.request.message)
+    return fail(x.code, std::move(x.why));
+  const auto why = fail(x.code, std::move(x.why), std::move(x.app_code));
+  return call.may_have_run || detail_of(why) != attempt_detail::none
+           ? why
+           : with_detail(why, attempt_detail::not_run);
+}
+
+// The outbox decides by the last error whether a message may have run.
+bool hides_earlier_attempt(const pending_call& call, const error& why) {
+  return says_not_executed(why)
+         || (call.request.message && (why == ec::unauthorized || why == ec::not_found || metadata_of(why) == filtered_mark));
+}
+
+// A message must neither end one worker after the other, nor evade the limit `at_once`.
+bool is_left_to_outbox(const pending_call& call, const error& why) {
+  const auto detail = call.request.message ? detail_of(why) : attempt_detail::none;
+  return detail == attempt_detail::no_room || is_worker_loss(detail);
+}
+
+} // namespace
 
 call_table::call_table(
   call_config config, caller_id self, std::string service, call_side who,
@@ -50,6 +77,8 @@ void call_table::set_deadline(pending& x) {
                        ? request.time_left
                        : duration{settings_of(request.method).deadline};
   x.deadline = x.started + std::min(request.deadline.value_or(usual), request.time_left);
+  if (request.message)
+    x.deadline = std::min(x.deadline, x.started + provider_wait_max);
   next_deadline_ = std::min(next_deadline_, x.deadline);
 }
 
@@ -157,8 +186,13 @@ void call_table::attempt(
   const auto waits = mode == cluster_mode::failover || mode == cluster_mode::of_app
                      || asks_several(mode);
   x.waiting = chosen.result == choice_result::no_provider;
-  if (x.waiting && waits)
+  if (x.waiting && waits) {
+    if (x.request.message) {
+      x.deadline = std::min(x.deadline, now + provider_wait_max);
+      next_deadline_ = std::min(next_deadline_, x.deadline);
+    }
     return;
+  }
   if (chosen.result != choice_result::chosen) {
     const auto why = x.waiting ? no_provider()
                      : chosen.result == choice_result::no_retry
@@ -226,7 +260,14 @@ void call_table::send_to(
   auto& x = *calls_.find(number);
   ++x.attempt;
   x.request_at = std::move(chosen.request);
+  if (x.request.message)
+    x.deadline = attempt_deadline(x, *routes_, now);
   out.sends.push_back({chosen.provider, invocation_of(number, x, now)});
+  if (x.request.message) {
+    if (routes_->providers()[chosen.provider].is_server)
+      x.deadline += server_report_delay_max;
+    next_deadline_ = std::min(next_deadline_, x.deadline);
+  }
   if (const auto& passed = x.request.passed;
       passed && routes_->providers()[chosen.provider].takes_metadata) {
     out.sends.back().what.metadata = passed->metadata;
@@ -332,7 +373,7 @@ void call_table::answered(invocation_result x, time_point now, output& out) {
       break;
     case outcome::not_executed:
       if (is_latest)
-        retry_or_end(number, false, fail(x.code, std::move(x.why)), now, out);
+        retry_or_end(number, false, why_not_executed(*call, x), now, out);
       break;
     case outcome::abandoned:
       if (is_latest)
@@ -382,7 +423,7 @@ void call_table::tick(time_point now, output& out) {
       end(number, fail(ec::deadline_exceeded, "its shard does not answer"), now, out);
     else if (call->stream)
       end(number, fail(ec::deadline_exceeded, stream_deadline_reached), now, out);
-    else if (call->attempt == 0)
+    else if (call->attempt == 0 || (call->waiting && call->request.message))
       end(number, no_provider(), now, out);
     else
       end(
@@ -406,7 +447,8 @@ void call_table::retry_or_end(
   const auto may_move
     = repeatable || !call.request.id || !is_overload(why) || why == ec::consumer_limit;
   const auto again = call.part_of == 0 && may_move && (!may_have_run || repeatable)
-                     && !call.is_committed && step_after(call, why) == next_step::retry;
+                     && !call.is_committed && !is_left_to_outbox(call, why)
+                     && step_after(call, why) == next_step::retry;
   // Only a provider that has too much to do would suffer from many retries.
   const auto overloaded
     = (is_overload(why) && why != ec::consumer_limit) || why == ec::deadline_exceeded;
@@ -430,10 +472,12 @@ void call_table::end(
       withdraw(part, out);
       calls_.erase(part);
     }
-  if (!result && call.may_have_run && says_not_executed(result.error()))
+  if (!result && call.may_have_run && hides_earlier_attempt(call, result.error()))
     result = fail(
-      ec::link_lost, "the call may have been executed, and could not be repeated: "
-                       + sentence_of(result.error()));
+      ec::link_lost,
+      "the call may have been executed, and could not be repeated: "
+        + sentence_of(result.error()),
+      is_worker_loss(detail_of(result.error())) ? subject_of(result.error()) : "");
   if (
     !result && is_to_store(call, result.error())
     && now - store_delay_max < call.deadline) {
@@ -445,7 +489,8 @@ void call_table::end(
     result ? request_result::answered : result_of(result.error()), now,
     hash_of(call.request.method));
   const auto took = now - call.started;
-  call.counted.end(result ? call.failure : result.error(), took);
+  if (result || !is_only_waiting(result.error()))
+    call.counted.end(result ? call.failure : result.error(), took);
   const auto stored = result && call.failure;
   auto hidden = hide_failure(call, result);
   auto ended = ending{

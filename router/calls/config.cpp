@@ -49,7 +49,11 @@ error call_config::validate() const {
 
 call_settings call_config::settings() const {
   return {
-    .deadline = deadline, .mode = mode, .retry_count = retry_count, .balancer = balancer};
+    .deadline = deadline,
+    .mode = mode,
+    .retry_count = retry_count,
+    .balancer = balancer,
+    .outbox_deadline = outbox_deadline};
 }
 
 const std::vector<config_key>& service_host_config::keys() {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,9 @@ struct call_config {
 
   /// The longest deadline that HTTP and Redis clients can ask for.
   std::chrono::milliseconds deadline_max{60'000};
+
+  /// The setting `outbox.deadline` also sets this, so that `explain` can show it.
+  std::optional<std::chrono::milliseconds> outbox_deadline{};
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();

@@ -7,6 +7,7 @@
 #include "actors/remote/json_wire.hpp"
 #include "router/balance/target_set.hpp"
 #include "router/calls/direct_json_wire.hpp"
+#include "router/calls/method_options_wire.hpp"
 
 #include <set>
 #include <utility>
@@ -158,6 +159,15 @@ routable_fields(const protobuf::ServiceDescriptor& x) {
   return result;
 }
 
+registry::delivery_options delivery_options(const protobuf::ServiceDescriptor& x) {
+  auto result = registry::delivery_options{};
+  for (auto i = 0; i < x.method_count(); ++i)
+    if (const auto found = delivery_option_of(*x.method(i));
+        found && *found != registry::delivery_option{})
+      result.emplace(x.method(i)->name(), *found);
+  return result;
+}
+
 std::string files_of(const protobuf::ServiceDescriptor& x) {
   auto files = protobuf::FileDescriptorSet{};
   auto added = std::set<const protobuf::FileDescriptor*>{};
@@ -181,6 +191,8 @@ with_description(service_definition x, const protobuf::ServiceDescriptor* servic
     for (auto i = 0; i < service->method_count(); ++i)
       if (has_option(service->method(i)->options(), internal_option))
         x.internal_methods.push_back(service->method(i)->name());
+    x.delivery = delivery_options(*service);
+    x.mistake = check_method_options(*service, x.entity_field != 0);
   }
   x.description_hash = hash_of(serialized) | 1U;
   const auto describe = method_definition{

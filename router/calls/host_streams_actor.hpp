@@ -85,6 +85,7 @@ struct running_call {
   const method_definition* method = nullptr;
   bool keyed = false; ///< The call has an idempotency key.
   bool is_from_service = false;
+  bool is_message = false;  ///< See message_calls.hpp.
   counted_call counted{};   ///< Records the call in the method's statistics.
   admission::place place{}; ///< Counts the call towards the host's load limits.
   std::shared_ptr<stream_sender> stream{};

@@ -109,6 +109,8 @@ struct method_definition {
   std::function<expected<std::shared_ptr<message_source>>(const invocation&)> open{};
 
   bool uploads = false; ///< With `open`: the method takes a stream of requests.
+  /// Its calls may idle until their deadlines. So they are no load, and it limits them itself.
+  bool waits = false;
 };
 
 /// The host's API for methods. All callbacks run in the host actor, unless the actor ends first.
@@ -140,6 +142,11 @@ public:
   virtual void hold() {}
   virtual void resume() {}
 
+  /// Whether callers are told to go elsewhere: the node leaves, or its server is withdrawn.
+  [[nodiscard]] virtual bool is_draining() const { return false; }
+  /// The names of the nodes that cannot read messages with a reply or a tag, or empty.
+  [[nodiscard]] virtual std::string nodes_without_replies() const { return {}; }
+
 protected:
   ~service_runtime() = default;
 };
@@ -169,6 +176,9 @@ struct service_definition {
   std::optional<outside_server> server{};
   /// Clients cannot call these. `with_description` fills this and `routable` from the schema.
   std::vector<std::string> internal_methods{};
+  registry::delivery_options delivery{}; ///< `with_description` fills it.
+  error
+    mistake{}; ///< In the options, as `with_description` has found. Do not start it then.
 };
 
 /// Null when the service has no such method.

@@ -4,6 +4,7 @@
 #include "actors/remote/remote.hpp"
 #include "router/calls/batcher_actor.hpp"
 #include "router/calls/keyed_calls.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/calls/stream_window.hpp"
 #include "router/data/map.hpp"
 #include "router/rules/rule.hpp"
@@ -410,6 +411,8 @@ void service_client::end(call_table::output& out) {
 void service_client::log_end(
   const called_service& service, const call_table::ending& x, time_point now) {
   const auto& why = x.result ? x.hidden : x.result.error();
+  if (why && is_only_waiting(why))
+    return;
   const auto line = lines_.ended(static_cast<bool>(why), x.took, now);
   if (!line)
     return;

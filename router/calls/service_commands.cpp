@@ -288,8 +288,9 @@ parts::command service_command() {
       "service diff           shows the last change\n"
       "service rollback       goes back to the version before, or to --version N\n"
       "The settings are deadline, retries, balancer, cluster, forks, hash_field, filters, "
-      "caller_calls_max, provider_calls_max and consumer_nodes_max. 'explain' shows which "
-      "apply to a call. With --unknown, the service need not exist yet.",
+      "caller_calls_max, provider_calls_max and consumer_nodes_max, and for messages "
+      "message_deadline, give_up_after and at_once. 'explain' shows which apply to a call or "
+      "a message, and where they come from. With --unknown, the service need not exist yet.",
     .effect = parts::command_effect::cluster,
     .run = run_service};
 }

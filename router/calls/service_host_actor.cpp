@@ -4,6 +4,7 @@
 #include "registry/registry_wire.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/java_name_wire.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/messages.hpp"
 #include "router/data/table_key_mark.hpp"
@@ -67,6 +68,17 @@ bool needs_client_of_node(const data_read_request& x) {
          || std::ranges::any_of(x.keys, [](const std::string& key) {
               return key.starts_with(table_key_mark);
             });
+}
+
+/// Whether a repeat of the keyed call runs the method again, instead of getting this error.
+bool runs_again(const running_call& call, outcome how, ec why) {
+  if (call.is_message)
+    return why != ec::app_failed && why != ec::invalid_argument;
+  // The outbox repeats the keyed calls of services until they succeed. A stored error would
+  // only delay that by `retention`.
+  const auto must_not_run_again
+    = how == outcome::abandoned && !call.method->idempotent && !call.is_from_service;
+  return !must_not_run_again && is_temporary(why);
 }
 
 } // namespace
@@ -140,6 +152,9 @@ void service_host_state::start(
   if (service_.make_methods)
     take([this] { service_.methods = service_.make_methods(*this); });
   consumers_.resize(service_.methods.size());
+  messages_ = running_messages{service_.methods.size()};
+  for (const auto& method : service_.methods)
+    messages_.limit_is(index_of(method), find_or(service_.delivery, method.name).at_once);
   entrance.serve(service_.methods, environment->config.running_max);
   if (service_.is_provider)
     calls_->watch(name_); // For the rules that say who may call.
@@ -196,6 +211,10 @@ void service_host_state::post(std::function<void()> what) {
 void service_host_state::resume() {
   if (std::exchange(held_, false) && service_.is_provider)
     offer();
+}
+
+std::string service_host_state::nodes_without_replies() const {
+  return router::nodes_without_replies(environment_->calls->data);
 }
 
 rows_answered service_host_state::in_turn(rows_answered done) {
@@ -278,7 +297,8 @@ void service_host_state::register_provider() {
     .server_name = service_.server ? service_.server->name : "",
     .server_address = service_.server ? service_.server->address : "",
     .description_hash = service_.description_hash,
-    .takes_metadata = service_.server && service_.entity_field == 0};
+    .takes_metadata = service_.server && service_.entity_field == 0,
+    .delivery = service_.delivery};
   if (!service_.server)
     add_java_name(service_.name.interface_name, entry_.tags);
   for (const auto& method : service_.methods) {
@@ -339,7 +359,13 @@ void service_host_state::serve(invocation& x, time_point at) {
   if (*why) {
     entrance_->statistics_of(index_of(*method))->refused(code_of(*why));
     const auto may_run_elsewhere = *why == ec::busy || *why == ec::deadline_exceeded;
-    refuse(x, may_run_elsewhere ? outcome::not_executed : outcome::failed, *why);
+    if (*why == ec::unauthorized && is_message(x))
+      why = with_detail(*why, attempt_detail::not_run);
+    auto result = entrance_->refusal_of(
+      x, may_run_elsewhere ? outcome::not_executed : outcome::failed, *why);
+    if ((*why == ec::app_failed || *why == ec::invalid_argument) && is_message(x))
+      result.metadata = filtered_mark;
+    reply(reply_target_of(x), std::move(result));
   } else if (x.keyed) {
     on_keyed(x, taken);
   } else {
@@ -419,10 +445,29 @@ void service_host_state::refuse(const invocation& x, outcome how, const error& w
   reply(reply_target_of(x), entrance_->refusal_of(x, how, why));
 }
 
+// The message waits in its outbox, which is neither an error nor an overload.
+void service_host_state::refuse_for_lack_of_room(
+  const invocation& x, std::size_t method) {
+  const auto why = with_detail(
+    fail(
+      ec::provider_limit, "it waits, because the provider runs "
+                            + std::to_string(messages_.limit(method)) + " messages of "
+                            + x.method + " already; see the setting at_once"),
+    attempt_detail::no_room);
+  auto result = invocation_result{.id = x.id, .outcome = outcome::not_executed};
+  result.code = code_of(why);
+  result.why = sentence_of(why);
+  result.app_code = subject_of(why);
+  reply(reply_target_of(x), std::move(result));
+}
+
 void service_host_state::run(const invocation& x, taken_call& taken) {
   const auto& method = taken.method;
   const auto index = index_of(method);
+  const auto delivers = is_message(x);
   auto failure = obstacle(x, taken);
+  if (!failure && delivers && !messages_.has_room(index))
+    return refuse_for_lack_of_room(x, index);
   if (!failure) {
     failure = overload(x, taken);
     if (failure)
@@ -435,6 +480,8 @@ void service_host_state::run(const invocation& x, taken_call& taken) {
   }
   if (x.keyed)
     keyed_->started(x);
+  if (delivers)
+    messages_.began(index, taken.at + x.remaining);
   const auto [number, call] = running_.add();
   call = {
     .id = x.id,
@@ -445,8 +492,9 @@ void service_host_state::run(const invocation& x, taken_call& taken) {
     .method = &method,
     .keyed = x.keyed,
     .is_from_service = !x.from.empty(),
+    .is_message = delivers,
     .counted = counted_call::begin(entrance_->statistics_of(index), 0),
-    .place = std::move(taken.place)};
+    .place = method.waits ? admission::place{} : std::move(taken.place)};
   if (!is_short(x.arrived)) { // Nothing should wait for it.
     sender_->flush();
     sender_->begin_event(false);
@@ -524,9 +572,13 @@ void service_host_state::on(const cancellation& x) {
 void service_host_state::on(const routes_changed& x) {
   if (x.now->choices->service() == name_) {
     access_->set_policy(x.now->choices);
-    for (const auto& method : service_.methods)
-      entrance_->load().limit_is(
-        index_of(method), x.now->choices->settings_of(method.name).provider_calls_max);
+    for (const auto& method : service_.methods) {
+      const auto& set = x.now->choices->settings_of(method.name);
+      entrance_->load().limit_is(index_of(method), set.provider_calls_max);
+      messages_.limit_is(
+        index_of(method),
+        set.at_once.value_or(find_or(service_.delivery, method.name).at_once));
+    }
     offer();
   }
   calls_->on(x);
@@ -548,13 +600,19 @@ void service_host_state::answered(
   const auto ended = now();
   const auto took = call.stream ? call.opened_after : ended - call.since;
   call.place = {}; // Before the reply, which may cause the next call.
-  call.counted.end(answer ? error{} : answer.error(), took);
+  if (answer || !is_only_waiting(answer.error()))
+    call.counted.end(answer ? error{} : answer.error(), took);
   auto result = invocation_result{.id = call.id, .metadata = std::move(notes.metadata)};
   if (call.stream) {
     result.sent = call.stream->sent();
     streams_->forget(call.id);
   }
-  if (answer) {
+  if (call.is_message)
+    messages_.ended(index_of(*call.method));
+  if (answer && call.is_message && answer->size() > message_reply_bytes_max) {
+    // A link might refuse the reply, and so hide the success.
+    result.metadata = reply_omitted_mark;
+  } else if (answer) {
     result.content = std::move(*answer);
   } else {
     const auto& why = answer.error();
@@ -563,17 +621,14 @@ void service_host_state::answered(
     result.why = sentence_of(why);
     result.app_code = subject_of(why);
   }
-  // The outbox repeats the keyed calls of services until they succeed. A stored error would
-  // only delay that by `retention`.
-  const auto must_not_run_again = notes.failure == outcome::abandoned
-                                  && !call.method->idempotent && !call.is_from_service;
-  const auto may_succeed_later
-    = !answer && !must_not_run_again && is_temporary(code_of(answer.error()));
-  if (call.keyed && (service_.entity_field != 0 || may_succeed_later))
+  if (
+    call.keyed
+    && (service_.entity_field != 0 || (!answer && runs_again(call, notes.failure, result.code))))
     keyed_->forget(call.id); // An entity keeps its replies itself.
   else if (call.keyed)
     keyed_->finished(result, ended);
-  log_end(call.trace, call.method->name, took, result, ended);
+  if (!call.method->waits)
+    log_end(call.trace, call.method->name, took, result, ended);
   reply(call, std::move(result));
 }
 
@@ -625,10 +680,22 @@ caf::result<caf::ok_atom> service_host_state::drain() {
 }
 
 caf::result<caf::ok_atom> service_host_state::finish(duration within) {
+  context().clock->after(self_, within, atom::give_up_v);
+  return begin_finish(within);
+}
+
+caf::result<caf::ok_atom> service_host_state::on(const withdraw_server& x) {
+  after(x.within, [this] { abandon_calls(true); });
+  const auto of_messages
+    = std::max(messages_.last_deadline(), now()) - now() + 2 * server_report_delay_max;
+  context().clock->after(self_, std::max(x.within, of_messages), atom::give_up_v);
+  return begin_finish(x.within);
+}
+
+caf::result<caf::ok_atom> service_host_state::begin_finish(duration within) {
   finishing_ = true;
   if (!streams_->empty())
     after(std::min(within / 2, stream_grace), [this] { stop_streams(); });
-  context().clock->after(self_, within, atom::give_up_v);
   return finish_awaited_.emplace_back(self_->make_response_promise<caf::ok_atom>());
 }
 
@@ -655,8 +722,15 @@ void service_host_state::give_up() {
   context().log.warn(
     "leaving before all calls have ended", "service", name_, "calls", running_.size(),
     "own_calls", calls_->calls_count());
+  abandon_calls(false);
+  confirm_finish();
+}
+
+void service_host_state::abandon_calls(bool spares_messages) {
   stop_streams();
   for (const auto number : running_.numbers()) {
+    if (spares_messages && running_.find(number)->is_message)
+      continue;
     const auto call = std::move(*running_.find(number));
     running_.erase(number);
     auto result = invocation_result{
@@ -664,11 +738,14 @@ void service_host_state::give_up() {
       .outcome = outcome::abandoned,
       .code = ec::link_lost,
       .why = "the provider's node has left before the call ended"};
-    if (call.keyed) // For repeats.
+    if (call.is_message) {
+      messages_.ended(index_of(*call.method));
+      keyed_->forget(call.id);
+    } else if (call.keyed) { // For repeats.
       keyed_->finished(result, now());
+    }
     reply(call, std::move(result));
   }
-  confirm_finish();
 }
 
 void service_host_state::tick() {
@@ -703,6 +780,11 @@ service_host_actor::behavior_type make_service_host(
     [state](atom::finish, duration within) {
       auto result = caf::result<caf::ok_atom>{caf::ok_atom_v};
       state->take([&] { result = state->finish(within); });
+      return result;
+    },
+    [state](const withdraw_server& x) {
+      auto result = caf::result<caf::ok_atom>{caf::ok_atom_v};
+      state->take([&] { result = state->on(x); });
       return result;
     },
     [state](const routes_changed& x) { state->take([&] { state->on(x); }); },

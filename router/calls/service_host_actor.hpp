@@ -16,6 +16,7 @@
 #include "router/calls/host_streams_actor.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/messages.hpp"
+#include "router/calls/running_messages.hpp"
 #include "router/calls/service.hpp"
 #include "router/calls/service_client.hpp"
 #include "router/data/data_client_actor.hpp"
@@ -38,6 +39,11 @@ struct ask_service {
   std::string content; ///< The serialized request.
 };
 
+/// Tells a host that its outside server takes no more calls.
+struct withdraw_server {
+  duration within; ///< For the calls that are no messages.
+};
+
 using service_host_actor = caf::typed_actor<
   // A call; its result goes to the sender as an invocation_result.
   caf::reacts_to<invocation>, caf::reacts_to<cancellation>,
@@ -53,6 +59,8 @@ using service_host_actor = caf::typed_actor<
   // Refuses new calls, and answers when all incoming and outgoing calls have ended. After
   // `duration`, the remaining calls are reported as abandoned. Streams are cut after two seconds.
   caf::replies_to<atom::finish, duration>::with<caf::ok_atom>,
+  // The same, but messages may run until their deadlines.
+  caf::replies_to<withdraw_server>::with<caf::ok_atom>,
   // Runs a method for this node itself, such as one that lists entities (persistent actors).
   caf::replies_to<ask_service>::with<std::string>,
   // For the embedded `service_client`, which makes the outgoing calls.
@@ -125,6 +133,8 @@ public:
   void write(data_write_request x, rows_answered done) override;
   void hold() override { held_ = true; }
   void resume() override;
+  [[nodiscard]] bool is_draining() const override { return entry_.draining; }
+  [[nodiscard]] std::string nodes_without_replies() const override;
 
   /// Executes `event`, which may run code of the service.
   /// @param count The number of calls or results in its message.
@@ -142,6 +152,7 @@ public:
   caf::result<std::string> on(const ask_service& x);
   caf::result<caf::ok_atom> drain();
   caf::result<caf::ok_atom> finish(duration within);
+  caf::result<caf::ok_atom> on(const withdraw_server& x);
   void give_up();
   void tick();
 
@@ -174,6 +185,7 @@ private:
   [[nodiscard]] error obstacle(const invocation& x, const taken_call& taken);
   [[nodiscard]] error overload(const invocation& x, taken_call& taken);
   void refuse(const invocation& x, outcome how, const error& why);
+  void refuse_for_lack_of_room(const invocation& x, std::size_t method);
   void run(const invocation& x, taken_call& taken);
   void
   execute(std::uint64_t number, const invocation& x, const method_definition& method);
@@ -186,6 +198,8 @@ private:
     const invocation_result& result, time_point at);
   void reply(const reply_target& to, invocation_result&& x);
   void reply(const running_call& to, invocation_result&& x);
+  [[nodiscard]] caf::result<caf::ok_atom> begin_finish(duration within);
+  void abandon_calls(bool spares_messages);
   void confirm_finish();
   void end_if_finished();
   void stop_streams();
@@ -209,6 +223,7 @@ private:
   std::optional<host_access> access_;
   std::optional<host_streams> streams_;
   numbered_table<running_call, 16> running_;
+  running_messages messages_;
   bool finishing_ = false;
   // There may be two: the node can leave while the provider's server is withdrawn.
   std::vector<caf::typed_response_promise<caf::ok_atom>> finish_awaited_;
@@ -246,3 +261,4 @@ service_host_actor::behavior_type make_service_host(
 } // namespace troupe::router
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::ask_service)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::withdraw_server)

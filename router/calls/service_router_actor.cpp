@@ -80,6 +80,11 @@ service_traits traits_of(const Providers& all) {
         = method.idempotent && has_element(x.entry.idempotent_methods, name);
       method.streams = method.streams || has_element(x.entry.stream_methods, name);
       method.uploads = method.uploads || has_element(x.entry.upload_methods, name);
+      if (const auto* option = find_or_null(x.entry.delivery, name))
+        method.delivery = {
+          std::max(method.delivery.deadline, option->deadline),
+          std::max(method.delivery.give_up_after, option->give_up_after),
+          std::max(method.delivery.at_once, option->at_once)};
     }
   }
   if (!hashes.contains(0))
@@ -386,7 +391,8 @@ void service_router_state::publish(const std::string& called, watched_service& s
        .state = to_string(control.mode),
        .last_resort = x.entry.draining || x.unconfirmed,
        .load = its_load,
-       .takes_metadata = x.entry.takes_metadata});
+       .takes_metadata = x.entry.takes_metadata,
+       .is_server = !x.entry.server_name.empty()});
     info.providers.back().trims_replies = x.entry.trims_replies;
     next->references.push_back(x.reference);
     service.used[key] = its_load;

@@ -27,7 +27,8 @@ struct data_node {
   bool present = false; ///< Alive, or only suspected to be dead.
   /// The node's Redis Cluster port; 0 if it has none. Unset for a node of an earlier release.
   std::optional<std::uint16_t> resp_cluster_port{};
-  bool checks_order = false; ///< Its masters understand `data_write::after`.
+  bool checks_order = false;  ///< Its masters understand `data_write::after`.
+  bool knows_replies = false; ///< It reads messages with a reply or a tag.
 
   friend bool operator==(const data_node&, const data_node&) = default;
 };

@@ -131,7 +131,8 @@ void data_map_builder::member(const cluster::member_news& x) {
       const auto meta = cluster::decode_member_meta(about.meta);
       nodes_[about.node.id]
         = {about.node.name,      about.node.incarnation, about.endpoints,
-           present(about.state), meta.resp_cluster_port, meta.checks_order};
+           present(about.state), meta.resp_cluster_port, meta.checks_order,
+           meta.knows_replies};
       break;
     }
     case reclaimed:

@@ -9,6 +9,7 @@ troupe_library(NAME router_rules
     choose.cpp
     condition.cpp
     lua_script.cpp
+    message_terms.cpp
     prefix_index.cpp
     rule.cpp
     rule_check.cpp

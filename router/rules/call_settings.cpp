@@ -5,6 +5,7 @@
 #include "actors/base/text.hpp"
 #include "router/balance/balancer.hpp"
 #include "router/rules/app_functions.hpp"
+#include "router/rules/message_terms.hpp"
 
 #include <algorithm>
 #include <array>
@@ -31,6 +32,26 @@ error read_deadline(std::string_view text, call_settings& result) {
     return wrong;
   result.has_own_deadline = true;
   return check_range("deadline", result.deadline, 1ms, 24h);
+}
+
+error read_message_deadline(std::string_view text, call_settings& result) {
+  if (auto wrong = read_value(text, result.message_deadline))
+    return wrong;
+  return check_range("the value", result.message_deadline, 1ms, message_deadline_max);
+}
+
+error read_give_up_after(std::string_view text, call_settings& result) {
+  if (auto wrong = read_value(text, result.give_up_after))
+    return wrong;
+  return check_range("the value", result.give_up_after, 1ms, give_up_after_max);
+}
+
+error read_at_once(std::string_view text, call_settings& result) {
+  auto count = std::uint32_t{0};
+  if (auto wrong = read_value(text, count))
+    return wrong;
+  result.at_once = count;
+  return check_range("the value", count, 0, limit_max);
 }
 
 error read_balancer(std::string_view text, call_settings& result) {
@@ -60,6 +81,7 @@ error read_count(std::string_view text, call_settings& result) {
 
 // Sorted by name.
 constexpr auto settings = std::array{
+  setting{"at_once", read_at_once},
   setting{"balancer", read_balancer},
   setting{"caller_calls_max", read_count<&call_settings::caller_calls_max, 0, limit_max>},
   setting{
@@ -76,11 +98,13 @@ constexpr auto settings = std::array{
   setting{"deadline", read_deadline},
   setting{"filters", read_filters},
   setting{"forks", read_count<&call_settings::fork_count, 2, 100>},
+  setting{"give_up_after", read_give_up_after},
   setting{
     "hash_field",
     [](std::string_view text, call_settings& x) {
       return read_value(text, x.hash_field);
     }},
+  setting{"message_deadline", read_message_deadline},
   setting{
     "provider_calls_max", read_count<&call_settings::provider_calls_max, 0, limit_max>},
   setting{"retries", read_count<&call_settings::retry_count, 0, 100>}};

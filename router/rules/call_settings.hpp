@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,6 +67,12 @@ struct call_settings {
   std::uint32_t consumer_nodes_max = 0; ///< Nodes that use one provider.
 
   bool has_own_deadline = false; ///< `deadline` is set for the service or the method.
+
+  // For messages (message_terms.hpp). A time of 0 is not set.
+  std::chrono::milliseconds message_deadline{0};
+  std::chrono::milliseconds give_up_after{0};
+  std::optional<std::uint32_t> at_once{};                     ///< 0: no limit.
+  std::optional<std::chrono::milliseconds> outbox_deadline{}; ///< If this node sets it.
 };
 
 /// One line for people: "deadline 300 ms, failover with 2 retries".

@@ -31,6 +31,7 @@ struct route_provider {
   std::shared_ptr<target_load> load{}; ///< Live load and health, for balancers.
   bool trims_replies = false;  ///< It drops stored replies once callers confirm them.
   bool takes_metadata = false; ///< It passes gRPC metadata on to a server.
+  bool is_server = false;      ///< It stands in for a server outside of the cluster.
 };
 
 /// Bounds of a rule's script, for each call.
@@ -47,9 +48,10 @@ using statistics_by_method
   = std::map<std::string, std::shared_ptr<call_statistics>, std::less<>>;
 
 struct method_traits {
-  bool idempotent = false; ///< At all providers that have the method.
-  bool streams = false;    ///< It returns a stream of replies.
-  bool uploads = false;    ///< It takes a stream of requests.
+  bool idempotent = false;              ///< At all providers that have the method.
+  bool streams = false;                 ///< It returns a stream of replies.
+  bool uploads = false;                 ///< It takes a stream of requests.
+  registry::delivery_option delivery{}; ///< The greatest values of all providers.
 };
 
 /// What the providers have published about a service in the service registry.

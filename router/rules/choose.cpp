@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/config.hpp"
+#include "router/rules/message_terms.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -184,7 +185,13 @@ std::string explain(
     steps.add("rules", without_rules(caller.node));
   auto routes = caller_routes{caller};
   const auto made = choose(from, call, routes, now, random, &steps);
-  steps.add("settings", describe(from->settings_of(call.method)));
+  const auto& settings = from->settings_of(call.method);
+  steps.add("settings", describe(settings));
+  if (const auto* method = find_or_null(from->traits().methods, call.method);
+      method != nullptr && !method->streams)
+    steps.add(
+      "messages",
+      describe(message_terms_of(*from, call.method, settings.outbox_deadline)));
   steps.add(
     "chosen", made.result == choice_result::chosen
                 ? from->providers()[made.provider].name

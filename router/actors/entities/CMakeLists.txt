@@ -13,6 +13,8 @@ troupe_library(NAME router_actors_entities
     entity_watches.cpp
     receipt_sweep.cpp
     recent_replies.cpp
+    result_waits.cpp
+    flow_expiry_wire.cpp
   COLD
     entities_part.cpp
   DEPS troupe::router_actors_timers tsl::robin_map)

@@ -544,7 +544,7 @@ activation::output activation::confirmed(
         out, x.id,
         fail(
           ec::invalid_argument, "the call has ended at its sender, so " + describe(name_)
-                                  + " refuses this late attempt"));
+                                  + std::string{late_attempt_text}));
     else
       reply(
         out, x.id,

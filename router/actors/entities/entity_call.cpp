@@ -36,7 +36,8 @@ entity_call entity_call_of(
     = kind == call_kind::message ? predecessor_in(x.attachments, x.id) : std::nullopt,
     .answered_below = std::min(x.answered_below, x.id.number),
     .sender = sender ? std::make_shared<const sender_row>(std::move(*sender)) : nullptr,
-    .repeated_for = x.remaining};
+    .repeated_for = x.remaining,
+    .is_tagged = x.keyed && !tag_in(x.attachments, x.id).empty()};
 }
 
 std::string mark_of(const entity_name& x) {
@@ -59,7 +60,8 @@ bool entity_call::stores_reply(const entity_result& x) const {
                        | (x.has_changes() ? reply_policy::change : 0U)
                        | (is_retry ? reply_policy::retry : 0U)
                        | (x.is_refusal ? reply_policy::refusal : 0U);
-  return !x.temporary && (policy_of(kind, idempotent).stored_on & reasons) != 0;
+  return !x.temporary && !(x.failed && is_tagged)
+         && (policy_of(kind, idempotent).stored_on & reasons) != 0;
 }
 
 } // namespace troupe::router

@@ -41,6 +41,7 @@ struct entity_call {
   /// The row that retries the call. Null unless the reply is a receipt.
   std::shared_ptr<const sender_row> sender{};
   duration repeated_for{}; ///< For how long after this attempt its node may make others.
+  bool is_tagged = false;  ///< Its sender repeats it until it succeeds.
 
   /// Whether an earlier attempt may have run. Only of a plain call does one node make them all.
   [[nodiscard]] bool may_have_run() const { return is_retry || kind != call_kind::plain; }

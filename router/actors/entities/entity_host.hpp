@@ -8,6 +8,7 @@
 #include "actors/base/noncopyable.hpp"
 #include "router/actors/entities/entity_set.hpp"
 #include "router/actors/entities/entity_store.hpp"
+#include "router/calls/method_options_wire.hpp"
 
 #include <cstddef>
 #include <functional>
@@ -31,6 +32,7 @@ struct entity_method {
   bool is_view = false; ///< Read-only; streams its reply whenever that changes.
   const google::protobuf::Message* request = nullptr; ///< An instance of its type.
   const google::protobuf::Message* reply = nullptr;
+  flow_option flow{}; ///< The host reads it from the descriptor.
 };
 
 /// The method with which an entity gets its due timers.
@@ -88,7 +90,7 @@ public:
   }
   [[nodiscard]] const timer_terms& terms() const { return with_.terms; }
 
-  /// Adds the streams of view methods, and `entities_method`, to `table`.
+  /// Adds the streams of view methods, the waiting for results, and `entities_method`, to `table`.
   /// @pre `table` has a row for each of `methods()`, whose handler calls `take`.
   void complete(std::vector<method_definition>& table);
 
@@ -98,7 +100,7 @@ public:
 
   /// Each ends a turn, with effect when `entity_code::run` returns, or else at the next `go_on`.
   /// `failed` is for a returned error. `threw` answers ec::internal, and counts for
-  /// `exceptions_max`.
+  /// `exceptions_max`. `replied` answers ec::busy if some node cannot read the messages.
   void replied(
     const entity_turn& turn, const google::protobuf::Message& reply,
     entity_changes&& changes);
@@ -117,6 +119,7 @@ private:
   void perform(active_entity& of, activation::output& out, time_point now);
   void run(active_entity& in, const activation::run& what);
   void run_timer(active_entity& in, const call_id& id);
+  [[nodiscard]] error check_nodes(const entity_changes& x) const;
   void end_call(active_entity& in, entity_result&& result);
   void clean_up();
 
@@ -127,8 +130,10 @@ private:
   entity_events events_{with_.runtime, std::bind_front(&entity_host::perform, this)};
   std::shared_ptr<entity_watches> watches_
     = std::make_shared<entity_watches>(with_.runtime);
+  std::shared_ptr<result_waits> results_ = std::make_shared<result_waits>(with_.runtime);
   entity_set<active_entity> entities_{with_.terms.service, surroundings_, with_.secret};
-  entity_store store_{{with_.runtime, with_.context, events_, *watches_, with_.terms}};
+  entity_store store_{
+    {with_.runtime, with_.context, events_, *watches_, *results_, with_.terms}};
 };
 
 } // namespace troupe::router

@@ -3,6 +3,7 @@
 #include "registry/entries.hpp"
 #include "router/actors/entities/entity_host.hpp"
 #include "router/actors/entities/entity_reply_wire.hpp"
+#include "router/actors/entities/flow_expiry.hpp"
 #include "router/actors/outbox/admin.pb.h"
 #include "router/actors/outbox/failed_messages.hpp"
 #include "router/actors/outbox/message_marks.hpp"
@@ -10,6 +11,7 @@
 #include "router/calls/call_errors.hpp"
 #include "router/calls/entity_key.hpp"
 #include "router/calls/keyed_calls.hpp"
+#include "router/calls/service_wire.hpp"
 #include "storage/model/record.hpp"
 
 #include <algorithm>
@@ -42,6 +44,24 @@ entity_result failed_result(const error& why) {
     kind_of_error(why, {.to_entity = ""}) == delivery_error::refused};
 }
 
+void read_flow_option(const std::string& service, entity_method& x) {
+  const auto* pool = x.request->GetDescriptor()->file()->pool();
+  if (const auto* found = pool->FindMethodByName(service + '.' + x.name))
+    x.flow = flow_option_of(*found);
+  x.idempotent = x.idempotent || x.flow.role == flow_role::result;
+}
+
+/// Empty if the request is malformed.
+std::string key_in_request(
+  const invocation& x, const google::protobuf::Message& type, std::uint32_t field) {
+  if (x.form == content_form::protobuf)
+    return std::string{entity_key(x.content, field)};
+  const auto request = std::unique_ptr<google::protobuf::Message>{type.New()};
+  if (read_content(x.form, x.content, *request))
+    return {};
+  return std::string{entity_key(request->SerializeAsString(), field)};
+}
+
 } // namespace
 
 entity_host::entity_host(tools with, entity_code& code)
@@ -49,6 +69,8 @@ entity_host::entity_host(tools with, entity_code& code)
       surroundings_{with_.config, [this] {
                       return storage::to_wall_ms(with_.context.clock->wall_time());
                     }} {
+  for (auto& x : with_.methods)
+    read_flow_option(with_.terms.service, x);
   with_.methods.push_back(entity_timer_method());
 }
 
@@ -57,6 +79,10 @@ void entity_host::complete(std::vector<method_definition>& table) {
     table[i].idempotent = true; // Repeated calls are recognised here.
     if (with_.methods[i].is_view)
       watches_->serve(table[i], with_.terms.key_field);
+    else if (with_.methods[i].flow.role == flow_role::result)
+      results_->serve(table[i], [this, i](const invocation& x) {
+        return key_in_request(x, *with_.methods[i].request, with_.terms.key_field);
+      });
   }
   table.push_back(
     {std::string{entities_method}, true,
@@ -217,8 +243,14 @@ void entity_host::run_timer(active_entity& in, const call_id& id) {
       end_call(in, why ? failed_result(why) : entity_result{result});
       go_on();
     });
+  if (is_kind(due.name(), timer_kind::expiry))
+    return decide_expiry(in, id, with_, [this, &in, result](expected<entity_changes> x) {
+      end_call(
+        in,
+        x ? entity_result{result.reply, false, std::move(*x)} : failed_result(x.error()));
+      go_on();
+    });
   if (due.method().empty()) {
-    result.changes.erases = is_kind(due.name(), timer_kind::expiry);
     if (!due.message().empty())
       result.changes.messages.push_back(due.message());
     return end_call(in, std::move(result));
@@ -249,10 +281,33 @@ void entity_host::replied(
         ec::invalid_argument,
         "a method of an entity that returns a stream must change nothing, because it runs again "
         "after each change"));
+  if (with_.methods[turn.method].flow.role == flow_role::result && !changes.empty())
+    return failed(
+      turn.in,
+      fail(
+        ec::invalid_argument, "a method with the option result_of must change nothing"));
+  if (const auto why = check_nodes(changes))
+    return failed(turn.in, why);
   if (!turn.timer.empty())
     changes.timers.try_emplace(turn.timer); // Unless the method has set it again.
   const auto& stored = turn.timer.empty() ? reply : *with_.methods.back().reply;
   end_call(turn.in, {encode_reply(stored), false, std::move(changes)});
+}
+
+error entity_host::check_nodes(const entity_changes& x) const {
+  const auto is_new_timer
+    = [](const auto& each) { return each.second && needs_replies(each.second->message); };
+  if (
+    std::ranges::none_of(x.messages, needs_replies)
+    && std::ranges::none_of(x.timers, is_new_timer))
+    return {};
+  const auto names = with_.runtime.nodes_without_replies();
+  if (names.empty())
+    return {};
+  return fail(
+    ec::busy, fmt::format(
+                "{} uses on_reply or a flow, which all nodes must know; upgrade {}",
+                with_.terms.service, names));
 }
 
 void entity_host::failed(active_entity& in, const error& why) {

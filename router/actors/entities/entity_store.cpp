@@ -113,6 +113,7 @@ void entity_store::written(active_entity& of, expected<data_reply> x) {
   else if (x && buggify<"entities: a write is answered without its version">())
     x->version = 0;
   with_.watches.changed(of.name().key);
+  with_.results.changed(of.name().key);
   with_.events.handle(
     of, with_.runtime.now(), [x = std::move(x)](activation& to, time_point now) {
       if (!x)

@@ -6,6 +6,7 @@
 #include "actors/engine/behavior.hpp"
 #include "router/actors/entities/active_entity.hpp"
 #include "router/actors/entities/entity_watches.hpp"
+#include "router/actors/entities/result_waits.hpp"
 #include "router/actors/timers/timer_plan_wire.hpp"
 
 #include <string>
@@ -26,6 +27,7 @@ public:
     const actors::actor_context& context;
     entity_events& events;
     entity_watches& watches; ///< Notified after each write, to update streams.
+    result_waits& results;   ///< The same.
     const timer_terms& timers;
   };
 

@@ -1,5 +1,6 @@
 troupe_library(NAME router_actors_outbox
   SOURCES
+    attempt_history.cpp
     dispatcher_actor.cpp
     delivery_actor.cpp
     delivery_turns.cpp
@@ -15,6 +16,7 @@ troupe_library(NAME router_actors_outbox
     receipts_wire.cpp
     subscription.cpp
     timer_call.proto
+    waiting_room.cpp
   COLD
     admin.proto
     failed_messages_actor.cpp

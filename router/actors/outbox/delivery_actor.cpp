@@ -3,8 +3,10 @@
 #include "actors/engine/behavior.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/external_calls_actor.hpp"
+#include "router/calls/message_calls.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -22,6 +24,13 @@ using delivery_listener = caf::typed_actor<caf::reacts_to<delivery_results>>;
 
 void tell_dispatcher(const caf::actor_addr& dispatcher, delivery_results x) {
   caf::anon_send(caf::actor_cast<delivery_listener>(dispatcher), std::move(x));
+}
+
+// A provider of release 0.4 sends a reply of any size.
+std::optional<std::string> storable_reply(call_answer& x) {
+  if (x.metadata == reply_omitted_mark || x.content.size() > message_reply_bytes_max)
+    return std::nullopt;
+  return std::move(x.content);
 }
 
 class delivery_state {
@@ -73,11 +82,35 @@ private:
     const auto service = registry::parse_service_name(x.service);
     if (!service)
       return ended_.all.push_back({std::move(x.of), service.error()});
-    calls_->call_once(
-      to_string(*service), {}, std::move(x.request),
-      [this, of = std::move(x.of)](const expected<call_answer>& answer) mutable {
-        ended_.all.push_back({std::move(of), answer ? error{} : answer.error()});
-      });
+    const auto called = to_string(*service);
+    auto done =
+      [this, of = std::move(x.of), wants_reply = x.wants_reply,
+       terms = terms_query_of(called, x.request)](expected<call_answer> answer) mutable {
+        if (answer)
+          ended_.all.push_back(
+            {std::move(of), {}, wants_reply ? storable_reply(*answer) : std::nullopt});
+        else
+          ended_.all.push_back({std::move(of), answer.error(), {}, terms_of(terms)});
+      };
+    calls_->call_once(called, {}, std::move(x.request), std::move(done));
+  }
+
+  struct terms_query {
+    std::string service;
+    std::string method;
+    std::shared_ptr<const message_delivery> message; // Null for a stored call.
+  };
+
+  static terms_query terms_query_of(std::string service, const call_request& x) {
+    const auto is_timer = x.message && !x.message->method.empty();
+    return {std::move(service), is_timer ? x.message->method : x.method, x.message};
+  }
+
+  [[nodiscard]] std::optional<message_terms> terms_of(const terms_query& x) const {
+    const auto* routes = x.message ? calls_->routes_of(x.service) : nullptr;
+    if (routes == nullptr || !routes->traits().methods.contains(x.method))
+      return std::nullopt;
+    return message_terms_of(*routes, x.method, x.message->of_node);
   }
 
   // A client's call is stored as JSON if no provider could describe the service.
@@ -85,9 +118,15 @@ private:
     if (!translator_)
       translator_ = self_->spawn<caf::linked>(
         make_external_calls, with_->environment, with_->sender, with_->random.fork());
+    // The answer comes in another actor, so a retry has the terms, and a first attempt may not.
+    const auto service = registry::parse_service_name(x.service);
+    const auto terms = service && calls_->keep_routes(to_string(*service))
+                         ? terms_of(terms_query_of(to_string(*service), x.request))
+                         : std::nullopt;
     auto what = external_call{std::move(x.service), std::move(x.request), x.of.row.key};
-    auto done = [to = with_->dispatcher, of = x.of](const external_answer& answer) {
-      tell_dispatcher(to, delivery_results{{delivery_result{of, answer.why}}});
+    auto done = [to = with_->dispatcher, of = x.of,
+                 terms](const external_answer& answer) {
+      tell_dispatcher(to, delivery_results{{delivery_result{of, answer.why, {}, terms}}});
     };
     self_->send(translator_, external_request{std::move(what), std::move(done)});
   }

@@ -4,8 +4,10 @@
 
 #include "router/actors/outbox/outbox_keys.hpp"
 #include "router/calls/service_client.hpp"
+#include "router/rules/message_terms.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,9 +28,11 @@ struct delivery_call {
   delivery_source of;
   std::string service;
   call_request request; ///< Has an id.
+  bool wants_reply = false;
 };
 
-/// The calls begin in this order. Each gets one result, at about `deadline` at the latest.
+/// The calls begin in this order. Each gets one result, at about `deadline` at the latest, unless
+/// it has the longer deadline of a message (message_calls.hpp).
 struct delivery_calls {
   std::vector<delivery_call> all;
   time_point deadline;
@@ -36,7 +40,9 @@ struct delivery_calls {
 
 struct delivery_result {
   delivery_source of;
-  error why; ///< None: the message has arrived.
+  error why;                            ///< None: the message has arrived.
+  std::optional<std::string> reply{};   ///< None: it is too large, or not wanted.
+  std::optional<message_terms> terms{}; ///< With `why`, if a provider has the method.
 };
 
 struct delivery_results {

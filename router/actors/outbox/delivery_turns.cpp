@@ -1,5 +1,7 @@
 #include "router/actors/outbox/delivery_turns.hpp"
 
+#include "router/calls/message_calls.hpp"
+
 #include <algorithm>
 #include <iterator>
 
@@ -33,7 +35,10 @@ void delivery_turns::end_pause(const receiver_name& x, receiver_state& state) {
 std::optional<delivery_turns::turn> delivery_turns::next(time_point now) {
   while (wake_at() <= now) {
     const auto name = pauses_.begin()->second;
-    end_pause(name, touch(name));
+    auto& state = touch(name);
+    end_pause(name, state);
+    if (std::exchange(state.probing, false))
+      state.silences = 0;
   }
   for (auto x = services_.begin(); x != services_.end();) {
     if (const auto found = next_of(x->second))
@@ -68,10 +73,17 @@ std::optional<delivery_turns::turn> delivery_turns::next_of(service_state& servi
   return std::nullopt;
 }
 
-void delivery_turns::began(const receiver_name& to, std::size_t bytes, bool probes) {
+void delivery_turns::began(
+  const receiver_name& to, std::size_t bytes, bool probes, time_point now) {
   auto& state = touch(to);
   ++state.under_way;
-  state.probing = state.probing || probes;
+  if (probes) {
+    state.probing = true;
+    end_pause(to, state);
+    state.paused_until = now + std::min<duration>(config_->deadline, provider_wait_max)
+                         + 2 * server_report_delay_max;
+    pauses_.emplace(*state.paused_until, to);
+  }
   auto& service = services_.at(to.service);
   ++service.under_way;
   service.bytes += bytes;

@@ -4,7 +4,8 @@
 /// for the messages that are under way, and an entity takes at most half of the unused limit.
 /// Receivers of a service take turns.
 /// If a receiver does not answer, one unanswered message *probes* it after a pause, and the other
-/// unanswered messages wait. New messages do not wait for the probe.
+/// unanswered messages wait. New messages do not wait for the probe. A probe that outlasts the wait
+/// for a provider has found one, and so counts as an answer.
 /// Does no I/O. Not thread-safe. Cost: an event O(log tickets), `next` O(services) more.
 #pragma once
 
@@ -53,7 +54,7 @@ public:
   [[nodiscard]] std::optional<turn> next(time_point now);
 
   /// Report the start and the end of each message, with equal `bytes`. `probes` is `turn::probes`.
-  void began(const receiver_name& to, std::size_t bytes, bool probes);
+  void began(const receiver_name& to, std::size_t bytes, bool probes, time_point now);
   void ended(
     const receiver_name& to, std::size_t bytes, bool probes, bool answered,
     time_point now);

@@ -7,6 +7,7 @@
 #include "router/actors/outbox/failed_messages.hpp"
 #include "router/actors/outbox/message_marks.hpp"
 #include "router/calls/keyed_calls.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_access.hpp"
 
@@ -51,10 +52,23 @@ messages_of(std::vector<storage::outbox_row>& x) {
   auto result = std::vector<outbox_queue::stored_message>{};
   result.reserve(x.size());
   for (auto& each : x)
-    if (!is_for_jobs(each) && !each.key.starts_with(failed_mark))
+    if (
+      !is_for_jobs(each) && !each.key.starts_with(failed_mark)
+      && each.bytes != parked_stub)
       result.push_back(
         {{each.in, std::move(each.key)}, std::move(each.bytes), each.version});
   return result;
+}
+
+std::shared_ptr<const message_delivery> delivery_of(
+  const outgoing_message& message, const message_place& where,
+  const std::shared_ptr<const message_delivery>& usual) {
+  if (where.key.starts_with(stored_call_mark))
+    return nullptr;
+  auto timer = unwrapped_timer(message);
+  return timer ? std::make_shared<const message_delivery>(
+           message_delivery{usual->of_node, std::move(timer->method)})
+               : usual;
 }
 
 delivery_call call_of_message(const outgoing_message& message, delivery_source of) {
@@ -76,7 +90,15 @@ delivery_call call_of_message(const outgoing_message& message, delivery_source o
     .id = id,
     .from_outbox = true};
   mark_sender(request.attachments, *id, {of.row, message.time_ms});
-  return {std::move(of), std::move(target.service), std::move(request)};
+  mark_tag_and_reply(request.attachments, *id, message);
+  return {
+    std::move(of), std::move(target.service), std::move(request),
+    message.on_reply.has_value()};
+}
+
+/// A flow would wait for ever without its message. That is harmless only if its service is retired.
+bool is_needed_by_flow(const outbox_lanes::entry& x) {
+  return !x.what.tag.empty() && !x.last_error.starts_with("no provider of ");
 }
 
 storage::conditional_write deletion_of(const std::vector<message_place>& rows) {
@@ -105,7 +127,10 @@ void dispatcher_state::start(
     metrics.make_gauge(
       "troupe_router_outbox_oldest_message_seconds",
       "For how long the oldest of these messages has waited on this node.")});
+  usual_delivery_ = std::make_shared<const message_delivery>(
+    message_delivery{environment->config.own_deadline()});
   overdue_.emplace(environment->alerts, "messages_waiting");
+  timing_out_.emplace(environment->alerts, "messages_timing_out");
   self_->send(
     environment->shards,
     storage::subscribe_outbox{caf::actor_cast<storage::outbox_listener>(self_)});
@@ -149,6 +174,8 @@ void dispatcher_state::on(const storage::outbox_owned& x) {
     x.shard, shard_outbox{
                ++masterships_, x.reader,
                std::make_unique<outbox_queue>(environment_->config, midnight)});
+  shards_.at(x.shard).queue->park_if(
+    [data = environment_->calls->data] { return nodes_without_replies(data).empty(); });
   reporter(x.shard)([](auto& queue, auto at) { return queue.tick(at); });
 }
 
@@ -171,8 +198,9 @@ void dispatcher_state::on(storage::outbox_grew& x) {
 
 void dispatcher_state::on(const delivery_results& x) {
   const auto at = now();
-  for (const auto& [of, why] : x.all) {
-    (why ? metrics_->failed : metrics_->delivered).add();
+  for (const auto& [of, why, reply, terms] : x.all) {
+    if (!why || !is_only_waiting(why))
+      (why ? metrics_->failed : metrics_->delivered).add();
     auto* queue = queue_of(of.shard, of.mastership);
     if (queue == nullptr)
       mark<"messages: an answer comes for an earlier mastership">();
@@ -183,7 +211,8 @@ void dispatcher_state::on(const delivery_results& x) {
           of.row, fail(ec::deadline_exceeded, "the receiver has not answered"), at));
     else
       begin(
-        of.shard, why ? queue->failed(of.row, why, at) : queue->acknowledged(of.row, at));
+        of.shard, why ? queue->failed(of.row, why, at, terms)
+                      : queue->acknowledged(of.row, at, reply));
   }
   end_event();
 }
@@ -264,6 +293,14 @@ void dispatcher_state::check_ages() {
     }
   metrics_->oldest.set(to_seconds(longest));
   overdue_->show(texts);
+  texts.clear();
+  for (const auto& [shard, each] : shards_)
+    for (const auto& [method, x] : each.queue->timing_out(now()))
+      texts[method] = fmt::format(
+        "{} gets its messages, but does not answer in time, so it may run again; 'outbox show "
+        "{}' shows one, and 'service set' can raise its message_deadline",
+        method, x.id);
+  timing_out_->show(texts);
 }
 
 // -- output
@@ -297,6 +334,12 @@ void dispatcher_state::begin(shard_id shard, outbox_queue::output out) {
       setting_aside(
         x.what.key, x.version, std::move(x.message),
         environment_->config.failed_retention));
+  for (auto& x : out.replied)
+    remove(
+      shard, {x.what},
+      replying(
+        x.what.key, x.version, std::move(x.message),
+        storage::to_wall_ms(environment_->calls->context->clock->wall_time())));
   if (out.read)
     read(shard, *out.read);
   if (out.subscriptions)
@@ -329,6 +372,11 @@ void dispatcher_state::deliver(shard_id shard, std::vector<outbox_queue::deliver
   for (auto& x : all) {
     auto call = call_of_message(
       *x.message, {shard, shards_.at(shard).mastership, std::move(x.what)});
+    call.request.message = delivery_of(*x.message, call.of.row, usual_delivery_);
+    if (x.losses > 0)
+      set_own_mark(
+        call.request.attachments, losses_attachment, *call.request.id,
+        std::to_string(x.losses));
     if (x.follows)
       mark_predecessor(call.request.attachments, *call.request.id, previous);
     previous = *call.request.id;
@@ -467,11 +515,21 @@ caf::result<subscription_list> dispatcher_state::on(const list_subscriptions&) {
 }
 
 caf::result<caf::ok_atom> dispatcher_state::on(const drop_from_outbox& x) {
-  for (auto& [shard, each] : shards_)
+  for (auto& [shard, each] : shards_) {
+    if (const auto* found = each.queue->find(x.id);
+        found != nullptr && is_needed_by_flow(*found))
+      return fail(
+        ec::wrong_state,
+        fmt::format(
+          "the message {} continues a flow, which would never end without it; deploy code that "
+          "fits the flow, and cancel the flow if it should stop; to clean up a retired service, "
+          "stop its providers, and drop the message when 'outbox' shows 'no provider'",
+          x.id));
     if (auto out = each.queue->drop(x.id, now())) {
       perform(shard, std::move(*out));
       return caf::ok_atom_v;
     }
+  }
   return fail(ec::not_found, "no message '" + x.id + "' waits on this node");
 }
 

@@ -192,9 +192,11 @@ private:
   std::map<shard_id, shard_outbox> shards_;
   std::map<std::string, sending_service> senders_;
   std::uint64_t masterships_ = 0;
-  storage::outbox_listener jobs_;   // May be null.
-  storage::outbox_listener failed_; // May be null.
+  storage::outbox_listener jobs_;                          // May be null.
+  storage::outbox_listener failed_;                        // May be null.
+  std::shared_ptr<const message_delivery> usual_delivery_; // For all but timers.
   std::optional<service_alerts> overdue_;
+  std::optional<service_alerts> timing_out_;
   time_point check_ages_at_ = time_point::max();
   actors::wake_timer timer_;
 };

@@ -41,6 +41,28 @@ void keep_newest(std::vector<failed_row>& rows, std::size_t count_max) {
   rows.resize(std::min(rows.size(), count_max));
 }
 
+std::string describe_parked(const failed_row& x) {
+  const auto& to = x.what.to_entity;
+  const auto from = key_of_entity(entity_of_row(std::string_view{x.where.key}.substr(1)));
+  return parts::printable(fmt::format(
+    "the message {} for {}{}{} is parked: {}", x.id(), receiver_of(x.what),
+    to ? fmt::format(" '{}'", *to) : "",
+    from ? fmt::format(" from {} '{}'", x.what.from, *from) : "", x.what.failure->why));
+}
+
+bool is_chosen(const change_failed& by, const failed_row& x, std::uint64_t since_ms) {
+  const auto& failure = *x.what.failure;
+  if (by.id == all_parked) // A later one may just have been retried.
+    return failure.is_parked && failure.at_ms <= since_ms;
+  if (!by.id.empty())
+    return true;
+  // Its sender has undone its steps, or it has just been retried.
+  const auto is_spared
+    = x.what.on_failure
+      || (x.where.key.ends_with(retry_mark) && failure.at_ms >= since_ms);
+  return !failure.is_parked && !(by.retry && is_spared);
+}
+
 } // namespace
 
 void failed_messages_state::start(
@@ -56,6 +78,7 @@ void failed_messages_state::start(
     "Messages that were set aside and are still kept.");
   unhandled_.emplace(environment->alerts, "messages_failed");
   handled_.emplace(environment->alerts, "messages_compensated");
+  parked_.emplace(environment->alerts, "messages_parked");
 }
 
 // -- reading
@@ -65,7 +88,8 @@ failed_messages_state::failed_in(std::vector<storage::outbox_row>& rows) const {
   auto result = std::vector<failed_row>{};
   for (auto& x : rows)
     if (auto what = decode_message(x.bytes);
-        what && what->failure && what->expires_at_ms > wall_ms())
+        what && what->failure
+        && (what->failure->is_parked || what->expires_at_ms > wall_ms()))
       result.push_back({{x.in, std::move(x.key)}, x.version, std::move(*what)});
   return result;
 }
@@ -107,7 +131,13 @@ void failed_messages_state::read_page(
 
 // -- counting
 
-void failed_messages_state::tally::add(const outgoing_message& x) {
+void failed_messages_state::tally::add(const failed_row& row) {
+  const auto& x = row.what;
+  if (x.failure->is_parked) {
+    if (parked++ == 0)
+      first_parked = describe_parked(row);
+    return;
+  }
   ++count;
   if (!x.on_failure)
     ++unhandled;
@@ -132,9 +162,9 @@ void failed_messages_state::on(storage::outbox_grew& x) {
     return;
   auto& shard = *found;
   for (const auto& row : failed_in(x.added)) {
-    shard.services[row.what.service].add(row.what);
+    shard.services[row.what.service].add(row);
     if (shard.counting && row.where < shard.counting->passed)
-      shard.counting->so_far[row.what.service].add(row.what);
+      shard.counting->so_far[row.what.service].add(row);
     tell(row);
   }
   show();
@@ -147,7 +177,7 @@ void failed_messages_state::count_again(shard_id shard) {
   owned.count_at = time_point::max();
   const auto visit = [made](const auto& rows, const auto& next, const auto& go_on) {
     for (const auto& row : rows)
-      made->so_far[row.what.service].add(row.what);
+      made->so_far[row.what.service].add(row);
     if (next)
       made->passed = {next->in, next->key};
     go_on(true);
@@ -182,7 +212,9 @@ void failed_messages_state::tell(const failed_row& x) {
   const auto now = clock().now();
   std::erase_if(
     told_at_, [&](const auto& each) { return now >= each.second + tell_interval; });
-  if (is_expected_refusal(x.what) || !told_at_.emplace(x.what.service, now).second)
+  if (
+    (is_expected_refusal(x.what) && !x.what.failure->is_parked)
+    || !told_at_.emplace(x.what.service, now).second)
     return;
   const auto& failure = *x.what.failure;
   auto trace = uuid{};
@@ -192,9 +224,10 @@ void failed_messages_state::tell(const failed_row& x) {
     x.what.from, "trace", to_string(trace), "code", failure.code, "why", failure.why);
   journal_(
     {.kind = "messages",
-     .text = parts::printable(fmt::format(
-       "the message {} for {} was set aside: {}: {}", x.id(), receiver_of(x.what),
-       failure.code, failure.why)),
+     .text = failure.is_parked ? describe_parked(x)
+                               : parts::printable(fmt::format(
+                                 "the message {} for {} was set aside: {}: {}", x.id(),
+                                 receiver_of(x.what), failure.code, failure.why)),
      .subject = x.what.service});
 }
 
@@ -205,9 +238,17 @@ void failed_messages_state::show() {
   auto count = std::size_t{0};
   auto unhandled = std::map<std::string, std::string>{};
   auto handled = std::map<std::string, std::string>{};
+  auto parked = std::map<std::string, std::string>{};
   for (auto& [shard, owned] : shards_) {
     for (const auto& [service, x] : owned.services) {
-      count += x.count;
+      count += x.count + x.parked;
+      if (x.parked > 0)
+        parked[service]
+          = x.first_parked
+            + "; it may have had its effect; 'outbox failed' lists all such "
+              "messages; retry or drop them";
+      if (x.count == 0)
+        continue; // None expires.
       if (x.unhandled > 0)
         unhandled[service] = fmt::format(
           "messages for {} were set aside; 'outbox failed' lists them; retry or drop them",
@@ -232,6 +273,7 @@ void failed_messages_state::show() {
   kept_->set(static_cast<double>(count));
   unhandled_->show(unhandled);
   handled_->show(handled);
+  parked_->show(parked);
   timer_.plan(self_, clock(), wake_at);
 }
 
@@ -271,8 +313,8 @@ void failed_messages_state::change(
   const failed_row& x, bool retry, const rows_answered& done) {
   auto request = data_write_request{};
   request.in = x.where.in;
-  request.what
-    = retry ? retrying(x.where.key, x.version, x.what) : dropping(x.where.key, x.version);
+  request.what = retry ? retrying(x.where.key, x.version, x.what)
+                       : dropping_failed(x.where.key, x.version, x.what, wall_ms());
   request.mode = storage::ack_mode::quorum;
   request.time_left = environment_->config.deadline;
   ask_data(self_, environment_->data, std::move(request), done);
@@ -286,44 +328,53 @@ caf::result<failed_changed> failed_messages_state::on(const change_failed& x) {
   };
   auto promise = self_->make_response_promise<failed_changed>();
   const auto so_far = std::make_shared<progress>();
-  const auto visit = [this, x, so_far, since_ms = wall_ms(),
-                      until = clock().now() + change_time_max](
-                       const std::vector<failed_row>& rows, const auto&,
-                       const std::function<void(bool)>& go_on) {
-    const auto one_less = [this, so_far, until, go_on] {
-      if (--so_far->under_way > 0)
-        return;
-      so_far->result.more = so_far->result.count > 0 && clock().now() >= until;
-      go_on(!so_far->why && !so_far->result.more);
-    };
-    so_far->under_way = 1;
-    for (const auto& row : rows) {
-      // Its sender has undone its steps, or it has just been retried.
-      if (
-        x.retry && x.id.empty()
-        && (row.what.on_failure || (row.where.key.ends_with('#') && row.what.failure->at_ms >= since_ms)))
-        continue;
-      ++so_far->under_way;
-      change(row, x.retry, [so_far, one_less](const expected<data_reply>& reply) {
-        if (!reply)
-          so_far->why = reply.error();
-        else if (reply->reply == failed_message_changed)
-          ++so_far->result.count;
+  const auto visit
+    = [this, x, so_far, since_ms = wall_ms(), until = clock().now() + change_time_max](
+        const std::vector<failed_row>& rows, const auto&,
+        const std::function<void(bool)>& go_on) {
+        const auto one_less = [this, so_far, until, go_on] {
+          if (--so_far->under_way > 0)
+            return;
+          so_far->result.more = so_far->result.count > 0 && clock().now() >= until;
+          go_on(!so_far->why && !so_far->result.more);
+        };
+        so_far->under_way = 1;
+        for (const auto& row : rows) {
+          if (!is_chosen(x, row, since_ms))
+            continue;
+          if (!x.retry && row.what.failure->is_parked && !row.what.tag.empty()) {
+            if (x.id != all_parked)
+              so_far->why = fail(
+                ec::wrong_state,
+                fmt::format(
+                  "the message {} continues a flow, which would never end without it; mend the "
+                  "flow's code, and use 'outbox retry'",
+                  x.id));
+            continue;
+          }
+          ++so_far->under_way;
+          change(row, x.retry, [so_far, one_less](const expected<data_reply>& reply) {
+            if (!reply)
+              so_far->why = reply.error();
+            else if (reply->reply == failed_message_changed)
+              ++so_far->result.count;
+            one_less();
+          });
+        }
         one_less();
-      });
-    }
-    one_less();
-  };
-  walk_all(x.id, visit, [this, so_far, promise](const error& why) mutable {
-    if (so_far->result.count > 0 || so_far->why)
-      for (auto& [shard, owned] : shards_)
-        owned.count_at = clock().now();
-    show();
-    if (why || so_far->why)
-      promise.deliver(why ? why : so_far->why);
-    else
-      promise.deliver(so_far->result);
-  });
+      };
+  walk_all(
+    x.id == all_parked ? "" : x.id, visit,
+    [this, so_far, promise](const error& why) mutable {
+      if (so_far->result.count > 0 || so_far->why)
+        for (auto& [shard, owned] : shards_)
+          owned.count_at = clock().now();
+      show();
+      if (why || so_far->why)
+        promise.deliver(why ? why : so_far->why);
+      else
+        promise.deliver(so_far->result);
+    });
   return promise;
 }
 

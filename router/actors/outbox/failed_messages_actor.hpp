@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -41,8 +42,12 @@ struct failed_list {
   std::vector<failed_row> newest;
 };
 
+inline constexpr auto all_parked = std::string_view{"parked"};
+
 struct change_failed { ///< Retries or deletes dead letters.
-  std::string id;     ///< Empty: all; a retry then skips those with an `on_failure` call.
+  /// Empty: all but the parked ones; a retry then also skips those with an `on_failure` call.
+  /// `all_parked`: the parked ones.
+  std::string id;
   bool retry = false; ///< False: the messages are deleted.
 };
 
@@ -80,8 +85,10 @@ private:
     std::size_t unhandled = 0;       // They have no failure method.
     std::uint64_t handled_at_ms = 0; // When the last one with such a method failed.
     std::uint64_t first_expiry_ms = std::numeric_limits<std::uint64_t>::max();
+    std::size_t parked = 0;
+    std::string first_parked; // Its description.
 
-    void add(const outgoing_message& x);
+    void add(const failed_row& row);
   };
   using tallies = std::map<std::string, tally>;
 
@@ -132,6 +139,7 @@ private:
   gauge* kept_ = nullptr;
   std::optional<service_alerts> unhandled_;
   std::optional<service_alerts> handled_;
+  std::optional<service_alerts> parked_;
   std::map<shard_id, owned_shard> shards_;
   std::map<std::string, time_point> told_at_; // By service.
   actors::wake_timer timer_;

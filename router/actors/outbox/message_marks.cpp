@@ -2,9 +2,11 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/encoding.hpp"
+#include "actors/base/sip_hash.hpp"
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/keyed_calls.hpp"
+#include "router/calls/message_calls.hpp"
 #include "storage/model/byte_fields.hpp"
 
 #include <algorithm>
@@ -13,24 +15,16 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
 
 constexpr auto predecessor_name = std::string_view{"entity after"};
 constexpr auto failed_message_name = std::string_view{"entity failed"};
-
-// A mark begins with the caller of its call. A call that has inherited the mark has another one.
-constexpr auto caller_digits = std::size_t{32};
-
-/// Returns the rest of the mark `name`, if that belongs to the call `of`.
-std::optional<std::string_view>
-own_mark(const attachments& x, std::string_view name, const call_id& of) {
-  const auto* found = find_or_null(x, name);
-  if (found == nullptr || !found->starts_with(to_string(of.caller.value())))
-    return std::nullopt;
-  return std::string_view{*found}.substr(caller_digits);
-}
+constexpr auto tag_name = std::string_view{"entity tag"};
+constexpr auto reply_name = std::string_view{"entity replied"};
 
 } // namespace
 
@@ -107,6 +101,42 @@ std::optional<outgoing_message> failed_message_in(const attachments& x) {
     return std::nullopt;
   auto result = decode_message(from_hex(*found).value_or(""));
   return result && result->failure ? result : std::nullopt;
+}
+
+void mark_tag_and_reply(
+  attachments& to, const call_id& which, const outgoing_message& message) {
+  if (!message.tag.empty())
+    set_own_mark(to, tag_name, which, message.tag);
+  if (message.replied)
+    set_own_mark(to, reply_name, which, to_hex(encode({.replied = message.replied})));
+}
+
+// Outside systems remember these ids, so the algorithm must not change.
+std::string id_for_receiver(std::string_view key) {
+  if (key.empty() || key.starts_with(stored_call_mark))
+    return {};
+  // The keys of one entity's rows have one length, so they differ even if they lose more.
+  key = key.substr(0, key.find_last_not_of(retry_mark) + 1);
+  return fmt::format("{:016x}{:016x}", sip_hash({1, 0}, key), sip_hash({2, 0}, key));
+}
+
+std::string message_id_in(const attachments& x, const call_id& of) {
+  return id_for_receiver(from_hex(message_key_digits(x, of)).value_or(""));
+}
+
+std::string_view tag_in(const attachments& x, const call_id& of) {
+  return own_mark(x, tag_name, of).value_or("");
+}
+
+std::optional<message_reply> reply_in(const attachments& x, const call_id& of) {
+  const auto text = own_mark(x, reply_name, of);
+  auto found = text ? decode_message(from_hex(*text).value_or("")) : std::nullopt;
+  return found ? std::move(found->replied) : std::nullopt;
+}
+
+bool is_inherited_by_calls(std::string_view name) {
+  return name != tag_name && name != reply_name && name != sender_attachment
+         && name != predecessor_name && name != losses_attachment;
 }
 
 } // namespace troupe::router

@@ -1,7 +1,7 @@
-/// Writes and reads the attachments (call metadata) that tell a receiver the order, sender or
-/// failure of a message from the outbox (the durable queue of outgoing calls). Their names begin
-/// with "entity ", so clients cannot set them, and entities (persistent actors) do not forward
-/// them.
+/// Writes and reads the attachments (call metadata) that tell a receiver the order, sender, tag,
+/// reply or failure of a message from the outbox (the durable queue of outgoing calls). Their names
+/// begin with "entity ", so clients cannot set them, and entities (persistent actors) do not
+/// forward them.
 #pragma once
 
 #include "router/actors/outbox/outgoing_message.hpp"
@@ -9,6 +9,8 @@
 #include "router/calls/call.hpp"
 
 #include <optional>
+#include <string>
+#include <string_view>
 
 namespace troupe::router {
 
@@ -35,5 +37,23 @@ void mark_sender(attachments& to, const call_id& which, const sender_row& x);
 /// that handles the failure. `failed_message_in` reads them back. @pre `failed.failure` is set.
 void mark_failed_message(attachments& to, const outgoing_message& failed);
 [[nodiscard]] std::optional<outgoing_message> failed_message_in(const attachments& x);
+
+/// Attaches the tag of `message`, and the reply that it brings, for its call `which`.
+void mark_tag_and_reply(
+  attachments& to, const call_id& which, const outgoing_message& message);
+
+/// These read the attachments of the call `of`, and find nothing if it has only inherited them.
+/// The id of a message or a timer has 32 hex digits, and is the same in all attempts and after
+/// `outbox retry`. It is empty for other calls, and so is a missing tag.
+[[nodiscard]] std::string message_id_in(const attachments& x, const call_id& of);
+[[nodiscard]] std::string_view tag_in(const attachments& x, const call_id& of);
+[[nodiscard]] std::optional<message_reply>
+reply_in(const attachments& x, const call_id& of);
+
+/// Returns what `message_id_in` finds in the calls of the row `key`.
+[[nodiscard]] std::string id_for_receiver(std::string_view key);
+
+/// Whether the calls that a method makes get this attachment of the call that it answers.
+[[nodiscard]] bool is_inherited_by_calls(std::string_view name);
 
 } // namespace troupe::router

@@ -1,18 +1,40 @@
 #include "router/actors/outbox/outbox_config.hpp"
 
+#include "router/calls/config.hpp"
+
 #include <algorithm>
+#include <utility>
 
 namespace troupe::router {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+/// Lets the key of the deadline note that it is set, also if to its default.
+config_key noting_deadline(config_key x) {
+  x.read = [read = std::move(x.read)](config_set& all, std::string_view text) {
+    auto why = read(all, text);
+    if (!why) {
+      all.of<outbox_config>().has_deadline = true;
+      all.of<call_config>().outbox_deadline = all.of<outbox_config>().deadline;
+    }
+    return why;
+  };
+  return x;
+}
+
+} // namespace
+
 const std::vector<config_key>& outbox_config::keys() {
   using c = outbox_config;
   constexpr auto key = config_section<c>{"outbox"};
   static const auto result = std::vector{
-    key(
+    noting_deadline(key(
       "deadline", &c::deadline, {10ms, 1h},
-      "Time limit of one attempt to deliver a message that an entity has stored."),
+      "Time limit of one attempt to deliver a message that an entity has stored. Unless it is "
+      "set, a message to a service without entities has 5 minutes. The option delivery of a "
+      "method and 'service set' replace it.")),
     key(
       "retry_after", &c::retry_after, {10ms, 1h},
       "Pause before the second attempt. It doubles with each further one."),
@@ -29,7 +51,7 @@ const std::vector<config_key>& outbox_config::keys() {
       "How long a message is repeated whose method throws an exception or fails for good. "
       "Afterwards it is set aside. Time in which the receiver is down or busy does not count. "
       "Shorter lets later messages go on sooner, longer outlasts more trouble of a receiver. "
-      "Keep it above service.retention, for which a provider remembers a failure."),
+      "The give_up_after of a method replaces it."),
     key(
       "missing_max", &c::missing_max, {10ms, 365 * 24h},
       "The same for a message whose method the providers lack, or whose call a rule forbids. "
@@ -52,6 +74,12 @@ const std::vector<config_key>& outbox_config::keys() {
     key("bytes_max", &c::bytes_max, {mib(1), gib(16)}, "Memory for these messages."),
   };
   return result;
+}
+
+std::optional<duration> outbox_config::own_deadline() const {
+  if (has_deadline || deadline != outbox_config{}.deadline)
+    return deadline;
+  return std::nullopt;
 }
 
 duration outbox_config::pause_after(std::uint32_t failures) const {

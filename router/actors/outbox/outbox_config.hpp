@@ -7,12 +7,13 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 namespace troupe::router {
 
 struct outbox_config {
-  std::chrono::milliseconds deadline{10'000}; ///< For one delivery attempt.
+  std::chrono::milliseconds deadline{10'000}; ///< For one attempt; see `own_deadline`.
   std::chrono::milliseconds retry_after{100}; ///< The first back-off, which doubles.
   std::chrono::milliseconds retry_after_max{30'000};
   /// These three limit the retries before a message becomes a dead letter: for a failed RPC with
@@ -27,6 +28,10 @@ struct outbox_config {
   std::uint32_t under_way_max = 256;   ///< Concurrent deliveries per shard and service.
   std::uint32_t messages_max = 10'000; ///< In memory per shard; more wait on disk.
   byte_size bytes_max = mib(16);       ///< Memory for these messages.
+  bool has_deadline = false;           ///< The settings name `deadline`.
+
+  /// Returns `deadline` if it is set. Otherwise messages to plain services get more time.
+  [[nodiscard]] std::optional<duration> own_deadline() const;
 
   /// The pause after so many failed attempts in a row.
   [[nodiscard]] duration pause_after(std::uint32_t failures) const;

@@ -7,6 +7,9 @@
 ///     "m" run     a message of a job
 ///     "r" key     the failed message that had this key; see failed_messages.hpp
 ///     "t" ...     a timer of an entity that is not due yet
+///
+/// A row that replaces a message has its key, and then "!" for the call of its failure method, "="
+/// for the call of its `on_reply`, or "#" for its retry by an operator.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -14,6 +17,7 @@
 
 #include <compare>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +29,7 @@ inline constexpr auto job_mark = 'j';
 inline constexpr auto job_message_mark = 'm';
 inline constexpr auto failed_mark = 'r';
 inline constexpr auto timer_mark = 't';
+inline constexpr auto retry_mark = '#';
 
 /// Returns the prefix of `key` that is the key of its entity's state (entity_rows.hpp), or empty.
 [[nodiscard]] inline std::string_view entity_of_row(std::string_view key) {
@@ -35,6 +40,14 @@ inline constexpr auto timer_mark = 't';
   const auto size = load_big_endian(key.substr(slash + 1, size_bytes));
   const auto end = slash + 1 + size_bytes + size;
   return end <= key.size() ? key.substr(0, end) : std::string_view{};
+}
+
+/// Returns the key that an app has given the entity, or none if `entity_of_row` has found none.
+[[nodiscard]] inline std::optional<std::string_view>
+key_of_entity(std::string_view prefix) {
+  if (prefix.empty())
+    return std::nullopt;
+  return prefix.substr(prefix.find('/') + 1 + sizeof(std::uint32_t));
 }
 
 /// The address of a message's row.

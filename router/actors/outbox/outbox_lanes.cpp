@@ -65,6 +65,8 @@ outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
     auto name = wanted.name;
     to = &lanes_.emplace(std::move(name), std::move(wanted)).first->second;
   }
+  // A row that comes from the disk may have had attempts that nobody remembers.
+  const auto may_have_run = message.was_parked || reading_->is_pending(x.where.in);
   auto& added = messages_.try_emplace(at, x.where)->second;
   added = entry{
     .where = x.where,
@@ -74,7 +76,8 @@ outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
     .order = order,
     .bytes = entry_bytes + 3 * x.where.key.size() + x.bytes.size(),
     .since = now,
-    .in = to};
+    .in = to,
+    .attempts = attempt_history{may_have_run}};
   if (!readable) {
     added.failures = 1;
     added.last_error = "a newer version of troupe has written it; update this node";
@@ -112,6 +115,20 @@ void outbox_lanes::forget(entry& x) {
   leave_lane(x);
   bytes_ -= x.bytes;
   messages_.erase(messages_.find(x.where));
+}
+
+void outbox_lanes::add_bytes(entry& x, std::size_t bytes) {
+  x.bytes += bytes;
+  services_.at(x.in->service).bytes += bytes;
+  bytes_ += bytes;
+}
+
+outbox_lanes::lane& outbox_lanes::give_own_lane(entry& x) {
+  const auto name = message_place{x.where.in, '-' + x.where.key};
+  auto& to = lanes_.try_emplace(name, lane{name, x.in->service}).first->second;
+  to.messages.insert(x.in->messages.extract({x.order, x.where.key}));
+  x.in = &to;
+  return to;
 }
 
 void outbox_lanes::close(lane& x, time_point now) {
@@ -178,8 +195,8 @@ std::vector<outbox_lanes::entry*> outbox_lanes::ranked() {
       const auto number
         = of_receivers[{x.service, entity ? *entity : std::string_view{}}]++;
       // What only the memory knows: when to set a message aside, and when to raise an alert.
-      const auto has_history = each->failing > duration{} || each->missing > duration{}
-                               || each->what.failure || each == oldest[x.service];
+      const auto has_history
+        = each->attempts.matters() || each->has_outcome() || each == oldest[x.service];
       if (!each->busy)
         all.push_back({x.first().failures > 0 && !has_history, number, each});
     }

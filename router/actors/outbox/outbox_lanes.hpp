@@ -12,6 +12,7 @@
 /// each time that it frees a sixteenth of the memory.
 #pragma once
 
+#include "router/actors/outbox/attempt_history.hpp"
 #include "router/actors/outbox/delivery_turns.hpp"
 #include "router/actors/outbox/outbox_reading.hpp"
 #include "router/actors/outbox/outgoing_message.hpp"
@@ -47,7 +48,7 @@ public:
   /// One message in memory.
   struct entry {
     message_place where;
-    outgoing_message what;     ///< With `failure` set, it must become a dead letter.
+    outgoing_message what;     ///< See `has_outcome`.
     bool readable = true;      ///< False: `what` could not be decoded.
     std::uint64_t version = 0; ///< The version of the row.
     message_order order{};
@@ -61,9 +62,14 @@ public:
     bool dropped = false; ///< An operator has asked to delete it.
     bool held = false;    ///< It has arrived, and waits to be deleted with others.
     std::uint32_t failures = 0;
-    duration failing{}; ///< Total back-off after errors that may be permanent.
-    duration missing{}; ///< Total back-off after its method was missing or forbidden.
+    time_point sent_at{}; ///< When the last attempt began.
+    attempt_history attempts{};
     std::string last_error{};
+
+    /// It has failed for good, or has a reply for its `on_reply`. Its row must be replaced.
+    [[nodiscard]] bool has_outcome() const {
+      return what.failure || (what.on_reply && what.replied);
+    }
   };
 
   struct lane {
@@ -80,8 +86,9 @@ public:
     bool got_no_answer = false;    ///< The last burst's first message got no reply.
     bool probes = false;           ///< The burst tests a receiver that was unresponsive.
     std::optional<time_point> paused_until{};
-    std::uint64_t ticket = 0; ///< Its place among the lanes waiting to send, or 0.
-    receiver_name to{};       ///< The receiver of the ticket, and then of the burst.
+    std::uint64_t ticket = 0;      ///< Its place among the lanes waiting to send, or 0.
+    std::uint64_t room_ticket = 0; ///< Its place in the `waiting_room`, or 0.
+    receiver_name to{};            ///< The receiver of the ticket, and then of the burst.
 
     [[nodiscard]] entry& first() const { return *messages.begin()->second; }
   };
@@ -101,6 +108,10 @@ public:
   /// Both remove `x` from its lane. `forget` also destroys it. Until then its memory counts.
   void leave_lane(entry& x);
   void forget(entry& x);
+  /// Counts further memory of `x`. @pre it is in a lane.
+  void add_bytes(entry& x, std::size_t bytes);
+  /// Lets later messages overtake `x`. @pre its lane is ordered, and it is not busy.
+  lane& give_own_lane(entry& x);
   /// Removes a lane. @pre it has no messages.
   void close(lane& x, time_point now);
 

@@ -7,6 +7,7 @@
 #include "cluster/model/uuid_wire.hpp"
 #include "router/actors/outbox/admin.pb.h"
 #include "router/actors/outbox/failed_messages_actor.hpp"
+#include "router/actors/outbox/message_marks.hpp"
 #include "router/actors/outbox/node_rows_actor.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
 #include "router/actors/outbox/outgoing_message.hpp"
@@ -53,9 +54,12 @@ v1::MessageDetails details_of(std::string_view key, const outgoing_message& x) {
   auto result = v1::MessageDetails{};
   result.set_to(receiver_of(x));
   result.set_from(x.from);
-  if (const auto sender = entity_of_row(key); !sender.empty())
-    result.set_from_key(
-      std::string{sender.substr(sender.find('/') + 1 + sizeof(std::uint32_t))});
+  if (const auto sender = key_of_entity(entity_of_row(key)))
+    result.set_from_key(std::string{*sender});
+  result.set_message_id(id_for_receiver(key));
+  if (x.on_reply)
+    result.set_reply_method(
+      fmt::format("{}.{}", x.on_reply->service, x.on_reply->method));
   if (auto trace = uuid{}; cluster::uuid_from_wire(x.trace, trace) && !trace.nil())
     result.set_trace(to_string(trace));
   result.set_failure_method(failure_method_of(x));
@@ -106,6 +110,8 @@ parts::shown view_message(const v1::MessageDetails& x) {
   add("code", x.code());
   add("why", x.why());
   add("failure method", x.failure_method());
+  add("reply method", x.reply_method());
+  add("message id", x.message_id());
   add("content", x.content().empty() ? "hex " + x.content_hex() : x.content());
   for (const auto& each : x.attachments())
     add("attached", fmt::format("{} = {}", each.name(), each.value()));
@@ -168,17 +174,22 @@ void drop_message(
   const parts::answer<v1::DropMessage>& to) {
   const auto dropped = std::make_shared<bool>(false);
   const auto silent = std::make_shared<std::string>();
+  const auto refusal = std::make_shared<error>();
   auto query = v1::DropOwnMessage{};
   query.set_id(x.id());
   cluster::ask_all<v1::DropOwnMessage>(
     in, query, failed_deadline,
-    [dropped,
-     silent](const std::string& node, const expected<v1::DropOwnMessage::Reply>& y) {
+    [dropped, silent,
+     refusal](const std::string& node, const expected<v1::DropOwnMessage::Reply>& y) {
       *dropped = *dropped || y;
-      if (!y && y.error() != ec::not_found)
+      if (!y && y.error() == ec::wrong_state)
+        *refusal = y.error();
+      else if (!y && y.error() != ec::not_found)
         *silent = node;
     },
     [=](const error& why) {
+      if (!*dropped && *refusal)
+        return to.fail(*refusal);
       if (why || !*dropped)
         return to.fail(why ? why : no_such_message(x.id(), *silent));
       parts::note(
@@ -191,7 +202,7 @@ void drop_message(
 void drop_own_message(
   const parts::rpc_context& in, const v1::DropOwnMessage& x,
   const parts::answer<v1::DropOwnMessage>& to) {
-  if (x.id().empty()) // That would mean all failed ones.
+  if (x.id().empty() || x.id() == all_parked) // That would mean many.
     return to.fail(no_such_message({}, {}));
   in.request<failed_messages_actor>(
     to, change_failed{x.id(), false}, [in, to, id = x.id()](const failed_changed& y) {
@@ -227,6 +238,7 @@ void own_failed_messages(
         row.set_code(each.what.failure->code);
         row.set_why(each.what.failure->why);
         row.set_failure_method(failure_method_of(each.what));
+        row.set_parked(each.what.failure->is_parked);
       }
       to(std::move(reply));
     });
@@ -251,7 +263,8 @@ void change_failed_messages(
     [=](const error& why) {
       if (why)
         return to.fail(why);
-      if (all->count() == 0 && !x.id().empty())
+      const auto is_one = !x.id().empty() && x.id() != all_parked;
+      if (all->count() == 0 && is_one)
         return to.fail(
           all->silent_nodes().empty() ? fail(
             ec::not_found,
@@ -262,11 +275,12 @@ void change_failed_messages(
       const auto* done = x.retry() ? "retried" : "dropped";
       if (all->count() > 0)
         parts::note(
-          in,
-          {"messages",
-           x.id().empty() ? fmt::format("failed messages were {}: {}", done, all->count())
-                          : fmt::format("the message {} was {}", x.id(), done),
-           parts::author_of(in, x.author())});
+          in, {"messages",
+               !is_one ? fmt::format(
+                 "{} messages were {}: {}", x.id().empty() ? "failed" : "parked", done,
+                 all->count())
+                       : fmt::format("the message {} was {}", x.id(), done),
+               parts::author_of(in, x.author())});
       to(std::move(*all));
     });
 }
@@ -365,7 +379,7 @@ void show_own_message(
       const auto what = unwrapped_timer(row.what).value_or(row.what);
       auto details = details_of(std::string_view{row.where.key}.substr(1), what);
       details.set_id(id);
-      details.set_state("failed");
+      details.set_state(failure.is_parked ? "parked" : "failed");
       details.set_age_seconds(seconds_since_failure(in, failure));
       details.set_failures(failure.attempts);
       details.set_code(failure.code);
@@ -402,7 +416,8 @@ parts::shown view_failed(v1::FailedMessagesQuery::Reply x) {
        {"FROM", row.from()},
        {">AGE", parts::readable_seconds(row.age_seconds())},
        {"FAILURE METHOD", row.failure_method()},
-       {"CODE", row.code(), parts::tone::warning},
+       {"CODE", row.parked() ? row.code() + " (parked)" : row.code(),
+        parts::tone::warning},
        {"WHY", row.why()}});
   add_node_notes(x.count(), x.silent_nodes(), text);
   return {parts::to_json_array(x.messages()), std::move(text)};
@@ -437,13 +452,14 @@ error run_outbox(
     return fail(
       ec::invalid_argument,
       "write 'outbox', 'outbox failed', 'outbox show ID', 'outbox retry ID', "
-      "'outbox retry all', 'outbox drop ID' or 'outbox drop failed'");
+      "'outbox retry all', 'outbox retry parked', 'outbox drop ID', 'outbox drop failed' or "
+      "'outbox drop parked'");
   if (action == "show") {
     auto query = v1::MessageQuery{};
     query.set_id(id);
     return ask(query, [](const auto& y) { return view_message(y.message()); });
   }
-  if (action == "drop" && id != "failed") {
+  if (action == "drop" && id != "failed" && id != all_parked) {
     auto query = v1::DropMessage{};
     query.set_id(id);
     query.set_author(x.user);
@@ -452,7 +468,9 @@ error run_outbox(
   auto query = v1::ChangeFailedMessages{};
   query.set_retry(action == "retry");
   query.set_author(x.user);
-  if (query.retry() && id != "all") {
+  if (id == all_parked) {
+    query.set_id(id);
+  } else if (query.retry() && id != "all") {
     query.set_id(id);
     return ask(query, [id](const auto&) { return view_one_change("retried", id); });
   }
@@ -481,7 +499,9 @@ void add_outbox_command(parts::part& to) {
        "failing is set aside: 'outbox failed' lists these. 'outbox show ID' shows a "
        "message with its content, sender and trace. 'outbox retry ID' delivers a failed "
        "one again, and 'outbox retry all' those that have no failure method. 'outbox "
-       "drop ID' deletes a message, and 'outbox drop failed' all failed ones.",
+       "drop ID' deletes a message, and 'outbox drop failed' all failed ones. A parked message may have had its "
+       "effect, so none of its follow-ups has run. To retry it keeps them, and to drop it calls "
+       "its failure method. 'outbox retry parked' and 'outbox drop parked' do so for all.",
      .effect = parts::command_effect::cluster,
      .run = run_outbox});
 }

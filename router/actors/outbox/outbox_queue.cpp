@@ -5,6 +5,7 @@
 #include "actors/base/marks.hpp"
 #include "router/actors/outbox/failed_messages.hpp"
 #include "router/calls/entity_key.hpp"
+#include "router/calls/message_calls.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -47,6 +48,11 @@ duration with_jitter(duration pause, const outbox_lanes::entry& of) {
   return pause - pause * drawn / 2'048;
 }
 
+// Suspects wait for each other, and other messages for the limit of their method.
+std::string room_of(const outbox_lanes::entry& x) {
+  return x.what.service + (x.attempts.losses() > 0 ? '?' : '.') + x.what.method;
+}
+
 } // namespace
 
 // -- what is in the memory
@@ -67,7 +73,10 @@ outbox_queue::output outbox_queue::added(std::vector<stored_message> xs, time_po
 
 outbox_queue::output outbox_queue::page_read(
   std::vector<stored_message> xs, std::optional<place> next, time_point now) {
-  std::erase_if(xs, [this](const auto& x) { return gone_.contains(x.where); });
+  std::erase_if(xs, [this](const auto& x) {
+    const auto* version = find_or_null(gone_, x.where);
+    return version != nullptr && x.version <= *version; // A parked one can come back.
+  });
   gone_.clear();
   add(std::move(xs), now);
   if (const auto complete = reading_.page_read(std::move(next)))
@@ -109,7 +118,7 @@ bool outbox_queue::owns(slot in) const {
 void outbox_queue::forget(entry& x) {
   if (reading_.is_reading()) {
     mark<"messages: a row is deleted while a page is read">();
-    gone_.insert(x.where);
+    gone_[x.where] = x.version;
   }
   lanes_.forget(x);
 }
@@ -126,6 +135,12 @@ outbox_queue::output outbox_queue::go_on(time_point now) {
     stop_waiting(x);
     advance(x, now);
   }
+  if (!room_.empty())
+    for (const auto& name : room_.take(now)) {
+      auto& x = *lanes_.find_lane(name);
+      x.room_ticket = 0;
+      advance(x, now);
+    }
   take_turns(now);
   begin_lookup();
   advance(lanes_.make_room(now), now);
@@ -140,8 +155,8 @@ time_point outbox_queue::wake_at() const {
   const auto first
     = [](const auto& x) { return x.empty() ? time_point::max() : x.begin()->first; };
   return std::min(
-    {first(paused_), first(removals_), held_until_, turns_.wake_at(),
-     reading_.wake_at()});
+    {first(paused_), first(removals_), held_until_, turns_.wake_at(), reading_.wake_at(),
+     room_.wake_at()});
 }
 
 void outbox_queue::advance(const outbox_lanes::changed& names, time_point now) {
@@ -162,10 +177,10 @@ void outbox_queue::advance(lane& x, time_point now) {
     return;
   }
   auto& first = x.first();
-  if (x.paused_until || x.ticket != 0 || !first.readable)
+  if (x.paused_until || x.ticket != 0 || x.room_ticket != 0 || !first.readable)
     return;
-  if (first.what.failure) {
-    set_aside(first);
+  if (first.has_outcome()) {
+    replace(first);
   } else if (first.order >= x.sure_below) {
     mark<"messages: a lane waits for rows on the disk">();
     if (!reading_.is_pending(x.name.in))
@@ -191,6 +206,8 @@ void outbox_queue::stop_waiting(lane& x) {
     paused_.erase({*until, x.name});
   if (const auto ticket = std::exchange(x.ticket, 0); tickets_.erase(ticket) > 0)
     turns_.withdraw(x.to, ticket);
+  if (x.room_ticket != 0)
+    room_.leave(std::exchange(x.room_ticket, 0));
 }
 
 /// The first messages, as far as they can be handled together.
@@ -202,7 +219,8 @@ outbox_queue::burst_of(const lane& x, std::size_t count_max) {
     const auto& first = x.first().what;
     if (
       result.size() == count_max || bytes >= burst_bytes_max
-      || each->order >= x.sure_below || each->what.failure
+      || each->order >= x.sure_below || each->has_outcome()
+      || (!result.empty() && each->attempts.losses() + x.first().attempts.losses() > 0)
       || each->what.service != first.service
       || each->what.method.empty() != first.method.empty())
       break;
@@ -243,8 +261,10 @@ void outbox_queue::send_burst(lane& x, const delivery_turns::turn& turn, time_po
   for (auto* each : burst_of(x, std::min(x.burst, turn.count_max))) {
     each->busy = true;
     each->leads = x.busy++ == 0;
-    turns_.began(x.to, each->bytes, x.probes);
-    out_.deliveries.push_back({each->where, &each->what, !each->leads});
+    each->sent_at = now;
+    turns_.began(x.to, each->bytes, x.probes, now);
+    out_.deliveries.push_back(
+      {each->where, &each->what, !each->leads, each->attempts.losses()});
   }
 }
 
@@ -258,31 +278,51 @@ outbox_queue::lane& outbox_queue::attempt_ended(entry& x, bool answered, time_po
   return in;
 }
 
-outbox_queue::output outbox_queue::acknowledged(const place& what, time_point now) {
+outbox_queue::output outbox_queue::acknowledged(
+  const place& what, time_point now, std::optional<std::string> reply) {
   auto& x = lanes_.messages().at(what);
   auto& in = attempt_ended(x, true, now);
   in.burst = std::min(in.burst + 1, outbox_lanes::burst_max); // Doubles with each burst.
+  if (!room_.empty())
+    room_.freed(room_of(x));
   // A filter may refuse a repeat before the receipt is read, which would run the failure method.
-  if (x.what.to_entity && !x.what.on_failure && owns(what.in))
+  const auto may_repeat = x.what.to_entity && !x.what.on_failure && owns(what.in);
+  if (x.what.on_reply) {
+    lanes_.add_bytes(x, reply ? reply->size() : 0);
+    x.what.replied = message_reply{x.what.service, x.what.method, std::move(reply)};
+    replace(x);
+  } else if (may_repeat) {
     hold_removal(x, now);
-  else
+  } else {
     finish(x);
+  }
   advance(in, now);
   return go_on(now);
 }
 
-outbox_queue::output
-outbox_queue::failed(const place& what, const error& why, time_point now) {
+outbox_queue::output outbox_queue::failed(
+  const place& what, const error& why, time_point now,
+  const std::optional<message_terms>& terms) {
   auto& x = lanes_.messages().at(what);
   const auto kind = kind_of_error(why, x.what);
   auto& in = attempt_ended(x, kind != delivery_error::silent, now);
+  const auto lacks_room = detail_of(why) == attempt_detail::no_room;
+  if (!lacks_room && !room_.empty())
+    room_.freed(room_of(x));
+  x.attempts.note(x.what, why);
   if (x.dropped) {
-    finish(x);
+    discard(x, now);
   } else if (!x.leads && kind != delivery_error::refused) {
     mark<"messages: a later message of a burst fails">();
     in.burst = 1; // Its predecessor may be the cause. It will lead a burst soon.
-  } else if (is_hopeless(x, why, now)) {
-    set_aside(x);
+  } else if (lacks_room) {
+    wait_for_room(x, why, now);
+  } else if (detail_of(why) == attempt_detail::flow_running) {
+    // The flow may wait for a signal or a cancellation that is behind this message.
+    x.last_error = sentence_of(why);
+    pause(in.ordered ? lanes_.give_own_lane(x) : in, config_->pause_after(1), now);
+  } else if (is_hopeless(x, {.why = why, .terms = terms}, now)) {
+    replace(x);
   } else {
     mark<"messages: an attempt fails, and is repeated">();
     in.burst = 1;
@@ -291,36 +331,64 @@ outbox_queue::failed(const place& what, const error& why, time_point now) {
     const auto length = config_->pause_after(x.failures);
     if (kind == delivery_error::temporary)
       pause(in, with_jitter(length, x), now);
-    else if (kind != delivery_error::silent) // Else it waits for its receiver.
-      pause(in, length, now);
+    else if (
+      kind != delivery_error::silent
+      || (is_timeout(why) && x.attempts.keeps_timing_out()))
+      pause(in, length, now); // Otherwise it only waits for its receiver.
   }
   advance(in, now);
   return go_on(now);
 }
 
 /// Counts the failure, and gives the message its `failure` if it was the last one.
-bool outbox_queue::is_hopeless(entry& x, const error& why, time_point now) {
-  const auto kind = kind_of_error(why, x.what);
-  auto failure = to_message_failure(why, wall_ms(now), ++x.failures);
+bool outbox_queue::is_hopeless(entry& x, attempt_report last, time_point now) {
+  auto failure = to_message_failure(last.why, wall_ms(now), ++x.failures);
   x.last_error = failure.why;
-  const auto has_lasted = [&](duration& so_far, duration limit) {
-    return std::exchange(so_far, so_far + config_->pause_after(x.failures)) >= limit;
-  };
-  if (
-    kind == delivery_error::refused
-    || (kind == delivery_error::failing && has_lasted(x.failing, config_->failing_max))
-    || (kind == delivery_error::missing && has_lasted(x.missing, config_->missing_max)))
-    x.what.failure = std::move(failure);
-  return x.what.failure.has_value();
+  last.took = now - x.sent_at;
+  last.pause = config_->pause_after(x.failures);
+  const auto fate = x.attempts.judge(x.what, last, *config_);
+  if (fate == message_fate::retry || (fate == message_fate::park && !may_park_()))
+    return false;
+  failure.may_have_run = x.attempts.may_have_run();
+  failure.is_refusal
+    = kind_of_error(last.why, x.what) == delivery_error::refused
+      && !(failure.may_have_run && metadata_of(last.why) == filtered_mark);
+  failure.is_parked = fate == message_fate::park;
+  if (failure.is_parked && x.attempts.ends_workers())
+    failure.why = "it hangs or ends the workers that run it: " + failure.why;
+  x.what.failure = std::move(failure);
+  return true;
+}
+
+void outbox_queue::wait_for_room(entry& x, const error& why, time_point now) {
+  auto& in = *x.in;
+  in.burst = 1;
+  x.last_error = sentence_of(why);
+  stop_waiting(in);
+  in.room_ticket = room_.enter(room_of(x), in.name, now);
 }
 
 // The lane waits for the write. Otherwise the next master could deliver the message after
 // those behind it.
-void outbox_queue::set_aside(entry& x) {
-  mark<"messages: a message is given up">();
+void outbox_queue::replace(entry& x) {
+  if (x.what.failure)
+    mark<"messages: a message is given up">();
   x.busy = true;
   ++x.in->busy;
-  out_.set_aside.push_back({x.where, x.version, x.what});
+  (x.what.failure ? out_.set_aside : out_.replied)
+    .push_back({x.where, x.version, x.what});
+}
+
+/// An operator has dropped it, and no attempt is under way.
+void outbox_queue::discard(entry& x, time_point now) {
+  if (!x.what.on_reply)
+    return finish(x);
+  if (!x.has_outcome() || (x.what.failure && x.what.failure->is_parked))
+    x.what.failure = dropped_failure(
+      {.at_ms = wall_ms(now),
+       .attempts = x.failures,
+       .may_have_run = x.attempts.may_have_run()});
+  replace(x);
 }
 
 /// Only its row is left to delete.
@@ -381,7 +449,7 @@ outbox_queue::output outbox_queue::removed(const place& what, bool done, time_po
     forget(x);
   else if (in == nullptr)
     removals_.emplace(now + length, what);
-  else if (x.dropped)
+  else if (x.dropped && !x.what.on_reply)
     finish(x);
   else
     pause(*in, length, now);
@@ -524,9 +592,9 @@ outbox_queue::drop(const std::string& id, time_point now) {
   auto& x = lanes_.messages().at(found->where);
   x.dropped = true; // What is under way ends first.
   if (auto* in = x.in; in != nullptr && !x.busy) {
-    if (&in->first() == &x)
+    if (&in->first() == &x || x.what.on_reply)
       stop_waiting(*in);
-    finish(x);
+    discard(x, now);
     advance(*in, now);
   }
   return go_on(now);
@@ -554,6 +622,15 @@ std::map<std::string, outbox_queue::status> outbox_queue::oldest(time_point now)
       || std::pair{now - x.since, x.failures} > std::pair{known.age, known.failures})
       known = status_of_message(x, now);
   }
+  return result;
+}
+
+std::map<std::string, outbox_queue::status>
+outbox_queue::timing_out(time_point now) const {
+  auto result = std::map<std::string, status>{};
+  for (const auto& [where, x] : lanes_.messages())
+    if (x.in != nullptr && x.attempts.keeps_timing_out())
+      result.try_emplace(receiver_of(x.what), status_of_message(x, now));
   return result;
 }
 

@@ -2,7 +2,8 @@
 ///
 /// A message is retried until its receiver acknowledges it, and then deleted. All attempts are the
 /// same call, so an entity (a persistent actor) executes it once. A message that is refused, keeps
-/// failing or has expired is *set aside*: kept as a dead letter (`failed_messages.hpp`).
+/// failing or has expired is *set aside*: kept as a dead letter (`failed_messages.hpp`), as its
+/// `attempt_history` decides. A message with an `on_reply` is replaced by that call.
 ///
 /// The messages of a lane (an ordered queue; see `outbox_lanes`) are sent in *bursts*. Each message
 /// but the first names its predecessor, and the entity executes it only after that one. The next
@@ -22,10 +23,12 @@
 #include "actors/base/time.hpp"
 #include "router/actors/outbox/outbox_lanes.hpp"
 #include "router/actors/outbox/subscription.hpp"
+#include "router/actors/outbox/waiting_room.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -44,7 +47,8 @@ public:
   struct delivery {
     place what;                                ///< Its key identifies the call.
     const outgoing_message* message = nullptr; ///< Valid until it is reported.
-    bool follows = false; ///< Must execute after the previous delivery in the output.
+    bool follows = false;     ///< Must execute after the previous delivery in the output.
+    std::uint32_t losses = 0; ///< How often it has lost a worker.
   };
 
   /// Replace `events` by `rows`, if their row versions are unchanged. Report with `split_ended`.
@@ -55,11 +59,11 @@ public:
   /// `refused`: a version did not match. `failed`: the write failed, and is retried later.
   enum class split_result : std::uint8_t { done, refused, failed };
 
-  /// Set the message aside, if its row still has this version. Report with `removed`.
-  struct failed_delivery {
+  /// Replace the message, if its row still has this version. Report with `removed`.
+  struct ended_delivery {
     place what;
     std::uint64_t version = 0;
-    outgoing_message message; ///< Its `failure` is set.
+    outgoing_message message; ///< Has a `failure`, or else an `on_reply` and `replied`.
   };
 
   /// What the caller must do.
@@ -67,7 +71,8 @@ public:
     std::vector<delivery> deliveries;
     std::vector<split> splits;
     std::vector<place> removals; ///< Delete these rows. Report with `removed`.
-    std::vector<failed_delivery> set_aside;
+    std::vector<ended_delivery> set_aside;
+    std::vector<ended_delivery> replied;
     /// Read this page of outbox rows from disk. Report with `page_read` or `page_failed`.
     std::optional<outbox_reading::page> read;
     /// Read the subscriptions from the catalog (cluster metadata). Report with
@@ -95,6 +100,9 @@ public:
   explicit outbox_queue(const outbox_config& config, time_point midnight = {})
       : config_{&config}, midnight_{midnight} {}
 
+  /// A message is parked only while `x` says that all nodes can read it. At first they can.
+  void park_if(std::function<bool()> x) { may_park_ = std::move(x); }
+
   /// Adds newly committed messages. Report every message, in commit order.
   [[nodiscard]] output added(std::vector<stored_message> xs, time_point now);
 
@@ -114,11 +122,15 @@ public:
   subscriptions_read(const std::optional<subscriptions>& all, time_point now);
   [[nodiscard]] output split_ended(const split& what, split_result how, time_point now);
 
-  /// These report the result of a `delivery`.
-  [[nodiscard]] output acknowledged(const place& what, time_point now);
-  [[nodiscard]] output failed(const place& what, const error& why, time_point now);
+  /// These report the result of a `delivery`. `reply` is none if it is too large, and `terms` are
+  /// none if no provider has the method.
+  [[nodiscard]] output acknowledged(
+    const place& what, time_point now, std::optional<std::string> reply = std::string{});
+  [[nodiscard]] output failed(
+    const place& what, const error& why, time_point now,
+    const std::optional<message_terms>& terms = {});
 
-  /// Reports a removal or a `set_aside`. `done` is false if the row could not be changed.
+  /// Reports a removal or an `ended_delivery`. `done` is false if the row could not be changed.
   [[nodiscard]] output removed(const place& what, bool done, time_point now);
 
   /// Call it when `wake_at` has come.
@@ -126,6 +138,7 @@ public:
   [[nodiscard]] time_point wake_at() const;
 
   /// Deletes the message with this id without delivering it. Returns none if there is none.
+  /// If it has an `on_reply`, somebody waits for it, so its failure method is called.
   [[nodiscard]] std::optional<output> drop(const std::string& id, time_point now);
 
   /// Returns the message in memory with this `message_id`, or null.
@@ -135,6 +148,8 @@ public:
   [[nodiscard]] std::vector<status> list(std::size_t count_max, time_point now) const;
   /// The oldest message for each service, or for each type of event that is not split yet.
   [[nodiscard]] std::map<std::string, status> oldest(time_point now) const;
+  /// One message for each method that keeps timing out, by `status::to`.
+  [[nodiscard]] std::map<std::string, status> timing_out(time_point now) const;
   /// Counts the messages in memory, except those whose deletion is held.
   [[nodiscard]] std::size_t size() const {
     return lanes_.messages().size() - held_.size();
@@ -154,8 +169,10 @@ private:
   void pause(lane& x, duration length, time_point now);
   void stop_waiting(lane& x);
   [[nodiscard]] lane& attempt_ended(entry& x, bool answered, time_point now);
-  [[nodiscard]] bool is_hopeless(entry& x, const error& why, time_point now);
-  void set_aside(entry& x);
+  [[nodiscard]] bool is_hopeless(entry& x, attempt_report last, time_point now);
+  void wait_for_room(entry& x, const error& why, time_point now);
+  void replace(entry& x);
+  void discard(entry& x, time_point now);
   void finish(entry& x);
   void hold_removal(entry& x, time_point now);
   void release_removals();
@@ -173,12 +190,15 @@ private:
   outbox_lanes lanes_{*config_, reading_};
   delivery_turns turns_{*config_};
   std::optional<std::vector<storage::slot_range>> slots_; // None: no slot has moved.
+  waiting_room room_;
+  std::function<bool()> may_park_ = [] { return true; };
   output out_;
 
   std::map<std::uint64_t, lane*> tickets_;
   std::set<std::pair<time_point, place>> paused_;   // Lanes.
   std::set<std::pair<time_point, place>> removals_; // Rows whose deletion has failed.
-  std::set<place> gone_; // Rows that the page which is being read may still have.
+  // Rows that the page which is being read may still have, with their versions.
+  std::map<place, std::uint64_t> gone_;
 
   std::vector<entry*> held_;
   std::size_t held_bytes_ = 0;

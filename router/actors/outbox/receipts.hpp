@@ -31,6 +31,9 @@ struct sender_row {
   std::uint64_t stored_by_ms = 0;
 };
 
+/// How the text ends with which an entity refuses a call whose sender's row is gone.
+inline constexpr auto late_attempt_text = std::string_view{" refuses this late attempt"};
+
 /// Returns the outbox row for a call in the mode `failback` (on failure, store and retry later).
 [[nodiscard]] message_place place_of_stored_call(const call_id& x);
 

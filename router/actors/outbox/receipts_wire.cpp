@@ -25,7 +25,7 @@ constexpr auto sender_read_time = duration{std::chrono::seconds{3}};
 std::vector<std::string> keys_of_sender(const std::string& key) {
   if (!key.starts_with(stored_call_mark))
     return {key};
-  return {key, failed_mark + key, key + '#'};
+  return {key, failed_mark + key, key + retry_mark};
 }
 
 bool is_repeated_by(const storage::row& stored, const sender_row& x) {

@@ -30,13 +30,15 @@ new_timer
 to_new_timer(const timer_terms& with, v1::DueTimer what, outgoing_message envelope) {
   const auto is_job = is_kind(what.name(), timer_kind::job);
   const auto which = entity_timer{what.due_ms(), what.id(), is_job && what.job().empty()};
+  // The row needs the same nodes as the message in it.
+  auto bytes = std::string(needs_replies(what.message()) ? 2 : 0, '\0');
   auto request = v1::TimerCall{};
   request.GetReflection()->MutableUnknownFields(&request)->AddLengthDelimited(
     static_cast<int>(with.key_field), what.key());
   *request.mutable_timer() = std::move(what);
   envelope.method = timer_method;
   envelope.content = request.SerializeAsString();
-  return {which, encode(envelope), is_job};
+  return {which, std::move(bytes) + encode(envelope), is_job};
 }
 
 } // namespace
@@ -107,6 +109,13 @@ error timer_plan::set(
           what.service, what.method));
     own = key == key_;
   }
+  if (own && what.on_reply)
+    return fail(
+      ec::invalid_argument,
+      fmt::format(
+        "the timer for {}.{} is for this entity itself, so it can have no on_reply; let its "
+        "method do that work",
+        what.service, what.method));
   auto& to = plan(
     name ? timer_name(timer_kind::named, *name)
          : timer_name(timer_kind::unnamed, std::to_string(unnamed_count_++)),

@@ -49,7 +49,7 @@ public:
 
   /// Sets an application timer that delivers `what`. It replaces a timer of the same `name`;
   /// unnamed ones add up. Fails with ec::invalid_argument if a request to this service has no
-  /// entity key.
+  /// entity key, or if a timer for the entity itself has an `on_reply`.
   [[nodiscard]] error set(
     const std::optional<std::string>& name, std::uint64_t due_ms, outgoing_message what);
 

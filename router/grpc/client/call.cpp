@@ -13,6 +13,17 @@ namespace {
 
 constexpr auto response_field_bytes_max = std::size_t{48} << 10U;
 
+/// Returns none unless the server says that the method has not run.
+std::optional<ec> code_of_refusal(const status& x) {
+  // With this status, the trailer has a code of the app.
+  if (x.code == grpc_code::ok || x.code == grpc_code::failed_precondition)
+    return std::nullopt;
+  for (const auto code : {ec::busy, ec::stopping})
+    if (x.troupe_code == to_string(code))
+      return code;
+  return std::nullopt;
+}
+
 } // namespace
 
 void call::attach(carrier& to, std::int32_t stream, std::size_t message_bytes_max) {
@@ -87,8 +98,11 @@ void call::take_data(std::string_view bytes) {
   carrier_->consumed(stream_, bytes.size());
   if (!reply_) {
     auto message = reader_.next(bytes);
-    if (!message)
-      return refuse_response(message.error());
+    if (!message) {
+      refuse_response(message.error());
+      result_->has_large_reply = message.error() == ec::too_large;
+      return;
+    }
     reply_ = std::move(*message);
   }
   if (!bytes.empty())
@@ -109,6 +123,8 @@ void call::answered() {
   auto why = error_of(status);
   if (!why && !streams && !reply_)
     return refuse_response(fail(ec::malformed, "it has no message"));
+  if (const auto code = code_of_refusal(status); code && !streams && !reply_)
+    return close({fail(*code, status.message), outcome::not_executed, ending_});
   // A server may say that at any point of its work.
   const auto is_unknown = ending_.status.code == grpc_code::unavailable;
   close({std::move(why), is_unknown ? outcome::abandoned : outcome::failed, ending_});

@@ -36,6 +36,7 @@ struct grpc_result {
   /// Classifies an error. `failed`: the server's answer. `abandoned`: the call may have run.
   outcome failure = outcome::failed;
   std::optional<ending> answer{}; ///< The server's status and metadata, if it sent any.
+  bool has_large_reply = false;   ///< The server has replied, but with too many bytes.
 
   [[nodiscard]] bool is(grpc_code x) const { return answer && answer->status.code == x; }
 };

@@ -1,5 +1,7 @@
 #include "router/grpc/entities/chain_wire.hpp"
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/sip_hash.hpp"
 #include "router/actors/outbox/message_marks.hpp"
 #include "router/actors/outbox/outgoing_message.hpp"
 #include "router/calls/outside_attachments.hpp"
@@ -9,6 +11,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::router::grpc {
 
@@ -18,6 +24,30 @@ namespace {
 constexpr auto chain_length_max = std::size_t{128};
 constexpr auto chain_requests_bytes_max = std::size_t{256} << 10U;
 constexpr auto chain_time_max = duration{std::chrono::milliseconds{10}};
+
+void describe_message(code_v1::Turn& to, const invocation& x) {
+  to.set_message_id(message_id_in(x.attachments, x.id));
+  if (const auto tag = tag_in(x.attachments, x.id); !tag.empty())
+    to.set_tag(std::string{tag});
+  if (auto reply = reply_in(x.attachments, x.id)) {
+    auto& replied = *to.mutable_replied();
+    replied.set_service(std::move(reply->service));
+    replied.set_method(std::move(reply->method));
+    if (reply->content)
+      replied.set_reply(std::move(*reply->content));
+  }
+}
+
+// The services of a node, and their restarts, have the same secret. So a counter would repeat.
+std::string seed_for(const invocation& call, const chain_source& from) {
+  const auto text = fmt::format(
+    "{} {} {} {}", to_string(call.id.caller.value()), call.id.number,
+    from.wall_time.time_since_epoch().count(), from.in.name().key);
+  auto result = std::string{};
+  for (const auto half : {'a', 'b'})
+    append_big_endian(result, sip_hash(from.secret, half + text), 8);
+  return result;
+}
 
 void describe_origin(code_v1::Turn& to, const invocation& x, time_point now) {
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_of(x) - now);
@@ -31,6 +61,8 @@ void describe_origin(code_v1::Turn& to, const invocation& x, time_point now) {
   for (const auto& [name, value] : x.attachments)
     if (!name.starts_with(entity_mark))
       (*to.mutable_attachments())[name] = value;
+  if (x.keyed)
+    describe_message(to, x);
   const auto found = failed_message_in(x.attachments);
   if (!found)
     return;
@@ -41,6 +73,9 @@ void describe_origin(code_v1::Turn& to, const invocation& x, time_point now) {
   failed.set_request(message.content);
   failed.mutable_failure()->set_code(found->failure->code);
   failed.mutable_failure()->set_message(found->failure->why);
+  failed.set_may_have_run(found->failure->may_have_run);
+  failed.set_is_refusal(found->failure->is_refusal);
+  failed.set_is_dropped(found->failure->is_dropped);
 }
 
 } // namespace
@@ -55,6 +90,8 @@ code_v1::Turn& add_turn(
   x.set_now_ms(static_cast<std::int64_t>(storage::to_wall_ms(from.wall_time)));
   x.set_exists(from.in.exists());
   describe_origin(x, call, from.now);
+  if (from.host.methods()[method].flow.role == flow_role::flow)
+    x.set_seed(seed_for(call, from));
   return x;
 }
 
@@ -66,6 +103,10 @@ void add_upcoming_turns(
     const auto& next = from.in.asked.at(id).request;
     if (next.method + 1 == from.host.methods().size())
       break; // The host decides what a timer does.
+    if (from.host.methods()[next.method].flow.role != flow_role::none)
+      break; // It needs the row of its flow.
+    if (next.origin->attempt > 1)
+      break; // It may have ended a worker.
     if (sent.calls.size() >= from.records[next.method].chain_turns_max)
       break;
     auto& x = add_turn(to, *next.origin, next.method, from);

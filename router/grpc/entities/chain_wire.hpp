@@ -29,6 +29,7 @@ struct chain_source {
   const active_entity& in;
   wall_point wall_time;
   time_point now;
+  sip_key secret{}; ///< For the seeds of flows.
 };
 
 /// Appends a turn for `call`, without its request and its state.

@@ -136,7 +136,9 @@ private:
       .service = to,
       .method = x.method(),
       .content = x.request(),
-      .attachments = {x.attachments().begin(), x.attachments().end()}};
+      .attachments = {x.attachments().begin(), x.attachments().end()},
+      .parks_if_unknown = x.parks_if_unknown(),
+      .tag = x.tag()};
     if (auto why = check_outside_attachments(result.attachments))
       return why;
     if (const auto field = entity_field_of(*method); field != 0) {
@@ -149,12 +151,16 @@ private:
     return completed(std::move(result));
   }
 
-  [[nodiscard]] error
-  add_on_failure(outgoing_message& to, const code_v1::Later& x) const {
-    if (x.has_delay_ms() || !x.name().empty() || x.has_on_failure())
-      return mistake("it can have no delay_ms, name or on_failure");
+  [[nodiscard]] error add_follow_up(
+    outgoing_message& to, const code_v1::Later& x,
+    error (*add_call)(outgoing_message&, outgoing_message)) const {
+    if (
+      x.has_delay_ms() || !x.name().empty() || x.has_on_failure() || x.has_on_reply()
+      || x.parks_if_unknown())
+      return mistake(
+        "it can have no delay_ms, name, on_failure, on_reply or parks_if_unknown");
     auto call = message_of(x);
-    return call ? add_failure_call(to, std::move(*call)) : std::move(call.error());
+    return call ? add_call(to, std::move(*call)) : std::move(call.error());
   }
 
   error add(const code_v1::Later& x) {
@@ -162,8 +168,13 @@ private:
     if (!message)
       return std::move(message.error());
     if (x.has_on_failure())
-      if (const auto why = add_on_failure(*message, x.on_failure()))
+      if (const auto why = add_follow_up(*message, x.on_failure(), add_failure_call))
         return mistake("on_failure: {}", sentence_of(why));
+    if (x.has_on_reply())
+      if (const auto why = add_follow_up(*message, x.on_reply(), add_reply_call))
+        return mistake("on_reply: {}", sentence_of(why));
+    if (auto why = check_tags(*message, turn_.key))
+      return why;
     const auto name = x.name().empty() ? std::nullopt : std::optional{x.name()};
     if (x.has_delay_ms())
       return timers_.set(name, due_ms(x.delay_ms()), std::move(*message));

@@ -1,6 +1,8 @@
 #include "router/actors/listing/app_listings.hpp"
 #include "router/actors/types/type_check.hpp"
 #include "router/actors/types/type_record.hpp"
+#include "router/calls/call_errors.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/calls/service_wire.hpp"
 #include "router/grpc/entities/chain_cursor.hpp"
 #include "router/grpc/entities/remote_entities.hpp"
@@ -43,16 +45,20 @@ public:
            .context = *node.context},
           *this},
         runtime_{runtime}, address_{server.worker->address()},
-        turns_{std::make_shared<remote_turns>(remote_turns::tools{*schema_, host_, runtime, *node.context, server.worker})},
+        turns_{std::make_shared<remote_turns>(remote_turns::tools{*schema_, host_, runtime, *node.context, server.worker, {node.random(), node.random()}})},
+        worker_{server.worker},
         types_{std::move(node.types)} {
     server.worker->connect();
     if (!types_)
       return;
     runtime.hold();
+    auto stored = schema_->stored();
+    if (const auto* type = stored_flow_type(schema_->service()))
+      stored.push_back({std::string{flow_rows_name}, type});
     types_->check_server(
       runtime, title(),
       {entity_types_key(server.name.interface_name),
-       declare_types(schema_->stored(), schema_->key_field())});
+       declare_types(stored, schema_->key_field())});
   }
   remote_code(const remote_code&) = delete;
   remote_code& operator=(const remote_code&) = delete;
@@ -68,9 +74,16 @@ public:
       host_.methods()[method].request->New()};
     if (auto why = read_content(x.form, x.content, *request))
       return to(std::move(why));
+    const auto delivers = is_message(x);
+    const auto losses = delivers ? losses_of(x) : 0;
+    if (losses > 0)
+      if (
+        auto why = worker_->suspects().enter(
+          x.id, x.service + '.' + x.method, losses, runtime_.now()))
+        return to(std::move(why), {outcome::not_executed});
     auto origin = std::make_shared<invocation>();
     origin->id = x.id;
-    origin->attempt = x.attempt;
+    origin->attempt = x.attempt + losses;
     origin->trace = x.trace;
     origin->remaining = x.remaining;
     origin->attachments = x.attachments;
@@ -79,7 +92,8 @@ public:
     origin->arrived.taken_at = runtime_.now(); // A view repeats an old invocation.
     host_.take(
       x, {method, std::move(request), {}, std::move(origin)},
-      letting_others_try(std::move(to)));
+      delivers ? reporting_losses(x.id, std::move(to))
+               : letting_others_try(std::move(to)));
   }
 
   void run(
@@ -104,6 +118,24 @@ public:
   }
 
 private:
+  /// Like `letting_others_try`. The host may end before the answer.
+  [[nodiscard]] responder reporting_losses(const call_id& message, responder to) const {
+    return responder{[&runtime = runtime_, worker = worker_, message,
+                      owner = std::weak_ptr{turns_},
+                      to = std::move(to)](expected<std::string> x) {
+      const auto how
+        = !x && x.error() == ec::unreachable ? outcome::not_executed : outcome::failed;
+      if (const auto turns = owner.lock();
+          turns && turns->take_loss(message) && !x && is_temporary(code_of(x.error())))
+        x = worker->suspects().lost(message, x.error());
+      else if (turns)
+        worker->suspects().ended(message, runtime.now());
+      else
+        worker->suspects().abandoned(message);
+      to(std::move(x), {how});
+    }};
+  }
+
   [[nodiscard]] std::string title() const {
     return entity_server_title(host_.terms().served_as, address_);
   }
@@ -113,6 +145,7 @@ private:
   service_runtime& runtime_;
   std::string address_;
   std::shared_ptr<remote_turns> turns_;
+  std::shared_ptr<worker_client> worker_;
   std::shared_ptr<type_checks> types_;
 };
 

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <set>
 #include <vector>
 
 namespace troupe::router::grpc {
@@ -26,6 +27,7 @@ public:
     service_runtime& runtime;
     const actors::actor_context& context;
     std::shared_ptr<worker_client> worker;
+    sip_key secret; ///< For the seeds of flows.
   };
 
   explicit remote_turns(tools with);
@@ -34,6 +36,11 @@ public:
   /// the code count as an exception of the entity.
   /// @pre the call has an `origin` with `taken_at`.
   void run(entity_turn turn, const google::protobuf::Message& request);
+
+  /// Whether the worker has ended or hung during a turn of this message. Ask once, at its end.
+  [[nodiscard]] bool take_loss(const call_id& message) {
+    return !lost_.empty() && lost_.erase(message) > 0;
+  }
 
 private:
   class remote_turn;
@@ -45,6 +52,7 @@ private:
   tools with_;
   std::vector<method_record> methods_;
   std::vector<std::function<void()>> posted_;
+  std::set<call_id> lost_;
   std::size_t running_count_ = 0;
   bool ticks_ = false;
 };

@@ -1,4 +1,5 @@
 #include "router/calls/call_errors.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/grpc/entities/chain_cursor.hpp"
 #include "router/grpc/entities/chain_wire.hpp"
 #include "router/grpc/entities/effects_wire.hpp"
@@ -49,6 +50,9 @@ public:
     if (!turn_.in.object)
       turn_.in.object = std::make_unique<chain_cursor>();
     loaded_.set_request(request.SerializeAsString());
+    if (const auto& option = method().flow; option.role != flow_role::none)
+      rows_.need(
+        fmt::format("{}/{}", flow_rows_name, option.flow)); // Saves a round trip.
   }
 
   void begin() {
@@ -76,8 +80,9 @@ public:
     result.set_keep(chain->keeps_state);
     result.set_kept_state(cursor().kept_state(first.stream, in));
     has_sent_state_ = result.kept_state() == 0;
-    const auto from = chain_source{
-      with_.host, owner->methods_, in, with_.context.clock->wall_time(), now};
+    const auto from
+      = chain_source{with_.host, owner->methods_, in, with_.context.clock->wall_time(),
+                     now,        with_.secret};
     auto& own = add_turn(result, *origin_, turn_.method, from);
     own.MergeFrom(loaded_);
     if (has_sent_state_)
@@ -169,9 +174,14 @@ private:
 
   void take_answer(turn_answer x) {
     const auto is_first = cursor().index() == 0;
-    if (is_first)
-      record_.answer_time.add(with_.runtime.now() - sent_at_);
+    if (is_first) {
+      const auto now = with_.runtime.now();
+      record_.answer_time.add(now - sent_at_);
+      if (x)
+        with_.worker->suspects().answered(now);
+    }
     if (!x) {
+      note_loss(x.error());
       cursor().drop_chain();
       take_status(x.error());
     } else if (*x) {
@@ -184,6 +194,13 @@ private:
       cursor().skipped();
       proceed();
     }
+  }
+
+  // A worker that hangs is withdrawn before the turn's time is over.
+  void note_loss(const error& why) {
+    const auto hangs = why == ec::deadline_exceeded && with_.runtime.is_draining();
+    if ((why == ec::link_lost || hangs) && is_message(*origin_))
+      owner_.lock()->lost_.insert(origin_->id);
   }
 
   void take_status(const error& why) {

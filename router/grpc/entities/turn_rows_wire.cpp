@@ -36,13 +36,17 @@ bool is_sendable_name(std::string_view x) {
 
 } // namespace
 
+void turn_rows::need(const std::string& row) {
+  if (needed_.insert(row).second)
+    unread_rows_.push_back(row);
+}
+
 error turn_rows::ask(const code_v1::Effects& x) {
   if (loaded_.pages_size() + x.listings_size() > turn_pages_max)
     return fail(
       ec::malformed, fmt::format("a turn can have at most {} listings", turn_pages_max));
   for (const auto& row : x.needs()) {
-    if (needed_.insert(row).second)
-      unread_rows_.push_back(row);
+    need(row);
     if (needed_.size() > needed_rows_max)
       return fail(
         ec::malformed, fmt::format("a turn can need at most {} rows", needed_rows_max));

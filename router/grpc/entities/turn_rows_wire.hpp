@@ -31,6 +31,9 @@ public:
   /// @pre `x` needs a row or a listing.
   [[nodiscard]] error ask(const code_v1::Effects& x);
 
+  /// Notes a row that the worker has not asked for yet.
+  void need(const std::string& row);
+
   [[nodiscard]] bool has_unread() const {
     return !unread_rows_.empty() || !unread_pages_.empty();
   }

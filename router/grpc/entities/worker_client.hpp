@@ -11,6 +11,7 @@
 #include "actors/base/log.hpp"
 #include "actors/base/noncopyable.hpp"
 #include "router/grpc/client/call_gate.hpp"
+#include "router/grpc/client/suspect_gate.hpp"
 #include "router/grpc/entities/turn_stream_wire.hpp"
 
 #include <cstddef>
@@ -65,6 +66,9 @@ public:
 
   [[nodiscard]] const std::string& address() const { return with_.address; }
 
+  /// For the messages of all its services, also those without entities.
+  [[nodiscard]] suspect_gate& suspects() { return suspects_; }
+
   /// Opens the stream, unless it is open, or this worker has just refused one.
   void connect();
 
@@ -102,6 +106,7 @@ private:
   bool has_greeted_ = false;
   code_v1::Batch batch_; // Keeps its memory.
   backlog waiting_;
+  suspect_gate suspects_;
   std::multimap<int, retried_turn> retries_; // By how often they were lost.
   std::uint32_t last_retry_ = 0;             // Its id in the stream.
   std::map<std::string, call_gate> gates_;   // By method.

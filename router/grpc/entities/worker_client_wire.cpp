@@ -162,7 +162,11 @@ void worker_client::send_unary(const waiting_turn& x) {
   append_grpc_message(turn.SerializeAsString(), call.body);
   call.changed = [this, place, answers, gate = x.gate, now](grpc::call& ended) {
     const auto alive = unary_calls_.extract(place);
-    const auto& why = ended.result()->why;
+    const auto& result = *ended.result();
+    // A server that answers `unavailable` has not died of the turn.
+    const auto why = result.answer && result.why == ec::link_lost
+                       ? fail(ec::unreachable, sentence_of(result.why))
+                       : result.why;
     const auto at = with_.now();
     answers->answered(why ? turn_answer{why} : turn_answer{ended.next()}, at);
     gate->ended(now, ended.deadline, at);

@@ -2,7 +2,9 @@
 
 #include "actors/base/noncopyable.hpp"
 #include "actors/base/text.hpp"
+#include "router/actors/outbox/message_marks.hpp"
 #include "router/calls/call_errors.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/calls/stream_window.hpp"
 #include "router/grpc/client/call_gate.hpp"
@@ -121,12 +123,18 @@ class forwarder : public noncopyable {
 public:
   forwarder(
     std::shared_ptr<const service_description> description, const server_spec& server,
-    std::weak_ptr<grpc::channel> channel, service_runtime& runtime)
+    std::weak_ptr<grpc::channel> channel, const std::shared_ptr<worker_client>& worker,
+    service_runtime& runtime)
       : description_{std::move(description)}, channel_{std::move(channel)},
+        suspects_{
+          worker ? std::shared_ptr<suspect_gate>{worker, &worker->suspects()}
+                 : std::make_shared<suspect_gate>()},
         runtime_{runtime}, fields_{fields_for(server)} {}
   ~forwarder() {
-    for (const auto& [id, x] : running_)
+    for (const auto& [id, x] : running_) {
       x.call->cancel();
+      suspects_->abandoned(id);
+    }
   }
 
   void handle(
@@ -137,11 +145,15 @@ public:
       = is_json ? description_->request_from_json(*method, x.content) : std::string{};
     if (!translated)
       return to(translated.error());
+    const auto delivers = is_message(x);
+    if (const auto losses = delivers ? losses_of(x) : 0; losses > 0)
+      if (auto why = suspects_->enter(x.id, path, losses, runtime_.now()))
+        return to(std::move(why), {outcome::not_executed});
     auto& gate = gates_[method];
     const auto place = running_.emplace(
       x.id, running_call{
               call_of(path, x, is_json ? *translated : x.content), std::move(to),
-              is_json ? method : nullptr, x.keyed, &gate});
+              is_json ? method : nullptr, x.keyed, delivers, &gate});
     if (gate.enter())
       return start(place);
     // A cancellation destroys the call while it waits.
@@ -189,6 +201,7 @@ private:
     responder to;
     const MethodDescriptor* translated = nullptr;
     bool keyed = false;
+    bool is_message = false;
     call_gate* gate = nullptr;
     std::optional<time_point> sent_at{}; // None: it waits at the gate.
   };
@@ -224,6 +237,7 @@ private:
   void refuse(call_place place, const error& why) {
     if (why == ec::busy)
       runtime_.report_overload(why);
+    suspects_->abandoned(place->first);
     running_.extract(place).mapped().to(why, {outcome::not_executed});
   }
 
@@ -247,15 +261,40 @@ private:
   }
 
   void finish(call_place place) {
+    const auto id = place->first;
     const auto x = std::move(running_.extract(place).mapped());
-    answer(x);
-    // A caller cancels its call at the deadline, too.
     const auto now = runtime_.now();
+    if (x.call->result()->answer)
+      suspects_->answered(now);
+    if (!x.is_message || !answer_message(id, x, now))
+      answer(x);
+    // A caller cancels its call at the deadline, too.
     if (
       x.call->result()->why == ec::cancelled && x.call->deadline - now > now - *x.sent_at)
       x.gate->withdrawn(now);
     else
       x.gate->ended(*x.sent_at, x.call->deadline, now);
+  }
+
+  /// Answers where a message differs from a call, and returns whether it has done so.
+  bool answer_message(const call_id& id, const running_call& x, time_point now) const {
+    const auto& result = *x.call->result();
+    // A server that hangs is withdrawn before the attempt's time is over.
+    const auto hangs = result.why == ec::deadline_exceeded && runtime_.is_draining();
+    if (
+      !result.answer && result.failure != outcome::not_executed
+      && (result.why == ec::link_lost || hangs)) {
+      x.to(suspects_->lost(id, result.why), {outcome::abandoned});
+      return true;
+    }
+    suspects_->ended(id, now);
+    const auto lacks_room
+      = result.why == ec::busy && result.failure == outcome::not_executed;
+    if (result.has_large_reply)
+      x.to(std::string{}, {.metadata = std::string{reply_omitted_mark}});
+    else if (lacks_room)
+      x.to(with_detail(result.why, attempt_detail::no_room), {outcome::not_executed});
+    return result.has_large_reply || lacks_room;
   }
 
   void answer(const running_call& x) const {
@@ -276,6 +315,7 @@ private:
 
   std::shared_ptr<const service_description> description_;
   std::weak_ptr<grpc::channel> channel_;
+  std::shared_ptr<suspect_gate> suspects_; // Of all services of the server.
   service_runtime& runtime_;
   std::string fields_;
   std::multimap<call_id, running_call> running_;
@@ -321,6 +361,9 @@ std::string fields_of(const invocation& x) {
       result);
   if (!x.from.empty())
     append_field("troupe-from", encode_grpc_text(x.from), result);
+  // Workers of release 0.4 would take a new header of troupe for an attachment.
+  if (is_message(x))
+    append_field("idempotency-key", message_id_in(x.attachments, x.id), result);
   for (const auto& [written, value] : x.attachments) {
     if (!x.metadata.empty() && written != caller_attachment)
       continue;
@@ -358,12 +401,16 @@ expected<service_definition> define_forwarded(
     result->make_methods = [=, &service, log = node.context->log](service_runtime& in) {
       subscribe_to_events(in, service, name, log);
       return forwarded_methods(
-        service, server, std::make_shared<forwarder>(description, server, channel, in));
+        service, server,
+        std::make_shared<forwarder>(description, server, channel, worker, in));
     };
   if (!result)
     return result;
   result->weight = server.weight;
-  return with_description(std::move(*result), &service);
+  auto described = with_description(std::move(*result), &service);
+  if (described.mistake)
+    return std::move(described.mistake);
+  return described;
 }
 
 } // namespace troupe::router::grpc

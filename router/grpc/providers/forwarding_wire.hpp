@@ -11,7 +11,8 @@
 
 namespace troupe::router::grpc {
 
-/// Returns the headers to forward: the call's metadata (or else attachments), trace and caller.
+/// Returns the headers to forward: the call's metadata (or else attachments), trace and caller,
+/// and the id of a message.
 [[nodiscard]] std::string fields_of(const invocation& x);
 
 /// Returns the way to a server for the turns of all its entities. It connects when it is used.
