@@ -341,7 +341,17 @@ private:
     return turn_ && turn_->close();
   }
 
+  void log_pause() {
+    auto& object = in_->object();
+    auto pairs = detail::log_pairs{};
+    pairs.emplace_back("flow", object.service_name() + "." + part_.flow);
+    pairs.emplace_back("key", object.key());
+    pairs.emplace_back("why", turn_->status().error().message());
+    object.log(detail::log_severity::warning, "a flow is paused", pairs);
+  }
+
   void finish() {
+    const auto was_running = turn_->status().state() == flows::Status::RUNNING;
     auto effects = turn_->finish();
     if (!effects) {
       close_turn();
@@ -349,6 +359,8 @@ private:
     }
     if (turn_->pauses()) {
       close_turn();
+      if (was_running)
+        log_pause();
       in_->forget_object();
     }
     perform(in_->object(), part_.flow, std::move(*effects));

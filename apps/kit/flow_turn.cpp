@@ -60,6 +60,19 @@ std::string phrase_for(Begun::Kind kind, const std::string& method) {
                                  : "a local step";
 }
 
+/// `next` has the entries of `stored`, and then those of this turn.
+std::string misfit_text(
+  std::string_view what, const flows::StoredFlow& stored, const flows::StoredFlow& next) {
+  const auto text = fmt::format("its code does not fit its history: {}", what);
+  for (auto i = stored.entries_size(); i < next.entries_size(); ++i)
+    if (const auto& x = next.entries(i);
+        x.has_begun() && x.begun().kind() != Begun::PATCH)
+      return fmt::format(
+        "{0}; the first new step is '{1}', so guard it with patched(\"{1}\")", text,
+        x.begun().name());
+  return text + "; guard changes with patched()";
+}
+
 std::string stored_method_of(const detail::outgoing_call& x) {
   return fmt::format("{}.{}", router::interface_of_service(x.service), x.what->name);
 }
@@ -182,9 +195,11 @@ std::optional<std::uint32_t> flow_turn::number_of(
     const auto& recorded = *steps_[number].begun;
     if (recorded.kind() == kind && recorded.method() == method)
       return number;
-    pause(fmt::format(
-      "its code does not fit its history: the step '{}' was {}, and is now {}", plan.name,
-      phrase_for(recorded.kind(), recorded.method()), phrase_for(kind, method)));
+    pause(misfit_text(
+      fmt::format(
+        "the step '{}' was {}, and is now {}", plan.name,
+        phrase_for(recorded.kind(), recorded.method()), phrase_for(kind, method)),
+      rows_.head(), next_));
     return std::nullopt;
   }
   auto* begun = append_step(plan.name, kind);
@@ -258,8 +273,10 @@ bool flow_turn::patched(std::string_view name) {
     return false;
   if (const auto* known = find_or_null(patches_, name))
     return *known;
-  const auto applies = uncreated_.empty() && delivered_count_ >= recorded_ends_.size()
-                       && append_step(name, Begun::PATCH) != nullptr;
+  // Code without the guard may have created the step after which the patch is named.
+  const auto applies
+    = uncreated_.contains(name)
+      || (uncreated_.empty() && delivered_count_ >= recorded_ends_.size() && append_step(name, Begun::PATCH) != nullptr);
   patches_.emplace(name, applies);
   return applies;
 }
@@ -341,10 +358,11 @@ void flow_turn::resume(step& which, const flows::Ended& x) {
 void flow_turn::deliver(const flows::Ended& x) {
   const auto number = x.step();
   if (number >= steps_.size() || steps_[number].state == step_state::recorded)
-    return pause(fmt::format(
-      "its code does not fit its history: the step '{}' has ended next, and the code has "
-      "not created it",
-      number < steps_.size() ? steps_[number].begun->name() : std::to_string(number)));
+    return pause(misfit_text(
+      fmt::format(
+        "the step '{}' has ended next, and the code has not created it",
+        number < steps_.size() ? steps_[number].begun->name() : std::to_string(number)),
+      rows_.head(), next_));
   time_ms_ = std::max(time_ms_, x.at_ms());
   has_delivered_error_ = has_delivered_error_ || x.has_failure() || x.has_unknown();
   has_delivered_unknown_ = has_delivered_unknown_ || x.has_unknown();
@@ -414,9 +432,9 @@ void flow_turn::replay(const std::function<result<std::string>(flow&)>& function
   const auto missing = std::ranges::min_element(
     uncreated_, [](const auto& x, const auto& y) { return x.second < y.second; });
   if (missing != uncreated_.end())
-    pause(fmt::format(
-      "its code does not fit its history: the code has not created the step '{}'",
-      missing->first));
+    pause(misfit_text(
+      fmt::format("the code has not created the step '{}'", missing->first), rows_.head(),
+      next_));
 }
 
 bool flow_turn::deliver_cancellation() {

@@ -200,6 +200,8 @@ outcome<flow_effects> stored_flow::cancel() {
 outcome<std::string> stored_flow::result() const {
   if (!has_started())
     return not_started();
+  if (head_.status().state() == flows::Status::PAUSED)
+    return fail(code::flow_running, head_.status().error().message());
   if (is_under_way())
     return fail(
       code::flow_running, fmt::format("the flow {} has not ended", terms_.name));

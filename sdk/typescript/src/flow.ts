@@ -67,7 +67,10 @@ export interface Flow {
   /** Gives the position of the step that ends first, or throws its error. Ends the other waits. */
   first(...steps: Step<unknown>[]): Promise<number>;
 
-  /** False in a flow that had passed this place before the code had this patch. */
+  /**
+   * False in a flow that had passed this place before the code had this patch.
+   * Name it after its first new step. Then it is also true if that step has run unguarded.
+   */
   patched(name: string): boolean;
 
   /** At least 0, and less than 1. */

@@ -63,6 +63,7 @@ function cancel(rows: FlowRows): Status {
 }
 
 function resultOf({ isUnderWay, status, head, flow }: FlowRows): unknown {
+  if (status.state === Status_State.PAUSED) throw new Failure(flowRunning, status.error?.message);
   if (isUnderWay) throw new Failure(flowRunning, `the flow ${flow.method.name} has not ended`);
   if (status.state === Status_State.SUCCEEDED) return parse(flow.result!, head.result);
   const { code, message } = status.error!;

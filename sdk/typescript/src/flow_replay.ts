@@ -1,6 +1,6 @@
 // Runs the function of a flow through its history, and then as far as it gets in this turn.
 // These are parts 2 and 3 of a turn in docs/internals/formats/flows.md.
-import { encode, Failure, parse, report } from "./calls.js";
+import { encode, Failure, parse, textOfThrown } from "./calls.js";
 import { UnknownOutcome } from "./flow.js";
 import {
   type Begun, emptyValue, type Ended, type History, noBytes, type Outcome, valuesBytesMax,
@@ -39,6 +39,8 @@ export class Replay implements Waiting {
   nowMs: number;
   /** Why the flow pauses. The first cause counts. */
   cause?: string;
+  /** The exception behind `cause`, if there is one. */
+  thrown?: { cause: unknown };
   ending?: { hasThrown: boolean; value: unknown };
   isInLocalStep = false;
   readonly newCalls: LiveStep[] = [];
@@ -47,6 +49,7 @@ export class Replay implements Waiting {
   /** For each name, the recorded steps that the function has not created. The next is the last. */
   readonly #expected = new Map<string, number[]>();
   #expectedCount = 0;
+  #firstNewStep?: string;
   readonly #patches = new Map<string, boolean>();
   readonly #awaitedSignals = new Set<string>();
   #toCancel: LiveStep[] = [];
@@ -127,6 +130,8 @@ export class Replay implements Waiting {
       answer = this.#expectedCount === 0 && this.#deliveredCount === this.history.ended.length;
       if (answer)
         this.#begin({ name, kind: Begun_Kind.PATCH, method: "", dueMs: 0, isHeld: false });
+      // Code without the guard may have created the step after which the patch is named.
+      answer ||= Boolean(this.#expected.get(name)?.length);
       this.#patches.set(name, answer);
     }
     return answer;
@@ -156,7 +161,10 @@ export class Replay implements Waiting {
     if (kind === Begun_Kind.SIGNAL && this.#awaitedSignals.has(name))
       this.pause(`it has two open waits for the signal '${name}'`);
     const number = this.#expected.get(name)?.pop();
-    if (number === undefined) return this.#begin(wanted);
+    if (number === undefined) {
+      this.#firstNewStep ??= name;
+      return this.#begin(wanted);
+    }
     --this.#expectedCount;
     const recorded = this.history.begun[number];
     if (recorded.kind !== kind || recorded.method !== method)
@@ -176,7 +184,10 @@ export class Replay implements Waiting {
   }
 
   #misfit(what: string): void {
-    this.pause(`its code does not fit its history: ${what}`);
+    const name = this.#firstNewStep;
+    const advice = name === undefined ? "guard changes with patched()"
+      : `the first new step is '${name}', so guard it with patched("${name}")`;
+    this.pause(`its code does not fit its history: ${what}; ${advice}`);
   }
 
   #lacks(number: number): void {
@@ -206,7 +217,8 @@ export class Replay implements Waiting {
   threw(who: string, error: unknown): void {
     if (this.#isStopped) return;
     const hasCode = error instanceof Failure || error instanceof UnknownOutcome;
-    this.pause(`${who} has thrown ${report(error)}${hasCode ? ` (${error.code})` : ""}`);
+    this.thrown = { cause: error };
+    this.pause(`${who} has thrown ${textOfThrown(error)}${hasCode ? ` (${error.code})` : ""}`);
   }
 
   #deliver({ step: number, atMs, outcome }: Ended): void {

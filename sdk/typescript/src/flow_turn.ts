@@ -1,7 +1,7 @@
 // One turn of a flow's method: it starts or continues the flow, and stores what has happened.
 // docs/internals/formats/flows.md specifies it.
 import { create, equals, toBinary } from "@bufbuild/protobuf";
-import { encode, Failure, parse, report } from "./calls.js";
+import { encode, Failure, parse, textOfThrown } from "./calls.js";
 import type { Flow } from "./flow.js";
 import { FlowContext } from "./flow_context.js";
 import type { Declaration } from "./flow_declarations.js";
@@ -57,7 +57,7 @@ export class FlowTurn {
     const followUpBytes = 2 * this.#rows.continuation(wakeTag).request.length;
     const context = new FlowContext(replay, contentBytesMax - followUpBytes);
     await replay.play(() => code(context, parse(method.input, this.#rows.head.request)));
-    if (replay.cause !== undefined) return this.#pause(replay.cause, history);
+    if (replay.cause !== undefined) return this.#pause(replay.cause, history, replay.thrown);
     if (run.needs) return { effects: run.needs, state: run.before };
     let result = noBytes;
     try {
@@ -65,7 +65,7 @@ export class FlowTurn {
       if (replay.ending && !replay.ending.hasThrown && this.flow.result)
         result = encode(this.flow.result, replay.ending.value, "its result");
     } catch (error) {
-      return this.#pause(report(error), history);
+      return this.#pause(textOfThrown(error), history, { cause: error });
     }
     if (result.length > contentBytesMax)
       return this.#pause(`its result has more than ${contentBytesMax} bytes`, history);
@@ -160,12 +160,13 @@ export class FlowTurn {
     this.#rows.setTimer(this.flow.retentionMs);
   }
 
-  #pause(cause: string, history: History): TurnOutcome {
-    const { tag } = this.#turn;
+  #pause(cause: string, history: History, thrown?: { cause: unknown }): TurnOutcome {
+    const { tag, service, key } = this.#turn;
     const { name } = this.flow.method;
     this.run.needs = undefined; // The function has asked for them after it had broken a rule.
-    if (!tag) throw new Error(`the flow ${name} cannot start: ${cause}`);
-    const message = `the flow ${name} is paused: ${cause.slice(0, causeLengthMax)}`;
+    if (!tag) throw new Error(`the flow ${name} cannot start: ${cause}`, thrown);
+    const shownCause = cause.slice(0, causeLengthMax);
+    const message = `the flow ${name} is paused: ${shownCause}`;
     const wasPaused = this.#stateBefore === Status_State.PAUSED;
     if (wasPaused && tag === timerTag) throw new Failure("busy", message);
     const run = new Run(this.#turn, this.run.before); // It has none of the changes so far.
@@ -173,6 +174,8 @@ export class FlowTurn {
     rows.status.state = Status_State.PAUSED;
     rows.status.error = create(ErrorSchema, { code: "flow_paused", message });
     if (!wasPaused) {
+      console.error("%s", `${service}.${name} of '${key}' is paused: ${shownCause}`);
+      if (thrown) console.error(thrown.cause);
       rows.head.timerMs = 0n;
       rows.setTimer(pausedRetryMs);
     }

@@ -68,6 +68,28 @@ class PythonOrders(CheckoutTest):
         self.worker(self.language)
         self.await_reply({"cents": PRICE}, "Order/Result", order="a")
 
+    def test_the_timer_of_a_paused_flow_can_be_dropped_only_without_a_provider(self):
+        def message_with(text):
+            return wait_until(lambda: next((x["id"] for x in self.ask("outbox")
+                                            if text in x["last_error"]), None), f"'{text}'")
+
+        self.start_payments()
+        self.begin()
+        first = self.worker(self.language)
+        self.stock(1)
+        self.start_order("a")
+        first.end()
+        unfit = self.worker(self.language,
+                            source=with_lines(self.language, [UNRECORDED_STEP[self.language]]))
+        self.call("Webhook/Receive", **self.webhook("a"))
+        timer = message_with("is paused")
+        self.fails(self.shell(f"outbox drop {timer}"), 1, "continues a flow", "deploy code")
+        self.assertEqual(unfit.log.read_text().count("Order.Checkout of 'a' is paused"), 1)
+        unfit.end()
+        self.assertEqual(message_with("no provider"), timer)
+        self.ask(f"outbox drop {timer}")
+        wait_until(lambda: not self.ask("outbox"), "an empty outbox")
+
 
 class TypeScriptOrders(PythonOrders):
     language = TypeScript

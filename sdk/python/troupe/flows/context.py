@@ -128,7 +128,9 @@ class Flow:
         return First(self._replay, steps)
 
     def patched(self, name: str) -> bool:
-        """False in the flows that have passed this place before the code asked for this patch."""
+        """False in the flows that have passed this place before the code asked for this patch.
+
+        Name it after its first new step. Then it is also true if that step has run unguarded."""
         return self._replay.patched(name)
 
     def random(self, name: str) -> float:

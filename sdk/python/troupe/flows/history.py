@@ -75,6 +75,12 @@ class History:
             del self._unclaimed[name]
         return numbers.popleft()
 
+    def has_unclaimed(self, name: str) -> bool:
+        return name in self._unclaimed
+
+    def first_new_step(self) -> Begun | None:
+        return next((x for x in self.begun[self.recorded_count:] if x.kind != Begun.PATCH), None)
+
     def first_unclaimed(self) -> Begun | None:
         if not self._unclaimed:
             return None

@@ -63,6 +63,8 @@ def cancel(entity: Entity, flow: Method[Any, Status]) -> Status:
 
 def result(entity: Entity, flow: Method[Any, Status], kind: type[Reply]) -> Reply:
     rows = started_rows_of(entity, flow)
+    if rows.head.status.state == Status.PAUSED:
+        raise Failure(FLOW_RUNNING, rows.head.status.error.message)
     if rows.is_under_way:
         raise Failure(FLOW_RUNNING, f"the flow {flow.name} has not ended yet")
     if rows.head.status.state == Status.SUCCEEDED:

@@ -83,9 +83,15 @@ class Replay(Runner):
         state = self._run.state
         return None if state is None else state.SerializeToString(deterministic=True)
 
+    def _misfit(self, what: str) -> NoReturn:
+        advice = "guard changes with patched()"
+        if (new := self.history.first_new_step()) is not None:
+            advice = f"the first new step is '{new.name}', so guard it with patched(\"{new.name}\")"
+        self.pause(f"the code does not fit the history: {what}; {advice}")
+
     def _lacks(self, begun: Begun) -> NoReturn:
-        self.pause(f"the code does not fit the history: it does not create the step "
-                   f"'{begun.name}' in time, which was {description(begun.kind, begun.method)}")
+        self._misfit(f"it does not create the step '{begun.name}' in time, which was "
+                     + description(begun.kind, begun.method))
 
     def check_place(self, what: str) -> None:
         if self.local_step:
@@ -104,9 +110,8 @@ class Replay(Runner):
             number = self._begin(name, kind=kind, method=method, due_ms=due_ms, is_held=is_held)
         begun = self.history.begun[number]
         if begun.kind != kind or begun.method != method:
-            self.pause(f"the code does not fit the history: the step '{name}' was "
-                       f"{description(begun.kind, begun.method)}, and is now "
-                       f"{description(kind, method)}")
+            self._misfit(f"the step '{name}' was {description(begun.kind, begun.method)}, "
+                         f"and is now {description(kind, method)}")
         step._number, step._begun, step._type = number, begun, value_type
         step._is_cancellable = cancellable
         if kind == Begun.SIGNAL and self._signal_waits.setdefault(name, step) is not step:
@@ -137,7 +142,9 @@ class Replay(Runner):
             is_at_end = self._delivered >= len(history.ended) and not history.first_unclaimed()
             if is_at_end and name not in history.patches:
                 self._begin(name, kind=Begun.PATCH)
-            self._patches[name] = is_at_end or name in history.patches
+            # Code without the guard may have created the step after which the patch is named.
+            self._patches[name] = (is_at_end or name in history.patches
+                                   or history.has_unclaimed(name))
         return self._patches[name]
 
     def abandon(self, step: Step[Any]) -> None:

@@ -178,15 +178,16 @@ class FlowTurn:
 
     def _pause(self, replay: Replay, tag: str) -> None:
         rows, cause = self._rows, replay.cause[:CAUSE_LENGTH_MAX]
+        message = f"the flow {self._method.name} is paused: {cause}"
         if tag == TIMER and not self._was_running:
-            raise Failure("busy", cause)
+            raise Failure("busy", message)
         self._run.discard_changes()
         if self._was_running:
             self._report(cause, replay.error)
             rows.head.timer_ms = 0
             rows.set_timer(RESUME_DELAY_MS)
         rows.head.status.state = Status.PAUSED
-        rows.head.status.error.CopyFrom(Error(code="flow_paused", message=cause))
+        rows.head.status.error.CopyFrom(Error(code="flow_paused", message=message))
         rows.write()
 
     def _report(self, cause: str, error: BaseException | None) -> None:
