@@ -273,10 +273,10 @@ bool flow_turn::patched(std::string_view name) {
     return false;
   if (const auto* known = find_or_null(patches_, name))
     return *known;
+  const auto is_at_end = uncreated_.empty() && delivered_count_ >= recorded_ends_.size();
   // Code without the guard may have created the step after which the patch is named.
   const auto applies
-    = uncreated_.contains(name)
-      || (uncreated_.empty() && delivered_count_ >= recorded_ends_.size() && append_step(name, Begun::PATCH) != nullptr);
+    = is_at_end ? append_step(name, Begun::PATCH) != nullptr : uncreated_.contains(name);
   patches_.emplace(name, applies);
   return applies;
 }

@@ -328,41 +328,41 @@ caf::result<failed_changed> failed_messages_state::on(const change_failed& x) {
   };
   auto promise = self_->make_response_promise<failed_changed>();
   const auto so_far = std::make_shared<progress>();
-  const auto visit
-    = [this, x, so_far, since_ms = wall_ms(), until = clock().now() + change_time_max](
-        const std::vector<failed_row>& rows, const auto&,
-        const std::function<void(bool)>& go_on) {
-        const auto one_less = [this, so_far, until, go_on] {
-          if (--so_far->under_way > 0)
-            return;
-          so_far->result.more = so_far->result.count > 0 && clock().now() >= until;
-          go_on(!so_far->why && !so_far->result.more);
-        };
-        so_far->under_way = 1;
-        for (const auto& row : rows) {
-          if (!is_chosen(x, row, since_ms))
-            continue;
-          if (!x.retry && row.what.failure->is_parked && !row.what.tag.empty()) {
-            if (x.id != all_parked)
-              so_far->why = fail(
-                ec::wrong_state,
-                fmt::format(
-                  "the message {} continues a flow, which would never end without it; mend the "
-                  "flow's code, and use 'outbox retry'",
-                  x.id));
-            continue;
-          }
-          ++so_far->under_way;
-          change(row, x.retry, [so_far, one_less](const expected<data_reply>& reply) {
-            if (!reply)
-              so_far->why = reply.error();
-            else if (reply->reply == failed_message_changed)
-              ++so_far->result.count;
-            one_less();
-          });
-        }
+  const auto visit = [this, x, so_far, since_ms = wall_ms(),
+                      until = clock().now() + change_time_max](
+                       const std::vector<failed_row>& rows, const auto&,
+                       const std::function<void(bool)>& go_on) {
+    const auto one_less = [this, so_far, until, go_on] {
+      if (--so_far->under_way > 0)
+        return;
+      so_far->result.more = so_far->result.count > 0 && clock().now() >= until;
+      go_on(!so_far->why && !so_far->result.more);
+    };
+    so_far->under_way = 1;
+    for (const auto& row : rows) {
+      if (!is_chosen(x, row, since_ms))
+        continue;
+      if (!x.retry && row.what.failure->is_parked && !row.what.tag.empty()) {
+        if (x.id != all_parked)
+          so_far->why = fail(
+            ec::wrong_state,
+            fmt::format(
+              "the message {} continues a flow, which would never end without it; mend the "
+              "flow's code, and use 'outbox retry'",
+              x.id));
+        continue;
+      }
+      ++so_far->under_way;
+      change(row, x.retry, [so_far, one_less](const expected<data_reply>& reply) {
+        if (!reply)
+          so_far->why = reply.error();
+        else if (reply->reply == failed_message_changed)
+          ++so_far->result.count;
         one_less();
-      };
+      });
+    }
+    one_less();
+  };
   walk_all(
     x.id == all_parked ? "" : x.id, visit,
     [this, so_far, promise](const error& why) mutable {
