@@ -221,7 +221,7 @@ class FlowTest(unittest.TestCase):
         self.jobs.Poke(Text(key="a", text="now"))
         self.cluster.advance()
         self.assertEqual(self.jobs.Status(A).error.message,
-                         "the value of the step 'poke' is no lab.Text")
+                         "the flow Run is paused: the value of the step 'poke' is no lab.Text")
 
     def start_failing(self, call, **options):
         async def run(job, flow):
