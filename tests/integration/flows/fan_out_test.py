@@ -15,8 +15,7 @@ class FanOutTest(ChoresTest):
         seconds = []
         while not stopping.wait(0.1):
             begin = time.monotonic()
-            reply = self.attempt("Job/Count", name="other", seconds=1 if LONG else 60)
-            self.assertEqual(reply.get("done"), len(seconds) + 1, reply)
+            self.assertEqual(self.call("Job/Count", name="other")["done"], len(seconds) + 1)
             seconds.append(time.monotonic() - begin)
         return seconds
 
@@ -33,6 +32,8 @@ class FanOutTest(ChoresTest):
         self.assertEqual((len(self.keys["parts"]), len(set(self.keys["parts"]))), (PARTS, PARTS))
         print(f"{PARTS} parts took {time.monotonic() - begin:.1f} s; the slowest of {len(seconds)} "
               f"other calls took {max(seconds):.2f} s")
+        if LONG:
+            self.assertLess(max(seconds), 1)  # The default deadline of a call.
 
     def test_parts_with_replies(self):
         self.fan_out("Do")
