@@ -98,6 +98,10 @@ void audit::violated(const Plan& x, std::string_view what) {
 }
 
 std::string audit::judge(const final_state& x) const {
+  // This comes first, because it explains most other findings.
+  for (const auto& [name, order] : orders_)
+    if (order.plan.kind() != Plan::FLOW && x.logs.at(name).endings_size() > 1)
+      return about(order.plan, "has run more than one follow-up");
   for (const auto& [name, order] : orders_)
     if (const auto flaw = flaw_of(order, x); !flaw.empty())
       return about(order.plan, flaw);
@@ -108,9 +112,7 @@ std::string audit::flaw_of(const order_record& x, const final_state& state) cons
   const auto& plan = x.plan;
   const auto& log = state.logs.at(plan.order());
   const auto is_flow = plan.kind() == Plan::FLOW;
-  if (log.endings_size() > 1)
-    return is_flow ? "has ended twice" : "has run more than one follow-up";
-  if (log.start_count() > 1)
+  if (log.start_count() > 1 || log.endings_size() > 1)
     return "has run a local step twice";
   if (log.endings().empty())
     return plan.lacks_failure_method() && seen.may_have_lost_dead_letters()

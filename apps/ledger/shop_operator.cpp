@@ -71,7 +71,9 @@ void shop_operator::settle(const std::string& id) {
     const auto has_choice = is_charge(x.to()) && !x.failure_method().empty();
     auto change = outbox::ChangeFailedMessages{};
     change.set_id(id);
-    change.set_retry(!has_choice || random_.chance(0.5));
+    // Without follow-ups, it has been retried already, and nobody waits for it.
+    const auto is_awaited = !x.failure_method().empty() || !x.reply_method().empty();
+    change.set_retry(has_choice ? random_.chance(0.5) : is_awaited);
     if (x.state() == "parked")
       order.is_dropped = order.is_dropped || !change.retry();
     else if (has_choice)

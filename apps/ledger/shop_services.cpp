@@ -238,7 +238,10 @@ private:
   }
 
   void check_running(const Plan& x) {
-    if (running_.contains(x.order()))
+    // A dead letter that is retried is a new call, although its last attempt may still run.
+    const auto may_be_retried
+      = books_.of(x.order()).is_retried_late || x.lacks_failure_method();
+    if (running_.contains(x.order()) && !may_be_retried)
       books_.violated(x, "has two attempts at once on one provider");
     const auto hasty_count
       = std::ranges::count_if(running_, [](const auto& each) { return each.second; });
@@ -249,10 +252,10 @@ private:
   // Unlike `sleep`, this goes on after the deadline, as a blocking library does.
   result<Receipt>
   book_later(const Plan& x, const std::string& id, std::chrono::milliseconds delay) {
-    running_.emplace(x.order(), x.is_hasty());
+    const auto attempt = running_.emplace(x.order(), x.is_hasty());
     const auto to = std::make_shared<detail::delivery<Receipt>>();
-    after(delay, [this, x, id, to] {
-      running_.erase(x.order());
+    after(delay, [this, x, id, to, attempt] {
+      running_.erase(attempt);
       to->deliver(book(x, id));
     });
     return result<Receipt>{to};
@@ -268,7 +271,7 @@ private:
 
   shop_tools with_;
   audit& books_;
-  std::map<std::string, bool> running_; // Orders, and whether they are hasty.
+  std::multimap<std::string, bool> running_; // Orders, and whether they are hasty.
 };
 
 } // namespace
