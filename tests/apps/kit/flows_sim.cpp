@@ -298,8 +298,8 @@ TEST_CASE_FIXTURE(trip_fixture, "on_reply: exactly one follow-up runs") {
   CHECK(ask("large", 0, 3s) == "reply too_large");
   CHECK(ask("refuse", 0, 3s) == "failure full refusal");
   CHECK(
-    ask("throw", 0, 9min).empty()); // The method's option outlasts outbox.failing_max.
-  cluster.run_for(3min);
+    ask("throw", 0, 4min).empty()); // The method's option outlasts outbox.failing_max.
+  cluster.run_for(2min);
   CHECK(get(trips.Read(note("throw"))).text() == "failure internal unknown");
 }
 
@@ -315,7 +315,7 @@ TEST_CASE_FIXTURE(
   CHECK(found.text() == "ab");
   CHECK(found.number() == 1);
   CHECK(world.attempts.size() == 2);
-  cluster.run_for(61min);
+  cluster.run_for(121s);
   CHECK(code_of(trips.Result(note("a"))) == code::not_found);
 }
 
