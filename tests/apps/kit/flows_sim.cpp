@@ -299,7 +299,7 @@ TEST_CASE_FIXTURE(trip_fixture, "on_reply: exactly one follow-up runs") {
   CHECK(ask("refuse", 0, 3s) == "failure full refusal");
   CHECK(
     ask("throw", 0, 4min).empty()); // The method's option outlasts outbox.failing_max.
-  cluster.run_for(2min);
+  cluster.run_for(4min); // It is given up at the first attempt after that time.
   CHECK(get(trips.Read(note("throw"))).text() == "failure internal unknown");
 }
 
