@@ -22,6 +22,9 @@ error suspect_gate::enter(
       attempt_detail::no_room);
   if (alone_)
     end_time_alone(now);
+  has_culprit_ = false;
+  if (losses == 1)
+    once_lost_.insert(id);
   const auto is_brief = losses == 1 && slow_methods_.contains(method);
   alone_ = lone_suspect{
     id, method, now,
@@ -42,8 +45,15 @@ void suspect_gate::end_time_alone(time_point now) {
 error suspect_gate::lost(const call_id& id, const error& why) {
   const auto was_alone = alone_ && alone_->id == id;
   const auto is_blamed = was_alone && !alone_->is_doubtful;
+  has_culprit_
+    = has_culprit_
+      || (alone_ && !alone_->is_doubtful && alone_->until > alone_->since + short_time_alone);
+  // With a second loss, each of the culprit's neighbours would take a long time alone.
+  const auto is_spared = has_culprit_ && !was_alone && once_lost_.contains(id);
   abandoned(id);
   slow_methods_.clear();
+  if (is_spared)
+    return why;
   return with_detail(
     why, is_blamed ? attempt_detail::worker_lost_alone : attempt_detail::worker_lost);
 }
@@ -51,6 +61,7 @@ error suspect_gate::lost(const call_id& id, const error& why) {
 void suspect_gate::ended(const call_id& id, time_point now) {
   if (alone_ && alone_->id == id)
     end_time_alone(now);
+  once_lost_.erase(id);
   if (!late_.empty() && late_.erase(id) > 0 && late_.empty() && alone_)
     alone_->is_doubtful = false;
 }

@@ -39,7 +39,8 @@ public:
   }
 
   /// Report the end of each message: with the loss of the worker, or in any other way. `lost`
-  /// returns `why` with the detail that says whether the message was alone.
+  /// returns `why` with the detail that says whether the message was alone, or with none if the
+  /// loss does not count against it.
   [[nodiscard]] error lost(const call_id& id, const error& why);
   void ended(const call_id& id, time_point now);
   /// It was not sent, or nobody waits for it any more.
@@ -47,6 +48,7 @@ public:
     if (alone_ && alone_->id == id)
       alone_.reset();
     late_.erase(id);
+    once_lost_.erase(id);
   }
 
 private:
@@ -62,7 +64,10 @@ private:
   void end_time_alone(time_point now);
 
   std::optional<lone_suspect> alone_;
-  std::set<call_id> late_; // Suspects that still run after the long time alone.
+  std::set<call_id> late_;      // Suspects that still run after the long time alone.
+  std::set<call_id> once_lost_; // Suspects with one loss that still run.
+  bool has_culprit_
+    = false; // The last loss was blamed on a suspect with a long time alone.
   std::set<std::string, std::less<>> slow_methods_; // Since the last loss.
 };
 

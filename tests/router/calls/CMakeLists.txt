@@ -4,6 +4,7 @@ troupe_test(RING unit
     batch_bytes_test.cpp
     call_lines_test.cpp
     call_table_failover_test.cpp
+    call_table_message_test.cpp
     call_table_modes_test.cpp
     call_table_stream_test.cpp
     call_table_test.cpp

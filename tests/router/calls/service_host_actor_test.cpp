@@ -1,5 +1,6 @@
 /// One service host, with a registry that only listens, and a caller played by hand.
 #include "registry/registry_wire.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "tests/support/test_context.hpp"
 
@@ -77,18 +78,32 @@ struct host_fixture {
       = caf::actor_cast<registry::registry_actor>(system.spawn(make_registry, &entries));
     environment.node = node_id{uuid{0, 1}};
     environment.incarnation = incarnation{1};
-    host = system.spawn(
-      make_service_host, &environment,
-      service_definition{
-        {"", "test.Kept", ""},
-        {{"Keep", false, keep, cancel}, {"KeepAgain", true, keep, cancel}}},
-      1U, random_source{1});
+    auto service = service_definition{
+      {"", "test.Kept", ""},
+      {{"Keep", false, keep, cancel}, {"KeepAgain", true, keep, cancel}}};
+    service.delivery["Keep"].at_once = 2;
+    host = system.spawn(make_service_host, &environment, service, 1U, random_source{1});
     caller = system.spawn(make_caller, host, &results);
     system.settle();
   }
 
   void call(int number, const std::string& method = "Keep") {
     caf::anon_send(caller, method, std::to_string(number));
+    system.settle();
+  }
+
+  /// Sends an attempt of a message for `Keep`, with a minute of time.
+  void deliver(std::uint64_t number) {
+    auto x = invocation{};
+    x.id = {caller_id{uuid{number, 2}}, 1};
+    x.remaining = 1min;
+    x.method = "Keep";
+    x.from = "shop.Order";
+    x.keyed = true;
+    // The slot, the size of the key, the key "e", and the time.
+    set_own_mark(
+      x.attachments, sender_attachment, x.id, "000001000000650000000000000000");
+    caf::anon_send(caller, x);
     system.settle();
   }
 
@@ -206,6 +221,69 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(runs_again(1, ""));
   CHECK(runs_again(2, "shop.Item"));
   CHECK(results.size() == 3);
+}
+
+TEST_CASE_FIXTURE(
+  host_fixture, "service_host: only a success or a refusal ends a message") {
+  auto number = std::uint64_t{0};
+  const auto runs_again = [&](const expected<std::string>& answer) {
+    deliver(++number);
+    REQUIRE(kept.size() == 1);
+    kept.front().second(answer);
+    kept.clear();
+    system.settle();
+    deliver(number);
+    const auto result = !kept.empty();
+    kept.clear();
+    system.settle();
+    return result;
+  };
+  CHECK(runs_again(fail(ec::internal, "HTTP 503")));
+  CHECK(runs_again(fail(ec::not_found, "HTTP 404")));
+  CHECK_FALSE(runs_again(fail(ec::app_failed, "no", "declined")));
+  CHECK_FALSE(runs_again(std::string(message_reply_bytes_max, 'x')));
+  CHECK(results.back().content.size() == message_reply_bytes_max);
+  CHECK_FALSE(runs_again(std::string(message_reply_bytes_max + 1, 'x')));
+  CHECK(results.back().outcome == outcome::answered);
+  CHECK(
+    (results.back().content.empty() && results.back().metadata == reply_omitted_mark));
+}
+
+TEST_CASE_FIXTURE(host_fixture, "service_host: at_once limits messages, and no calls") {
+  CHECK(entries.at(0).delivery.at("Keep").at_once == 2);
+  for (const auto number : {1U, 2U, 1U, 3U})
+    deliver(number);
+  CHECK(kept.size() == 2);
+  REQUIRE(results.size() == 1); // The repeat has joined the first attempt.
+  CHECK(results[0].outcome == outcome::not_executed);
+  CHECK(
+    detail_of(fail(results[0].code, "", results[0].app_code)) == attempt_detail::no_room);
+  call(1);
+  CHECK(kept.size() == 3);
+  answer_first();
+  deliver(3);
+  CHECK(kept.size() == 3);
+}
+
+TEST_CASE_FIXTURE(
+  host_fixture,
+  "service_host: a withdrawn server finishes its messages, but not its calls") {
+  deliver(1);
+  call(7);
+  auto finished = system.self()->request(host, caf::infinite, withdraw_server{10s});
+  system.advance(50s);
+  REQUIRE(results.size() == 1);
+  CHECK((results[0].id.number == 7 && results[0].outcome == outcome::abandoned));
+  CHECK_FALSE(system.self()->has_next_message());
+  SUBCASE("it ends") {
+    answer_first();
+    CHECK(results.at(1).outcome == outcome::answered);
+  }
+  SUBCASE("its time is over") {
+    system.advance(12s);
+    CHECK(results.at(1).outcome == outcome::abandoned);
+  }
+  finished.receive([](caf::ok_atom) {}, [](const error& why) { FAIL(render(why)); });
 }
 
 TEST_CASE_FIXTURE(

@@ -8,6 +8,7 @@ troupe_test(RING unit
     condition_test.cpp
     lanes_test.cpp
     lua_script_test.cpp
+    message_terms_test.cpp
     overload_sim_test.cpp
     rule_file_test.cpp
     rule_names_test.cpp

@@ -94,6 +94,8 @@ public:
     timers.push_back(std::move(what));
   }
   [[nodiscard]] time_point now() const override { return present; }
+  [[nodiscard]] bool is_draining() const override { return drains; }
+  [[nodiscard]] std::string nodes_without_replies() const override { return old_nodes; }
 
   void read(router::data_read_request x, router::rows_answered done) override {
     ++reads_count;
@@ -126,6 +128,8 @@ public:
   storage::read_terms last_terms; ///< Of the last read.
   int writes_count = 0;
   int overloads_count = 0;
+  bool drains = false;
+  std::string old_nodes;
 
 private:
   shared_rows& rows_;

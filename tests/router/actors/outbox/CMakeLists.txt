@@ -1,5 +1,6 @@
 troupe_test(RING unit
   SOURCES
+    attempt_history_test.cpp
     failed_messages_test.cpp
     outbox_model_test.cpp
     outbox_queue_test.cpp

@@ -1,6 +1,7 @@
 #include "router/actors/entities/entity_rows.hpp"
 #include "router/actors/outbox/failed_messages.hpp"
 #include "router/actors/outbox/outbox_queue.hpp"
+#include "router/calls/message_calls.hpp"
 
 #include <chrono>
 #include <string>
@@ -28,6 +29,17 @@ struct outbox_fixture {
     return {
       place(key),
       encode(outgoing_message{.service = "shop.Mail", .method = "Send", .content = key})};
+  }
+  static outbox_queue::stored_message charge(const std::string& key) {
+    return {
+      place(key),
+      encode(
+        {.service = "shop.Bank",
+         .method = "Charge",
+         .content = key,
+         .on_failure = follow_up{"shop.Order", "Failed"},
+         .on_reply = follow_up{"shop.Order", "Paid"}}),
+      4};
   }
   static outbox_queue::stored_message event(const std::string& key) {
     return {
@@ -66,6 +78,9 @@ struct outbox_fixture {
   void acknowledge(const std::string& key) { out = queue.acknowledged(place(key), now); }
   void refuse(const std::string& key, ec why = ec::busy) {
     out = queue.failed(place(key), fail(why, "no"), now);
+  }
+  void refuse(const std::string& key, attempt_detail why) {
+    out = queue.failed(place(key), with_detail(fail(ec::busy, "no"), why), now);
   }
   void know(const subscriptions& all) { out = queue.subscriptions_read(all, now); }
   void wait(duration time) {
@@ -310,6 +325,18 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: later messages overtake one that waits for a flow") {
+  add(letter(1));
+  add(letter(2));
+  const auto running = with_detail(fail(ec::busy, ""), attempt_detail::flow_running);
+  out = queue.failed(letter_place(1), running, now);
+  CHECK(delivered() == "shop.Book.Enter(2) ");
+  wait(1s);
+  CHECK(delivered() == "shop.Book.Enter(1) ");
+  CHECK(queue.find(message_id(slot{7}, letter_place(1).key))->failures == 0);
+}
+
+TEST_CASE_FIXTURE(
   outbox_fixture, "outbox_queue: later messages wait until a refused one is set aside") {
   add(letter(1));
   add(letter(2));
@@ -450,4 +477,147 @@ TEST_CASE("outbox_queue: the deletions of a slot share a write of limited size")
   CHECK(
     removal_batches({a, b, c, large})
     == std::vector<std::vector<message_place>>{{a, c}, {b}, {large}});
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture,
+  "outbox_queue: a success is replaced by its reply, and not sent again") {
+  auto reply = std::optional<std::string>{"receipt"};
+  SUBCASE("a small reply") {}
+  SUBCASE("a reply that is too large") { reply.reset(); }
+  add(charge("a"));
+  out = queue.acknowledged(place("a"), now, reply);
+  REQUIRE(out.replied.size() == 1);
+  out = queue.removed(place("a"), false, now);
+  out = queue.drop(queue.list(1, now).at(0).id, now).value(); // It is too late for that.
+  CHECK((out.deliveries.empty() && out.removals.empty() && out.set_aside.empty()));
+  CHECK(out.replied.at(0).version == 4);
+  CHECK(out.replied.at(0).message.replied.value().content == reply);
+  out = queue.removed(place("a"), false, now);
+  wait(1s);
+  CHECK((out.deliveries.empty() && out.removals.empty() && out.replied.size() == 1));
+  out = queue.removed(place("a"), true, now);
+  CHECK(queue.size() == 0);
+}
+
+TEST_CASE("outbox_queue: a new master knows that an attempt may have succeeded") {
+  for (const auto is_new_master : {false, true}) {
+    auto x = outbox_fixture{};
+    if (is_new_master) {
+      x.out = x.queue.slots_moved({{slot{0}, slot{9}}}, {{slot{7}, slot{7}}}, x.now);
+      x.out = x.queue.page_read({outbox_fixture::charge("a")}, std::nullopt, x.now);
+    } else {
+      x.add(outbox_fixture::charge("a"));
+    }
+    REQUIRE(x.delivered() == "shop.Bank.Charge(a) ");
+    x.refuse("a", ec::invalid_argument);
+    const auto failure = x.out.set_aside.at(0).message.failure.value();
+    CHECK(failure.may_have_run == is_new_master);
+    CHECK(failure.is_refusal);
+  }
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture,
+  "outbox_queue: to drop a message with on_reply fails it, unless it succeeds") {
+  add(charge("a"));
+  out = queue.drop(queue.list(1, now).at(0).id, now).value();
+  CHECK(out.set_aside.empty());
+  SUBCASE("its attempt succeeds") {
+    acknowledge("a");
+    CHECK((out.replied.size() == 1 && out.set_aside.empty()));
+  }
+  SUBCASE("its attempt fails") {
+    refuse("a", ec::link_lost);
+    out = queue.removed(place("a"), false, now);
+    wait(1s);
+    const auto x = out.set_aside.at(0).message;
+    CHECK((x.failure.value().is_dropped && x.failure.value().may_have_run));
+    CHECK(setting_aside("a", 4, x, 1s).effects.back().key == "a!");
+  }
+  CHECK(out.removals.empty());
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: messages wait for room without failing") {
+  for (const auto* key : {"a", "b", "c", "d", "e", "f", "g"})
+    add(mail(key));
+  for (const auto* key : {"b", "c", "d", "e", "f", "g"})
+    refuse(key, attempt_detail::no_room);
+  CHECK(out.deliveries.empty());
+  for (const auto& x : queue.list(10, now))
+    CHECK(x.failures == 0);
+  acknowledge("a");
+  CHECK(delivered() == "shop.Mail.Send(b) shop.Mail.Send(c) ");
+  out = queue.drop(message_id(slot{7}, "d"), now).value();
+  CHECK(queue.wake_at() == now + waiting_room::poll_interval);
+  wait(waiting_room::poll_interval); // Another shard may have freed places.
+  CHECK(delivered() == "shop.Mail.Send(e) ");
+  SUBCASE("it is refused") {
+    refuse("e", attempt_detail::no_room);
+    wait(waiting_room::poll_interval);
+    CHECK(delivered() == "shop.Mail.Send(f) ");
+  }
+  SUBCASE("it runs") {
+    wait(waiting_room::poll_interval);
+    CHECK(delivered() == "shop.Mail.Send(f) shop.Mail.Send(g) ");
+    CHECK(queue.wake_at() == time_point::max());
+  }
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: a slow probe does not hold up the other messages") {
+  for (const auto* key : {"a", "b", "c"})
+    add(mail(key));
+  for (const auto* key : {"a", "b", "c"})
+    refuse(key, ec::unreachable);
+  wait(1s);
+  REQUIRE(out.deliveries.size() == 1);
+  wait(provider_wait_max);
+  CHECK(out.deliveries.empty());
+  wait(2s);
+  CHECK(out.deliveries.size() == 2);
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: timeouts back off, although other messages arrive") {
+  add(mail("a"));
+  for (const auto pause : {100ms, 200ms, 400ms}) {
+    refuse("a", ec::deadline_exceeded);
+    const auto other = std::to_string(pause.count());
+    add(mail(other));
+    acknowledge(other);
+    wait(pause - 1ms);
+    CHECK(out.deliveries.empty());
+    wait(1ms);
+    REQUIRE(delivered() == "shop.Mail.Send(a) ");
+  }
+  CHECK(queue.timing_out(now).contains("shop.Mail.Send"));
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture,
+  "outbox_queue: a message that ends workers is parked, once all nodes can") {
+  auto may_park = false;
+  queue.park_if([&] { return may_park; });
+  add(mail("a"));
+  for (auto losses = 1U; losses <= 3; ++losses) {
+    refuse("a", attempt_detail::worker_lost_alone);
+    wait(1s);
+    REQUIRE(out.deliveries.at(0).losses == losses);
+  }
+  may_park = true;
+  refuse("a", attempt_detail::worker_lost_alone);
+  CHECK(out.set_aside.at(0).message.failure.value().is_parked);
+}
+
+TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: a suspect travels alone") {
+  out = queue.added({letter(1), letter(2), letter(3), letter(4)}, now);
+  const auto lost = with_detail(fail(ec::link_lost, ""), attempt_detail::worker_lost);
+  out = queue.acknowledged(letter_place(1), now);
+  out = queue.failed(letter_place(2), lost, now);
+  out = queue.failed(letter_place(3), fail(ec::busy, ""), now);
+  out = queue.acknowledged(letter_place(4), now); // Widens the next burst.
+  REQUIRE(delivered() == "shop.Book.Enter(2) ");
+  CHECK(out.deliveries[0].losses == 1);
 }

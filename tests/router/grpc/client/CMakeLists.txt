@@ -1,4 +1,5 @@
-troupe_test(RING unit SOURCES call_gate_test.cpp DEPS troupe::router_grpc_client)
+troupe_test(RING unit SOURCES call_gate_test.cpp suspect_gate_test.cpp
+  DEPS troupe::router_grpc_client)
 
 troupe_test(RING simulation LONG 15 SOURCES connection_sim.cpp DEPS troupe::router_grpc_client)
 

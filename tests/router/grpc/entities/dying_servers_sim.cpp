@@ -15,6 +15,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -71,6 +72,7 @@ code_v1::Effects run_pad(const code_v1::Turn& turn) {
 struct pad_server {
   std::shared_ptr<fake_channel> channel;
   chain_runner runner{run_pad};
+  bool refuses = false; // It has died, and has lost what it had then.
 };
 
 struct pad_cluster {
@@ -116,19 +118,23 @@ struct pad_cluster {
 
   expected<std::string> serve(std::size_t index, const code_v1::Turn& x) {
     ++turn_counts.at(index);
+    const auto refuses = std::exchange(servers.at(index).refuses, dead.contains(index));
     if (dead.contains(index)) {
       ++lost_count;
-      return fail(ec::link_lost, "the connection is reset");
+      return fail(refuses ? ec::unreachable : ec::link_lost, "the connection is reset");
     }
     return run_pad(x).SerializeAsString();
   }
 
   void serve_stream(std::size_t index) {
-    auto& [channel, runner] = servers.at(index);
-    channel->receive();
+    auto& [channel, runner, refuses] = servers.at(index);
+    refuses = refuses && dead.contains(index);
+    if (!refuses)
+      channel->receive();
     turn_counts.at(index) += static_cast<int>(channel->chains.size());
     if (dead.contains(index)) {
       lost_count += static_cast<int>(channel->chains.size());
+      refuses = true;
       ++channel->connections;
       return channel->lose_stream();
     }

@@ -21,6 +21,7 @@ using namespace troupe::router::grpc;
 inline const auto notes_proto = std::string{R"(
   syntax = "proto3";
   package notes;
+  import "troupe/flow.proto";
   import "troupe/options.proto";
   message Note { string name = 1; bytes text = 2; }
   message Kept { string name = 1; string text = 2; }
@@ -64,9 +65,10 @@ describe_pad(const std::string& from = {}, const std::string& to = {}) {
     file.set_name(name);
     REQUIRE(protobuf::compiler::Parser{}.Parse(&words, &file));
   };
-  auto options
-    = std::ifstream{troupe::test::source_path("apps/kit/include/troupe/options.proto")};
-  add("troupe/options.proto", {std::istreambuf_iterator<char>{options}, {}});
+  for (const std::string name : {"troupe/options.proto", "troupe/flow.proto"}) {
+    auto file = std::ifstream{troupe::test::source_path("apps/kit/include/" + name)};
+    add(name, {std::istreambuf_iterator<char>{file}, {}});
+  }
   add(
     "notes.proto",
     std::string{notes_proto}.replace(notes_proto.find(from), from.size(), to));

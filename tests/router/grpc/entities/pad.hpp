@@ -45,7 +45,9 @@ struct pad_call {
 /// The entity "a" on one node. The test is its server; `turn` is the last unary call.
 struct pad {
   pad() : pad{"*"} {}
-  explicit pad(const std::string& reach, bool offers_stream = false) {
+  explicit pad(
+    const std::string& reach, bool offers_stream = false,
+    const std::string& more_methods = {}) {
     server->offers_stream = offers_stream;
     server->on_unary = [this](const code_v1::Turn& x, time_point deadline, auto done) {
       REQUIRE(!waiting);
@@ -56,7 +58,7 @@ struct pad {
     const auto node = entity_node{&context, {.timers_max = 2}};
     auto service = define_remote_entities(
       {{"", "notes.Pad", ""},
-       describe_pad(),
+       describe_pad("rpc Watch", more_methods + "rpc Watch"),
        worker_over(server, "here:1", node, [this] { return runtime.present; }),
        {reach}},
       node);
@@ -82,6 +84,7 @@ struct pad {
     answers.erase(last);
     std::ranges::find(methods, x.method, &method_definition::name)
       ->handle(x, responder{[this, number = last](const expected<std::string>& y) {
+                 errors[number] = y ? error{} : y.error();
                  answers[number]
                    = y ? text_of(*y)
                        : code_name_of(y.error()) + ": " + sentence_of(y.error());
@@ -131,6 +134,7 @@ struct pad {
   troupe::test::deterministic_system system;
   troupe::test::test_context context{system};
   std::map<std::uint64_t, std::string> answers;
+  std::map<std::uint64_t, error> errors;
   apps::test::shared_rows rows;
   apps::test::shard_runtime runtime{rows};
   std::shared_ptr<fake_channel> server = std::make_shared<fake_channel>();

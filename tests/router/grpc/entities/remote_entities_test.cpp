@@ -269,7 +269,15 @@ TEST_CASE("remote entities: wrong effects are named, and change nothing") {
          {later(copy + "attachments { key: 'caller' value: 'root' }"),
           "only nodes can set"},
          {later(copy + "on_failure { delay_ms: 1 }"),
-          "on_failure: it can have no delay_ms"}}) {
+          "on_failure: it can have no delay_ms"},
+         {later(copy + "on_reply { on_reply {} }"), "on_reply: it can have no delay_ms"},
+         {later(copy + "on_reply { service: 'notes.Mail' method: 'Send' }"),
+          "on_reply: notes.Mail.Send cannot get the reply of notes.Pad.Copy"},
+         {later(copy + "delay_ms: 1 on_reply {" + copy + "}"), "it can have no on_reply"},
+         {later("service: 'notes.Mail' method: 'Send' tag: 't'"),
+          "no call of this entity itself"},
+         {later(copy + R"(on_reply { method: 'Copy' request: '\n\001b' tag: 't' })"),
+          "no call of this entity itself"}}) {
     auto node = pad{};
     node.call();
     const auto answer = node.end(x[0]);

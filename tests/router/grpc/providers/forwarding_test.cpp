@@ -1,4 +1,6 @@
+#include "router/actors/outbox/message_marks.hpp"
 #include "router/calls/call_errors.hpp"
+#include "router/calls/message_calls.hpp"
 #include "router/grpc/providers/forwarding_wire.hpp"
 #include "tests/router/actors/entities/shard_runtime.hpp"
 #include "tests/router/grpc/entities/notes_proto.hpp"
@@ -84,6 +86,47 @@ struct collapsed_method {
   method_definition method;
 };
 
+/// A plain method that gets messages. Its server may reply with one byte at most.
+struct messaged_method {
+  messaged_method() {
+    const auto service = define_forwarded(
+      describe_pad(R"(option (troupe.options.entity) = "name";)"), {}, server, nullptr,
+      {&context, {}});
+    REQUIRE(service);
+    method = service->make_methods(runtime).front();
+  }
+
+  void deliver(std::uint64_t number, const std::string& losses = "0") {
+    auto x = invocation{};
+    x.id = {caller_id{uuid{number, 1}}, 1};
+    x.remaining = 1s;
+    x.content = "x";
+    x.keyed = true;
+    mark_sender(x.attachments, x.id, {{slot{1}, "e" + std::to_string(number)}});
+    set_own_mark(x.attachments, losses_attachment, x.id, losses);
+    method.handle(
+      x, responder{[this, number](const expected<std::string>& y, answer_notes how) {
+        answers[number] = {y ? error{} : y.error(), std::move(how)};
+      }});
+  }
+
+  /// Returns the last call, whose request has arrived, and whose response has begun.
+  call& responding() {
+    auto& x = *server->calls.back();
+    x.take_field(":status", "200", false);
+    x.take_field("content-type", "application/grpc", false);
+    return x;
+  }
+
+  troupe::test::deterministic_system system;
+  troupe::test::test_context context{system};
+  std::map<std::uint64_t, std::pair<error, answer_notes>> answers;
+  apps::test::shared_rows rows;
+  apps::test::shard_runtime runtime{rows};
+  std::shared_ptr<silent_server> server = std::make_shared<silent_server>();
+  method_definition method;
+};
+
 } // namespace
 
 TEST_CASE_FIXTURE(
@@ -107,6 +150,58 @@ TEST_CASE_FIXTURE(
     x();
   CHECK(answers == std::map<char, std::string>{{'c', "cancelled"}, {'d', "busy"}});
   CHECK(runtime.overloads_count == 1);
+}
+
+TEST_CASE_FIXTURE(messaged_method, "forwarding: a message has its id as its key") {
+  deliver(1);
+  CHECK(
+    server->calls.at(0)->fields == "idempotency-key: " + id_for_receiver("e1") + "\r\n");
+}
+
+TEST_CASE_FIXTURE(
+  messaged_method, "forwarding: too large a reply is a message's success") {
+  deliver(1);
+  auto bytes = std::string{};
+  append_grpc_message("too much", bytes);
+  auto& x = responding();
+  x.take_data(bytes);
+  x.tell();
+  CHECK_FALSE(answers.at(1).first);
+  CHECK(answers.at(1).second.metadata == reply_omitted_mark);
+}
+
+TEST_CASE_FIXTURE(
+  messaged_method, "forwarding: a trailer says that the method has not run") {
+  const auto answer = [this](const char* status, const char* code) {
+    deliver(1);
+    auto& x = responding();
+    x.take_field("grpc-status", status, true);
+    x.take_field("troupe-code", code, true);
+    x.answered();
+    x.tell();
+    return answers.at(1).second.failure;
+  };
+  CHECK(answer("14", "busy") == outcome::not_executed);
+  CHECK(detail_of(answers.at(1).first) == attempt_detail::no_room);
+  CHECK(answer("14", "stopping") == outcome::not_executed);
+  CHECK(answer("14", "link_lost") == outcome::abandoned);
+  CHECK(detail_of(answers.at(1).first) == attempt_detail::none); // The server lives.
+  CHECK(answer("9", "busy") == outcome::failed);
+}
+
+TEST_CASE_FIXTURE(
+  messaged_method, "forwarding: the neighbours of a suspect are not blamed") {
+  deliver(1, "1");
+  deliver(2, "1");
+  CHECK(detail_of(answers.at(2).first) == attempt_detail::no_room);
+  deliver(3);
+  for (const auto& x : server->calls) {
+    x->take_field(":status", "200", false);
+    x->broken("reset", false);
+    x->tell();
+  }
+  CHECK(detail_of(answers.at(1).first) == attempt_detail::worker_lost_alone);
+  CHECK(detail_of(answers.at(3).first) == attempt_detail::worker_lost);
 }
 
 } // namespace troupe::router::test
