@@ -69,7 +69,8 @@ class WorkerTest(unittest.TestCase):
 
     def call(self, method, text="", message="", timeout=SECONDS):
         request = self.turn(text, message) if method == RUN else Text(text=text)
-        headers = [("idempotency-key", message)] if message and method != RUN else []
+        headers = ([("idempotency-key", message), ("troupe-from", "test.Sender")]
+                   if message and method != RUN else [])
         stub = self.channel.unary_unary(method)
         return stub.future(request.SerializeToString(), timeout, headers)
 

@@ -95,10 +95,12 @@ class UnaryCalls:
         if (seconds_left := call.time_remaining()) <= 0 or not call.is_active():
             raise NotRun("deadline_exceeded", "the call has ended before it could begin")
         fields = {name: x for name, x in call.invocation_metadata() if isinstance(x, str)}
+        # A gRPC client's own key passes through the node, but it cannot set these two headers.
+        is_message = "troupe-from" in fields or "job-run" in fields
         origin = Turn(caller=fields.get("troupe-from", "") or fields.get("caller", ""),
                       attachments={x: fields[x] for x in fields if x not in NO_ATTACHMENTS},
                       traceparent=fields.get("traceparent", ""),
-                      message_id=fields.get("idempotency-key", ""))
+                      message_id=fields.get("idempotency-key", "") if is_message else "")
         return Context(self._transport, time.monotonic() + seconds_left, origin, time.time())
 
     def _run_turn(self, request: bytes, call: grpc.ServicerContext) -> bytes:
