@@ -383,11 +383,10 @@ void outbox_queue::replace(entry& x) {
 void outbox_queue::discard(entry& x, time_point now) {
   if (!x.what.on_reply)
     return finish(x);
+  // Even without an attempt here: the slot's next owner may read the row before this replaces it.
   if (!x.has_outcome() || (x.what.failure && x.what.failure->is_parked))
     x.what.failure = dropped_failure(
-      {.at_ms = wall_ms(now),
-       .attempts = x.failures,
-       .may_have_run = x.attempts.may_have_run()});
+      {.at_ms = wall_ms(now), .attempts = x.failures, .may_have_run = true});
   replace(x);
 }
 

@@ -528,7 +528,7 @@ TEST_CASE_FIXTURE(
     CHECK((out.replied.size() == 1 && out.set_aside.empty()));
   }
   SUBCASE("its attempt fails") {
-    refuse("a", ec::link_lost);
+    refuse("a", ec::busy); // It has not run here, but the slot may just be moving.
     out = queue.removed(place("a"), false, now);
     wait(1s);
     const auto x = out.set_aside.at(0).message;
