@@ -6,7 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 from integration.flows.apps import APPS
 from integration.flows.checkout_app import PRICE, CheckoutTest, with_lines
 from integration.flows.chores_app import QUICK_ALERTS, ChoresTest
+from integration.flows.chores_sample import ChoresSampleTest
 from integration.lib import http_reply, http_text, main, wait_until
+from integration.releases.data_samples import SAMPLES
 from integration.sdk.projects import Python, TypeScript
 
 UNRECORDED_STEP = {Python: 'await flow.sleep("think", 1)',
@@ -123,6 +125,55 @@ class PythonChores(ChoresTest):
 
 class TypeScriptChores(PythonChores):
     language = TypeScript
+
+
+class StoredChores(ChoresSampleTest):
+    """tests/data/write_flows_sample.py shows the state in which each task was stored."""
+
+    def test_the_flows_and_messages_of_f53df6e3_go_on(self):
+        ids = self.unpack(SAMPLES / "f53df6e3" / "flows")
+        self.fates["failing"] = "fail"
+        self.start_node_after(hours=1)
+        worker = self.worker(Python)
+        self.check_waiting_messages()
+        self.check_signals()
+        self.assertEqual(self.call("Job/Pay", name="ended")["state"], "SUCCEEDED")
+        self.assertEqual(self.call("Job/Paid", name="ended")["name"], "ended")
+        self.check_parked_steps()
+        wait_until(lambda: not self.ask("outbox"), "an empty outbox")
+        self.assertEqual({name: set(keys) for name, keys in self.keys.items()},
+                         {x: {ids[x]} for x in ("paying", "replied", "failing", "retried")})
+
+        # The wait for a signal times out after a day.
+        self.assertEqual(self.call("Job/Waiting", name="forgotten")["waits_for"], ["wake"])
+        worker.end()
+        self.bare.kill(1)
+        self.start_node_after(hours=25)
+        self.worker(Python)
+        self.await_reply({"state": "FAILED"}, "Job/Waiting", name="forgotten")
+        self.assertEqual(self.call("Job/Waiting", name="forgotten")["error"]["code"], "timed_out")
+
+    def check_waiting_messages(self):
+        self.assertEqual(self.call("Job/Paid", name="paying")["name"], "paying")
+        self.await_reply({"done": 1, "failed": 0}, "Job/Read", name="replied")
+        self.await_reply({"done": 0, "failed": 1}, "Job/Read", name="failing")
+
+    def check_signals(self):
+        self.assertEqual(self.call("Job/Waiting", name="woken")["waits_for"], ["wake"])
+        self.call("Job/Wake", name="woken")
+        self.call("Job/Wait", name="early")
+        for name in "woken", "early":
+            self.await_reply({"state": "SUCCEEDED"}, "Job/Waiting", name=name)
+
+    def check_parked_steps(self):
+        rows = {self.ask(f"outbox show {x['id']}")["from_key"]: x["id"]
+                for x in self.ask("outbox failed")}
+        self.assertEqual(set(rows), {"retried", "dropped", "failing"})
+        self.assertNotIn("retried", self.keys)
+        self.ask(f"outbox retry {rows['retried']}")
+        self.ask(f"outbox drop {rows['dropped']}")
+        self.assertEqual(self.call("Job/Paid", name="retried")["name"], "retried")
+        self.await_reply({"failed": 1, "code": "dropped"}, "Job/Read", name="dropped")
 
 
 if __name__ == "__main__":

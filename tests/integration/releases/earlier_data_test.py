@@ -20,7 +20,8 @@ class EarlierDataTest(SampleTest):
             ["0c2b9207/one-node.tar.xz", "14e2446e/receipts.tar.xz", "2ac48d97/one-node.tar.xz",
              "2d855e48/one-node.tar.xz", "357aeb56/lost-records.tar.xz", "4cff9560/messages.tar.xz",
              "5922cd1b/lost-records.tar.xz", "652a81e5/one-node.tar.xz", "7d9aa6a/one-node.tar.xz",
-             "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
+             "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz",
+             "f53df6e3/flows.tar.xz"])  # Its case needs a worker, and is in flows_test.py.
 
     def test_a_node_of_7d9aa6a_is_migrated_after_a_refused_start(self):
         nodes = self.unpack(SAMPLES / "7d9aa6a" / "one-node")
