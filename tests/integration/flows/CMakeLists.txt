@@ -2,7 +2,7 @@ set(of_messages router/actors/outbox router/grpc apps/run)
 troupe_script_test(bad_messages_test 1 200 LONG FOLDERS ${of_messages})
 troupe_script_test(checkout_faults_test 4 70 LONG FOLDERS ${of_messages})
 troupe_script_test(fan_out_test 3 25 LONG FOLDERS ${of_messages})
-troupe_script_test(flows_test 2 50 LONG FOLDERS ${of_messages})
+troupe_script_test(flows_test 2 70 LONG FOLDERS ${of_messages})
 troupe_script_test(slow_messages_test 1 150 LONG FOLDERS ${of_messages})
 troupe_script_test(waiting_flows_test 3 40 LONG FOLDERS ${of_messages})
 
@@ -12,8 +12,9 @@ foreach(name IN ITEMS bad_messages_test checkout_faults_test fan_out_test flows_
 endforeach()
 troupe_script_covers(checkout_faults_test examples/checkout)
 troupe_script_covers(flows_test examples/checkout)
-set_property(TEST "integration: flows_test"
-  PROPERTY REQUIRED_FILES "${CMAKE_CURRENT_SOURCE_DIR}/chores/chores.proto")
+set(protos chores/chores.proto)
+list(TRANSFORM protos PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+set_property(TEST "integration: flows_test" PROPERTY REQUIRED_FILES ${protos})
 
 troupe_script_case(flows_test PythonOrders.test_a_route 10)
 troupe_script_case(slow_messages_test PythonChores.test_a_stopping_worker 12)

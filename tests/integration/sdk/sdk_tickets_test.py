@@ -77,7 +77,7 @@ class TicketsTest(SdkTest):
         projects = Python(), TypeScript()
         self.first_up(3)
         self.allow_listing("tickets.Seat")
-        victims = [self.worker(x, "tickets", node=1) for x in projects]
+        victims = [self.worker(x, "tickets", "--silence-timeout", "0", node=1) for x in projects]
         for project in projects:
             self.worker(project, "tickets", node=2)
         self.worker(projects[0], "tickets", node=0)

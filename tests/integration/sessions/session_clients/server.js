@@ -30,7 +30,11 @@ async function main (port, nodes) {
       }
       request.session.user = 'nora'
       request.session.n = (request.session.n ?? 0) + 1
-      response.end(String(request.session.n))
+      // At the end of a response, express-session would hide a save that has failed.
+      request.session.save((failure) => {
+        response.statusCode = failure ? 503 : 200
+        response.end(failure ? failure.message : String(request.session.n))
+      })
     })
   })
   server.listen(port, '127.0.0.1', () => console.log('ready'))
