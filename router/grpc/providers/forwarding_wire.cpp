@@ -277,7 +277,8 @@ private:
   }
 
   /// Answers where a message differs from a call, and returns whether it has done so.
-  bool answer_message(const call_id& id, const running_call& x, time_point now) const {
+  [[nodiscard]] bool
+  answer_message(const call_id& id, const running_call& x, time_point now) const {
     const auto& result = *x.call->result();
     // A server that hangs is withdrawn before the attempt's time is over.
     const auto hangs = result.why == ec::deadline_exceeded && runtime_.is_draining();

@@ -234,7 +234,7 @@ private:
   }
 
   /// Returns the head after the turn.
-  suite::Head check_rows(const suite::Turn& turn) const {
+  [[nodiscard]] suite::Head check_rows(const suite::Turn& turn) const {
     auto head = turn.has_head() ? head_after(turn) : head_in(stored(saga_head));
     auto expected = changed_rows{};
     if (turn.turns_page()) {

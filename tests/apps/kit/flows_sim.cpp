@@ -187,7 +187,7 @@ private:
     co_await step;
   }
 
-  result<void> confirm(Note x) {
+  result<void> confirm(const Note& x) {
     co_await send_signal(*this, &client::Book, "confirmed", x);
   }
 
