@@ -49,6 +49,7 @@ public:
 
   expected<int> run() {
     const auto why = hold();
+    probe_.reset(); // A server that stops waits for its connections.
     const auto is_hurried = has_lease_ && !withdraw();
     const auto is_stopped = !child_.has_ended();
     child_.signal(SIGTERM);
