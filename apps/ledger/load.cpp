@@ -1,8 +1,9 @@
+#include "apps/ledger/load.hpp"
+
 #include "apps/kit/service_object.hpp"
 #include "apps/ledger/audit.hpp"
 #include "apps/ledger/entry_maker.hpp"
 #include "apps/ledger/services.hpp"
-#include "apps/ledger/test_app.hpp"
 #include "router/calls/call_errors.hpp"
 
 #include <algorithm>
@@ -32,18 +33,19 @@ constexpr auto pause_max = duration{200ms};
 constexpr auto open_calls_max = 24;
 constexpr auto keyed_attempts_max = 5;
 
-// Dead letters expire after 7 days, and a clock may be a day ahead.
-constexpr auto dead_letters_kept_for = duration{std::chrono::days{5}};
-
 constexpr auto book_service = "troupe.ledger.v1.Book";
 constexpr auto desk_service = "troupe.ledger.v1.Desk";
 
 bool is_certain(const error& why) { return detail::is_refusal(apps::to_failure(why)); }
 
+bool is_job_with_own_name(const Entry& x) {
+  return x.way() == Entry::JOB && x.name().ends_with(fmt::format(" {}", x.id()));
+}
+
 class ledger_load final : public lab::workload {
 public:
   ledger_load(lab::stage& on, witness& seen)
-      : on_{on}, seen_{seen}, random_{on.random().fork()}, maker_{on} {}
+      : on_{on}, seen_{seen}, random_{on.random().fork()}, maker_{on}, audit_{seen} {}
 
   void start() override {
     watch();
@@ -61,7 +63,7 @@ public:
   // Nodes may have restarted since the first look. And a retry is load, so it must wait until now.
   void check() override {
     needs_dead_letters_
-      = on_.uses(features::messages) && seen_.skipped_time() < dead_letters_kept_for;
+      = on_.uses(features::messages) && !seen_.may_have_lost_dead_letters();
     begin_wait([this] { is_checked_ = true; });
     look();
   }
@@ -218,10 +220,10 @@ private:
       });
   }
 
-  /// Notes the messages that must follow from `x`, whatever other entries do.
+  /// Notes the messages and jobs that must follow from `x`, whatever other entries do.
   void await_sends(const Entry& x) {
     for (const auto& each : x.sends())
-      if (each.way() == Entry::MESSAGE) {
+      if (each.way() == Entry::MESSAGE || is_job_with_own_name(each)) {
         awaited_.push_back(each.id());
         if (each.trouble() != Entry::REFUSES)
           await_sends(each);
@@ -270,9 +272,8 @@ private:
     looked_at_ = on_.now();
     has_read_failed_ = false;
     on_.note("check", "begins");
-    const auto state = std::make_shared<audit::final_state>(audit::final_state{
-      .has_reached_desk = [this](std::uint64_t id) { return seen_.has_run(id); },
-      .needs_dead_letters = needs_dead_letters_});
+    const auto state = std::make_shared<audit::final_state>(
+      audit::final_state{.needs_dead_letters = needs_dead_letters_});
     auto books = maker_.books();
     books.emplace_back(archive_name);
     for (const auto& book : books)
@@ -316,17 +317,8 @@ private:
 
 } // namespace
 
-apps::app with_test_app(apps::app program) {
-  const auto seen = std::make_shared<witness>();
-  program.test_app = {
-    .features
-    = {features::entities, features::messages, features::timers, features::jobs},
-    .services = services(seen),
-    .workload = [seen](lab::stage& on) -> std::unique_ptr<lab::workload> {
-      *seen = witness{&on};
-      return std::make_unique<ledger_load>(on, *seen);
-    }};
-  return program;
+std::unique_ptr<lab::workload> make_load(lab::stage& on, witness& seen) {
+  return std::make_unique<ledger_load>(on, seen);
 }
 
 } // namespace troupe::ledger

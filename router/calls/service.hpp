@@ -109,6 +109,8 @@ struct method_definition {
   std::function<expected<std::shared_ptr<message_source>>(const invocation&)> open{};
 
   bool uploads = false; ///< With `open`: the method takes a stream of requests.
+  /// Its calls may idle until their deadlines. So they are no load, and it limits them itself.
+  bool waits = false;
 };
 
 /// The host's API for methods. All callbacks run in the host actor, unless the actor ends first.
@@ -125,7 +127,7 @@ public:
   /// Sends a `call_progress` to the caller of a call that this service executes.
   virtual void report_progress(const call_id& /*x*/, const std::string& /*metadata*/) {}
   /// Notes that a call was refused for overload. Several such calls raise an alert.
-  virtual void report_overload(const error& /*why*/) {}
+  virtual void report_overload(const error& why) = 0;
   virtual void after(duration delay, std::function<void()> what) = 0;
   /// Queues `what` to run in the host. Any thread may call this while the methods exist.
   virtual void post(std::function<void()> what) { after({}, std::move(what)); }
@@ -139,6 +141,11 @@ public:
   /// wait, except those of the catalog (cluster settings). Only `make_methods` may call `hold`.
   virtual void hold() {}
   virtual void resume() {}
+
+  /// Whether callers are told to go elsewhere: the node leaves, or its server is withdrawn.
+  [[nodiscard]] virtual bool is_draining() const { return false; }
+  /// The names of the nodes that cannot read messages with a reply or a tag, or empty.
+  [[nodiscard]] virtual std::string nodes_without_replies() const { return {}; }
 
 protected:
   ~service_runtime() = default;
@@ -169,6 +176,9 @@ struct service_definition {
   std::optional<outside_server> server{};
   /// Clients cannot call these. `with_description` fills this and `routable` from the schema.
   std::vector<std::string> internal_methods{};
+  registry::delivery_options delivery{}; ///< `with_description` fills it.
+  error
+    mistake{}; ///< In the options, as `with_description` has found. Do not start it then.
 };
 
 /// Null when the service has no such method.

@@ -6,7 +6,8 @@
 ///
 /// One thread writes at a time. Any thread may read meanwhile, and `find` takes no lock: nothing
 /// is changed once it is published, or freed before the buffer. Changes are numbered, and a
-/// reader sees those up to a number of its choice.
+/// reader sees those up to a number of its choice. To free old versions, the store replaces the
+/// buffer with a copy that lacks them.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
@@ -117,6 +118,12 @@ public:
   /// Returns the buffer's memory use, including that for sorting. 0 if it has no changes.
   [[nodiscard]] std::size_t bytes() const;
 
+  /// Whether old versions of large values take most of the memory, so that a copy is worth its cost.
+  [[nodiscard]] bool is_mostly_outdated() const;
+
+  /// Returns a copy for readers of `published()` and later changes. @pre All changes are published.
+  [[nodiscard]] std::shared_ptr<change_buffer> without_old_versions() const;
+
   // -- for any thread
 
   [[nodiscard]] change_number published() const {
@@ -180,6 +187,9 @@ private:
   arena values_;
   std::vector<std::unique_ptr<table>> tables_; // Readers may still use the smaller ones.
   std::size_t entry_count_ = 0;
+  // Estimates, which take a value to be as large as the one that has replaced it.
+  std::size_t outdated_bytes_ = 0;
+  std::size_t large_outdated_bytes_ = 0;
   change_number last_change_ = 0;
   sorted_entries unpublished_;
   std::vector<expiring_entry> expiries_; // A heap with the earliest first.

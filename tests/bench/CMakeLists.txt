@@ -50,7 +50,7 @@ endif()
 
 # So that neither rots between two measurements.
 add_test(NAME "bench: membership is measured"
-  COMMAND membership_bench --nodes 10 --node-hours 0.1 --crashes 2)
+  COMMAND ${TROUPE_LAST} $<TARGET_FILE:membership_bench> --nodes 10 --node-hours 0.1 --crashes 2)
 set_tests_properties("bench: membership is measured" PROPERTIES
   TIMEOUT 60 PASS_REGULAR_EXPRESSION "starved.*crashes\":2,.*missed\":0")
 troupe_label_test("bench: membership is measured" RING simulation LONG 30
@@ -74,3 +74,6 @@ troupe_label_test("bench: only a whole run replaces the table" RING unit FOLDERS
 add_test(NAME "bench: loads of actors count exactly"
   COMMAND ${Python3_EXECUTABLE} -B "${CMAKE_CURRENT_SOURCE_DIR}/actor_loads_test.py")
 troupe_label_test("bench: loads of actors count exactly" RING unit FOLDERS actors/engine)
+# Only the worker in TypeScript compiles this file.
+cmake_path(APPEND CMAKE_CURRENT_SOURCE_DIR actors/flows.proto OUTPUT_VARIABLE flows_proto)
+set_property(TEST "bench: loads of actors count exactly" PROPERTY REQUIRED_FILES ${flows_proto})

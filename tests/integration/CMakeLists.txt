@@ -66,9 +66,8 @@ function(troupe_script_run TEST NAME WEIGHT SECONDS)
     WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
   set_tests_properties("${TEST}" PROPERTIES SKIP_RETURN_CODE 77)
   if(WEIGHT STREQUAL "ALONE")
-    # Before all others, so that it need not wait until they have ended.
-    math(EXPR cost "100000 + ${SECONDS}")
-    set_tests_properties("${TEST}" PROPERTIES RUN_SERIAL ON COST ${cost})
+    # At the end, when the checks that CI runs beside the tests are done, too.
+    set_tests_properties("${TEST}" PROPERTIES RUN_SERIAL ON COST 1)
   else()
     math(EXPR cost "${WEIGHT} * ${SECONDS}")
     set_tests_properties("${TEST}" PROPERTIES PROCESSORS ${WEIGHT} COST ${cost})
@@ -90,7 +89,7 @@ if(TARGET tomcat_sessions) # Without it, the script says what is missing.
   set(session_manager tomcat_sessions)
 endif()
 
-foreach(folder IN ITEMS programs access apps backups calls cluster entities faults front grpc jobs
-    lib manual monitor node recovery redis releases sdk sessions sql storage zookeeper)
+foreach(folder IN ITEMS programs access apps backups calls cluster entities faults flows front grpc
+    jobs lib manual monitor node recovery redis releases sdk sessions sql storage zookeeper)
   add_subdirectory(${folder})
 endforeach()

@@ -5,13 +5,14 @@
 
 #include "actors/base/noncopyable.hpp"
 #include "router/actors/entities/entity_host.hpp"
+#include "router/grpc/entities/chain_wire.hpp"
 #include "router/grpc/entities/schema_wire.hpp"
 #include "router/grpc/entities/worker_client.hpp"
 
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <string>
+#include <set>
 #include <vector>
 
 namespace troupe::router::grpc {
@@ -26,6 +27,7 @@ public:
     service_runtime& runtime;
     const actors::actor_context& context;
     std::shared_ptr<worker_client> worker;
+    sip_key secret; ///< For the seeds of flows.
   };
 
   explicit remote_turns(tools with);
@@ -35,15 +37,13 @@ public:
   /// @pre the call has an `origin` with `taken_at`.
   void run(entity_turn turn, const google::protobuf::Message& request);
 
+  /// Whether the worker has ended or hung during a turn of this message. Ask once, at its end.
+  [[nodiscard]] bool take_loss(const call_id& message) {
+    return !lost_.empty() && lost_.erase(message) > 0;
+  }
+
 private:
   class remote_turn;
-
-  /// What is known about one method.
-  struct method_record {
-    std::string full_name;
-    usual_time answer_time{};
-    std::size_t chain_turns_max = 4;
-  };
 
   /// Runs `what` in the service's actor. The answers of one message share one actor message.
   void post(std::function<void()> what);
@@ -52,6 +52,7 @@ private:
   tools with_;
   std::vector<method_record> methods_;
   std::vector<std::function<void()>> posted_;
+  std::set<call_id> lost_;
   std::size_t running_count_ = 0;
   bool ticks_ = false;
 };

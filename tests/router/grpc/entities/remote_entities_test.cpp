@@ -53,6 +53,21 @@ TEST_CASE_FIXTURE(pad, "remote entities: a repeat gets the stored reply without 
   CHECK(answers[1] == "x");
 }
 
+TEST_CASE_FIXTURE(
+  pad, "remote entities: a third attempt that joins the first stops the second") {
+  const auto refusal = effects("failure { code: 'full' message: 'no room' }");
+  call();
+  call({.attempt = 3, .method = "Write", .content = note("a")});
+  end(refusal);
+  run_timers();
+  runtime.settle();
+  if (waiting)
+    end(refusal);
+  CHECK(answers[1] == "full: no room");
+  call({.attempt = 2, .method = "Write", .content = note("a")});
+  CHECK(!waiting);
+}
+
 TEST_CASE_FIXTURE(pad, "remote entities: a failure drops the changes") {
   CHECK(
     run("state: NOTE failure { code: 'full' message: 'no room' }") == "full: no room");
@@ -254,7 +269,15 @@ TEST_CASE("remote entities: wrong effects are named, and change nothing") {
          {later(copy + "attachments { key: 'caller' value: 'root' }"),
           "only nodes can set"},
          {later(copy + "on_failure { delay_ms: 1 }"),
-          "on_failure: it can have no delay_ms"}}) {
+          "on_failure: it can have no delay_ms"},
+         {later(copy + "on_reply { on_reply {} }"), "on_reply: it can have no delay_ms"},
+         {later(copy + "on_reply { service: 'notes.Mail' method: 'Send' }"),
+          "on_reply: notes.Mail.Send cannot get the reply of notes.Pad.Copy"},
+         {later(copy + "delay_ms: 1 on_reply {" + copy + "}"), "it can have no on_reply"},
+         {later("service: 'notes.Mail' method: 'Send' tag: 't'"),
+          "no call of this entity itself"},
+         {later(copy + R"(on_reply { method: 'Copy' request: '\n\001b' tag: 't' })"),
+          "no call of this entity itself"}}) {
     auto node = pad{};
     node.call();
     const auto answer = node.end(x[0]);
