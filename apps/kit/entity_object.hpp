@@ -47,7 +47,7 @@ public:
   /// Removes and returns the call with this number from `add`. None if it was sent already.
   [[nodiscard]] std::optional<detail::outgoing_call> take(std::uint64_t call);
 
-  /// The oldest call that is neither sent nor taken, or null.
+  /// Returns the oldest call that has been neither sent nor passed to `take`, or null.
   [[nodiscard]] const detail::outgoing_call* first_unsent() const {
     return made_.empty() ? nullptr : &made_.begin()->second.what;
   }

@@ -274,7 +274,7 @@ bool flow_turn::patched(std::string_view name) {
   if (const auto* known = find_or_null(patches_, name))
     return *known;
   const auto is_at_end = uncreated_.empty() && delivered_count_ >= recorded_ends_.size();
-  // Code without the guard may have created the step after which the patch is named.
+  // A version that forgot `patched` may have run the new step, which has this name.
   const auto applies
     = is_at_end ? append_step(name, Begun::PATCH) != nullptr : uncreated_.contains(name);
   patches_.emplace(name, applies);

@@ -219,7 +219,7 @@ void take_export(turn& t, move_request&& request) {
   if (x.what == export_kind::clients)
     return reply_to(t, request.from, export_clients(t.s, x));
   if (x.what == export_kind::changes) {
-    // After the freeze, no later write can replace a change that is missed.
+    // Frozen slots take no writes, so no later write can hide a change that the move has missed.
     if (
       x.from.after < t.s.applied
       && (buggify<"moves: changes leave the memory before their export">()

@@ -121,7 +121,7 @@ void result_waits::serve(
   method.handle = [self = shared_from_this(),
                    handle = std::make_shared<const waiting_call::handler>(method.handle),
                    key_of = std::move(key_of)](const invocation& x, responder to) {
-    // Its runs know no order, so it must lead a burst. The message before may start the flow.
+    // This call cannot wait for the preceding message, which may start the flow, so it is retried.
     if (x.keyed && predecessor_in(x.attachments, x.id))
       return to(
         fail(ec::busy, "a message for a result waits for the messages before it"));

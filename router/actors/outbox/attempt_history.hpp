@@ -3,7 +3,7 @@
 ///
 /// Only the time of exceptions, and of timeouts if the method says so, leads to giving up. Time in
 /// which the receiver is down or busy does not count. It lives in the memory of a shard's master,
-/// so a failover begins it again. Does no I/O. Not thread-safe.
+/// so a failover resets the counts. Does no I/O. Not thread-safe.
 #pragma once
 
 #include "actors/base/time.hpp"

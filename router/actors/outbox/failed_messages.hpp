@@ -65,7 +65,7 @@ inline constexpr auto failed_message_changed = std::string_view{"changed"};
 [[nodiscard]] storage::conditional_write
 retrying(const std::string& key, std::uint64_t version, outgoing_message what);
 
-/// Returns the write that replaces a message that has succeeded by the call of its `on_reply`.
+/// Returns the write that deletes a successful message and queues its `on_reply` call.
 /// @pre `what.on_reply` and `what.replied` are set.
 [[nodiscard]] storage::conditional_write replying(
   const std::string& key, std::uint64_t version, outgoing_message what,

@@ -3,7 +3,7 @@
 /// A message is retried until its receiver acknowledges it, and then deleted. All attempts are the
 /// same call, so an entity (a persistent actor) executes it once. A message that is refused, keeps
 /// failing or has expired is *set aside*: kept as a dead letter (`failed_messages.hpp`), as its
-/// `attempt_history` decides. A message with an `on_reply` is replaced by that call.
+/// `attempt_history` decides when. On success, the message's `on_reply` call, if any, replaces it.
 ///
 /// The messages of a lane (an ordered queue; see `outbox_lanes`) are sent in *bursts*. Each message
 /// but the first names its predecessor, and the entity executes it only after that one. The next

@@ -276,7 +276,7 @@ private:
       x.gate->ended(*x.sent_at, x.call->deadline, now);
   }
 
-  /// Answers where a message differs from a call, and returns whether it has done so.
+  /// Answers a message after a lost worker, a full one, or a too large reply. Else returns false.
   [[nodiscard]] bool
   answer_message(const call_id& id, const running_call& x, time_point now) const {
     const auto& result = *x.call->result();

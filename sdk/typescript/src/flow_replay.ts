@@ -130,7 +130,7 @@ export class Replay implements Waiting {
       answer = this.#expectedCount === 0 && this.#deliveredCount === this.history.ended.length;
       if (answer)
         this.#begin({ name, kind: Begun_Kind.PATCH, method: "", dueMs: 0, isHeld: false });
-      // Code without the guard may have created the step after which the patch is named.
+      // A version that forgot `patched` may have run the new step, which has this name.
       answer ||= Boolean(this.#expected.get(name)?.length);
       this.#patches.set(name, answer);
     }

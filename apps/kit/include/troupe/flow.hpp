@@ -14,7 +14,7 @@
 /// depend only on its request and on `flow`:
 ///
 /// - Only a `local` step may use the entity's state, rows, `later`, `now`, `random` and `attached`.
-/// - A call of a client is the argument of `step`, and the function awaits only steps.
+/// - Pass each call of another service to `step`, and await nothing but steps.
 /// - While the flow waits, its variables do not exist. Their destructors have no effect.
 ///
 /// Code that breaks these rules, throws, or does not fit the stored steps, pauses the flow. So does

@@ -142,7 +142,7 @@ class Replay(Runner):
             is_at_end = self._delivered >= len(history.ended) and not history.first_unclaimed()
             if is_at_end and name not in history.patches:
                 self._begin(name, kind=Begun.PATCH)
-            # Code without the guard may have created the step after which the patch is named.
+            # A version that forgot `patched` may have run the new step, which has this name.
             self._patches[name] = (is_at_end or name in history.patches
                                    or history.has_unclaimed(name))
         return self._patches[name]
