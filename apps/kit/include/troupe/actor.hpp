@@ -40,6 +40,7 @@
 
 namespace troupe {
 
+/// The options of `app::spawn` and `actor_ref::spawn`.
 struct actor_options {
   /// The limit for queued and running messages. Further messages fail with `code::busy`.
   std::size_t mailbox_max = 10'000;
@@ -184,6 +185,7 @@ public:
   actor_ref(const actor_ref&) = delete;
   actor_ref& operator=(const actor_ref&) = delete;
 
+  /// The name of the actor that this reference addresses.
   [[nodiscard]] const std::string& name() const { return name_; }
 
   /// Starts the actor with these arguments for its constructor, unless it exists. It takes

@@ -30,6 +30,7 @@
 
 namespace troupe {
 
+/// The options of `app::serve`.
 struct serve_options {
   /// Objects of the service per node. Each runs in its own actor, so they can use several cores.
   std::uint32_t instances = 1;
@@ -51,8 +52,10 @@ struct serve_options {
 /// For `serve`: methods may block.
 inline constexpr auto own_thread = serve_options{.own_thread = true};
 
+/// Collects the services, actors and hooks of a program. Chain its functions, and end with `run`.
 class app {
 public:
+  /// `name` is the name of the program. Its settings are in `[app.NAME]` of `troupe.toml`.
   explicit app(std::string name) : name_{std::move(name)} {}
 
   /// Every node of this program provides the service that `Service` implements.
@@ -131,7 +134,7 @@ public:
     return *this;
   }
 
-  /// A service that `serve` has registered.
+  /// A service that `serve` has registered. Not for apps.
   struct served {
     const detail::method_table* methods;
     std::function<std::unique_ptr<service>()> make;
@@ -139,13 +142,16 @@ public:
     client_options as{std::string{options.group}, std::string{options.version}};
   };
 
+  /// The name that the constructor was given.
   [[nodiscard]] const std::string& name() const { return name_; }
+
+  /// The node reads what was registered through these functions. Not for apps.
   [[nodiscard]] const std::vector<served>& services() const { return served_; }
   [[nodiscard]] const auto& actors() const { return actors_; }
   [[nodiscard]] const auto& workloads() const { return workloads_; }
   [[nodiscard]] const auto& balancers() const { return balancers_; }
   [[nodiscard]] const auto& filters() const { return filters_; }
-  [[nodiscard]] const auto& modes() const { return modes_; } ///< From `cluster`.
+  [[nodiscard]] const auto& modes() const { return modes_; } // From `cluster`.
   [[nodiscard]] const auto& rules() const { return rules_; }
 
   /// Runs the command that the arguments name. Returns the exit code of the program.

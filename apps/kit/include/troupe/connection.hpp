@@ -25,6 +25,7 @@
 
 namespace troupe {
 
+/// A link to a cluster. Pass it to the constructor of a generated client.
 class connection final : public detail::caller {
 public:
   /// Connects when the first call is made.
@@ -41,13 +42,14 @@ public:
     return std::move(x).take();
   }
 
-  /// For generated clients: starts a call, and returns its number for `cancel`.
+  /// Starts a call of a generated client, and returns its number for `cancel`. Not for apps.
   std::uint64_t call(detail::outgoing_call what, reply done) override;
 
-  /// For generated clients: starts a call that returns a stream of serialized messages.
+  /// Starts a call that returns a stream of serialized messages. Not for apps.
   [[nodiscard]] stream<std::string> open(detail::outgoing_call what) override;
 
-  /// Cancels the call. The node that executes it is told, and may stop working on it.
+  /// Cancels the call whose number `result::call` returns. The node that executes it is told, and
+  /// may stop working on it.
   void cancel(std::uint64_t call) override;
 
 private:

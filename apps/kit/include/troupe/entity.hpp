@@ -59,11 +59,13 @@ namespace troupe {
 template <class State>
 class state final : detail::entity_state {
 public:
+  /// Declare it as a member: `troupe::state<shop::Stock> stock_{*this};`
   explicit state(service& owner) {
     detail::entity_of(owner).keep(*this);
     detail::declare_stored<State>(detail::stored_in::state, {});
   }
 
+  /// Reads the state. It is an empty message until the entity changes it.
   [[nodiscard]] const State& operator*() const {
     detail::refused_in_flow("reads the state");
     return value_;
@@ -102,6 +104,7 @@ public:
     detail::declare_stored<Row>(detail::stored_in::rows, name_);
   }
 
+  /// Returns the row with this key, or none if there is no such row.
   [[nodiscard]] result<std::optional<Row>> get(const std::string& key) const {
     using found = std::optional<Row>;
     auto to = std::make_shared<detail::delivery<found>>();
@@ -128,9 +131,12 @@ public:
       entity_, name_, {std::string{prefix}, std::string{cursor}, count_max});
   }
 
+  /// Writes the row. It is stored with the other changes of the method.
   void put(const std::string& key, const Row& row) {
     entity_.put(name_ + "/" + key, detail::as_message(row).SerializeAsString());
   }
+
+  /// Deletes the row, if it exists. The deletion is stored with the other changes of the method.
   void erase(const std::string& key) { entity_.put(name_ + "/" + key, std::nullopt); }
 
 private:

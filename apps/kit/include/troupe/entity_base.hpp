@@ -24,10 +24,12 @@ protected:
 
   /// Erases the entity at this time: `set_expiry(troupe::in(1h))`. Replaces an earlier expiry.
   void set_expiry(const job_time& when) { entity_access_.set_expiry(when); }
+
+  /// Cancels the expiry that `set_expiry` has set, if there is one.
   void cancel_expiry() { entity_access_.set_expiry(std::nullopt); }
 
-  /// The members `key` and `erase` hide the app's free functions of those names. These overloads
-  /// forward calls with arguments to the free functions.
+  /// Internal: the members `key` and `erase` hide the app's free functions of those names. These
+  /// overloads forward calls with arguments to the free functions.
   template <class First, class... Rest, class File = troupe_this_file>
   static decltype(auto) key(First&& x, Rest&&... rest) {
     if constexpr (hidden::has_key<File, First, Rest...>)

@@ -71,8 +71,11 @@ T narrowed(const std::string& name, std::int64_t x) {
 ///     log().info("an order was refused", "item", request.item(), "left", left);
 class service_log {
 public:
+  /// `service::log` creates it. Not for apps.
   explicit service_log(detail::node_access& node) : node_{node} {}
 
+  /// Each writes one line with its severity. `pairs` alternate between a name and a value, which
+  /// can have any type that `<<` prints.
   template <class... Pairs>
   void debug(std::string_view text, const Pairs&... pairs) const {
     write(detail::log_severity::debug, text, pairs...);
@@ -118,6 +121,7 @@ private:
 /// Each name is kept until the node ends, so do not make names from requests.
 class service_metrics {
 public:
+  /// `service::metrics` creates it. Not for apps.
   explicit service_metrics(detail::node_access& node) : node_{node} {}
 
   /// Adds `events` to the counter `name`.
@@ -148,6 +152,7 @@ private:
 ///     pause = "250 ms"
 class service_settings {
 public:
+  /// `service::settings` creates it. Not for apps.
   explicit service_settings(detail::node_access& node) : node_{node} {}
 
   /// Returns the setting `name`, or `otherwise` if it is missing. `T` is bool, a number,

@@ -35,13 +35,15 @@ struct provider_facts {
 using pick_provider = std::function<std::size_t(
   const std::vector<provider_facts>& from, std::uint64_t key)>;
 
+/// What a retry policy learns about the attempt that has failed.
 struct failed_attempt {
   std::string code;           ///< Why it has failed; see `troupe::code`.
   std::uint32_t attempts = 0; ///< Including this one.
   bool may_have_run = false;  ///< The provider may have executed the call.
-  bool idempotent = false;
+  bool idempotent = false;    ///< Executing the method twice is as good as once.
 };
 
+/// The decision of a retry policy.
 enum class next_step : std::uint8_t {
   fail,  ///< The caller gets the error.
   retry, ///< Another provider is tried, unless the call could then be executed twice.
@@ -54,14 +56,15 @@ using after_failure = std::function<next_step(const failed_attempt&)>;
 
 /// The caller or the provider of a call, as routing rules see it.
 struct call_end {
-  std::string service;
-  std::string node;
-  std::string host;
-  std::map<std::string, std::string, std::less<>> tags;
+  std::string service;                                  ///< The name of the service.
+  std::string node;                                     ///< The name of its node.
+  std::string host;                                     ///< The host of its node.
+  std::map<std::string, std::string, std::less<>> tags; ///< The tags of its node.
 };
 
+/// A call, as routing rules see it.
 struct routed_call {
-  std::string method;
+  std::string method; ///< The name of the called method.
   /// The fields of the request that are marked as routable.
   std::map<std::string, std::string, std::less<>> fields;
   call_end caller; ///< Its service is empty if the call comes from outside.
@@ -72,11 +75,12 @@ struct routed_call {
 using keep_provider = std::function<bool(
   const routed_call& call, const call_end& provider, const std::string& argument)>;
 
+/// A call, as filters see it.
 struct incoming_call {
-  std::string service;
-  std::string method;
-  std::string caller; ///< The service, person or program that calls; empty: unknown.
-  std::string node;   ///< The calling node.
+  std::string service; ///< The name of the called service.
+  std::string method;  ///< The name of the called method.
+  std::string caller;  ///< The service, person or program that calls; empty: unknown.
+  std::string node;    ///< The calling node.
   std::map<std::string, std::string, std::less<>> attachments; ///< Like gRPC metadata.
 };
 

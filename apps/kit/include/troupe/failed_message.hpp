@@ -25,23 +25,24 @@ namespace troupe {
 class service;
 
 /// An option of `later`: if the message fails, `call` is sent as another message, so an entity
-/// executes it exactly once. `call` may use any client, and must be written in place, as above.
+/// executes it exactly once. `call` may use any client, and must be written in place.
 template <class Reply>
 [[nodiscard]] detail::failure_option on_failure(result<Reply> call) {
   static_cast<void>(&detail::is_stored<Reply>);
   return {call.call()};
 }
 
+/// A message that has failed, as `failed_message_of` returns it.
 struct failed_message {
-  failure why;
+  failure why;         ///< Why the message has failed.
   std::string service; ///< The service that received the message.
-  std::string method;
+  std::string method;  ///< The method that received the message.
   std::string content; ///< The request, as Protobuf.
 
   /// An attempt may have had an effect: it threw, timed out or was lost.
   bool may_have_run = false;
-  bool is_refusal
-    = false; ///< The last attempt was refused, by the method or by a filter.
+  /// The last attempt was refused, by the method or by a filter.
+  bool is_refusal = false;
   bool is_dropped = false; ///< An operator has dropped the message.
 
   /// Parses `content`. Throws std::invalid_argument if it is not a `Request`.

@@ -39,11 +39,13 @@ inline constexpr auto internal = std::string_view{"internal"};
 
 } // namespace code
 
+/// Why a call has failed. Programs test `code`, and show `why` to people.
 struct failure {
   std::string code;    ///< One of `troupe::code`, or a code of the app.
   std::string why;     ///< A sentence for people.
   bool thrown = false; ///< The method itself threw an exception.
 
+  /// Two failures are equal if all their fields are.
   friend bool operator==(const failure&, const failure&) = default;
 };
 

@@ -26,14 +26,16 @@
 
 namespace troupe {
 
+/// Sends messages of type `T` to any number of streams. Declare it as a member of a service.
 template <class T>
 class feed {
 public:
-  /// @param behind_max How many messages may wait for one subscriber.
+  /// At most `behind_max` messages may wait for one subscriber.
   explicit feed(service& owner, std::size_t behind_max = 1'000)
       : host_{detail::host_of(owner)}, behind_max_{behind_max} {}
   feed(const feed&) = delete;
   feed& operator=(const feed&) = delete;
+  /// Ends all current streams, as `close` does.
   ~feed() { close(); }
 
   /// Returns a stream of what is sent from now on.
@@ -45,6 +47,7 @@ public:
     return stream<T>{std::make_unique<subscription>(host_, waiting)};
   }
 
+  /// Queues the message for each current subscriber, and does not wait.
   void send(T message) {
     forget_ended();
     const auto shared = std::make_shared<const T>(std::move(message));
@@ -67,6 +70,7 @@ public:
     }
   }
 
+  /// Returns the number of streams that have not ended.
   [[nodiscard]] std::size_t subscribers() {
     forget_ended();
     return all_.size();

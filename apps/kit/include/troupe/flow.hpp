@@ -46,6 +46,7 @@ namespace troupe {
 template <class T>
 class flow_step final : public result<T> {
 public:
+  /// The functions of `flow` create it. Not for apps.
   flow_step(std::shared_ptr<detail::delivery<T>> from, step_id id)
       : result<T>{std::move(from)}, id_{id} {}
 
@@ -61,6 +62,7 @@ private:
 /// have the same name in statements of their own.
 class flow {
 public:
+  /// troupe creates it for each run of the function. Not for apps.
   explicit flow(detail::flow_access& turn) : turn_{turn} {}
   flow(const flow&) = delete;
   flow& operator=(const flow&) = delete;
@@ -76,7 +78,8 @@ public:
        .options = options});
   }
 
-  /// Like a wait for a signal, these fail with `code::flow_cancelled` if the flow is cancelled.
+  /// These wait for `length`, or until `time`. Like a wait for a signal, they fail with
+  /// `code::flow_cancelled` if the flow is cancelled.
   [[nodiscard]] flow_step<void> sleep(
     std::string_view name, std::chrono::milliseconds length, wait_options options = {}) {
     return begin<void>(
@@ -109,8 +112,8 @@ public:
   }
 
   /// Runs `function` once, as a method of the entity would run, and stores its changes together
-  /// with the step. It returns nothing, a Protobuf message, or a `result` of these. It must not fail
-  /// or begin steps. Capture by reference: g++ 12 miscompiles other lambdas within a `co_await`.
+  /// with the step. It returns nothing, a Protobuf message, or a `result` of these. It must not
+  /// fail or begin steps. Capture by reference: g++ 12 miscompiles other lambdas in a `co_await`.
   template <std::invocable Function>
   [[nodiscard]] auto local(std::string_view name, Function function) {
     using value = typename detail::awaited<std::invoke_result_t<Function&>>::type;

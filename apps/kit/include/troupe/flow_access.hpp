@@ -37,6 +37,7 @@ inline constexpr auto flow_failed = std::string_view{"flow_failed"};
 
 } // namespace code
 
+/// The options of `flow::step`.
 struct step_options {
   /// If false, the call is sent although a cancellation is pending.
   bool cancellable = true;
@@ -45,11 +46,13 @@ struct step_options {
   bool accepts_unknown = false;
 };
 
+/// The options of `flow::sleep`, `flow::sleep_until` and `flow::signal`.
 struct wait_options {
   /// If false, a cancellation does not end the wait, and stays pending for a later step.
   bool cancellable = true;
 };
 
+/// Identifies a step within its flow. `flow_step::id` returns it, and `flow::first` takes it.
 enum class step_id : std::uint32_t {};
 
 namespace detail {

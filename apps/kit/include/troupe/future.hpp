@@ -68,8 +68,10 @@ private:
 template <class T>
 class promise {
 public:
+  /// `future::promise` creates it. Not for apps.
   explicit promise(std::shared_ptr<detail::handover<T>> to) : to_{std::move(to)} {}
 
+  /// Completes the future with a value, with success if `T` is void, or with a failure.
   void deliver(detail::value_of<T> value) const requires(!std::is_void_v<T>) {
     pass(std::move(value));
   }
@@ -89,7 +91,7 @@ private:
 template <class T>
 class future final : public result<T> {
 public:
-  /// @param within Shortens the wait. If no call is being answered, the default is 10 s.
+  /// `within` shortens the wait. If no call is being answered, the default is 10 s.
   explicit future(service& owner, std::optional<std::chrono::milliseconds> within = {})
       : future{owner, within, std::make_shared<detail::delivery<T>>()} {}
 

@@ -31,7 +31,7 @@ namespace detail {
 } // namespace detail
 
 /// An option of `later`: if the message succeeds, `call` is sent as another message, which carries
-/// the reply. `call` must go to an entity, and be written in place, as above.
+/// the reply. `call` must go to an entity, and be written in place.
 template <class Reply>
 [[nodiscard]] detail::reply_option on_reply(result<Reply> call) {
   static_cast<void>(&detail::is_stored<Reply>);

@@ -22,11 +22,13 @@
 
 namespace troupe {
 
+/// The number of items that a listing asks for by default.
 inline constexpr auto usual_page_size = std::size_t{100};
 
+/// One part of a listing.
 template <class T>
 struct page {
-  std::vector<T> items;
+  std::vector<T> items; ///< The rows or keys of this page.
 
   /// The cursor for the next page; empty after the last one. It consists of letters and digits,
   /// does not expire, and is valid on every node, for the same listing with the same prefix.
@@ -36,8 +38,8 @@ struct page {
 /// A row in a page.
 template <class Row>
 struct listed {
-  std::string key;
-  Row value;
+  std::string key; ///< The key of the row.
+  Row value;       ///< The stored message.
 };
 
 namespace detail {

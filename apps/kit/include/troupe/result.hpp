@@ -47,17 +47,21 @@ namespace troupe {
 template <class T>
 class outcome {
 public:
+  /// A reply and a failure both convert to an outcome.
   outcome(T value) : what_{std::in_place_index<0>, std::move(value)} {}
   outcome(failure why) : what_{std::in_place_index<1>, std::move(why)} {}
 
+  /// Returns true for a reply, and false for a failure.
   [[nodiscard]] explicit operator bool() const { return what_.index() == 0; }
 
+  /// Gives the reply.
   /// @pre it is a reply.
   [[nodiscard]] T& operator*() { return std::get<0>(what_); }
   [[nodiscard]] const T& operator*() const { return std::get<0>(what_); }
   [[nodiscard]] T* operator->() { return &**this; }
   [[nodiscard]] const T* operator->() const { return &**this; }
 
+  /// Gives the failure.
   /// @pre it is a failure.
   [[nodiscard]] const failure& why() const { return std::get<1>(what_); }
 
@@ -69,11 +73,14 @@ private:
 template <>
 class outcome<void> {
 public:
-  outcome() = default; ///< Success.
+  /// Without an argument, the outcome is a success.
+  outcome() = default;
   outcome(failure why) : why_{std::move(why)} {}
 
+  /// Returns true for success, and false for a failure.
   [[nodiscard]] explicit operator bool() const { return !why_; }
 
+  /// Gives the failure.
   /// @pre it is a failure.
   [[nodiscard]] const failure& why() const { return why_.value(); }
 
@@ -200,10 +207,11 @@ struct returns<void> {
 template <class T>
 class [[nodiscard]] result {
 public:
-  struct promise_type;
-  using value_type = T;
+  struct promise_type;  ///< Lets a coroutine return a result. Not for apps.
+  using value_type = T; ///< The type of the reply.
 
-  /// Success: `return {};`
+  /// A reply, a failure and an outcome convert to a result that is known at once. A
+  /// `result<void>` succeeds with `return {};`.
   result() requires std::is_void_v<T> : result{outcome<T>{}} {}
   result(detail::value_of<T> value) requires(!std::is_void_v<T>)
       : result{outcome<T>{std::move(value)}} {}
@@ -212,7 +220,7 @@ public:
     from_->deliver(std::move(x));
   }
 
-  /// A result that `from` will deliver.
+  /// A result that `from` will deliver. Not for apps.
   explicit result(std::shared_ptr<detail::delivery<T>> from) : from_{std::move(from)} {}
 
   result(result&&) noexcept = default;
@@ -248,7 +256,8 @@ public:
       "a result is awaited twice; keep what the first co_await gives in a variable");
   }
 
-  /// Moves the outcome out. @pre `now()` is not null.
+  /// Moves the outcome out.
+  /// @pre `now()` is not null.
   [[nodiscard]] outcome<T> take() && {
     auto got = std::optional<outcome<T>>{};
     std::move(*this).then([&](outcome<T> x) { got.emplace(std::move(x)); });
@@ -256,13 +265,14 @@ public:
   }
 
 protected:
-  /// False once it was awaited or moved.
+  /// False once it was awaited or moved. Not for apps.
   [[nodiscard]] bool is_kept() const { return from_ != nullptr; }
 
 private:
   std::shared_ptr<detail::delivery<T>> from_;
 };
 
+/// Internal: the state of a coroutine that returns a result.
 template <class T>
 struct result<T>::promise_type : detail::returns<T> {
   const promise_type* itself = this; // See `check_layout`.
@@ -371,6 +381,7 @@ template <class T>
 [[nodiscard]] detail::reply_awaiter<T> operator co_await(result<T>& x) {
   return detail::reply_awaiter<T>{x.once()};
 }
+/// Internal: explains why a const result cannot be awaited.
 template <class T>
 [[nodiscard]] detail::reply_awaiter<T> operator co_await(const result<T>& /*x*/) {
   static_assert(

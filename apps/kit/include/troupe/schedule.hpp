@@ -32,13 +32,13 @@
 
 namespace troupe {
 
-/// At the times of a cron expression, in UTC or in a time zone such as "Europe/Berlin".
+/// Repeats a job at the times of a cron expression, in UTC or in a zone such as "Europe/Berlin".
 [[nodiscard]] inline detail::job_time
 cron(std::string expression, std::string zone = {}) {
   return {std::move(expression), std::move(zone), true};
 }
 
-/// Whenever `length` has passed, which is at least a second.
+/// Repeats a job whenever `length` has passed, which is at least a second.
 [[nodiscard]] inline detail::job_time every(std::chrono::milliseconds length) {
   return {"every " + std::to_string(length.count()) + " ms", {}, true};
 }
@@ -62,6 +62,7 @@ public:
 /// A result that you need not wait for.
 class scheduled final : public result<bool> {
 public:
+  /// `schedule` and `unschedule` create it. Not for apps.
   using result<bool>::result;
 };
 

@@ -226,6 +226,7 @@ protected:
 
 } // namespace detail
 
+/// The base class of all services. Call its protected members from the methods of your class.
 class service : public timed {
 public:
   service(const service&) = delete;
@@ -233,7 +234,7 @@ public:
   virtual ~service() = default;
 
 protected:
-  /// @pre troupe creates the object.
+  /// Pass your class to `app::serve`, and never create an object of it yourself.
   service() : timed{detail::host::current()}, host_{detail::host::current()} {}
 
   /// The name of the node.
@@ -274,7 +275,7 @@ protected:
   }
 
   /// Stores `event` with the changes of this call, and delivers it to all services that
-  /// subscribe to its type.
+  /// subscribe to its type. Only for entities: in other services it throws std::logic_error.
   void publish(const detail::Message& event) {
     detail::entity_of(*this).publish(event.GetTypeName(), event.SerializeAsString());
   }
@@ -295,6 +296,7 @@ inline const served_name* served_name_of(const service& x) { return x.served_nam
 
 } // namespace detail
 
+/// The optional last argument of each method of a client: `greeter_.Greet(x, {.deadline = 2s})`.
 struct call_options {
   /// Time limit of the call. Without it, the setting `call.deadline` is the limit, or the
   /// rest of the time of the call that is being answered if that is shorter.
@@ -330,7 +332,7 @@ public:
       : from_{from}, owner_{owner} {}
 
 protected:
-  /// The name of the service that a call goes to.
+  /// The name of the service that a call goes to. Not for apps.
   [[nodiscard]] std::string
   name_of(const detail::method_table& of, const call_options& options) const {
     if (options.to)
@@ -340,6 +342,7 @@ protected:
     return detail::full_name(of.service, to_);
   }
 
+  /// Implements the generated methods that return one reply. Not for apps.
   template <class Reply>
   [[nodiscard]] result<Reply> call(
     const detail::method_table& of, std::size_t method, const detail::Message& request,
@@ -362,6 +365,7 @@ protected:
     return result<Reply>{to};
   }
 
+  /// Implements the generated methods that return a stream. Not for apps.
   template <class Reply>
   [[nodiscard]] stream<Reply> open(
     const detail::method_table& of, std::size_t method, const detail::Message& request,
@@ -371,7 +375,7 @@ protected:
        options.deadline, options.attachments.original()}));
   }
 
-  /// Lists a page of entity keys. Implements `keys` of the generated clients.
+  /// Lists a page of entity keys. Implements `keys` of the generated clients. Not for apps.
   [[nodiscard]] result<page<std::string>> list_keys(
     const detail::method_table& of, std::string_view cursor, std::size_t count_max,
     const call_options& options);

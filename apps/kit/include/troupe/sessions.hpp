@@ -21,11 +21,13 @@
 
 namespace troupe {
 
+/// The values that a session stores, by name.
 using session_attributes = std::map<std::string, std::string, std::less<>>;
 
+/// Gives a service access to the cluster's web sessions. Declare it as a member.
 class sessions {
 public:
-  /// @param idle New sessions expire after this time without a `find`, or up to a tenth later.
+  /// New sessions expire after the time `idle` without a `find`, or up to a tenth later.
   /// Throws std::invalid_argument unless it is from a second to ten years.
   explicit sessions(service& owner, std::chrono::seconds idle = std::chrono::minutes{30});
 

@@ -187,11 +187,12 @@ template <class X>
 template <class T>
 class [[nodiscard]] stream {
 public:
-  struct promise_type;
-  using value_type = T;
+  struct promise_type;  ///< Lets a coroutine return a stream. Not for apps.
+  using value_type = T; ///< The type of the messages.
 
   /// A stream that fails at once.
   stream(failure why) : why_{std::move(why)} {}
+  /// A stream of the messages that `from` produces. Not for apps.
   explicit stream(std::unique_ptr<detail::stream_source<T>> from)
       : from_{std::move(from)} {}
 
@@ -221,6 +222,7 @@ private:
   std::optional<failure> why_;
 };
 
+/// Internal: the state of a coroutine that returns a stream.
 template <class T>
 struct stream<T>::promise_type {
   std::shared_ptr<detail::yielded<T>> to = std::make_shared<detail::yielded<T>>();

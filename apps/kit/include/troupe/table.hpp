@@ -34,19 +34,21 @@ namespace troupe {
 /// A row that was read.
 template <class Row>
 struct stored {
-  Row value;
+  Row value;                 ///< The stored message.
   std::uint64_t version = 0; ///< Differs after each write.
 };
 
-/// A condition of a write.
+/// A condition of a write. Use `if_absent` or `if_version` to get one.
 class write_condition {
 public:
   constexpr write_condition() = default; ///< Always holds.
+  /// Holds if the row has this version. Without a version, it holds if the row does not exist.
   constexpr explicit write_condition(std::optional<std::uint64_t> version)
       : holds_always_{false}, version_{version} {}
 
+  /// Returns true if the write has no condition.
   [[nodiscard]] constexpr bool holds_always() const { return holds_always_; }
-  /// None: the row must not exist.
+  /// The version that the row must have, or none if the row must not exist.
   [[nodiscard]] constexpr std::optional<std::uint64_t> version() const {
     return version_;
   }
@@ -92,15 +94,17 @@ concept change_without_result
 
 } // namespace detail
 
+/// A table whose rows are Protobuf messages of type `Row`. Declare it as a member of a service.
 template <class Row>
 class table {
 public:
-  /// @param name Letters, digits, '_', '-' and '.'.
+  /// `name` identifies the table in the cluster. It consists of letters, digits, '_', '-' and '.'.
   table(service& owner, std::string name)
       : rows_{detail::host_of(owner).rows()}, name_{std::move(name)} {
     detail::declare_stored<Row>(detail::stored_in::table, name_);
   }
 
+  /// Returns the row with this key and its version, or none if there is no such row.
   [[nodiscard]] result<std::optional<stored<Row>>>
   get(const std::string& key, recency how_recent = latest) const {
     using found = std::optional<stored<Row>>;
@@ -152,6 +156,7 @@ public:
     }
   }
 
+  /// The same for a `change` that returns nothing.
   template <detail::change_without_result<Row> Change>
   result<void> update(std::string key, Change change) {
     const auto with_result = [&change](Row& x) {

@@ -26,13 +26,14 @@
 #include <troupe/app.hpp>
 #include <troupe/service.hpp>
 
-/// The `main` of the app, under another name.
+/// The `main` of the app, under another name. Not for apps.
 int troupe_app_main(int argc, char** argv);
 
 namespace troupe {
 
-/// Nodes are numbered from 1. The functions throw std::runtime_error if a node does not become
-/// ready, or ends by itself. They throw std::out_of_range if there is no such node.
+/// A simulated cluster that runs the app. Nodes are numbered from 1. The functions throw
+/// std::runtime_error if a node does not become ready, or ends by itself. They throw
+/// std::out_of_range if there is no such node.
 class test_cluster {
 public:
   /// Starts the nodes, and waits until they are ready. Another seed changes the order of
@@ -61,13 +62,14 @@ public:
     return std::move(x).take();
   }
 
+  /// Lets `length` of virtual time pass.
   void run_for(std::chrono::milliseconds length);
 
   void kill(int number);  ///< Ends the process of the node.
-  void start(int number); ///< Starts it again, and waits until it is ready.
+  void start(int number); ///< Starts the node again, and waits until it is ready.
   void leave(int number); ///< Lets the node leave the cluster, and waits for its end.
   void disconnect(int number); ///< Cuts the node off from all others, until `reconnect`.
-  void reconnect();
+  void reconnect();            ///< Restores all links that `disconnect` has cut.
 
 private:
   using main_function = std::function<int(int argc, char** argv)>;

@@ -120,7 +120,7 @@ public:
     return {to, length};
   }
 
-  // These call the functions that the members above hide, such as `sleep` of the C library.
+  /// Internal: these call the functions that the members above hide, such as `sleep` of libc.
   template <class First, class... Rest, class File = troupe_this_file>
     requires detail::hidden::has_now<File, First, Rest...>
   static decltype(auto) now(First&& x, Rest&&... rest) {
@@ -141,6 +141,7 @@ public:
   }
 
 protected:
+  /// The base classes of services and workloads call it. Not for apps.
   explicit timed(detail::timing& from) : timing_{from} {}
   ~timed() = default;
 

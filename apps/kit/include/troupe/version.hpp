@@ -19,8 +19,8 @@ namespace troupe {
 /// Which providers a client calls. Each text has at most 64 letters, digits, '.', '_' and '-'.
 /// An empty text is a group or version like any other.
 struct client_options {
-  detail::braced<std::string> group{};
-  detail::braced<std::string> version{};
+  detail::braced<std::string> group{};   ///< The group that the providers must have.
+  detail::braced<std::string> version{}; ///< The version that the providers must have.
 };
 
 namespace detail {

@@ -36,6 +36,7 @@
 
 namespace troupe {
 
+/// The options of `app::workload`.
 struct workload_options {
   int clients = 4; ///< How many steps are in progress at a time, from 1 to 1,000.
 
@@ -82,6 +83,7 @@ struct workload_entry {
 
 } // namespace detail
 
+/// The base class of workloads. Override `step` and `check`, and `setup` if you need it.
 class workload : public timed {
 public:
   workload(const workload&) = delete;
@@ -105,7 +107,7 @@ public:
   operator detail::caller&() { return host_; }
 
 protected:
-  /// @pre troupe creates the object.
+  /// Pass your class to `app::workload`, and never create an object of it yourself.
   workload() : workload{detail::workload_host::current()} {}
 
   /// If `holds` is false, the run fails, and prints the parts one after the other. Returns
