@@ -35,7 +35,7 @@ for_drill=(
 for_tests=(
   "${for_drill[@]}" "${for_site[@]}" "${for_sdk[@]}"
   clang-format-14 clang-tidy-14 curl redis-tools strace spin openssl python3-croniter
-  libclang-rt-19-dev libfaketime flake8 mypy shellcheck
+  libclang-rt-19-dev libfaketime flake8 mypy shellcheck doxygen
   tomcat10-examples nginx php-redis php-cli sysbench libmariadb-java
   python3-django python3-mysqldb python3-django-redis prometheus-redis-exporter
   python3-botocore zsh man-db groff-base umoci logrotate prometheus prometheus-alertmanager
