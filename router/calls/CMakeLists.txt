@@ -23,10 +23,12 @@ troupe_library(NAME router_calls
     keyed_calls.cpp
     message_calls.cpp
     outside_attachments.cpp
+    provider_registration.cpp
     request_fields_wire.cpp
     router.proto
     service.cpp
     service_client.cpp
+    host_limits.cpp
     service_host_actor.cpp
     service_http.cpp
     service_http_io.cpp

@@ -151,11 +151,8 @@ void service_host_state::start(
       caf::actor_cast<data_client_parts>(self_));
   if (service_.make_methods)
     take([this] { service_.methods = service_.make_methods(*this); });
-  consumers_.resize(service_.methods.size());
-  messages_ = running_messages{service_.methods.size()};
-  for (const auto& method : service_.methods)
-    messages_.limit_is(index_of(method), find_or(service_.delivery, method.name).at_once);
   entrance.serve(service_.methods, environment->config.running_max);
+  limits_.emplace(service_, entrance.load(), *keyed_, environment->config.streams_max);
   if (service_.is_provider)
     calls_->watch(name_); // For the rules that say who may call.
   instance_ = instance;
@@ -209,7 +206,7 @@ void service_host_state::post(std::function<void()> what) {
 }
 
 void service_host_state::resume() {
-  if (std::exchange(held_, false) && service_.is_provider)
+  if (registration_.resume() && service_.is_provider)
     offer();
 }
 
@@ -224,7 +221,7 @@ rows_answered service_host_state::in_turn(rows_answered done) {
 }
 
 void service_host_state::read(data_read_request x, rows_answered done) {
-  if (held_ && x.shard != storage::catalog_shard)
+  if (registration_.is_held() && x.shard != storage::catalog_shard)
     return try_later(*this, &service_runtime::read, std::move(x), std::move(done));
   if (data_ && !needs_client_of_node(x))
     return data_->read(std::move(x), std::move(done));
@@ -232,7 +229,7 @@ void service_host_state::read(data_read_request x, rows_answered done) {
 }
 
 void service_host_state::write(data_write_request x, rows_answered done) {
-  if (held_ && x.shard != storage::catalog_shard)
+  if (registration_.is_held() && x.shard != storage::catalog_shard)
     return try_later(*this, &service_runtime::write, std::move(x), std::move(done));
   if (data_)
     return data_->write(std::move(x), std::move(done));
@@ -262,61 +259,34 @@ void service_host_state::await_rules() {
   offer();
   if (!access_->knows_rules())
     after(late_after, [this] {
-      rules_are_late_ = true;
+      registration_.stop_awaiting_rules();
       offer();
     });
 }
 
 void service_host_state::offer() {
   const auto knows = access_->knows_rules();
-  const auto is_leaving = entry_.draining || finishing_;
-  if (held_ || is_leaving || offered_with_rules_ == knows || !(knows || rules_are_late_))
+  if (finishing_ || !registration_.is_due(knows))
     return;
-  offered_with_rules_ = knows;
-  register_provider();
-}
-
-void service_host_state::register_provider() {
-  const auto& here = service_.server ? service_.server->side : environment_->calls->here;
-  entry_ = {
-    .service = service_.name,
+  const auto origin = provider_origin{
     .node = environment_->node,
     .incarnation = environment_->incarnation,
     .actor = host_name(service_.name, instance_),
-    .methods = {},
-    .weight = service_.weight,
     .started = registry::wall_time{std::chrono::duration_cast<std::chrono::milliseconds>(
       context().clock->wall_time().time_since_epoch())},
     .warm_up = environment_->config.warm_up,
-    .entity_field = service_.entity_field,
-    .trims_replies = service_.entity_field != 0,
-    .routable = service_.routable,
-    .node_name = here.node,
-    .host = here.host,
-    .tags = here.tags,
-    .server_name = service_.server ? service_.server->name : "",
-    .server_address = service_.server ? service_.server->address : "",
-    .description_hash = service_.description_hash,
-    .takes_metadata = service_.server && service_.entity_field == 0,
-    .delivery = service_.delivery};
+    .side = environment_->calls->here};
+  auto entry = provider_entry_of(service_, origin);
   if (!service_.server)
-    add_java_name(service_.name.interface_name, entry_.tags);
-  for (const auto& method : service_.methods) {
-    entry_.methods.push_back(method.name);
-    if (method.idempotent)
-      entry_.idempotent_methods.push_back(method.name);
-    if (method.open)
-      entry_.stream_methods.push_back(method.name);
-    if (method.uploads)
-      entry_.upload_methods.push_back(method.name);
-  }
-  auto shown = entry_;
-  shown.draining
-    = !access_->knows_rules(); // Callers prefer the providers that execute calls.
+    add_java_name(service_.name.interface_name, entry.tags);
+  register_provider(registration_.offer(std::move(entry), knows));
+}
+
+void service_host_state::register_provider(const registry::provider_entry& x) {
   self_
     ->request(
       environment_->registry, registry_deadline,
-      registry::put_entry{registry::key_of(entry_), registry::encode(shown)})
+      registry::put_entry{registry::key_of(x), registry::encode(x)})
     .then(
       [](caf::ok_atom) {},
       [this](error& why) {
@@ -350,14 +320,15 @@ void service_host_state::serve(invocation& x, time_point at) {
     reply(reply_target_of(x), std::move(result));
     return;
   }
-  auto taken = taken_call{*method, entrance_->load().take(index_of(*method), x, at), at};
+  const auto index = index_of(*method);
+  auto taken = taken_call{*method, index, entrance_->load().take(index, x, at), at};
   auto why = access_->check(x);
   if (!why)
     return; // It comes back.
   if (!*why && (method->open || x.stream != stream_kind::none))
     why = stream_form_error(name_, x, *method);
   if (*why) {
-    entrance_->statistics_of(index_of(*method))->refused(code_of(*why));
+    entrance_->statistics_of(index)->refused(code_of(*why));
     const auto may_run_elsewhere = *why == ec::busy || *why == ec::deadline_exceeded;
     if (*why == ec::unauthorized && is_message(x))
       why = with_detail(*why, attempt_detail::not_run);
@@ -404,72 +375,20 @@ void service_host_state::on_keyed(const invocation& x, taken_call& taken) {
   }
 }
 
-// Why a call cannot be executed, however little the host has to do.
-error service_host_state::obstacle(const invocation& x, const taken_call& taken) {
-  if (finishing_)
-    return fail(ec::stopping, "the provider's node is leaving");
-  if (x.remaining + (taken.at - x.arrived.at.value_or(taken.at)) <= duration{0})
-    return fail(ec::deadline_exceeded, "the deadline had passed on arrival");
-  const auto* policy = access_->policy();
-  const auto nodes_max
-    = policy != nullptr ? policy->settings_of(x.method).consumer_nodes_max : 0;
-  if (
-    nodes_max > 0
-    && !consumers_[index_of(taken.method)].admit(x.node, nodes_max, taken.at))
-    return fail(
-      ec::consumer_limit, "this provider serves " + std::to_string(nodes_max)
-                            + " nodes already; see the setting consumer_nodes_max");
-  return {};
-}
-
-// Gives the call a place if it has none, unless the host has no time or no room for it.
-error service_host_state::overload(const invocation& x, taken_call& taken) {
-  auto& load = entrance_->load();
-  const auto method = index_of(taken.method);
-  if (x.remaining <= duration{0})
-    return fail(ec::deadline_exceeded, "the deadline has passed while the call waited");
-  if (load.is_hopeless(method, x.remaining))
-    return fail(
-      ec::busy,
-      "the provider is overloaded: the call has waited too long to end in time");
-  if (x.keyed && keyed_->full())
-    return fail(ec::busy, "the provider is full; try another one");
-  if (taken.method.open && streams_->size() >= environment_->config.streams_max)
-    return fail(
-      ec::busy,
-      "the provider sends too many streams; see the setting service.streams_max");
-  return taken.place ? error{} : load.count(method, taken.place);
-}
-
 void service_host_state::refuse(const invocation& x, outcome how, const error& why) {
   reply(reply_target_of(x), entrance_->refusal_of(x, how, why));
 }
 
-// The message waits in its outbox, which is neither an error nor an overload.
-void service_host_state::refuse_for_lack_of_room(
-  const invocation& x, std::size_t method) {
-  const auto why = with_detail(
-    fail(
-      ec::provider_limit, "it waits, because the provider runs "
-                            + std::to_string(messages_.limit(method)) + " messages of "
-                            + x.method + " already; see the setting at_once"),
-    attempt_detail::no_room);
-  auto result = invocation_result{.id = x.id, .outcome = outcome::not_executed};
-  result.code = code_of(why);
-  result.why = sentence_of(why);
-  result.app_code = subject_of(why);
-  reply(reply_target_of(x), std::move(result));
-}
-
 void service_host_state::run(const invocation& x, taken_call& taken) {
   const auto& method = taken.method;
-  const auto index = index_of(method);
+  const auto index = taken.index;
   const auto delivers = is_message(x);
-  auto failure = obstacle(x, taken);
-  if (!failure && delivers && !messages_.has_room(index))
-    return refuse_for_lack_of_room(x, index);
+  auto failure = finishing_ ? fail(ec::stopping, "the provider's node is leaving")
+                            : limits_->obstacle(x, taken, access_->policy());
+  if (!failure && delivers && !limits_->messages().has_room(index))
+    return reply(reply_target_of(x), limits_->lack_of_room(x, taken));
   if (!failure) {
-    failure = overload(x, taken);
+    failure = limits_->overload(x, taken, streams_->size());
     if (failure)
       entrance_->shed(failure);
   }
@@ -481,7 +400,7 @@ void service_host_state::run(const invocation& x, taken_call& taken) {
   if (x.keyed)
     keyed_->started(x);
   if (delivers)
-    messages_.began(index, taken.at + x.remaining);
+    limits_->messages().began(index, taken.at + x.remaining);
   const auto [number, call] = running_.add();
   call = {
     .id = x.id,
@@ -572,13 +491,7 @@ void service_host_state::on(const cancellation& x) {
 void service_host_state::on(const routes_changed& x) {
   if (x.now->choices->service() == name_) {
     access_->set_policy(x.now->choices);
-    for (const auto& method : service_.methods) {
-      const auto& set = x.now->choices->settings_of(method.name);
-      entrance_->load().limit_is(index_of(method), set.provider_calls_max);
-      messages_.limit_is(
-        index_of(method),
-        set.at_once.value_or(find_or(service_.delivery, method.name).at_once));
-    }
+    limits_->settings_are(*x.now->choices);
     offer();
   }
   calls_->on(x);
@@ -608,7 +521,7 @@ void service_host_state::answered(
     streams_->forget(call.id);
   }
   if (call.is_message)
-    messages_.ended(index_of(*call.method));
+    limits_->messages().ended(index_of(*call.method));
   if (answer && call.is_message && answer->size() > message_reply_bytes_max) {
     // A link might refuse the reply, and so hide the success.
     result.metadata = reply_omitted_mark;
@@ -671,12 +584,12 @@ void service_host_state::reply(const running_call& to, invocation_result&& x) {
 // -- leaving
 
 caf::result<caf::ok_atom> service_host_state::drain() {
-  // One that was held has never registered.
-  if (std::exchange(entry_.draining, true) || entry_.actor.empty())
+  const auto entry = registration_.drain();
+  if (!entry)
     return caf::ok_atom_v;
   return self_->delegate(
     environment_->registry,
-    registry::put_entry{registry::key_of(entry_), registry::encode(entry_)});
+    registry::put_entry{registry::key_of(*entry), registry::encode(*entry)});
 }
 
 caf::result<caf::ok_atom> service_host_state::finish(duration within) {
@@ -686,8 +599,8 @@ caf::result<caf::ok_atom> service_host_state::finish(duration within) {
 
 caf::result<caf::ok_atom> service_host_state::on(const withdraw_server& x) {
   after(x.within, [this] { abandon_calls(true); });
-  const auto of_messages
-    = std::max(messages_.last_deadline(), now()) - now() + 2 * server_report_delay_max;
+  const auto of_messages = std::max(limits_->messages().last_deadline(), now()) - now()
+                           + 2 * server_report_delay_max;
   context().clock->after(self_, std::max(x.within, of_messages), atom::give_up_v);
   return begin_finish(x.within);
 }
@@ -739,7 +652,7 @@ void service_host_state::abandon_calls(bool spares_messages) {
       .code = ec::link_lost,
       .why = "the provider's node has left before the call ended"};
     if (call.is_message) {
-      messages_.ended(index_of(*call.method));
+      limits_->messages().ended(index_of(*call.method));
       keyed_->forget(call.id);
     } else if (call.keyed) { // For repeats.
       keyed_->finished(result, now());

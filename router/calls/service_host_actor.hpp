@@ -7,16 +7,16 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/messages.hpp"
 #include "registry/registry_actor.hpp"
-#include "router/calls/admission.hpp"
 #include "router/calls/batcher_actor.hpp"
 #include "router/calls/call_lines.hpp"
 #include "router/calls/host_access.hpp"
 #include "router/calls/host_data_actor.hpp"
 #include "router/calls/host_entrance_actor.hpp"
+#include "router/calls/host_limits.hpp"
 #include "router/calls/host_streams_actor.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/messages.hpp"
-#include "router/calls/running_messages.hpp"
+#include "router/calls/provider_registration.hpp"
 #include "router/calls/service.hpp"
 #include "router/calls/service_client.hpp"
 #include "router/data/data_client_actor.hpp"
@@ -131,9 +131,9 @@ public:
   [[nodiscard]] time_point now() const override { return context().clock->now(); }
   void read(data_read_request x, rows_answered done) override;
   void write(data_write_request x, rows_answered done) override;
-  void hold() override { held_ = true; }
+  void hold() override { registration_.hold(); }
   void resume() override;
-  [[nodiscard]] bool is_draining() const override { return entry_.draining; }
+  [[nodiscard]] bool is_draining() const override { return registration_.is_draining(); }
   [[nodiscard]] std::string nodes_without_replies() const override;
 
   /// Executes `event`, which may run code of the service.
@@ -160,19 +160,12 @@ public:
   [[nodiscard]] host_data& data() { return *data_; }
 
 private:
-  /// A call whose turn has come.
-  struct taken_call {
-    const method_definition& method;
-    admission::place place;
-    time_point at;
-  };
-
   [[nodiscard]] const actors::actor_context& context() const {
     return *environment_->calls->context;
   }
   /// Wraps `done`, which runs code of the service, in `take`.
   [[nodiscard]] rows_answered in_turn(rows_answered done);
-  void register_provider();
+  void register_provider(const registry::provider_entry& x);
   void await_rules();
   /// Registers the provider, if it is time for that.
   void offer();
@@ -182,10 +175,7 @@ private:
   void serve(invocation& x, time_point at);
   void on_keyed(const invocation& x, taken_call& taken);
   [[nodiscard]] authorizations::continuation defer(const invocation& x);
-  [[nodiscard]] error obstacle(const invocation& x, const taken_call& taken);
-  [[nodiscard]] error overload(const invocation& x, taken_call& taken);
   void refuse(const invocation& x, outcome how, const error& why);
-  void refuse_for_lack_of_room(const invocation& x, std::size_t method);
   void run(const invocation& x, taken_call& taken);
   void
   execute(std::uint64_t number, const invocation& x, const method_definition& method);
@@ -212,18 +202,14 @@ private:
   const service_host_environment* environment_ = nullptr;
   service_definition service_;
   std::string name_; // group/interface:version
-  registry::provider_entry entry_;
+  provider_registration registration_;
   std::uint32_t instance_ = 1;
-  bool held_ = false;
-  bool rules_are_late_ = false;
-  std::optional<bool> offered_with_rules_; // None: it has not registered.
   std::shared_ptr<keyed_calls> keyed_;
   std::optional<call_lines> lines_;
-  std::vector<consumer_nodes> consumers_; // One for each method.
+  std::optional<host_limits> limits_;
   std::optional<host_access> access_;
   std::optional<host_streams> streams_;
   numbered_table<running_call, 16> running_;
-  running_messages messages_;
   bool finishing_ = false;
   // There may be two: the node can leave while the provider's server is withdrawn.
   std::vector<caf::typed_response_promise<caf::ok_atom>> finish_awaited_;

@@ -14,6 +14,7 @@ troupe_test(RING unit
     keyed_calls_test.cpp
     outside_attachments_test.cpp
     policy_texts_test.cpp
+    provider_registration_test.cpp
     request_fields_test.cpp
     service_http_test.cpp
     service_test.cpp
