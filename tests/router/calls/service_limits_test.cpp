@@ -1,4 +1,6 @@
 /// Who may call a provider, and how much: the checks of a service host.
+#include "actors/base/text.hpp"
+#include "actors/parts/alerts.hpp"
 #include "registry/registry_wire.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/rules/app_functions.hpp"
@@ -6,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,10 +43,13 @@ struct limits_fixture {
       kept.push_back(respond);
       time_left = x.remaining;
     };
-    host = system.spawn(
-      make_service_host, &environment,
-      service_definition{{"", limited_service, ""}, {{"Keep", false, keep}}}, 1U,
-      random_source{1});
+    environment.alerts = std::make_shared<parts::alerts>();
+    auto service = service_definition{{"", limited_service, ""}, {}};
+    service.make_methods = [this, keep](service_runtime& x) {
+      runtime = &x;
+      return std::vector<method_definition>{{"Keep", false, keep}};
+    };
+    host = system.spawn(make_service_host, &environment, service, 1U, random_source{1});
     caller = system.spawn([this](caf::event_based_actor* self) -> caf::behavior {
       return {
         [this, self](const std::string& node) {
@@ -99,6 +105,7 @@ struct limits_fixture {
   troupe::test::test_context context{system};
   service_client_environment calls;
   service_host_environment environment;
+  service_runtime* runtime = nullptr;
   std::uint64_t call_count = 0;
   std::vector<responder> kept;
   duration time_left{}; // Of the last call.
@@ -146,6 +153,28 @@ TEST_CASE_FIXTURE(
     = std::ranges::find(all, "troupe_router_provider_call_seconds", &metric_family::name);
   REQUIRE(times != all.end());
   CHECK(std::get<histogram_snapshot>(times->samples.at(0).value).sum() == 300'000'000);
+}
+
+TEST_CASE_FIXTURE(
+  limits_fixture, "service_limits: an overloaded worker raises an alert while it lasts") {
+  const auto refuse = [this](int calls_count) {
+    for (auto i = 0; i < calls_count; ++i)
+      runtime->report_overload(fail(ec::busy, "the server is overloaded"));
+    return environment.alerts->list();
+  };
+  CHECK(refuse(4).empty());
+  system.advance(16s);
+  CHECK(refuse(4).empty());
+  const auto raised = refuse(1);
+  REQUIRE(raised.size() == 1);
+  CHECK(raised[0].condition == "provider_overloaded");
+  CHECK(raised[0].subject == limited_service);
+  CHECK(has_substring(raised[0].text, "the server is overloaded"));
+  refuse(5);
+  system.advance(16s);
+  CHECK(refuse(4).size() == 1);
+  system.advance(16s);
+  CHECK(environment.alerts->list().empty());
 }
 
 TEST_CASE_FIXTURE(
