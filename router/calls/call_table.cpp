@@ -194,7 +194,7 @@ void call_table::attempt(
     return;
   }
   if (chosen.result != choice_result::chosen) {
-    const auto why = x.waiting ? no_provider()
+    const auto why = x.waiting ? no_provider(x)
                      : chosen.result == choice_result::no_retry
                        ? before
                        : why_not(chosen, service_);
@@ -308,13 +308,14 @@ std::uint64_t call_table::number_of(const call_id& x) const {
   return calls_.find_if([&](const pending& each) { return each.request.id == x; });
 }
 
-error call_table::no_provider() const {
+error call_table::no_provider(const pending& x) const {
   if (routes_ && routes_->lacks_rules())
     return fail(ec::unreachable, without_rules(caller_.who().node));
-  return fail(
+  const auto why = fail(
     ec::unreachable, !routes_ || routes_->providers().empty()
                        ? "no provider of " + service_ + " is known"
                        : "no provider of " + service_ + " takes calls");
+  return x.request.message ? with_detail(why, attempt_detail::no_provider) : why;
 }
 
 // -- events
@@ -424,7 +425,7 @@ void call_table::tick(time_point now, output& out) {
     else if (call->stream)
       end(number, fail(ec::deadline_exceeded, stream_deadline_reached), now, out);
     else if (call->attempt == 0 || (call->waiting && call->request.message))
-      end(number, no_provider(), now, out);
+      end(number, no_provider(*call), now, out);
     else
       end(
         number, fail(ec::deadline_exceeded, "no answer from " + service_ + " in time"),

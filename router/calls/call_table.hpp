@@ -115,7 +115,7 @@ private:
   [[nodiscard]] error hide_failure(pending& x, expected<std::string>& result) const;
   [[nodiscard]] call_id id_of(std::uint64_t number) const;
   [[nodiscard]] std::uint64_t number_of(const call_id& x) const;
-  [[nodiscard]] error no_provider() const;
+  [[nodiscard]] error no_provider(const pending& x) const;
   void retry_or_end(
     std::uint64_t number, bool may_have_run, const error& why, time_point now,
     output& out);

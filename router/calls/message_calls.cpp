@@ -17,7 +17,8 @@ namespace {
 
 // In the order of `attempt_detail`. They travel between nodes.
 constexpr auto detail_names = std::to_array<std::string_view>(
-  {"", "not run", "no room", "worker lost", "worker lost alone", "flow running"});
+  {"", "not run", "no room", "worker lost", "worker lost alone", "flow running",
+   "no provider"});
 
 } // namespace
 

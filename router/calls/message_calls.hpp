@@ -61,6 +61,7 @@ enum class attempt_detail : std::uint8_t {
   worker_lost,       ///< The worker has ended or hung while it ran the attempt.
   worker_lost_alone, ///< The same, and no other suspect can be the cause.
   flow_running,      ///< It has waited for the result of a flow, which has not ended.
+  no_provider,       ///< The service has no provider that takes calls.
 };
 
 [[nodiscard]] constexpr bool is_worker_loss(attempt_detail x) {

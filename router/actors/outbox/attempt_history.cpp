@@ -44,6 +44,7 @@ bool attempt_history::keeps_timing_out() const {
 
 message_fate attempt_history::judge(
   const outgoing_message& what, const attempt_report& x, const outbox_config& config) {
+  pause_ = x.pause;
   if (x.terms) {
     give_up_after_ = x.terms->give_up_after;
     is_for_entity_ = is_for_entity_ || x.terms->is_for_entity;
@@ -69,8 +70,12 @@ bool attempt_history::has_failed_too_long(
   const auto counts = timeout_counts || kind == delivery_error::failing;
   // After other errors, the attempt may have spent its time waiting for a provider.
   const auto took_counts = std::exchange(has_counted_last_, counts) && counts;
-  const auto has_lasted = [&x](duration& so_far, duration limit) {
-    return std::exchange(so_far, so_far + x.pause) >= limit;
+  const auto has_lasted = [this](duration& so_far, duration limit) {
+    if (so_far >= limit)
+      return true;
+    pause_ = std::min(pause_, limit - so_far);
+    so_far += pause_;
+    return false;
   };
   if (kind == delivery_error::missing)
     return has_lasted(missing_, config.missing_max);

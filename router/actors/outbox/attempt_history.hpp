@@ -19,7 +19,7 @@ namespace troupe::router {
 struct attempt_report {
   error why;
   duration took{};
-  duration pause{}; ///< Until the next attempt.
+  duration pause{}; ///< The back-off before the next attempt.
   /// None: no provider has the method at the moment, so the last known terms apply.
   std::optional<message_terms> terms{};
 };
@@ -38,6 +38,9 @@ public:
   /// Counts the time of the attempt. @pre `note` has seen it.
   [[nodiscard]] message_fate judge(
     const outgoing_message& what, const attempt_report& x, const outbox_config& config);
+
+  /// The pause of the last report, shortened so that it does not outlast the time to give up.
+  [[nodiscard]] duration pause() const { return pause_; }
 
   [[nodiscard]] bool may_have_run() const { return may_have_run_; }
   /// How often a worker was lost with it, since the method has last ended.
@@ -60,6 +63,7 @@ private:
   duration failing_{};
   duration missing_{};
   duration give_up_after_{};
+  duration pause_{};
   std::uint32_t timeouts_ = 0; // Since the last other answer of the method.
   std::uint32_t losses_ = 0;
   std::uint32_t lone_losses_ = 0;

@@ -57,10 +57,11 @@ public:
     lane* in = nullptr;    ///< Null: only its row is left to delete.
 
     // Only `outbox_queue` changes the rest.
-    bool busy = false;    ///< An operation is in flight, so it cannot be evicted.
-    bool leads = false;   ///< It is the first of its burst.
-    bool dropped = false; ///< An operator has asked to delete it.
-    bool held = false;    ///< It has arrived, and waits to be deleted with others.
+    bool busy = false;           ///< An operation is in flight, so it cannot be evicted.
+    bool leads = false;          ///< It is the first of its burst.
+    bool dropped = false;        ///< An operator has asked to delete it.
+    bool held = false;           ///< It has arrived, and waits to be deleted with others.
+    bool lacks_provider = false; ///< Its last attempt has found no provider.
     std::uint32_t failures = 0;
     time_point sent_at{}; ///< When the last attempt began.
     attempt_history attempts{};
@@ -69,6 +70,11 @@ public:
     /// It has failed for good, or has a reply for its `on_reply`. Its row must be replaced.
     [[nodiscard]] bool has_outcome() const {
       return what.failure || (what.on_reply && what.replied);
+    }
+
+    /// A flow would wait for ever without it. That is harmless only if its service is retired.
+    [[nodiscard]] bool is_needed_by_flow() const {
+      return !what.tag.empty() && !lacks_provider;
     }
   };
 

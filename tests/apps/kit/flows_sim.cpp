@@ -297,9 +297,11 @@ TEST_CASE_FIXTURE(trip_fixture, "on_reply: each attempt has the id of its messag
 TEST_CASE_FIXTURE(trip_fixture, "on_reply: exactly one follow-up runs") {
   CHECK(ask("large", 0, 3s) == "reply too_large");
   CHECK(ask("refuse", 0, 3s) == "failure full refusal");
+  // The masters are spread after a minute, and a new master would count the time anew.
+  cluster.run_for(90s);
   CHECK(
-    ask("throw", 0, 4min).empty()); // The method's option outlasts outbox.failing_max.
-  cluster.run_for(4min); // It is given up at the first attempt after that time.
+    ask("throw", 0, 299s).empty()); // The method's option outlasts outbox.failing_max.
+  cluster.run_for(2s);
   CHECK(get(trips.Read(note("throw"))).text() == "failure internal unknown");
 }
 

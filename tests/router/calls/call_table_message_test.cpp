@@ -26,7 +26,9 @@ TEST_CASE("call_table: a message waits briefly for a provider, and long for its 
   auto calls = subject{{}, providers.table({})};
   calls.call(message_request());
   SUBCASE("none comes") {
-    CHECK(calls.tick(calls_start + 10s).endings.at(0).result.error() == ec::unreachable);
+    const auto why = calls.tick(calls_start + 10s).endings.at(0).result.error();
+    CHECK(why == ec::unreachable);
+    CHECK(detail_of(why) == attempt_detail::no_provider);
   }
   SUBCASE("one comes") {
     const auto sent = calls.routes_are(providers.all(), calls_start + 9s).sends.at(0);
@@ -44,6 +46,16 @@ TEST_CASE("call_table: a message waits briefly for a provider, and long for its 
         calls.tick(calls_start + 20s).endings.at(0).result.error() == ec::unreachable);
     }
   }
+}
+
+// A method could pass the error on, and so seem to have no provider itself.
+TEST_CASE("call_table: a plain call without a provider has no detail of a message") {
+  const auto providers = cast{1};
+  auto calls = subject{{}, providers.table({})};
+  calls.call(request_of(false));
+  const auto why = calls.tick(calls_start + 1min).endings.at(0).result.error();
+  CHECK(why == ec::unreachable);
+  CHECK(detail_of(why) == attempt_detail::none);
 }
 
 TEST_CASE("call_table: the node of a server reports a message's timeout first") {

@@ -61,6 +61,20 @@ TEST_CASE_FIXTURE(tried_message, "attempt_history: exceptions give up after thei
   CHECK(fate == message_fate::give_up);
 }
 
+TEST_CASE_FIXTURE(
+  tried_message, "attempt_history: no pause outlasts the time to give up") {
+  terms->give_up_after = 1'300ms;
+  const auto pause_after = [this](const error& why) {
+    REQUIRE(attempt(why) == message_fate::retry);
+    return history.pause();
+  };
+  what.tag = "wake"; // It is retried also after that time.
+  CHECK(pause_after(thrown) == 1s);
+  CHECK(pause_after(fail(ec::busy, "")) == 1s);
+  CHECK(pause_after(thrown) == 300ms);
+  CHECK(pause_after(thrown) == 1s);
+}
+
 TEST_CASE_FIXTURE(tried_message, "attempt_history: a filter cannot settle a doubt") {
   what.parks_if_unknown = true;
   const auto refused = fail(ec::app_failed, "the token has expired", "expired");

@@ -355,8 +355,7 @@ TEST_CASE_FIXTURE(
   outbox_fixture, "outbox_queue: the error decides when a message is set aside") {
   add(letter(1));
   const auto is_after = [&](const error& why, duration limit) {
-    const auto took = fail_until_set_aside(why, 24h);
-    return limit <= took && took <= limit + config.retry_after_max;
+    return fail_until_set_aside(why, 24h) == limit;
   };
   SUBCASE("an exception") {
     CHECK(is_after(fail(ec::internal, "x"), config.failing_max));
@@ -381,6 +380,26 @@ TEST_CASE_FIXTURE(
     }
     CHECK(fail_until_set_aside(fail(ec::internal, "x"), 24h) >= config.failing_max);
   }
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: a flow needs its message while there is a provider") {
+  add(
+    {place("a"),
+     encode(
+       {.service = "shop.Order", .method = "Pay", .to_entity = "17", .tag = "wake"})});
+  const auto is_needed_after = [this](const error& why) {
+    REQUIRE(out.deliveries.size() == 1);
+    out = queue.failed(place("a"), why, now);
+    wait(config.retry_after_max);
+    return queue.find(message_id(slot{7}, "a"))->is_needed_by_flow();
+  };
+  const auto* text = "no provider of shop.Bank is known";
+  CHECK(
+    is_needed_after(fail(ec::unreachable, text))); // Of a call that the flow has made.
+  CHECK_FALSE(
+    is_needed_after(with_detail(fail(ec::unreachable, ""), attempt_detail::no_provider)));
+  CHECK(is_needed_after(fail(ec::app_failed, text, "no provider")));
 }
 
 TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: slow receivers leave room for others") {
