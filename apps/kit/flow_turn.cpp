@@ -3,6 +3,7 @@
 #include "actors/base/bytes.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/base/encoding.hpp"
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/subscription.hpp"
 #include "storage/objects/sha256.hpp"
 
@@ -450,6 +451,7 @@ bool flow_turn::deliver_cancellation() {
   }
   if (cancelled.empty())
     return false;
+  mark<"flows: a cancellation ends steps">();
   next_.set_is_cancellation_pending(false);
   for (const auto number : cancelled)
     if (!is_over() && open_.contains(number))
@@ -461,6 +463,7 @@ bool flow_turn::deliver_signal() {
   auto& signals = *next_.mutable_signals();
   for (auto x = signals.begin(); x != signals.end(); ++x)
     if (const auto wait = open_signals_.find(x->name()); wait != open_signals_.end()) {
+      mark<"flows: a signal ends a wait">();
       auto content = std::move(*x->mutable_content());
       signals.erase(x);
       end_with_value(wait->second, std::move(content));
@@ -480,6 +483,7 @@ bool flow_turn::deliver_due_wait() {
     }
   if (earliest == nullptr || earliest->due_ms() > now_ms_)
     return false;
+  mark<"flows: a wait is due">();
   if (earliest->kind() == Begun::SLEEP)
     end_with_value(found, {});
   else
@@ -536,6 +540,7 @@ outcome<flow_effects> flow_turn::store_pause() {
   const auto was_running = head.status().state() == flows::Status::RUNNING;
   if (is_timer_ && !was_running)
     return fail(code::busy, why);
+  mark<"flows: a flow pauses">();
   head.mutable_status()->set_state(flows::Status::PAUSED);
   set_error(*head.mutable_status()->mutable_error(), "flow_paused", why);
   if (was_running)

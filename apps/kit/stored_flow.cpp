@@ -1,6 +1,7 @@
 #include "apps/kit/stored_flow.hpp"
 
 #include "actors/base/encoding.hpp"
+#include "actors/base/marks.hpp"
 #include "actors/base/text.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/outside_attachments.hpp"
@@ -217,7 +218,9 @@ flow_effects stored_flow::write() {
   auto effects = flow_effects{};
   auto page = flows::StoredFlow{};
   page.mutable_entries()->Swap(head_.mutable_entries());
-  if (page.ByteSizeLong() > head_entries_bytes_max) {
+  if (
+    page.ByteSizeLong() > head_entries_bytes_max
+    || (!page.entries().empty() && buggify<"flows: a page of the history is short">())) {
     effects.rows.emplace(page_name(head_.page_count()), page.SerializeAsString());
     head_.set_page_count(head_.page_count() + 1);
     pages_.push_back(std::move(page));

@@ -188,6 +188,9 @@ private:
 
   void judge_presence(const record& known) {
     const auto& x = *known.what;
+    // A stored call expires by the wall clock.
+    if (known.is_stored && !of_.seen_.has_had_wrong_clock())
+      demand(has(x), x, "was stored, but has not run");
     if (!has(x))
       return demand(!known.must_count, x, "was acknowledged, but is not in its book");
     if (known.cause != 0)

@@ -33,6 +33,7 @@ public:
   [[nodiscard]] std::string
   read(const Entry& asked, const Place& before, const Volume& x);
   [[nodiscard]] std::string refused(const Entry& x); ///< No attempt may ever count.
+  void stored(const Entry& x) { records_.at(x.id()).is_stored = true; }
   void in_doubt(const Entry& x) { records_.at(x.id()).may_count = true; }
   void scheduled(const Entry& x) { records_.at(x.id()).must_count = true; }
 
@@ -55,6 +56,7 @@ private:
     bool may_count = false;
     bool must_count = false;
     bool is_refused = false;
+    bool is_stored = false;
     Place at{}; // Empty until an answer shows it.
   };
 

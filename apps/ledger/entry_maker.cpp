@@ -40,6 +40,13 @@ Entry entry_maker::next() {
     result.set_way(Entry::DESK_JOB);
     result.set_name(fmt::format("job {}", result.id()));
     result.set_delay_ms(any_delay_ms());
+  } else if (
+    !is_keyed
+    && random_.chance(
+      on_.uses(features::messages) || on_.uses(features::entities) ? 0.15 : 0)) {
+    result.set_may_be_stored(true);
+    if (random_.chance(0.6))
+      add_trouble(result, Entry::BUSY);
   } else if (random_.chance(0.15)) {
     add_trouble(
       result, static_cast<Entry::Trouble>(Entry::BUSY + random_.below(Entry::REFUSES)));

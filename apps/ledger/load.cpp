@@ -1,5 +1,7 @@
 #include "apps/ledger/load.hpp"
 
+#include "actors/parts/parts.pb.h"
+#include "actors/parts/rpc.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/ledger/audit.hpp"
 #include "apps/ledger/entry_maker.hpp"
@@ -49,6 +51,7 @@ public:
 
   void start() override {
     watch();
+    set_failback();
     send_some();
   }
 
@@ -146,6 +149,8 @@ private:
       });
     if (x.way() == Entry::DESK_JOB)
       schedule(x);
+    else if (x.may_be_stored())
+      post(x);
     else if (x.way() == Entry::CALL)
       enter(x);
     else
@@ -161,6 +166,35 @@ private:
           entered(x, before, *at);
         else if (is_certain(at.error()))
           note_violation(audit_.refused(x));
+      });
+  }
+
+  // Until this has succeeded, Post is a plain call.
+  void set_failback() {
+    auto command = parts::v1::RunCommand{};
+    command.set_name("service");
+    command.add_arguments("set");
+    command.add_arguments(fmt::format("{}.Post", book_service));
+    command.add_arguments("cluster=failback");
+    on_.administer(
+      parts::method_of(parts::v1::RunCommand::descriptor()), command.SerializeAsString(),
+      [this](const expected<std::string>& reply) {
+        on_.note("failback", reply ? "is set" : render(reply.error()));
+        if (!reply && !seen_.have_faults_ended)
+          on_.after(pause_max, [this] { set_failback(); });
+      });
+  }
+
+  void post(const Entry& x) {
+    call<Place>(
+      book_service, "Post", x,
+      [this, &x, before = audit_.newest(x.book())](const auto& at) {
+        if (at && at->id() != 0) {
+          entered(x, before, *at);
+        } else if (at) {
+          audit_.stored(x);
+          stored_.push_back(x.id());
+        }
       });
   }
 
@@ -262,6 +296,11 @@ private:
     if (now >= limit())
       return now >= looked_at_ + quiet_after;
     std::erase_if(awaited_, [this](auto id) { return seen_.has_run(id); });
+    std::erase_if(stored_, [this](auto id) {
+      return seen_.has_run(id) || seen_.has_had_wrong_clock();
+    });
+    if (!stored_.empty())
+      return false;
     const auto last = std::max(seen_.last_activity(), waiting_since_);
     const auto must_repeat = needs_dead_letters_ || has_read_failed_;
     return awaited_.empty() && !is_sending() && (last >= looked_at_ || must_repeat)
@@ -307,6 +346,7 @@ private:
   std::uint64_t acked_count_ = 0;
 
   std::vector<std::uint64_t> awaited_; // Entries that must run before the first look.
+  std::vector<std::uint64_t> stored_;  // Likewise, unless they may have expired.
   std::function<void()> done_;         // Set while the books must become complete.
   duration waiting_since_{};
   duration looked_at_{};

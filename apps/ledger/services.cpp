@@ -60,6 +60,7 @@ public:
 
 private:
   result<Place> Note(const Entry& x) override { return Enter(x); }
+  result<Place> Post(const Entry& x) override { return Enter(x); }
   result<Place> Hear(const Entry& x) override { return Enter(x); }
 
   result<Place> Enter(const Entry& x) override {

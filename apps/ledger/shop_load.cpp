@@ -50,6 +50,10 @@ Plan draw_plan(std::string order, duration now, random_source& random) {
     x.set_wait(any_up_to(Plan::Wait_MAX, random));
     x.set_wait_ms(any_ms(1ms, 3s));
     x.set_accepts_unknown(random.chance(0.4));
+    if (random.chance(0.25)) {
+      x.set_paused_until_ms(any_ms(now + 1s, now + 6s));
+      x.set_pauses_at_end(random.chance(0.5));
+    }
   }
   if (x.kind() != Plan::MESSAGE_TO_BANK && random.chance(0.12))
     x.set_sold_out_item(x.item());
@@ -159,7 +163,8 @@ private:
 
   void ask_status(const char* method, const Plan& x, const task& done) {
     insist<flows::Status>(order_service, method, x, [this, x, done](const auto& status) {
-      if (status.state() == flows::Status::PAUSED)
+      const auto may_pause = books_.of(x.order()).plan.paused_until_ms() != 0;
+      if (status.state() == flows::Status::PAUSED && !may_pause)
         books_.violated(x, "has paused: " + status.error().message());
       else if (status.state() == flows::Status::NOT_STARTED)
         books_.violated(x, "has forgotten its start");

@@ -99,6 +99,8 @@ private:
     if (!paid)
       co_await compensate(steps, x, paid.why());
     co_await steps.local("end", [&] { note_end(x, ending_of(paid)); });
+    if (x.pauses_at_end())
+      co_await steps.local("bug", [&] { throw_while_paused(x); });
     if (!paid)
       co_return fail(compensated_code, paid.why().code);
     co_return *paid;
@@ -108,6 +110,8 @@ private:
     auto left = steps.step("reserve", stock_.Reserve(with_item(x, items[0])));
     auto right = steps.step("reserve", stock_.Reserve(with_item(x, items[1])));
     co_await steps.all(left, right);
+    if (x.paused_until_ms() != 0 && !x.pauses_at_end())
+      co_await steps.local("bug", [&] { throw_while_paused(x); });
     co_await wait(steps, x);
     const auto options = step_options{.accepts_unknown = x.accepts_unknown()};
     co_return co_await steps.step("charge", charge(x), options);
@@ -119,6 +123,11 @@ private:
       co_await steps.sleep("pause", length);
     } else if (x.wait() == Plan::SIGNAL) {
       co_await steps.signal<Plan>(approval);
+      const auto again = co_await outcome_of(steps.signal<Plan>(approval, length));
+      if (again)
+        co_await fail("second_signal", "one signal has ended two waits");
+      else if (again.why().code != code::timed_out)
+        co_await fail(again.why().code, again.why().why);
     } else if (x.wait() == Plan::SIGNAL_WITH_TIMEOUT) {
       co_await steps.signal<Plan>(approval, length);
     } else if (x.wait() == Plan::SIGNAL_OR_SLEEP) {
@@ -144,6 +153,9 @@ private:
   }
 
   result<Receipt> Approve(const Plan& x) override {
+    if (log_->is_approved())
+      co_return Receipt{};
+    log_.change().set_is_approved(true);
     co_await send_signal(*this, &client::Checkout, approval, x);
     co_return Receipt{};
   }
@@ -152,6 +164,16 @@ private:
 
   result<Receipt> charge(const Plan& x) {
     return x.is_hasty() ? bank_.ChargeHastily(x) : bank_.Charge(x);
+  }
+
+  // If the clock is ahead, the timer that ends the pause would not be due within the run.
+  void throw_while_paused(const Plan& x) {
+    auto& seen = books_.seen;
+    seen.read_clocks();
+    if (
+      !seen.have_faults_ended && to_milliseconds(seen.now()) < x.paused_until_ms()
+      && !seen.is_ahead(seen.latest_time()))
+      throw std::runtime_error{"the order asks for a pause"};
   }
 
   void note_start(const Plan& x) {

@@ -19,6 +19,7 @@ troupe_library(NAME apps_lab_world LEVEL 1
     ordered_maps.cpp
     pipeline_probe.cpp
     queue_probe.cpp
+    receipt_checker.cpp
     receiver_faults.cpp
     reference_probe.cpp
     replay_probe.cpp

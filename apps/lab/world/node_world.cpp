@@ -318,6 +318,9 @@ void node_world::start_clients() {
 }
 
 sim_result node_world::run() {
+  // A replay of lost records writes rows without their conditions.
+  if (!request_.focus.empty() && !has_element(request_.focus, features::replay))
+    groups_.begin_checking_receipts();
   boot_all();
   start_clients();
   if (!request_.focus.empty())
@@ -333,6 +336,7 @@ sim_result node_world::run() {
       && must_survive_hidden_damage() && must_rest() && must_agree() && must_serve()
       && must_please_app()) {
       judge_histories();
+      groups_.end_checking_receipts();
       restore_backup();
     }
   }

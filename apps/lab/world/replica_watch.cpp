@@ -207,6 +207,8 @@ void replica_watch::handled(const replica& core, const replica_output& out) {
     x.handled(core, out);
     groups_->slots_.handled(shard, out);
     groups_->moved_rows_.handled(shard, out);
+    if (groups_->receipts_)
+      groups_->receipts_->handled(shard, s.commit, out);
     if (out.install)
       x.installing(s.id(), out.install->at);
   });

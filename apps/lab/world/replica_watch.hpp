@@ -7,6 +7,7 @@
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/world/life.hpp"
+#include "apps/lab/world/receipt_checker.hpp"
 #include "storage/shards/replica_observer.hpp"
 
 #include <cstddef>
@@ -37,6 +38,10 @@ public:
 
   /// Checks the write at the log position `at`, which was acknowledged to a client.
   void acknowledged(shard_id shard, storage::position at);
+
+  /// The check of receipts must see all writes, and end before a restore sets rows back.
+  void begin_checking_receipts() { receipts_.emplace(); }
+  void end_checking_receipts() { receipts_.reset(); }
 
   [[nodiscard]] std::size_t election_count() const;
   [[nodiscard]] std::size_t truncation_count() const;
@@ -79,6 +84,7 @@ private:
   std::map<std::string, std::set<std::pair<shard_id, replica_id>>> hosted_;
   slot_checker slots_;
   moved_rows_checker moved_rows_;
+  std::optional<receipt_checker> receipts_;
   std::vector<const replica_watch*> watches_; // In order of their lives.
 };
 

@@ -182,6 +182,19 @@ const auto knobs = std::array{
     [](config_set& x) { x.of<router::outbox_config>().has_deadline = true; }},
 };
 
+// Only runs with a focus draw these, so that the recorded seeds stay the same.
+const auto message_knobs = std::array{
+  knob{
+    "eager_sweeps",
+    [](config_set& x) { x.of<router::entity_config>().sweeps_eagerly = true; }},
+  knob{
+    "small_outbox",
+    [](config_set& x) { x.of<router::outbox_config>().messages_max = 16; }},
+  knob{
+    "restless_entities",
+    [](config_set& x) { x.of<router::entity_config>().idle_after = 10ms; }},
+};
+
 constexpr auto node_count_min = std::size_t{3}; // When it is drawn.
 
 template <class T>
@@ -259,6 +272,9 @@ void turn_knobs(const std::vector<std::string>& names, config_set& config) {
   for (const auto& x : knobs)
     if (has_element(names, x.name))
       x.turn(config);
+  for (const auto& x : message_knobs)
+    if (has_element(names, x.name))
+      x.turn(config);
 }
 
 error check_sizes(const sim_request& request) {
@@ -289,6 +305,9 @@ world_options draw_options(const sim_request& request) {
   result.lease_read_ratio = random.uniform();
   auto settings = random.fork();
   result.knobs = draw_knobs(settings);
+  for (const auto& x : message_knobs)
+    if (!request.focus.empty() && settings.chance(0.5))
+      result.knobs.emplace_back(x.name);
   if (request.focus.empty())
     draw_mixed_faults(request, random, result);
   else

@@ -303,6 +303,7 @@ void activation::write_round(output& out) {
     what.timers = encode(copy_->timers);
   what.timer_rows = std::exchange(sent_->timer_rows, {});
   what.time_ms = terms.now_ms;
+  what.are_receipts_due = config().sweeps_eagerly;
   // The version of the state proves that nobody has stored a receipt since the lookup. Without a
   // state, the receipt and the mark of the erasure may both have come and gone.
   if (!copy_->version)

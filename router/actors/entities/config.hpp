@@ -22,6 +22,8 @@ struct entity_config {
   std::uint32_t exceptions_max = 5;  ///< So many in a row make an entity refuse calls.
   std::chrono::milliseconds refuse_for{10'000}; ///< How long the entity then refuses.
   byte_size replies_bytes_max = kib(16); ///< Size of an entity's row of recent replies.
+  /// Only for simulations: receipts are swept as soon as their senders have finished.
+  bool sweeps_eagerly = false;
 
   [[nodiscard]] static const std::vector<config_key>& keys();
 };

@@ -40,6 +40,7 @@ struct receipts_environment {
   const snapshot_cell* snapshots = nullptr;
   data_client_actor data;
   duration retention{};
+  bool sweeps_eagerly = false;
 };
 
 class receipts_state {
@@ -108,7 +109,8 @@ void receipts_state::tick() {
   if (
     own.empty() || (now < sweep_at_ && !buggify<"messages: receipts are swept early">()))
     return;
-  sweep_at_ = now + in_.retention / sweeps_in_retention;
+  if (!in_.sweeps_eagerly)
+    sweep_at_ = now + in_.retention / sweeps_in_retention;
   sweep_->begin(std::move(own), storage::to_wall_ms(wall));
 }
 
@@ -153,7 +155,8 @@ std::vector<actors::child_spec> children(parts::environment& in) {
       make_receipts,
       receipts_environment{
         &in.context, in.get<const snapshot_cell*>(), in.get<data_client_actor>(),
-        in.config_of<entity_config>().retention});
+        in.config_of<entity_config>().retention,
+        in.config_of<entity_config>().sweeps_eagerly});
   };
   return {
     in.child("courier", dispatcher, dispatcher_name), in.child("failed-messages", failed),

@@ -137,6 +137,7 @@ struct entity_write {
   std::vector<std::pair<call_id, std::string>> overflow{};
   std::vector<call_id> unanswered{}; ///< None of these calls may have a row with a reply.
   std::vector<call_id> trimmed{};    ///< The rows of their replies are deleted.
+  bool are_receipts_due = false;     ///< They may be swept at once.
 
   /// The senders of those `replies` that are receipts.
   std::map<call_id, std::shared_ptr<const sender_row>> senders{};

@@ -83,7 +83,9 @@ void add_replies(
       }
       to.effects.push_back({std::move(key), std::move(value), space::app});
     }
-  if (!receipts.empty() && buggify<"messages: receipts have no retention">())
+  if (
+    !receipts.empty()
+    && (what.are_receipts_due || buggify<"messages: receipts have no retention">()))
     expire_at_ms = what.time_ms;
   if (!receipts.empty())
     to.effects.push_back(receipt_list(receipts, expire_at_ms));

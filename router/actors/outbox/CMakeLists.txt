@@ -6,6 +6,7 @@ troupe_library(NAME router_actors_outbox
     delivery_turns.cpp
     failed_messages.cpp
     message_marks.cpp
+    outbox_audit.cpp
     outbox_config.cpp
     outbox_keys.cpp
     outbox.proto

@@ -96,11 +96,6 @@ delivery_call call_of_message(const outgoing_message& message, delivery_source o
     message.on_reply.has_value()};
 }
 
-/// A flow would wait for ever without its message. That is harmless only if its service is retired.
-bool is_needed_by_flow(const outbox_lanes::entry& x) {
-  return !x.what.tag.empty() && !x.last_error.starts_with("no provider of ");
-}
-
 storage::conditional_write deletion_of(const std::vector<message_place>& rows) {
   auto result = storage::conditional_write{};
   result.effects.reserve(rows.size());
@@ -225,6 +220,7 @@ void dispatcher_state::subscribe(
 }
 
 void dispatcher_state::on(invocation& x) {
+  mark<"messages: a failed call is stored">();
   const auto wall = environment_->calls->context->clock->wall_time();
   const auto expires = wall + duration{environment_->config.call_retention};
   const auto message = outgoing_message{
@@ -517,7 +513,7 @@ caf::result<subscription_list> dispatcher_state::on(const list_subscriptions&) {
 caf::result<caf::ok_atom> dispatcher_state::on(const drop_from_outbox& x) {
   for (auto& [shard, each] : shards_) {
     if (const auto* found = each.queue->find(x.id);
-        found != nullptr && is_needed_by_flow(*found))
+        found != nullptr && found->is_needed_by_flow())
       return fail(
         ec::wrong_state,
         fmt::format(

@@ -59,9 +59,14 @@ std::string room_of(const outbox_lanes::entry& x) {
 
 void outbox_queue::add(std::vector<stored_message> xs, time_point now) {
   auto changed = std::vector<lane*>{};
-  for (auto& x : xs)
-    if (auto* to = owns(x.where.in) ? lanes_.add(std::move(x), now) : nullptr)
+  for (auto& x : xs) {
+    if (!owns(x.where.in))
+      continue;
+    if (audit_)
+      audit_->added(x.where, x.version);
+    if (auto* to = lanes_.add(std::move(x), now))
       changed.push_back(to);
+  }
   for (auto* x : changed) // None of them is closed by this.
     advance(*x, now);
 }
@@ -120,6 +125,8 @@ void outbox_queue::forget(entry& x) {
     mark<"messages: a row is deleted while a page is read">();
     gone_[x.where] = x.version;
   }
+  if (audit_)
+    audit_->deleted(x.where, x.version);
   lanes_.forget(x);
 }
 
@@ -148,6 +155,8 @@ outbox_queue::output outbox_queue::go_on(time_point now) {
     now, [this](const std::string& service) { return lanes_.has_room_for(service); });
   if (out_.read && out_.read->is_first)
     lanes_.reading_begins({out_.read->from.in, out_.read->last});
+  if (audit_)
+    audit_->check(lanes_, reading_, out_.read, [this](slot in) { return owns(in); });
   return std::exchange(out_, {});
 }
 
@@ -310,6 +319,8 @@ outbox_queue::output outbox_queue::failed(
   if (!lacks_room && !room_.empty())
     room_.freed(room_of(x));
   x.attempts.note(x.what, why);
+  // A later message of a burst may not be tried again for long, so its error would get stale.
+  x.lacks_provider = x.leads && detail_of(why) == attempt_detail::no_provider;
   if (x.dropped) {
     discard(x, now);
   } else if (!x.leads && kind != delivery_error::refused) {
@@ -328,7 +339,7 @@ outbox_queue::output outbox_queue::failed(
     in.burst = 1;
     if (!x.what.event.empty())
       x.what.method.clear(); // Is looked up again.
-    const auto length = config_->pause_after(x.failures);
+    const auto length = x.attempts.pause();
     if (kind == delivery_error::temporary)
       pause(in, with_jitter(length, x), now);
     else if (

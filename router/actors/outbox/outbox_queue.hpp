@@ -21,6 +21,7 @@
 
 #include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
+#include "router/actors/outbox/outbox_audit.hpp"
 #include "router/actors/outbox/outbox_lanes.hpp"
 #include "router/actors/outbox/subscription.hpp"
 #include "router/actors/outbox/waiting_room.hpp"
@@ -192,6 +193,7 @@ private:
   std::optional<std::vector<storage::slot_range>> slots_; // None: no slot has moved.
   waiting_room room_;
   std::function<bool()> may_park_ = [] { return true; };
+  std::optional<outbox_audit> audit_ = outbox_audit::in_simulation();
   output out_;
 
   std::map<std::uint64_t, lane*> tickets_;

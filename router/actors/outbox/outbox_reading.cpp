@@ -51,6 +51,15 @@ bool outbox_reading::is_pending(slot in) const {
   return is_unread(in) || (scan_ && scan_->rest.contains(in));
 }
 
+bool outbox_reading::will_scan(slot in) const {
+  const auto is_gap
+    = std::ranges::any_of(gaps_, [in](const auto& x) { return x.second.contains(in); });
+  const auto is_planned = is_unread(in) || wanted_.contains(in) || urgent_.contains(in)
+                          || sweep_.contains(in)
+                          || (is_gap && sweep_at_ != time_point::max());
+  return is_planned && (reading_ || wake_at() != time_point::max());
+}
+
 std::optional<outbox_reading::page>
 outbox_reading::next(time_point now, const has_room& room_for) {
   if (reading_ || now < read_at_)

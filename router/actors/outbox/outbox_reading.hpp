@@ -52,6 +52,8 @@ public:
   [[nodiscard]] bool may_bring_lane(slot in, const std::string& service) const;
   /// Whether the slot is being read, or was never read.
   [[nodiscard]] bool is_pending(slot in) const;
+  /// Whether a scan of the slot is yet to begin, and `wake_at` or a page leads to it.
+  [[nodiscard]] bool will_scan(slot in) const;
 
   /// Returns the page to read now, if any. Report with `page_read` or `page_failed`.
   [[nodiscard]] std::optional<page> next(time_point now, const has_room& room_for);

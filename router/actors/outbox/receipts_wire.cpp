@@ -1,3 +1,4 @@
+#include "actors/base/marks.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/actors/outbox/outbox.pb.h"
 #include "router/actors/outbox/outbox_keys.hpp"
@@ -146,7 +147,7 @@ void ask_senders(
     read(
       std::move(x.request),
       [all, asked = std::move(x.asked)](const expected<data_reply>& reply) {
-        if (reply)
+        if (reply && !buggify<"messages: the shard of a sender is silent">())
           all->take(asked, reply->reply);
         if (--all->reads_left == 0)
           all->done(all->states);
