@@ -232,7 +232,7 @@ mutants: setup-tests build/build.ninja ## Break the code in known ways; the simu
 model: setup-tests ## Search the model of the replication protocol; each broken rule must show
 	python3 tests/model/run.py --jobs $(JOBS)
 
-bench: setup-tests build/build.ninja ## Measure against Redis and others, for docs/performance.md; BENCH=NAME: a part
+bench: setup-tests build/build.ninja ## Measure against Restate, Redis and others, and update the docs; BENCH=NAME: a part
 	python3 tests/bench/run.py build --write . \
 	  $(if $(BENCH),--only $(BENCH)) $(if $(EARLIER),--earlier $(EARLIER))
 

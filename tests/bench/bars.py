@@ -50,7 +50,6 @@ class Bars:
     seconds: float = ROUND_SECONDS
     word: str = ""  # Only rows with this in their names are measured; `|` separates several.
     rows: list[str] = field(default_factory=list)
-    ratios: dict[tuple[str, str], float] = field(default_factory=dict)  # By work and peer.
     rates: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)  # Paragraphs below the rates.
     gaps: list[str] = field(default_factory=list)  # Paragraphs that say what is not measured.
@@ -87,7 +86,6 @@ class Bars:
             self.rates.append(f"| {what} | {rate_cells(a)} | {theirs.name} | {rate_cells(b)} |")
             if theirs.processes:
                 own, other = mean_cpu_us(a), mean_cpu_us(b)
-                self.ratios[what, theirs.name] = own / other
                 cells = verdict(own / other, [x.cpu_us / y.cpu_us for x, y in zip(a, b)], bar)
                 self.rows.append(f"| {what}{ours.remark} | {own:,.2f} "
                                  f"| {theirs.name}{theirs.remark} | {other:,.2f} | {cells} |")

@@ -31,7 +31,7 @@ def bench_choices(build, rounds):
             costs.append({name: float(ns) for name, ns in
                           (line.rsplit(": ", 1) for line in printed.splitlines())})
         busy = others.share()
-    lines = ["| what | ns | share of a call | allowed |", "|---|---:|---:|---:|"]
+    lines = ["| what | ns | share of a call | at most |", "|---|---:|---:|---:|"]
     whole = median(calls)
     for name, case, less, allowed in ROWS:
         cost = median(x[case] - (x[less] if less else 0) for x in costs)

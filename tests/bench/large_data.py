@@ -130,9 +130,10 @@ def bulk_load(build: Path) -> Iterator[str]:
     with Cluster(build / "bin" / "troupe", 1, "--shards", BULK_SHARDS, env=settings) as cluster:
         fill(build, cluster, SET, BULK_KEYS, "--bytes", BULK_BYTES)
         peak = peak_memory_mib(cluster)
+        figure = judged(f"{peak:,.0f} MiB", peak <= SMALL_BUDGET_MIB)
         yield (f"most memory, while {BULK_SHARDS} shards get {BULK_KEYS:,} values of "
-               f"{BULK_BYTES:,} bytes | {judged(f'{peak:,.0f} MiB', peak <= SMALL_BUDGET_MIB)} "
-               f"| `limits.memory` of {SMALL_BUDGET_MIB} MiB")
+               f"{BULK_BYTES:,} bytes, with a `limits.memory` of {SMALL_BUDGET_MIB} MiB "
+               f"| {figure} | {SMALL_BUDGET_MIB} MiB")
 
 
 def logged_bytes(cluster: Cluster) -> float:
@@ -167,8 +168,8 @@ def expiring_keys(build: Path) -> Iterator[str]:
         full = database_mib(cluster)
         deleted = EXPIRING_KEYS / (end_of_deletions(cluster) - due)
         figure = judged(f"{deleted:,.0f} a second", deleted >= written)
-        yield (f"deleting {EXPIRING_KEYS:,} keys that expire at once | {figure} "
-               f"| no slower than writing them, {written:,.0f} a second")
+        yield f"writing {EXPIRING_KEYS:,} keys that expire at once | {written:,.0f} a second | "
+        yield f"deleting these keys when they expire | {figure} | no slower than writing them"
         yield f"databases after these have expired | {shrinking(cluster, full)}"
 
 
@@ -215,7 +216,7 @@ def large_hash(build: Path) -> Iterator[str]:
 
 
 def bench_large(build: Path, rounds: int) -> tuple[str, None]:
-    lines = ["| what | measured | limit |", "|---|---|---|"]
+    lines = ["| what | measured | goal |", "|---|---|---|"]
     for rows in (many_keys(build, key_counts(rounds)[-1]), bulk_load(build), expiring_keys(build),
                  large_hash(build)):
         for row in rows:

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """`make bench`: builds and measures troupe and its peers.
 
-It prints the table of CPU time, and then the other figures. With --write, it replaces them in the
-docs, where each stands between two marks. Only a run of all groups replaces the table of CPU time.
-The tables of `actors` come last, from a run of their own in a network namespace.
+It prints the table of CPU time, and then the other figures, with the project's targets. With
+--write, it replaces the figures in the docs. Only a run of all groups replaces the table of CPU
+time. The tables of `actors` come last, from a run of their own in a network namespace.
 """
 
 import argparse
@@ -30,6 +30,7 @@ from loops_table import bench_loops
 from measure import ROUND_SECONDS, tell
 from messages_table import bench_messages
 from own_network import has_only_loopback, run_with_only_loopback
+from pages import FIGURES_PAGE, TABLE_PAGE, write_part, write_summaries
 from processes import run
 from redis_tables import bench_collections, bench_redis
 from sql_table import bench_sql
@@ -37,9 +38,7 @@ from sql_tables_table import bench_merges, bench_sql_tables
 from yardsticks import ROOT, build_release, versions
 from zookeeper_table import bench_zookeeper
 
-TABLE_PAGE, FIGURES_PAGE = "docs/performance.md", "docs/reference/measurements.md"
 BUSY = 0.05  # Share of the machine's CPU time that others may use before we warn.
-HEADLINES = ("GET, depth 16", "SET, one node, depth 16", "SET, three nodes, depth 16")
 # The rows of the table of CPU time.
 GROUPS: dict[str, Group] = {
     "messages": bench_messages, "entities": tables.bench_entities, "calls": tables.bench_calls,
@@ -79,19 +78,6 @@ def conditions(build: Path, rounds: str, busy: float | None) -> str:
     return f"{text} {warning}Other programs used up to {busy:.1%} of the CPU time."
 
 
-def write_part(path: Path, part: str, text: str) -> None:
-    begin, end = f"<!-- {part} -->", f"<!-- end of {part} -->"
-    before, rest = path.read_text(encoding="utf-8").split(begin)
-    path.write_text(f"{before}{begin}\n{text}\n\n{end}{rest.split(end)[1]}", encoding="utf-8")
-
-
-def headlines(ratios: dict[tuple[str, str], float]) -> str:
-    worst = max(ratios, key=lambda x: ratios[x])
-    chosen = [x for x in ratios if x[0] in HEADLINES and x != worst]
-    return "\n".join(f"- {'The worst is ' * (x == worst)}{x[0]}: **{ratios[x]:.2f}** of {x[1]}"
-                     for x in (*chosen, worst))
-
-
 def measure_table(groups: list[str], bars: Bars, options: argparse.Namespace) -> None:
     for name in groups:
         tell(f"the group {name}")
@@ -109,7 +95,7 @@ def measure_table(groups: list[str], bars: Bars, options: argparse.Namespace) ->
     if options.write and is_whole and bars.rows:
         write_part(options.write / TABLE_PAGE, "cpu", f"{head}\n\n{bars.table()}")
         write_part(options.write / FIGURES_PAGE, "rates", f"{head}\n\n{bars.rates_table()}")
-        write_part(options.write / "README.md", "headlines", headlines(bars.ratios))
+        write_summaries(options.write)
     elif options.write:
         tell(f"{TABLE_PAGE} stays as it is: only a run of all rows against the peers replaces it")
 
@@ -140,6 +126,7 @@ def measure_actors(options: argparse.Namespace) -> bool:
     is_whole = not (options.row or options.earlier or options.contestants or options.keys)
     if options.write and is_whole:
         write_part(options.write / TABLE_PAGE, "actors", text)
+        write_summaries(options.write)
     return not bars.has_failed
 
 

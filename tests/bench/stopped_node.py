@@ -39,5 +39,5 @@ def bench_stopped_node(build: Path, rounds: int) -> str:
             seconds_until(cluster, "alive")
     longest = judged(f"{max(times):.1f} s", max(times) <= SECONDS_MAX)
     return (f"Of three real nodes, one that was stopped with SIGSTOP was dead for both others "
-            f"after {median(times):.1f} s; the longest of {rounds} rounds took {longest}. "
-            f"The limit is {SECONDS_MAX} s.")
+            f"after {median(times):.1f} s; the longest of {rounds} rounds took {longest} "
+            f"(at most {SECONDS_MAX} s).")

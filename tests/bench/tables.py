@@ -74,8 +74,8 @@ def bench_endurance(build, rounds):
         own, other = map(mean_cpu_us, alternate([calls, sets], rounds, ROUND_SECONDS).values())
         ratio = judged(f"{own / other:.2f}", own / other <= ENTITY_BAR.at_most)
         return (f"CPU us of a call in each minute: {', '.join(costs)}. After that, a call takes "
-                f"{own:.2f} us and a SET {other:.2f} us. The ratio is {ratio}, and its limit "
-                f"{ENTITY_BAR.at_most}."), others.share()
+                f"{own:.2f} us and a SET {other:.2f} us. The ratio is {ratio} "
+                f"(at most {ENTITY_BAR.at_most})."), others.share()
 
 
 @contextlib.contextmanager
