@@ -1,5 +1,5 @@
-/// What troupe/flow.hpp and the generated classes use of the runtime of flows. Apps need only
-/// the options and the codes, and get them with troupe/flow.hpp.
+/// The options of a flow's steps, and the failure codes of flows. Apps get them with
+/// troupe/flow.hpp.
 #pragma once
 
 #include <chrono>
@@ -55,6 +55,7 @@ struct wait_options {
 /// Identifies a step within its flow. `flow_step::id` returns it, and `flow::first` takes it.
 enum class step_id : std::uint32_t {};
 
+// What troupe/flow.hpp and the generated classes use of the runtime of flows.
 namespace detail {
 
 enum class step_kind : std::uint8_t { call, sleep, signal, local };
