@@ -224,7 +224,8 @@ public:
   }
 
   /// Like `tell`, but gives what the method returns. Has the deadline of the call that is being
-  /// answered, or 10 s without one. A message that has expired in the mailbox is dropped.
+  /// answered, or 10 s without one. `within` shortens the wait. A message that has expired in the
+  /// mailbox is dropped.
   template <class Method, class... Arguments>
   [[nodiscard]] result<typename detail::facts_of<Method>::reply>
   ask(Method what, Arguments&&... arguments) const {

@@ -38,18 +38,19 @@ struct serve_options {
   /// Gives each object a thread, so that its methods may block. In tests it has none.
   bool own_thread = false;
 
-  /// Only clients that ask for this group and version reach the service (troupe/version.hpp).
-  /// `serve` copies both strings.
+  /// Only clients that ask for this group reach the service (troupe/version.hpp). `serve` copies it.
   std::string_view group{};
+
+  /// Only clients that ask for this version reach the service. `serve` copies it.
   std::string_view version{};
 };
 
-/// For `serve`: this many objects on each node.
+/// An option of `app::serve`: each node runs `count` objects of the service.
 [[nodiscard]] constexpr serve_options instances(std::uint32_t count) {
   return {.instances = count};
 }
 
-/// For `serve`: methods may block.
+/// An option of `app::serve`: each object gets a thread, so that its methods may block.
 inline constexpr auto own_thread = serve_options{.own_thread = true};
 
 /// Collects the services, actors and hooks of a program. Chain its functions, and end with `run`.

@@ -9,7 +9,7 @@
 
 namespace troupe::detail {
 
-/// The base of the generated classes of entities.
+/// The base of the generated classes of entities. Call its members from the methods of your entity.
 class entity_base : public service {
 protected:
   /// The key of this entity. The constructor can use it, too.
