@@ -131,6 +131,8 @@ format: setup-tests ## Format every source file
 
 docs: build ## Generate the pages that follow from the sources
 	python3 tools/reference.py build/bin/troupe
+	@tools/setup.sh docs
+	python3 -B tools/cpp_reference.py
 
 console: setup-tests ## Bundle the console's page anew, with npm
 	cd monitor/console && npm ci --no-audit --no-fund && npm run check && npm run build

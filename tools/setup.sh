@@ -3,7 +3,7 @@
 # everything is there. Runs apt-get through sudo unless it is root already.
 #
 #   setup.sh [test] [bench]    also what tests need, or what benchmarks are compared with
-#   setup.sh run | drill | deb | sdk | site    also what the target of `make` with that name needs
+#   setup.sh run | drill | deb | sdk | site | docs    also what the target of `make` with that name needs
 #   setup.sh actors    also what `make bench BENCH=actors` needs
 #   setup.sh run sql    also what `make run SQL=yes` needs
 #   setup.sh sanitizers    also what `make asan` and `make tsan` need
@@ -23,6 +23,7 @@ packages=(
 for_run=(python3-redis)
 for_sql=(mariadb-server-core mariadb-client-core python3-pymysql)
 for_site=(mkdocs mkdocs-material)
+for_docs=(doxygen clang-format-14)
 for_sdk=(python3-pip python3-setuptools python3-wheel python3-venv python3-grpcio python3-protobuf)
 # Many machines have a Node.js from elsewhere, which conflicts with Debian's.
 command -v node > /dev/null || for_sdk+=(nodejs)
@@ -33,9 +34,9 @@ for_drill=(
   iproute2 iputils-arping python3-grpcio python3-protobuf chromium chromium-driver python3-selenium
 )
 for_tests=(
-  "${for_drill[@]}" "${for_site[@]}" "${for_sdk[@]}"
+  "${for_drill[@]}" "${for_site[@]}" "${for_docs[@]}" "${for_sdk[@]}"
   clang-format-14 clang-tidy-14 curl redis-tools strace spin openssl python3-croniter
-  libclang-rt-19-dev libfaketime flake8 mypy shellcheck doxygen
+  libclang-rt-19-dev libfaketime flake8 mypy shellcheck
   tomcat10-examples nginx php-redis php-cli sysbench libmariadb-java
   python3-django python3-mysqldb python3-django-redis prometheus-redis-exporter
   python3-botocore zsh man-db groff-base umoci logrotate prometheus prometheus-alertmanager
@@ -58,6 +59,7 @@ for purpose in "$@"; do
     drill) packages+=("${for_drill[@]}") ;;
     sdk) packages+=("${for_sdk[@]}") ;;
     site) packages+=("${for_site[@]}") ;;
+    docs) packages+=("${for_docs[@]}") ;;
     # Reports name functions, and suppressions match them, only with its symbolizer.
     sanitizers | tsan) packages+=(llvm-19) ;;
     deb) packages+=(debhelper) ;;
@@ -67,7 +69,7 @@ for purpose in "$@"; do
     bench) packages+=("${for_benchmarks[@]}") ;;
     actors) packages+=("${for_actors[@]}") ;;
     *) echo "setup: unknown purpose '$purpose':" \
-            "run, sql, drill, sdk, site, test, sanitizers, deb, packages, bench, actors," \
+            "run, sql, drill, sdk, site, docs, test, sanitizers, deb, packages, bench, actors," \
             "mediawiki or redis-clients" >&2
        exit 2 ;;
   esac

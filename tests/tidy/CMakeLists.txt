@@ -27,5 +27,6 @@ troupe_tidy_test("every linter can fail" linters_test.py "${PROJECT_BINARY_DIR}"
 troupe_tidy_test("the site builds, and a broken link fails it" site_test.py)
 troupe_tidy_test("the reference is what the program says"
   "${PROJECT_SOURCE_DIR}/tools/reference.py" $<TARGET_FILE:troupe> --check)
+troupe_tidy_test("the C++ reference is what the headers say" cpp_reference_test.py)
 troupe_tidy_test("the console is built of its sources" console_bundle.py "${PROJECT_BINARY_DIR}")
 set_tests_properties("tidy: the console is built of its sources" PROPERTIES SKIP_RETURN_CODE 77)

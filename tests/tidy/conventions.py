@@ -194,7 +194,8 @@ def excerpt_violations(tree, path):
 
 
 def snippet_violations(tree: Tree) -> list[Violation]:
-    """Each paragraph of C++ in the manual is in the app that both compilers build."""
+    """Each paragraph of C++ in the manual is in the app that both compilers build. The reference of
+    the C++ interface only quotes the headers, and has its own test."""
     def bare(code: str) -> str:
         return re.sub(r"(?<!:)//.*|\s", "", code)
 
@@ -204,6 +205,7 @@ def snippet_violations(tree: Tree) -> list[Violation]:
     return [Violation(path, line_of(tree.text(path), found.start()),
                       f"is not in {SNIPPETS_APP}: {part.strip()}")
             for path in tree.having(".md") if re.match(r"README|docs/(?!internals/)", path)
+            and path != "docs/reference/cpp.md"
             for found in SNIPPET.finditer(tree.text(path))
             for part in re.split(r"\n\n|\.\.\.", re.sub(r"(?<!:)//.*", "", found[1]))
             if bare(part) not in compiled]

@@ -38,7 +38,8 @@ struct serve_options {
   /// Gives each object a thread, so that its methods may block. In tests it has none.
   bool own_thread = false;
 
-  /// Only clients that ask for this group reach the service (troupe/version.hpp). `serve` copies it.
+  /// Only clients that ask for this group (troupe/version.hpp) reach the service.
+  /// `serve` copies it.
   std::string_view group{};
 
   /// Only clients that ask for this version reach the service. `serve` copies it.
