@@ -80,22 +80,50 @@ class SchedulerTest(unittest.TestCase):
             self.check_next_begins_beside(lambda: self.repeat(int))
 
     def test_a_light_job_does_not_wait_behind_a_heavy_one(self) -> None:
-        self.run_heavy_job()
+        self.run_heavy_jobs()
         with mock.patch.object(scheduler, "SHORT_PATIENCE_SECONDS", 0.004):
             self.scheduler.add([Job(lambda: self.repeat(int), "heavy") for _ in range(2)]
                                + [Job(self.done.set)])
             self.assertTrue(self.done.wait(SECONDS))
 
     def test_heavy_jobs_have_the_long_patience(self) -> None:
-        self.run_heavy_job()
+        self.run_heavy_jobs()
         with mock.patch.object(scheduler, "PATIENCE_SECONDS", 0.004):
             self.scheduler.add([Job(lambda: self.repeat(int)), Job(self.done.set, "heavy")])
             self.assertTrue(self.done.wait(SECONDS))
 
-    def run_heavy_job(self) -> None:
-        has_ended = threading.Event()
-        self.scheduler.add([Job(lambda: (compute(), has_ended.set()), "heavy")])
-        self.assertTrue(has_ended.wait(SECONDS))
+    def test_a_light_job_does_not_wait_behind_a_few_heavy_ones(self) -> None:
+        self.run_heavy_jobs()
+        self.run_alone(int, "light")
+        heavy = [Job(lambda: self.repeat(int), "heavy") for _ in range(scheduler.SHARING_MAX)]
+        self.scheduler.add([*heavy, Job(self.done.set, "light")])
+        self.assertTrue(self.done.wait(SECONDS))
+
+    def test_many_heavy_jobs_do_not_begin_at_once_for_a_light_one(self) -> None:
+        self.run_heavy_jobs()
+        self.run_alone(int, "light")
+        second = threading.Event()
+        others = [Job(second.set, "heavy") for _ in range(scheduler.SHARING_MAX)]
+        with mock.patch.object(self.scheduler, "_watch_job", lambda *_: self.done.wait()):
+            self.scheduler.add([Job(self.done.wait, "heavy"), *others, Job(int, "light")])
+            self.assertFalse(second.wait(0.3))
+
+    def test_a_kind_that_has_computed_only_once_is_not_heavy(self) -> None:
+        self.run_alone(compute, "method")
+        with mock.patch.object(scheduler, "SHORT_PATIENCE_SECONDS", 0.004):
+            self.check_next_begins_beside(lambda: self.repeat(int))
+
+    def run_heavy_jobs(self) -> None:
+        for _ in range(scheduler.HEAVY_STREAK):
+            self.run_alone(compute, "heavy")
+
+    def run_alone(self, work: Callable[[], object], kind: str) -> None:
+        """Returns when the scheduler has noted what the job has cost."""
+        self.scheduler.add([Job(work, kind)])
+        end = time.monotonic() + SECONDS
+        while self.scheduler._busy:
+            self.assertLess(time.monotonic(), end)
+            time.sleep(0.01)
 
     def test_a_kind_that_has_blocked_needs_no_watchdog(self) -> None:
         first = threading.Event()

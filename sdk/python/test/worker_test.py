@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import io
 import queue
 import threading
@@ -21,6 +22,7 @@ from troupe.worker import SERVING, Worker
 SECONDS = 60
 CHARGE, WIRE = "/lab.Bank/Charge", "/lab.Bank/Wire"
 RUN, HEALTH = "/troupe.entities.v1.EntityCode/Run", "/grpc.health.v1.Health/Check"
+USER = contextvars.ContextVar("user", default="")
 
 
 def until(condition):
@@ -58,7 +60,15 @@ class WorkerTest(unittest.TestCase):
                 return reply
 
         class Ticket(TicketBase):
-            Buy = Paid = Expire = Read = work
+            Buy = Read = work
+
+            def Expire(self, request):
+                known = USER.get()
+                USER.set(request.text)
+                return Text(text=known)
+
+            async def Paid(self, request):
+                return self.Expire(request)
 
         self.worker = Worker({"lab.Bank": Bank, "lab.Ticket": Ticket}, None)
         port = self.worker.start("127.0.0.1:0")
@@ -143,6 +153,29 @@ class WorkerTest(unittest.TestCase):
         effects()
         send(3, "")
         self.assertEqual((effects().failure.code, self.runs), ("", ["m", "m"]))
+
+    def test_an_async_call_does_not_begin_after_its_deadline(self):
+        blocking = self.call(WIRE, "block")
+        until(lambda: self.runs)
+        late = self.call(WIRE, "", "late", timeout=0.5)
+        self.assertEqual(late.code().name, "DEADLINE_EXCEEDED")
+        time.sleep(0.2)  # gRPC rounds the deadline that it sends.
+        self.gate.set()
+        blocking.result()
+        self.call(WIRE, "", "next").result()
+        self.assertEqual(self.runs, ["", "next"])
+
+    def test_an_async_turn_sees_no_context_variable_of_an_earlier_turn(self):
+        request = Text(key="a", text="ann").SerializeToString()
+        sync, other = (Turn(service="lab.Ticket", method=x, key="a", request=request)
+                       for x in ("Expire", "Paid"))
+        batch = Batch(chains=[{"id": 1, "turns": [sync, other, other]},
+                              {"id": 4, "turns": [other]}])
+        stream = self.channel.stream_stream("/troupe.entities.v1.EntityStream/Run",
+                                            Batch.SerializeToString, Answers.FromString)
+        answers = [x for news in stream(iter([batch]), SECONDS) for x in news.answers]
+        self.assertEqual([(x.WhichOneof("outcome"), x.effects.reply) for x in answers],
+                         [("effects", b"")] * 4)
 
     def test_a_stopping_worker_finishes_its_messages_and_begins_no_others(self):
         waiting = [self.call(x, "wait", "m") for x in (CHARGE, WIRE, RUN)]

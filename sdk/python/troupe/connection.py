@@ -24,6 +24,8 @@ PROBE_METHOD = "/grpc.health.v1.Health/Check"
 PROBE_SECONDS = 2
 # Far below the time for which an entity remembers an idempotency key.
 REPEAT_SECONDS_MAX = 60
+# gRPC takes a far longer timeout, such as math.inf, for one that has expired.
+TIMEOUT_MAX = 365 * 24 * 3600
 
 Invoke = Callable[..., Awaitable[bytes]]
 
@@ -88,6 +90,7 @@ class Connection:
             if tls or ca is not None else grpc.insecure_channel(x, CHANNEL_OPTIONS)
             for x in addresses]
         self._access_key = access_key.strip()
+        self._first = 0  # The node that a call tries first.
         self._answering: int | None = None
         self._is_closed = False
 
@@ -115,22 +118,30 @@ class Connection:
 
     async def _send(self, call: Call, options: Options, invoke: Invoke,
                     sleep: Callable[[float], Awaitable[None]]) -> bytes:
+        if self._is_closed:
+            raise ValueError("the connection is closed")
         metadata = metadata_of(call, options, self._access_key)
-        deadline = time.monotonic() + options.timeout
+        deadline = time.monotonic() + min(options.timeout, TIMEOUT_MAX)
         last_start = deadline if call.awaits_flow else min(
             deadline, time.monotonic() + REPEAT_SECONDS_MAX)
         repeatable = call.idempotent or call.key is not None
-        node, pause, lost = self._answering or 0, 0.02, None
+        node, pause, lost = self._first, 0.02, None
         while True:
-            failure = None if repeatable and node == self._answering else await self._probe(
-                node, min(PROBE_SECONDS, deadline - time.monotonic()), invoke)
-            if failure is None:
-                try:
+            try:
+                failure = None if repeatable and node == self._answering else await self._probe(
+                    node, min(PROBE_SECONDS, deadline - time.monotonic()), invoke)
+                if failure is None:
                     method = self._channels[node].unary_unary(f"/{call.service}/{call.method}")
                     return await invoke(method, call.request, deadline - time.monotonic(), metadata)
-                except grpc.RpcError as error:
-                    failure = failure_of(error)
-                    status = error.code().name
+            except asyncio.CancelledError:
+                self._answering = None  # The caller may have its own timeout.
+                raise
+            except ValueError:  # From a closed channel.
+                if not self._is_closed:
+                    raise
+                raise lost or Failure("unreachable", "the connection has been closed") from None
+            except grpc.RpcError as error:
+                failure, status = failure_of(error), error.code().name
                 # On a repeat, UNIMPLEMENTED may come from a node that is still starting.
                 refused = (status == "UNAVAILABLE" and failure.code in NOT_EXECUTED
                            or status == "UNIMPLEMENTED" and lost is not None)
@@ -144,12 +155,10 @@ class Connection:
                 elif failure.code == "link_lost" and repeatable:
                     lost = failure
                 elif not refused:
-                    raise lost if lost and failure.code == "unauthorized" else failure
+                    raise lost if lost and failure.code == "unauthorized" else failure from None
             if time.monotonic() + pause >= last_start:
                 raise lost or failure  # A later refusal must not hide that the call may have run.
             await sleep(random.uniform(pause / 2, pause))
-            if self._is_closed:  # The channel would raise a ValueError instead.
-                raise lost or failure
             if failure.code != FLOW_RUNNING:
                 node = (node + 1) % len(self._channels)
             pause = min(2 * pause, 0.5)
@@ -159,6 +168,15 @@ class Connection:
         try:
             await invoke(self._channels[node].unary_unary(PROBE_METHOD), b"", timeout)
         except grpc.RpcError as error:
+            self._leave(node)
             return Failure("unreachable", f"no node answers: {error.details()}")
-        self._answering = node
+        except asyncio.CancelledError:
+            self._leave(node)
+            raise
+        self._first = self._answering = node
         return None
+
+    def _leave(self, node: int) -> None:
+        """Otherwise calls with a short timeout would all spend it on the same silent node."""
+        if self._first == node:
+            self._first, self._answering = (node + 1) % len(self._channels), None

@@ -73,8 +73,10 @@ def encode_reply(method: Method[Any, Any], reply: Any) -> bytes:
 async def await_method(code: type[Service], method: Method[Any, Any], request: bytes,
                        context: Context, run: Run | None) -> Any:
     """Cancels the method at its deadline."""
+    if (seconds_left := context.deadline - time.monotonic()) <= 0:  # The loop has been busy.
+        raise Failure("deadline_exceeded", f"{method.name} has not begun before its deadline")
     try:
-        async with asyncio.timeout(context.deadline - time.monotonic()) as timeout:
+        async with asyncio.timeout(seconds_left) as timeout:
             return await call_method(code, method, request, context, run)
     except TimeoutError:
         if timeout.expired():

@@ -7,6 +7,7 @@ they shared it. While the next job is async, the asyncio loop is the leader.
 """
 
 import asyncio
+import contextvars
 import threading
 import time
 from collections import deque
@@ -21,11 +22,15 @@ THREADS_MAX = 256
 WATCH_SECONDS, WATCH_AGAIN_SECONDS = 0.001, 0.0002
 # How long a thread waits for the GIL before it interrupts another. The worker sets it.
 SWITCH_SECONDS = 0.002
-# A kind of jobs is heavy if its latest job has taken more CPU time than this.
-HEAVY_SECONDS = 0.02
+# A kind of jobs is heavy if each of its latest jobs has taken more CPU time than this. One such job
+# is not enough, because a method that seldom computes would then wait for nothing.
+HEAVY_SECONDS, HEAVY_STREAK = 0.02, 2
 # How long a job that holds the GIL can hold up heavy jobs, and how long others. Both times grow
 # with each job that still computes.
 PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS = 0.25, 0.004
+# Jobs begin in their order. So that a light one need not wait, up to this many that compute begin
+# at once before it. Without a limit, none of them would end in time under overload.
+SHARING_MAX = 6
 # The loop continues the jobs that have begun before it begins more than this.
 TASKS_AT_ONCE = 8
 # Jobs that take more CPU time than this begin no faster than the watchdog sees them block.
@@ -33,7 +38,7 @@ LIGHT_SECONDS = 0.005
 
 
 class Job(Protocol):
-    """Both ways to run it return whether it is done. If not, `is_async` has changed."""
+    """Both ways to run it return whether it is done. If not, it is the next to begin again."""
 
     is_async: bool
     kind: Hashable  # Jobs of one kind are likely to behave alike. There are few kinds.
@@ -88,7 +93,7 @@ class Scheduler:
         self._idle: list[_Runner] = []
         self._tasks: dict[Job, asyncio.Task[None]] = {}  # The loop has only weak references.
         self._blocking: set[Hashable] = set()  # The kinds whose latest job has blocked.
-        self._heavy: set[Hashable] = set()
+        self._streaks: dict[Hashable, int] = {}  # By kind: how many jobs in a row were heavy.
         self._jobs_wait = Signal()
         threading.Thread(target=self._watch, name="troupe-watchdog", daemon=True).start()
 
@@ -140,9 +145,9 @@ class Scheduler:
                 kind, cpu_start = job.kind, time.thread_time()
                 is_done = self._run_aside(runner, job) if kind in self._blocking else job.run()
                 if time.thread_time() > cpu_start + HEAVY_SECONDS:
-                    self._heavy.add(kind)
+                    self._streaks[kind] = self._streaks.get(kind, 0) + 1
                 else:
-                    self._heavy.discard(kind)
+                    self._streaks[kind] = 0
                 if not is_done:
                     self._resume(job)
 
@@ -162,8 +167,13 @@ class Scheduler:
         with self._lock:
             if self._leader is runner and self._jobs and not self._jobs[0].is_async:
                 self._steps += 1
-                runner.kind = self._jobs[0].kind
-                return self._jobs.popleft()
+                job = self._jobs.popleft()
+                runner.kind = job.kind
+                # The watchdog would be slow here, because it competes for the GIL.
+                if self._streaks.get(job.kind) and self._is_light_job_near():
+                    runner.computes = True
+                    self._appoint()
+                return job
             runner.computes, runner.kind = False, None
             self._busy.remove(runner)
             self._idle.append(runner)
@@ -180,7 +190,8 @@ class Scheduler:
             for _ in range(TASKS_AT_ONCE):
                 if self._jobs and self._jobs[0].is_async:
                     job = self._jobs.popleft()
-                    self._tasks[job] = loop.create_task(self._run_task(job))
+                    self._tasks[job] = loop.create_task(self._run_task(job),
+                                                        context=contextvars.Context())
         loop.call_soon(self._begin_tasks)  # After the first step of each of these tasks.
 
     async def _run_task(self, job: Job) -> None:
@@ -221,9 +232,15 @@ class Scheduler:
                     return True
             pause = WATCH_AGAIN_SECONDS if free_looks else WATCH_SECONDS
 
+    def _is_light_job_near(self) -> bool:
+        room = max(0, SHARING_MAX - sum(x.computes for x in self._busy))
+        return any(x.is_async or self._streaks.get(x.kind) == 0 for x in islice(self._jobs, room))
+
     def _patience(self) -> float:
+        if self._is_light_job_near():
+            return SHORT_PATIENCE_SECONDS
         computing = sum(x.computes for x in self._busy)
-        # Jobs begin in their order, so a heavy one begins early for a light one right behind it.
-        if all(x.kind in self._heavy for x in islice(self._jobs, 2)):
+        # A kind that is neither known as light nor as heavy may be either.
+        if all(self._streaks.get(x.kind, 0) >= HEAVY_STREAK for x in islice(self._jobs, 2)):
             return PATIENCE_SECONDS * 2.0 ** computing
         return SHORT_PATIENCE_SECONDS * 4.0 ** computing

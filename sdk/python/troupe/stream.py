@@ -1,6 +1,7 @@
 """Serves EntityStream.Run, which entity_code.proto specifies."""
 
 import contextlib
+import contextvars
 import math
 import threading
 import time
@@ -162,6 +163,8 @@ class ChainJob:
                     self._answer(turn[2], await self._run_async_turn(*turn))
             except BaseException as error:
                 self._throw(error)
+            if contextvars.copy_context():  # The next turn gets a task without these variables.
+                break
         return self._has_ended
 
     def _run_turn(self, code: type[Service], method: Method[Any, Any], run: Run,

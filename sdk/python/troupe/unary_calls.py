@@ -5,6 +5,7 @@ Each of these kinds has a room of its own, so that none can take the threads of 
 
 import asyncio
 import contextlib
+import contextvars
 import threading
 import time
 from collections.abc import Callable, Hashable, Iterator, Mapping
@@ -179,7 +180,8 @@ class UnaryCalls:
             report(call, refusal)
             send(None)
             return
-        future = asyncio.run_coroutine_threadsafe(run(), method_loop())
+        # The task must not inherit the variables that other methods have set on this thread.
+        future = contextvars.Context().run(asyncio.run_coroutine_threadsafe, run(), method_loop())
         self._awaited.add(future)
         future.add_done_callback(self._awaited.discard)
 
