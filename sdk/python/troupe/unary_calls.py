@@ -181,7 +181,8 @@ class UnaryCalls:
             send(None)
             return
         # The task must not inherit the variables that other methods have set on this thread.
-        future = contextvars.Context().run(asyncio.run_coroutine_threadsafe, run(), method_loop())
+        future = contextvars.Context().run(
+            lambda: asyncio.run_coroutine_threadsafe(run(), method_loop()))
         self._awaited.add(future)
         future.add_done_callback(self._awaited.discard)
 
