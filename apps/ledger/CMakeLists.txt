@@ -3,6 +3,8 @@ troupe_library(NAME ledger LEVEL 1
     audit.cpp
     entry_maker.cpp
     load.cpp
+    rota_load.cpp
+    rota_services.cpp
     services.cpp
     shop_audit.cpp
     shop_load.cpp
@@ -11,4 +13,4 @@ troupe_library(NAME ledger LEVEL 1
     test_app.cpp
     witness.cpp
   DEPS troupe::kit)
-troupe_generate(troupe_ledger ledger.proto ledger_shop.proto)
+troupe_generate(troupe_ledger ledger.proto ledger_rota.proto ledger_shop.proto)

@@ -2,6 +2,7 @@
 
 #include "apps/ledger/entry_maker.hpp"
 #include "apps/ledger/load.hpp"
+#include "apps/ledger/rota.hpp"
 #include "apps/ledger/services.hpp"
 #include "apps/ledger/shop.hpp"
 
@@ -48,6 +49,11 @@ apps::app with_test_app(apps::app program) {
       *shop_books = shop::audit{&on};
       makers->push_back(shop::services(shop_books));
       loads.push_back(shop::make_load(on, *shop_books));
+    }
+    if (on.uses(features::jobs)) {
+      const auto rota_records = std::make_shared<rota::records>();
+      makers->push_back(rota::services(rota_records));
+      loads.push_back(rota::make_load(on, *rota_records, *seen));
     }
     return lab::group_workloads(std::move(loads));
   };

@@ -3,12 +3,14 @@ troupe_library(NAME router_actors_jobs LEVEL 1
     cron.cpp
     job.cpp
     job_changes.cpp
+    job_invariants.cpp
     job_wire.cpp
     jobs_actor.cpp
     posix_time_zones.cpp
     running_job.cpp
     schedule.cpp
     shard_jobs.cpp
+    shard_watch.cpp
   COLD
     job.proto
     job_commands.cpp

@@ -100,6 +100,15 @@ error check_target(const job_spec& x) {
   return {};
 }
 
+/// Whether another run has this due time, and so the same id. The clocks of nodes differ.
+bool is_taken(const job& x, wall_point due) {
+  const auto is_in_step
+    = x.spec.every >= 1s && (due - x.spec.at) % x.spec.every == duration::zero();
+  return is_in_step || due == x.next
+         || std::ranges::count(x.running, due, &job_run::due) > 0
+         || std::ranges::count(x.history, due, &job_run::due) > 0;
+}
+
 bool repeats_as_before(const job_spec& before, job_spec now) {
   now.at = before.at; // An interval goes on from its first beginning.
   return now == before && (!now.cron.empty() || now.every > duration::zero());
@@ -224,14 +233,17 @@ expected<changed_job> run_now(std::optional<job> x, wall_point now) {
     return none();
   if (x->asked.size() >= asked_max)
     return fail(ec::busy, "100 runs of this job wait already");
-  // An odd number of milliseconds is never the due time of another run.
+  // An odd number of milliseconds is never the due time of a cron expression.
   auto due = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch());
   if (!x->asked.empty())
     due = std::max(
       due,
       std::chrono::floor<std::chrono::milliseconds>(x->asked.back().time_since_epoch())
         + 1ms);
-  x->asked.emplace_back(due + (due.count() % 2 == 0 ? 1ms : 0ms));
+  auto unused = wall_point{due + (due.count() % 2 == 0 ? 1ms : 0ms)};
+  while (is_taken(*x, unused))
+    unused += 2ms;
+  x->asked.push_back(unused);
   return changed_job{std::move(*x)};
 }
 

@@ -38,6 +38,9 @@ constexpr auto waiting_lists_max = std::size_t{64};
 constexpr auto page_count = std::size_t{1'000};
 constexpr auto page_bytes = std::size_t{1} << 20;
 
+// Long enough for a slot to move, or for several changes of a row.
+constexpr auto buggified_answer_delay_max = duration{1'500ms};
+
 std::vector<job_row> jobs_of(std::vector<storage::outbox_row>& rows) {
   auto result = std::vector<job_row>{};
   for (auto& x : rows)
@@ -104,10 +107,10 @@ void jobs_state::start(const jobs_environment* environment, random_source random
       "troupe_jobs_timer_lateness_seconds",
       "How much later than planned timers of entities have entered the outbox.")});
   rows_.read = [this](router::data_read_request x, const router::rows_answered& done) {
-    ask_data(self_, environment_->data, std::move(x), done);
+    ask_data(self_, environment_->data, std::move(x), maybe_late(done));
   };
   rows_.write = [this](router::data_write_request x, const router::rows_answered& done) {
-    ask_data(self_, environment_->data, std::move(x), done);
+    ask_data(self_, environment_->data, std::move(x), maybe_late(done));
   };
   self_->send(
     environment->dispatcher,
@@ -115,6 +118,41 @@ void jobs_state::start(const jobs_environment* environment, random_source random
   self_->send(
     environment->router,
     router::subscribe_data{caf::actor_cast<router::data_listener>(self_)});
+}
+
+// -- simulations
+
+router::rows_answered jobs_state::maybe_late(const router::rows_answered& done) {
+  if (mark_observer::present() == nullptr)
+    return done;
+  return [this, done](expected<router::data_reply> x) {
+    auto delay = buggify_delay<"jobs: a shard answers late">(buggified_answer_delay_max);
+    delay
+      += buggify_delay<"timers: a shard answers late">(buggified_answer_delay_max / 4);
+    if (delay == duration::zero())
+      done(std::move(x));
+    else
+      environment_->context->clock->after(
+        self_, delay, late_answer{[done, late = std::move(x)] { done(late); }});
+  };
+}
+
+const row_tools& jobs_state::rows_of(shard_id shard) const {
+  const auto& watch = shards_.at(shard).watch;
+  return watch ? watch->rows() : rows_;
+}
+
+shard_watch* jobs_state::watch_of(shard_id shard, std::uint64_t mastership) const {
+  const auto* x = find_or_null(shards_, shard);
+  return x != nullptr && x->mastership == mastership ? x->watch.get() : nullptr;
+}
+
+void jobs_state::check_shard(shard_id shard) const {
+  if (const auto* x = find_or_null(shards_, shard); x != nullptr && x->watch)
+    x->watch->check(
+      {x->jobs, x->timers->queue(),
+       x->unread ? std::optional{x->read_again_at} : std::nullopt, timer_.planned()},
+      now());
 }
 
 // -- shards
@@ -138,6 +176,10 @@ void jobs_state::on(const storage::outbox_owned& x) {
     });
     shards_.at(x.shard).timers->queue().keep_only(
       [&](slot in) { return is_in(*x.slots_now, in); });
+    plan_tick(); // Jobs that have left make room for others.
+    if (const auto& watch = shards_.at(x.shard).watch)
+      watch->keep_only(*x.slots_now);
+    check_shard(x.shard);
     return;
   }
   const auto was_owned = shards_.erase(x.shard) > 0;
@@ -154,9 +196,12 @@ void jobs_state::on(const storage::outbox_owned& x) {
     owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& spec) {
                                                   return schedule_of(spec, zones_);
                                                 }}});
+  if (mark_observer::present() != nullptr)
+    shards_.at(x.shard).watch = std::make_shared<shard_watch>(
+      master.id, rows_, [this, shard = x.shard] { check_shard(shard); });
   shards_.at(x.shard).timers
     = std::make_shared<router::shard_timers>(router::shard_timers::tools{
-      rows_, metrics_->timer_lateness, [this] { return now(); },
+      rows_of(x.shard), metrics_->timer_lateness, [this] { return now(); },
       [this] { plan_tick(); }});
   shards_.at(x.shard).jobs.hold(is_held_);
   read_page(x.shard, {});
@@ -173,13 +218,32 @@ void jobs_state::on(const parts::document_text& x) {
 void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
   const auto report = report_to(shard);
   const auto mastership = shards_.at(shard).mastership;
+  if (auto* watch = watch_of(shard, mastership))
+    watch->page_begins(from);
+  const auto failed = [this, shard, mastership, from](const error& why) {
+    auto* found = find_or_null(shards_, shard);
+    if (found == nullptr || found->mastership != mastership)
+      return;
+    if (found->watch)
+      found->watch->page_ends(nullptr);
+    environment_->context->log.warn(
+      "jobs cannot be read; it is tried again", "shard", shard, "why", why);
+    found->unread = from;
+    found->read_again_at = now().now + duration{environment_->config.retry_after};
+    plan_tick();
+    check_shard(shard);
+  };
   self_
     ->request(
       shards_.at(shard).reader, timeout,
       storage::read_outbox{
         shard, from, buggify<"jobs: a page has two rows">() ? 2 : page_count, page_bytes})
     .then(
-      [this, report, shard, mastership](storage::outbox_page& x) {
+      [this, report, shard, mastership, failed](storage::outbox_page& x) {
+        if (buggify<"jobs: a page cannot be read">())
+          return failed(fail(ec::deadline_exceeded, "the shard has not answered"));
+        if (auto* watch = watch_of(shard, mastership))
+          watch->page_ends(&x);
         report([&](shard_jobs& jobs, moment at) {
           find_timers(shard, x.rows);
           return jobs.read(jobs_of(x.rows), at);
@@ -192,25 +256,20 @@ void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
           read_page(shard, *x.next);
         else
           answer_lists();
+        check_shard(shard);
       },
-      [this, shard, mastership, from](const error& why) {
-        auto* found = find_or_null(shards_, shard);
-        if (found == nullptr || found->mastership != mastership)
-          return;
-        environment_->context->log.warn(
-          "jobs cannot be read; it is tried again", "shard", shard, "why", why);
-        found->unread = from;
-        found->read_again_at = now().now + duration{environment_->config.retry_after};
-        plan_tick();
-      });
+      [failed](const error& why) { failed(why); });
 }
 
 void jobs_state::on(storage::outbox_grew& x) {
   if (!shards_.contains(x.shard))
     return;
+  if (const auto& watch = shards_.at(x.shard).watch)
+    watch->found(x.added);
   find_timers(x.shard, x.added);
   report_to(x.shard)(
     [&](shard_jobs& jobs, moment at) { return jobs.changed(jobs_of(x.added), at); });
+  check_shard(x.shard);
 }
 
 void jobs_state::find_timers(
@@ -246,6 +305,8 @@ void jobs_state::tick(std::uint64_t number) {
   }
   answer_lists();
   plan_tick();
+  for (const auto& [shard, x] : shards_)
+    check_shard(shard);
 }
 
 void jobs_state::plan_tick() {
@@ -270,7 +331,7 @@ void jobs_state::perform(shard_id shard, const shard_jobs::output& out) {
     write(shard, x);
   for (const auto& wanted : out.fetches)
     fetch_row(
-      rows_, wanted,
+      rows_of(shard), wanted,
       [report = report_to(shard), wanted](const expected<std::optional<job_row>>& found) {
         report([&](shard_jobs& jobs, moment at) {
           return found && !buggify<"jobs: a row cannot be read">()
@@ -287,6 +348,8 @@ void jobs_state::perform(shard_id shard, const shard_jobs::output& out) {
 }
 
 void jobs_state::write(shard_id shard, const shard_jobs::write& x) {
+  if (const auto& of = shards_.at(shard); of.watch)
+    shard_watch::check_write(of.jobs.before_write(x.name), x, now());
   auto what = write_of(x.name, x.version, x.bytes, x.expires);
   what.shard = shard;
   if (buggify<"jobs: a write times out">())
@@ -296,7 +359,7 @@ void jobs_state::write(shard_id shard, const shard_jobs::write& x) {
   for (const auto& run : x.messages)
     std::get<storage::conditional_write>(what.what).effects.push_back(
       message_of(x.name, run, *x.spec));
-  rows_.write(
+  rows_of(shard).write(
     std::move(what), [report = report_to(shard),
                       which = x.name](const expected<router::data_reply>& reply) {
       report([&](shard_jobs& jobs, moment at) {
@@ -310,11 +373,19 @@ void jobs_state::write(shard_id shard, const shard_jobs::write& x) {
 }
 
 void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
-  const auto answer = [report = report_to(shard), which = x.name,
+  const auto mastership = shards_.at(shard).mastership;
+  if (auto* watch = watch_of(shard, mastership))
+    watch->request_begins(x);
+  const auto answer = [this, shard, mastership, report = report_to(shard), which = x.name,
                        run = x.run](request_result how, const error& why) {
+    auto* watch = watch_of(shard, mastership);
+    if (watch != nullptr)
+      watch->request_ends(which, run, how);
     report([&](shard_jobs& jobs, moment at) {
       return jobs.answered(which, run, how, why ? sentence_of(why) : std::string{}, at);
     });
+    if (watch != nullptr)
+      check_shard(shard);
   };
   // A refusal before the method says nothing about earlier requests, so the id must stay.
   const auto done = [answer, to = router::outgoing_message{
@@ -528,6 +599,7 @@ jobs_actor::behavior_type make_jobs(
     [state](const list_jobs& x) { return state->on(x); },
     [state](const list_failing_jobs& x) { return state->on(x); },
     [state](const web_answer& x) { state->on(x); },
+    [](const late_answer& x) { x.deliver(); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
   };
 }

@@ -10,6 +10,7 @@
 #include "router/actors/jobs/job_changes.hpp"
 #include "router/actors/jobs/jobs_config.hpp"
 #include "router/actors/jobs/shard_jobs.hpp"
+#include "router/actors/jobs/shard_watch.hpp"
 #include "router/actors/outbox/dispatcher_actor.hpp"
 #include "router/actors/timers/shard_timers.hpp"
 #include "router/calls/external_calls_actor.hpp"
@@ -83,6 +84,11 @@ struct web_answer {
   error why;                ///< No error: success.
 };
 
+/// Releases an answer of a shard that `buggify` has held back.
+struct late_answer {
+  std::function<void()> deliver;
+};
+
 using jobs_actor = caf::typed_actor<
   // From the dispatcher: this node has gained or lost a shard; rows were written to its outbox.
   caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
@@ -95,8 +101,9 @@ using jobs_actor = caf::typed_actor<
   caf::replies_to<change_job>::with<found_job>,
   caf::replies_to<find_job>::with<found_job>, caf::replies_to<list_jobs>::with<job_list>,
   caf::replies_to<list_failing_jobs>::with<failing_jobs>,
-  // Private: a web server's answer, and the actor's own timer.
-  caf::reacts_to<web_answer>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+  // Private: answers of web servers and shards, and the actor's own timer.
+  caf::reacts_to<web_answer>, caf::reacts_to<late_answer>,
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 /// What the actor needs of its node. Outlives it.
 struct jobs_environment {
@@ -143,6 +150,7 @@ private:
     time_point read_again_at = time_point::max();
     std::shared_ptr<router::shard_timers> timers{};
     bool is_read = false;
+    std::shared_ptr<shard_watch> watch{}; // Only in simulations.
   };
   struct waiting_list {
     list_jobs what;
@@ -176,6 +184,12 @@ private:
   void answer_lists();
 
   void find_timers(shard_id shard, const std::vector<storage::outbox_row>& rows);
+
+  [[nodiscard]] router::rows_answered maybe_late(const router::rows_answered& done);
+  [[nodiscard]] const row_tools& rows_of(shard_id shard) const;
+  /// Null on real nodes, and if that mastership has ended.
+  [[nodiscard]] shard_watch* watch_of(shard_id shard, std::uint64_t mastership) const;
+  void check_shard(shard_id shard) const; ///< Call it at the end of an event.
 
   void plan_tick();
   [[nodiscard]] moment now() const;
@@ -212,3 +226,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::jobs::job_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::jobs::list_failing_jobs)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::jobs::failing_jobs)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::jobs::web_answer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::jobs::late_answer)

@@ -17,6 +17,7 @@
 #include "router/actors/timers/moment.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -94,12 +95,19 @@ public:
   [[nodiscard]] std::uint64_t version() const { return version_; }
   /// Whether the row is being written or read.
   [[nodiscard]] bool is_changing() const { return writing_ || fetching_; }
+  /// The same, or the row will be read after a pause.
+  [[nodiscard]] bool awaits_row() const {
+    return is_changing() || fetch_at_ != time_point::max();
+  }
   /// Whether a read, a write or a request is in flight.
   [[nodiscard]] bool is_busy() const;
   [[nodiscard]] bool is_idle() const;       ///< No run, read or write is pending.
   [[nodiscard]] time_point wake_at() const; ///< The next retry; `max()` if none.
   /// When another run may start; none if the present ones must end first.
   [[nodiscard]] std::optional<wall_point> next_start() const;
+
+  /// Asserts that each run will go on. `is_unanswered` says whether its request is in flight.
+  void check_invariants(const std::function<bool(wall_point due)>& is_unanswered) const;
 
 private:
   enum class phase : std::uint8_t { asking, pausing, ended };

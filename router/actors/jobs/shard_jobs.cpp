@@ -1,9 +1,11 @@
 #include "router/actors/jobs/shard_jobs.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/marks.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace troupe::jobs {
 
@@ -12,6 +14,12 @@ namespace {
 error unreadable() {
   return fail(
     ec::version_mismatch, "a newer version of troupe has written it; update this node");
+}
+
+/// Call it before a `running_job` ends. An earlier row in the same event may have caused requests,
+/// which point to its specification.
+void drop_requests(shard_jobs::output& out, const std::string& name) {
+  std::erase_if(out.requests, [&](const auto& x) { return x.name == name; });
 }
 
 } // namespace
@@ -29,21 +37,29 @@ shard_jobs::output shard_jobs::read(std::vector<job_row> all, moment at) {
   return out;
 }
 
-// A job stays in the memory until the last change by this object comes back. Otherwise an
-// earlier one would look like a new job.
 shard_jobs::output shard_jobs::changed(std::vector<job_row> all, moment at) {
   auto out = output{};
-  for (auto& x : all) {
-    const auto [found, is_new] = jobs_.try_emplace(x.name);
-    const auto& entry = found->second;
-    if (is_new || x.version > entry.version)
-      take(found, std::move(x), at, out);
-    else if (x.version == entry.version && !entry.running)
-      if (const auto what = decode_job(entry.bytes); what && is_finished(*what))
-        forget(found);
-  }
+  for (auto& x : all)
+    follow(std::move(x), at, out);
   start_due(at, out);
   return out;
+}
+
+// A job stays in the memory until the last change by this object comes back. Otherwise an
+// earlier one would look like a new job.
+void shard_jobs::follow(job_row x, moment at, output& out) {
+  const auto [found, is_new] = jobs_.try_emplace(x.name);
+  const auto& entry = found->second;
+  if (is_new || x.version > entry.version)
+    take(found, std::move(x), at, out);
+  else if (x.version == entry.version && !entry.running)
+    if (const auto what = decode_job(entry.bytes); what && is_finished(*what))
+      forget(found);
+}
+
+std::optional<job_row> shard_jobs::extract_newer(const std::string& name) {
+  auto* x = find_or_null(jobs_, name);
+  return x != nullptr ? std::exchange(x->newer, std::nullopt) : std::nullopt;
 }
 
 void shard_jobs::keep_only(const std::function<bool(const std::string& name)>& is_here) {
@@ -51,21 +67,29 @@ void shard_jobs::keep_only(const std::function<bool(const std::string& name)>& i
   for (auto next = jobs_.begin(); next != jobs_.end();)
     if (const auto x = next++; !is_here(x->first)) {
       mark<"jobs: a slot leaves with its jobs">();
-      if (x->second.running && x->second.running->is_changing())
+      if (x->second.running && x->second.running->is_changing()) {
+        mark<"jobs: a job leaves while its row changes">();
         orphans_.insert(x->first);
+      }
       forget(x);
     }
 }
 
 void shard_jobs::take(jobs::iterator to, job_row x, moment at, output& out) {
   auto& entry = to->second;
-  if (entry.running && entry.running->is_changing())
-    return; // It learns that by itself.
+  if (entry.running && entry.running->is_changing()) {
+    if (!entry.newer || x.version > entry.newer->version)
+      entry.newer = std::move(x);
+    return;
+  }
   entry.bytes = std::move(x.bytes);
   entry.version = x.version;
   auto what = decode_job(entry.bytes);
+  if (!what || what->removed)
+    drop_requests(out, to->first);
   if (!what) {
     out.errors.emplace_back(to->first, unreadable());
+    entry.newer.reset();
     note(to, false, time_point::max());
     entry.running.reset();
     plan(to, std::nullopt);
@@ -186,6 +210,7 @@ void shard_jobs::perform(
   }
   entry.bytes = encode(job.what());
   const auto start = start_of(name, job.what());
+  drop_requests(out, name);
   entry.running.reset();
   plan(x, start);
 }
@@ -248,7 +273,13 @@ void shard_jobs::end_orphan(const std::string& name) {
 shard_jobs::output
 shard_jobs::written(const std::string& name, std::uint64_t version, moment at) {
   end_orphan(name);
-  return tell(name, at, [&](auto& x) { return x.written(version, at); });
+  auto newer = extract_newer(name);
+  auto out = tell(name, at, [&](auto& x) { return x.written(version, at); });
+  if (newer) {
+    follow(std::move(*newer), at, out);
+    start_due(at, out);
+  }
+  return out;
 }
 
 shard_jobs::output shard_jobs::refused(const std::string& name, moment at) {
@@ -280,6 +311,7 @@ shard_jobs::fetched(const std::string& name, std::optional<job_row> stored, mome
   if (x == jobs_.end() || !x->second.running)
     return tick(at);
   auto out = output{};
+  auto newer = extract_newer(name);
   auto what = stored ? decode_job(stored->bytes) : std::nullopt;
   auto when = what ? schedule_for(name, *what, out) : std::nullopt;
   if (when && !what->removed) {
@@ -292,6 +324,8 @@ shard_jobs::fetched(const std::string& name, std::optional<job_row> stored, mome
       out.errors.emplace_back(name, unreadable());
     forget(x);
   }
+  if (newer && (!stored || newer->version >= stored->version))
+    follow(std::move(*newer), at, out);
   start_due(at, out);
   return out;
 }

@@ -100,6 +100,21 @@ public:
     return failing_;
   }
 
+  /// The output whose results the caller has not reported yet.
+  struct unanswered {
+    std::multiset<std::string> rows; ///< Writes and fetches.
+    std::multiset<std::pair<std::string, wall_point>> requests;
+  };
+
+  /// For `shard_watch`: asserts that each job will go on. Costs O(jobs).
+  void check_invariants(const unanswered& open, moment at) const;
+  /// Whether this version of the job's row has arrived here, or a later one.
+  [[nodiscard]] bool knows(const std::string& name, std::uint64_t version) const;
+  /// The job that a `write` replaces. @pre the last event has returned that write.
+  [[nodiscard]] const job& before_write(const std::string& name) const {
+    return jobs_.at(name).running->what();
+  }
+
 private:
   // Equal times in the order in which they came.
   using start_times = std::multimap<wall_point, const std::string*>;
@@ -111,9 +126,13 @@ private:
     bool is_busy = false;
     time_point wake_at = time_point::max();
     std::optional<start_times::iterator> start{};
+    // Has arrived during a write or a fetch, whose answer may be older.
+    std::optional<job_row> newer{};
   };
   using jobs = std::map<std::string, known_job>;
 
+  void follow(job_row x, moment at, output& out);
+  [[nodiscard]] std::optional<job_row> extract_newer(const std::string& name);
   void take(jobs::iterator to, job_row x, moment at, output& out);
   void run(jobs::iterator x, moment at, output& out);
   [[nodiscard]] std::optional<schedule>
@@ -130,6 +149,8 @@ private:
   void judge(const std::string& name, const job& x);
   void forget(jobs::iterator x);
   void end_orphan(const std::string& name);
+  void
+  check_job(const std::string& name, const known_job& x, const unanswered& open) const;
   [[nodiscard]] output tell(
     const std::string& name, moment at,
     const std::function<running_job::output(running_job&)>& event);

@@ -53,6 +53,8 @@ void shard_timers::read(const timer_queue::scan& x) {
 }
 
 void shard_timers::fire(timer_queue::write x) {
+  if (buggify<"timers: a timer has changed since it was read">())
+    x.what.when.back().what = storage::has_version{0};
   auto asked = data_write_request{};
   asked.in = x.in;
   asked.what = std::move(x.what);

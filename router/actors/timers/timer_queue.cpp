@@ -70,7 +70,9 @@ timer_queue::output timer_queue::scanned(
   for (const auto& x : page.rows) {
     const auto due_ms = due_of_timer(x.at.key);
     bytes += x.at.key.size() + x.value.bytes.size();
-    const auto is_full = bytes > timer_write_bytes && !firing.due_ms.empty();
+    const auto is_full
+      = !firing.due_ms.empty()
+        && (bytes > timer_write_bytes || buggify<"timers: a firing is full">());
     if (due_ms > storage::to_wall_ms(wall) || is_full) {
       next_ms = due_ms;
       break;
@@ -120,6 +122,14 @@ std::optional<duration> timer_queue::wait(time_point now, wall_point wall) const
   const auto left
     = duration{std::chrono::milliseconds{std::min(left_ms, timer_wait_ms_max)}};
   return now < paused_until_ ? std::max(left, paused_until_ - now) : left;
+}
+
+bool timer_queue::will_read(slot in, std::uint64_t due_ms) const {
+  const auto* planned = find_or_null(due_, in);
+  const auto is_planned = planned != nullptr && *planned <= due_ms;
+  if (const auto* busy = find_or_null(busy_, in))
+    return is_planned || (!busy->has_left && busy->from_ms <= due_ms);
+  return is_planned && order_.contains({*planned, in});
 }
 
 } // namespace troupe::router

@@ -66,6 +66,10 @@ public:
   /// The number of slots with waiting timers.
   [[nodiscard]] std::size_t size() const { return due_.size(); }
 
+  /// For `timer_watch`: the slots that are read or written, and whether a timer will be come to.
+  [[nodiscard]] std::size_t busy_count() const { return busy_.size(); }
+  [[nodiscard]] bool will_read(slot in, std::uint64_t due_ms) const;
+
 private:
   struct busy_slot {
     std::uint64_t from_ms = 0;

@@ -170,6 +170,11 @@ TEST_CASE("job_changes: a job is ordered, paused, resumed and removed") {
   REQUIRE(x->what.asked.size() == 2);
   CHECK(x->what.asked[0] != x->what.asked[1]);
   CHECK(x->what.asked[0] != midday);
+  auto begun = x->what; // Another node's clock shows the same time later.
+  begun.running.push_back({begun.asked[0]});
+  begun.history.push_back({begun.asked[1]});
+  begun.asked.clear();
+  CHECK(run_now(begun, midday)->what.asked.at(0) > x->what.asked[1]);
   CHECK(remove(x->what, midday)->what.removed);
   CHECK(pause(std::nullopt).error() == ec::not_found);
   spec.cron.clear();

@@ -311,6 +311,49 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a change by somebody else is read a
   CHECK(jobs->size() == 0);
 }
 
+TEST_CASE_FIXTURE(
+  jobs_fixture, "shard_jobs: a change may overtake the answer to a read") {
+  add();
+  const auto resumed = stored();
+  auto older = resumed;
+  SUBCASE("paused") { older.paused = true; }
+  SUBCASE("removed") { older.removed = true; }
+  out = jobs->refused("beat", at);
+  version += 2;
+  out = jobs->changed({{"beat", encode(resumed), version}}, at);
+  out = jobs->fetched("beat", job_row{"beat", encode(older), version - 1}, at);
+  confirm();
+  CHECK(asked().due == noon);
+}
+
+TEST_CASE_FIXTURE(
+  jobs_fixture, "shard_jobs: a change may overtake the answer to a write") {
+  spec.cron.clear();
+  spec.at = noon;
+  spec.action = job_action::message;
+  add();
+  spec.at = noon + 1s;
+  version += 2;
+  out
+    = jobs->changed({{"beat", encode(job{.spec = spec, .next = spec.at}), version}}, at);
+  out = jobs->written("beat", version - 1, at);
+  pass(1s);
+  REQUIRE(out.writes.size() == 1);
+  CHECK(out.writes[0].version == version);
+  CHECK(out.writes[0].messages.size() == 1);
+}
+
+TEST_CASE_FIXTURE(
+  jobs_fixture, "shard_jobs: a job that is removed at once sends nothing") {
+  add();
+  auto removed = stored();
+  removed.removed = true;
+  out = jobs->changed({{"beat", encode(removed), version + 2}}, at);
+  out = jobs->written("beat", version + 1, at);
+  CHECK(out.requests.empty());
+  CHECK(jobs->size() == 0);
+}
+
 TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: no run begins before the last one") {
   add(job{.spec = spec, .next = noon - 1min, .last = noon});
   confirm();
