@@ -108,6 +108,12 @@ class ClientTest(unittest.IsolatedAsyncioTestCase):
     async def test_calls_that_are_cancelled_early_leave_a_frozen_node(self):
         await self.check_leaves_a_frozen_node(lambda: asyncio.wait_for(self.buy(), SHORT_SECONDS))
 
+    async def test_a_call_without_time_does_not_leave_a_node(self):
+        with self.assertRaises(Failure):
+            await self.buy(timeout=-1)
+        await self.buy()
+        self.assertEqual(self.second.keys, [])
+
     async def test_closing_fails_a_call_that_may_have_run(self):
         task = await self.waiting_call()
         self.connection.close()

@@ -5,8 +5,10 @@ The rules that all languages share have their cases in sdk/conformance.
 
 import asyncio
 import contextlib
+import contextvars
 import gc
 import io
+import math
 import sys
 import tempfile
 import unittest
@@ -69,6 +71,24 @@ class FlowTest(unittest.TestCase):
         self.assertIn("lab.Job.Run of 'a' is paused", self.log.getvalue())
         with self.assertRaisesRegex(Failure, "^busy"):
             self.cluster.advance(1)
+
+    def test_timeouts_may_be_infinite(self):
+        async def run(job, flow):
+            await flow.first(flow.signal("never", timeout=math.inf), flow.sleep("nap", 100))
+            return Text(text="done")
+
+        self.start(run)
+        self.assertEqual(self.jobs.Result(A, timeout=math.inf).text, "done")
+
+    def test_a_flow_leaves_no_context_variable_on_its_thread(self):
+        async def run(job, flow):
+            user.set("ann")
+            return Text()
+
+        user = contextvars.ContextVar("user", default="")
+        self.start(run)
+        self.jobs.Result(A)
+        self.assertEqual(user.get(), "")
 
     def test_a_result_advances_the_clock_until_the_end_or_its_timeout(self):
         async def run(job, flow):

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import contextvars
 import io
+import math
 import queue
 import threading
 import time
@@ -15,8 +16,10 @@ import grpc
 from lab_pb2 import Text
 from lab_troupe import BankBase, JobClient, TicketBase
 from troupe import Connection, Failure, connection, loop, message_id_of
+from troupe.dispatch import wait_for_method
 from troupe.entity_code_pb2 import Answers, Batch, Effects, Turn
 from troupe.scheduler import THREADS_MAX
+from troupe.service import Context
 from troupe.worker import SERVING, Worker
 
 SECONDS = 60
@@ -165,17 +168,24 @@ class WorkerTest(unittest.TestCase):
         self.call(WIRE, "", "next").result()
         self.assertEqual(self.runs, ["", "next"])
 
-    def test_an_async_turn_sees_no_context_variable_of_an_earlier_turn(self):
+    def test_a_turn_sees_no_context_variable_of_an_earlier_turn(self):
         request = Text(key="a", text="ann").SerializeToString()
         sync, other = (Turn(service="lab.Ticket", method=x, key="a", request=request)
                        for x in ("Expire", "Paid"))
-        batch = Batch(chains=[{"id": 1, "turns": [sync, other, other]},
-                              {"id": 4, "turns": [other]}])
+        batch = Batch(chains=[{"id": 1, "turns": [sync, sync, other, other]},
+                              {"id": 5, "turns": [other]}])
         stream = self.channel.stream_stream("/troupe.entities.v1.EntityStream/Run",
                                             Batch.SerializeToString, Answers.FromString)
         answers = [x for news in stream(iter([batch]), SECONDS) for x in news.answers]
         self.assertEqual([(x.WhichOneof("outcome"), x.effects.reply) for x in answers],
-                         [("effects", b"")] * 4)
+                         [("effects", b"")] * 5)
+
+    def test_a_call_leaves_no_context_variable_on_its_thread(self):
+        class Bank(BankBase):
+            Charge = Wire = lambda self, request: (USER.set("ann"), request)[1]
+
+        wait_for_method(Bank, "Charge", b"", Context(None, math.inf, Turn(), 0))
+        self.assertEqual(USER.get(), "")
 
     def test_a_stopping_worker_finishes_its_messages_and_begins_no_others(self):
         waiting = [self.call(x, "wait", "m") for x in (CHARGE, WIRE, RUN)]

@@ -168,7 +168,8 @@ class Connection:
         try:
             await invoke(self._channels[node].unary_unary(PROBE_METHOD), b"", timeout)
         except grpc.RpcError as error:
-            self._leave(node)
+            if timeout > 0:  # Otherwise the node has had no chance.
+                self._leave(node)
             return Failure("unreachable", f"no node answers: {error.details()}")
         except asyncio.CancelledError:
             self._leave(node)

@@ -5,6 +5,7 @@ import difflib
 import inspect
 import time
 from collections.abc import Iterable
+from contextvars import copy_context
 from typing import Any
 
 from .calls import Failure, Method, T, UsageError, encode
@@ -86,10 +87,11 @@ async def await_method(code: type[Service], method: Method[Any, Any], request: b
 
 def run_turn(code: type[Service], method: Method[Any, Any], run: Run, context: Context) -> bytes:
     """Returns the encoded effects, or raises what the method has thrown."""
+    variables = copy_context()  # What the method sets must not stay with the thread.
     try:
         if method.flow:
-            return run.finish(run_flow(code, method, run, context), False)
-        reply = call_method(code, method, run.turn.request, context, run)
+            return run.finish(variables.run(run_flow, code, method, run, context), False)
+        reply = variables.run(call_method, code, method, run.turn.request, context, run)
         return run.finish(encode_reply(method, reply), reply is run.state)
     except BaseException as error:
         return run.fail(error)
@@ -125,4 +127,5 @@ def wait_for_method(code: type[Service], name: str, request: bytes, context: Con
     if is_async(code, name):
         return run_on_method_loop(await_reply(code, name, request, context))
     method = code._methods[name]
-    return encode_reply(method, call_method(code, method, request, context, None))
+    reply = copy_context().run(call_method, code, method, request, context, None)
+    return encode_reply(method, reply)

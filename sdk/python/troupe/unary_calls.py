@@ -5,7 +5,6 @@ Each of these kinds has a room of its own, so that none can take the threads of 
 
 import asyncio
 import contextlib
-import contextvars
 import threading
 import time
 from collections.abc import Callable, Hashable, Iterator, Mapping
@@ -180,9 +179,7 @@ class UnaryCalls:
             report(call, refusal)
             send(None)
             return
-        # The task must not inherit the variables that other methods have set on this thread.
-        future = contextvars.Context().run(
-            lambda: asyncio.run_coroutine_threadsafe(run(), method_loop()))
+        future = asyncio.run_coroutine_threadsafe(run(), method_loop())
         self._awaited.add(future)
         future.add_done_callback(self._awaited.discard)
 

@@ -1,6 +1,7 @@
 """What the function of a flow gets to work with."""
 
 import hashlib
+import math
 from collections import Counter
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar, overload
@@ -78,8 +79,8 @@ class Flow:
     def signal(self, name: str, kind: Any = None, *, timeout: float | None = None,
                cancellable: bool = True) -> Step[Any]:
         """Waits for `send_signal`, which may also have come before. Fails with `timed_out`."""
-        return self._replay.create(name, Begun.SIGNAL, kind, cancellable=cancellable,
-                                   due_ms=0 if timeout is None else self._after(timeout))
+        due_ms = 0 if timeout is None or timeout == math.inf else self._after(timeout)
+        return self._replay.create(name, Begun.SIGNAL, kind, cancellable=cancellable, due_ms=due_ms)
 
     @overload
     def local(self, name: str, function: Callable[[], object], returns: None = None) -> Step[None]:

@@ -6,7 +6,7 @@ from functools import partial
 
 from ..calls import FLOW_RUNNING, TEMPORARY, Call, Failure
 from ..clients import KEYS_METHOD, Options
-from ..connection import metadata_of
+from ..connection import TIMEOUT_MAX, metadata_of
 from ..dispatch import by_service
 from ..entity import FailedMessage
 from ..entity_code_pb2 import Turn
@@ -100,7 +100,7 @@ class Cluster:
             keys = [x.encode() for x in page.items]
             return EntityKeysRequest.Reply(keys=keys, next=page.next).SerializeToString()
         if call.awaits_flow and is_from_test:
-            self._run_until(self._now_ms + round(options.timeout * 1000),
+            self._run_until(self._now_ms + round(min(options.timeout, TIMEOUT_MAX) * 1000),
                             lambda: self._has_ended(call))
         outcome = self._outcome(call, options)
         if outcome.request != call.request:
