@@ -6,12 +6,17 @@ import { EntityKeysRequest_ReplySchema, EntityKeysRequestSchema } from "./troupe
 
 export const keysMethod = "troupe.keys";
 export const defaultTimeoutMs = 10_000;
+// grpc-js throws for a far longer timeout. For `Infinity` it sends none, so a default would apply.
+const timeoutMsMax = 365 * 86_400_000;
 
 export interface Options {
   timeoutMs?: number;
   idempotencyKey?: string;
   attachments?: Record<string, string>;
 }
+
+export const timeoutMsOf = ({ timeoutMs }: Options): number =>
+  Math.min(timeoutMs ?? defaultTimeoutMs, timeoutMsMax);
 
 /** A connection, or the cluster of a test. */
 export interface Transport {

@@ -4,7 +4,7 @@ import { unescape } from "node:querystring";
 import { setTimeout as sleep } from "node:timers/promises";
 import type * as Grpc from "@grpc/grpc-js";
 import { type Call, Failure, flowRunning, notExecuted } from "./calls.js";
-import { defaultTimeoutMs, type Options, type Transport } from "./clients.js";
+import { type Options, timeoutMsOf, type Transport } from "./clients.js";
 import { UsageError } from "./usage.js";
 
 const channelOptions = {
@@ -60,6 +60,8 @@ export class Connection implements Transport {
   #channels: Grpc.Client[] = [];
   #isClosed = false;
   readonly #accessKey?: string;
+  /** The node that a call tries first. */
+  #first = 0;
   #answering?: number;
 
   /** `nodes` are the addresses of HTTP ports. */
@@ -76,6 +78,7 @@ export class Connection implements Transport {
     this.#accessKey = accessKey?.trim();
   }
 
+  /** Calls that have been sent still get their replies, but none is repeated. */
   close(): void {
     this.#isClosed = true;
     for (const channel of this.#channels) channel.close();
@@ -87,7 +90,7 @@ export class Connection implements Transport {
 
   /** A node waits for the end of a flow only as long as one call may take. */
   async #awaitFlow(call: Call, options: Options): Promise<Uint8Array> {
-    const deadline = Date.now() + (options.timeoutMs ?? defaultTimeoutMs);
+    const deadline = Date.now() + timeoutMsOf(options);
     let running: Failure | undefined;
     for (;;) {
       const startMs = Date.now();
@@ -95,11 +98,13 @@ export class Connection implements Transport {
         return await this.#send(call, { ...options, timeoutMs: deadline - startMs });
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
+        if (running && notExecuted.includes(error.code)) throw running;
         if (error.code === flowRunning) running = error;
         else if (error.code !== "deadline_exceeded") throw error;
         const nextMs = Math.max(startMs + resultPauseMs, Date.now());
         if (nextMs + resultPauseMs >= deadline) throw running ?? error;
         await sleep(Math.max(nextMs - Date.now(), 0));
+        if (this.#isClosed) throw running ?? error;
       }
     }
   }
@@ -112,14 +117,17 @@ export class Connection implements Transport {
     const metadata = new grpc.Metadata();
     for (const field of fields) metadata.set(...field);
     const path = `/${call.service}/${call.method}`;
-    const deadline = Date.now() + (options.timeoutMs ?? defaultTimeoutMs);
-    const lastStart = Math.min(deadline, Date.now() + repeatMsMax);
+    const deadline = Date.now() + timeoutMsOf(options);
+    const lastStart =
+      call.traits.awaitsFlow ? deadline : Math.min(deadline, Date.now() + repeatMsMax);
     const repeatable = call.idempotent || call.key !== undefined;
-    let node = this.#answering ?? 0;
+    let node = this.#first;
     let lost: Failure | undefined;
     for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 500)) {
       let failure =
         repeatable && node === this.#answering ? null : await this.#probe(node, deadline);
+      if (this.#isClosed)
+        throw lost ?? new Failure("unreachable", "the connection has been closed");
       if (!failure) {
         const result = await this.#attempt(node, path, deadline, call.request, metadata);
         if (result instanceof Uint8Array) return result;
@@ -135,18 +143,29 @@ export class Connection implements Transport {
       // A later refusal must not hide that the call may have run.
       if (Date.now() + pauseMs >= lastStart) throw lost ?? failure;
       await sleep((pauseMs * (1 + Math.random())) / 2);
+      if (this.#isClosed) throw lost ?? failure;
       node = (node + 1) % this.#channels.length;
     }
   }
 
   /** gRPC does not say whether a failed call was sent, so a harmless one goes first. */
   async #probe(node: number, deadline: number): Promise<Failure | null> {
-    const end = Math.min(deadline, Date.now() + probeMs);
+    const startMs = Date.now();
+    const end = Math.min(deadline, startMs + probeMs);
     const result = await this.#attempt(node, "/grpc.health.v1.Health/Check", end, Buffer.of());
-    if (!(result instanceof Uint8Array))
-      return new Failure("unreachable", `no node answers: ${result.details}`);
-    this.#answering = node;
-    return null;
+    if (result instanceof Uint8Array) {
+      this.#first = this.#answering = node;
+      return null;
+    }
+    if (end > startMs) this.#leave(node); // Otherwise the node has had no chance.
+    return new Failure("unreachable", `no node answers: ${result.details}`);
+  }
+
+  /** Otherwise calls with a short timeout would all spend it on the same silent node. */
+  #leave(node: number): void {
+    if (this.#first !== node) return;
+    this.#first = (node + 1) % this.#channels.length;
+    this.#answering = undefined;
   }
 
   #attempt(

@@ -4,6 +4,7 @@ import { encode, Failure, parse } from "./calls.js";
 import { Entity } from "./entity.js";
 import { roleOf } from "./flow_declarations.js";
 import { type FlowFunction, FlowTurn } from "./flow_turn.js";
+import { inOwnScope } from "./pacing.js";
 import type { Context, Service, ServiceClass } from "./service.js";
 import { State } from "./state.js";
 import { EffectsSchema, type Turn, TurnSchema } from "./troupe/entity_code_pb.js";
@@ -60,9 +61,15 @@ export function methodOf(code: ServiceClass, name: string): DescMethod {
   return method;
 }
 
-export async function runMethod(service: Service, method: DescMethod, request: Uint8Array) {
+async function runMethod(service: Service, method: DescMethod, request: Uint8Array) {
   const reply = await Reflect.get(service, method.name).call(service, parse(method.input, request));
   return encode(method.output, reply, `the reply of ${method.parent.typeName}.${method.name}`);
+}
+
+export function runPlainMethod(
+  code: ServiceClass, context: Context, method: DescMethod, request: Uint8Array,
+): Promise<Uint8Array> {
+  return inOwnScope(() => runMethod(new code(context), method, request));
 }
 
 function checkedState(this: { $context: Context }): unknown {
@@ -94,7 +101,10 @@ function failed(run: Run, error: unknown): Outcome {
 }
 
 /** Runs the turn on `state`, not on `turn.state`. */
-export async function runTurn(
+export const runTurn: typeof takeTurn = (code, turn, state, context) =>
+  inOwnScope(() => takeTurn(code, turn, state, context));
+
+async function takeTurn(
   code: ServiceClass, turn: Turn, state: State,
   { transport, deadline, traceparent }: Pick<Context, "transport" | "deadline" | "traceparent">,
 ): Promise<Outcome> {

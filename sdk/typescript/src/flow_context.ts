@@ -48,9 +48,10 @@ export class FlowContext implements Flow {
 
   signal<T>(name: string, type?: DescMessage | SignalOptions, options?: SignalOptions): Step<T> {
     const schema = type && "typeName" in type ? type : undefined;
-    const { timeoutMs, cancellable } = options ?? type as SignalOptions | undefined ?? {};
+    const { timeoutMs = Infinity, cancellable } =
+      options ?? type as SignalOptions | undefined ?? {};
     return this.#create(name, Begun_Kind.SIGNAL, { schema, cancellable },
-      timeoutMs === undefined ? undefined : this.nowMs + Math.round(timeoutMs));
+      timeoutMs === Infinity ? undefined : this.nowMs + Math.round(timeoutMs));
   }
 
   local<T>(name: string, action: () => unknown, schema?: DescMessage): Step<T> {

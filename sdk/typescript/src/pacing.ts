@@ -1,11 +1,19 @@
 // Shares the one thread between methods and the network.
+import { AsyncResource } from "node:async_hooks";
 
 /** After this time, methods pause so that answers leave and cancellations arrive. */
 export const sliceMs = 1;
+/** A timer with a longer delay fires at once. */
+export const timerMsMax = 2 ** 31 - 1;
 
 const settled = Promise.resolve();
 let loopCount = 0;
 const behindLoops: (() => void)[] = [];
+
+/** What `work` stores with `AsyncLocalStorage.enterWith` does not reach the methods after it. */
+export function inOwnScope<T>(work: () => T): T {
+  return new AsyncResource("troupe").runInAsyncScope(work);
+}
 
 /**
  * Runs `next` when all promises have settled that wait for no timer and no I/O. The loops of
@@ -16,7 +24,7 @@ export function afterMicrotasks(next: () => void): void {
 }
 
 function runBehindLoops(next: () => void): void {
-  if (loopCount > 0) behindLoops.push(next);
+  if (loopCount > 0) behindLoops.push(AsyncResource.bind(next)); // Not in the loop's scope.
   else next();
 }
 

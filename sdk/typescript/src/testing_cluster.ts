@@ -1,11 +1,12 @@
 // The cluster of a test: it takes the calls of clients, and drives the clock.
 import { create, fromBinary, getOption } from "@bufbuild/protobuf";
 import { type Call, encode, Failure, flowRunning, keyOf, notExecuted, temporary } from "./calls.js";
-import { defaultTimeoutMs, keysMethod, type Options, type Transport } from "./clients.js";
+import { keysMethod, type Options, timeoutMsOf, type Transport } from "./clients.js";
 import { metadataOf } from "./connection.js";
-import { byService, type Classes, methodOf, runMethod } from "./dispatch.js";
+import { byService, type Classes, methodOf, runPlainMethod } from "./dispatch.js";
 import type { FailedMessage } from "./entity.js";
 import { ignore } from "./flow_steps.js";
+import { timerMsMax } from "./pacing.js";
 import type { ServiceClass } from "./service.js";
 import { Entities } from "./testing_entities.js";
 import { Faults } from "./testing_faults.js";
@@ -107,7 +108,7 @@ export class Cluster implements Transport {
     this.#faults?.note(`a client calls ${call.service}.${call.method}`
       + (call.key ? ` of '${call.key}'` : ""));
     if (!call.traits.awaitsFlow) return this.#call(call, options, true);
-    const endMs = this.#nowMs + (options.timeoutMs ?? defaultTimeoutMs);
+    const endMs = this.#nowMs + timeoutMsOf(options);
     const hasEnded = () =>
       this.#call(call, options, false).then(() => true, (x) => x.code !== flowRunning);
     if (!await hasEnded()) await this.#drive(() => this.#advanceTo(endMs, hasEnded));
@@ -191,7 +192,7 @@ export class Cluster implements Transport {
     if (!isEntity) return { send: (call, options) => this.#call(call, options, hasFaults) };
     return { send: (call, options) => new Promise((resolve, reject) => {
       const late = new Failure("deadline_exceeded", "no reply; does an entity wait for itself?");
-      const timer = setTimeout(reject, options.timeoutMs ?? defaultTimeoutMs, late);
+      const timer = setTimeout(reject, Math.min(timeoutMsOf(options), timerMsMax), late);
       this.#call(call, options, hasFaults).then(resolve, reject).finally(() => clearTimeout(timer));
     }) };
   }
@@ -216,7 +217,7 @@ export class Cluster implements Transport {
     const context =
       { transport, nowMs: this.#nowMs, deadline: Infinity, caller, attachments, messageId };
     try {
-      if (key === undefined) return await runMethod(new code(context), method, turn.request);
+      if (key === undefined) return await runPlainMethod(code, context, method, turn.request);
       const own = { ...turn, key, nowMs: BigInt(this.#nowMs) };
       return await this.#entities.call(code, own, context, hasFaults);
     } catch (cause) {

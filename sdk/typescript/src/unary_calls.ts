@@ -3,13 +3,12 @@ import type { Attempts } from "./attempts.js";
 import { Failure, report, temporary } from "./calls.js";
 import { isMetadata } from "./connection.js";
 import { type Exchange, frame, percentEncoded, Status } from "./grpc_server.js";
-import { afterMicrotasks, sliceMs } from "./pacing.js";
+import { afterMicrotasks, sliceMs, timerMsMax } from "./pacing.js";
 import type { Context } from "./service.js";
 
 type Method = (request: Uint8Array, context: Context) => Uint8Array | Promise<Uint8Array>;
 
 const requestBytesMax = 4 << 20;
-const timerMsMax = 2 ** 31 - 1;
 const statuses = new Map<string, number>([
   ...temporary.map((x) => [x, Status.unavailable] as const),
   ["unauthorized", Status.permissionDenied],

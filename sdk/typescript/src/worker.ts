@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Attempts } from "./attempts.js";
 import type { Transport } from "./clients.js";
-import { type Classes, entityOf, runMethod, runTurn } from "./dispatch.js";
+import { type Classes, entityOf, runPlainMethod, runTurn } from "./dispatch.js";
 import { Entity } from "./entity.js";
 import { errorsOfSteps } from "./flow_replay.js";
 import { type Handlers, listen } from "./grpc_server.js";
@@ -37,7 +37,7 @@ export async function serve(classes: Classes, host: string, port: number, transp
     if (!(code.prototype instanceof Entity))
       for (const method of code.$service.methods)
         handlers.set(`/${name}/${method.name}`, unary(
-          (x, context) => runMethod(new code({ ...context, transport }), method, x), attempts));
+          (x, context) => runPlainMethod(code, { ...context, transport }, method, x), attempts));
 
   const close = await listen(host, port, handlers).catch(() => {
     throw new UsageError(`cannot listen on ${host}:${port}; check --host and --port`);

@@ -1,12 +1,14 @@
 // What the conformance suite cannot say about flows: JavaScript's promises, and the test cluster.
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Failure, type Flow, replyOf, sendSignal, UnknownOutcome } from "troupe-sdk";
 import { Cluster } from "troupe-sdk/testing";
+import { afterMicrotasks, repeatAfterMicrotasks } from "./node_modules/troupe-sdk/dist/pacing.js";
 import { charge, classesOf, type Code, own, type Trip } from "./trip.js";
 import { TextSchema } from "./trip_pb.js";
-import { TripCalls, TripClient } from "./trip_troupe.js";
+import { TripBase, TripCalls, TripClient } from "./trip_troupe.js";
 import { Status_State } from "./troupe/flow_pb.js";
 
 const aDay = { timeoutMs: 86_400_000 };
@@ -228,4 +230,36 @@ test("exactly one follow-up of a message runs", async () => {
     await cluster.advance();
     assert.equal((await trip.Read(own)).text, expected);
   }
+});
+
+test("a wait for a signal or for a result may be infinite", async () => {
+  const forever = { timeoutMs: Infinity };
+  const { trip } = await started({ Book: async (flow) =>
+    String(await flow.first(flow.signal("never", forever), flow.sleep("nap", 100))) });
+  assert.equal((await trip.Result(own, forever)).text, "1");
+});
+
+test("the longest wait for a flow that cannot end leaves the clock usable", async () => {
+  const { cluster, trip } = await started({ Book: (flow) => flow.signal("never").then(String) });
+  await assert.rejects(trip.Result(own, { timeoutMs: Infinity }), { code: "flow_running" });
+  assert(Number.isSafeInteger(cluster.nowMs));
+});
+
+test("an entity's call may have an infinite timeout", async () => {
+  class Reader extends TripBase {
+    Book = crash;
+    Replied = crash;
+    Failed = crash;
+    Do() { return new TripClient(this.connection).Read({ key: "b" }, { timeoutMs: Infinity }); }
+    Read() { return sleep(20, { text: "late" }); }
+  }
+  assert.equal((await new TripClient(new Cluster([Reader])).Do(own)).text, "late");
+});
+
+test("the turn after a flow does not run with that flow's AsyncLocalStorage", async () => {
+  const user = new AsyncLocalStorage<string>();
+  let rounds = 0;
+  void user.run("ann", () => repeatAfterMicrotasks(() => ++rounds < 5));
+  const seen = await new Promise((resolve) => afterMicrotasks(() => resolve(user.getStore())));
+  assert.deepEqual([rounds, seen], [5, undefined]);
 });

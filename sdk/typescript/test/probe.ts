@@ -1,4 +1,5 @@
 // The app that worker_test.ts runs.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
@@ -7,6 +8,7 @@ import { type Step, type Tree, TreeSchema } from "./probe_pb.js";
 import { PlainBase, ProbeBase } from "./probe_troupe.js";
 
 const patienceMs = 60_000;
+const user = new AsyncLocalStorage<string>();
 let runs = 0;
 let saved: Tree[] = [];
 
@@ -28,6 +30,11 @@ function act({ verb, word }: Step) {
   if (verb === "block") block(() => existsSync(word));
   if (verb === "spend") block(() => Date.now() > startMs + Number(word));
   if (verb === "wait") return wait(word);
+  if (verb === "enter") {
+    const text = user.getStore() ?? "nobody";
+    user.enterWith(word);
+    return { text };
+  }
   if (verb === "fail") throw new Failure(word, "100 % für \ud800");
   if (verb === "throw") throw Object.create(null);
   return { text: verb === "reply" ? "x".repeat(Number(word)) : verb };

@@ -291,3 +291,11 @@ withWorker("effects that cannot be encoded fail only their turn", async (to) => 
     .send([{ id: 1, turns: [turn("expire", "1e30")] }, { id: 2, turns: [turn("a")] }]);
   assert.deepEqual(await turns.texts(2), ["exception", "a"]);
 });
+
+withWorker("a method does not see what an earlier one has put in AsyncLocalStorage", async (to) => {
+  const enter = turn("enter", "ann");
+  const turns = new Turns(to).send([{ id: 1, turns: [enter, enter] }, { id: 3, turns: [enter] }]);
+  assert.deepEqual(await turns.texts(3), ["nobody", "nobody", "nobody"]);
+  const calls = Array.from({ length: 20 }, () => call(to, frame(enter.request)));
+  for (const { text } of await Promise.all(calls)) assert.equal(text, "nobody");
+});
