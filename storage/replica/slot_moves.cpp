@@ -261,6 +261,8 @@ void take_step(turn& t, ticket from, slot_move_record&& x) {
         return refuse(t, from, answer_status::disk_full);
       if (last_whole_record(t.s) < t.s.log.end().seq)
         return refuse(t, from, answer_status::busy);
+      if (x.step == move_step::freeze)
+        mark<"moves: slots are frozen">();
       forget_locks(*t.s.master, x.slots);
       forget_loads(*t.s.master, x.slots);
       t.s.master->moving = pending_step{from, append_own(t, std::move(x))};

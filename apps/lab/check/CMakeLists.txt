@@ -1,6 +1,7 @@
 troupe_library(NAME apps_lab_check LEVEL 1
   SOURCES
     counters.cpp
+    executed_requests.cpp
     high_water.cpp
     history.cpp
     history_file.cpp
@@ -11,6 +12,7 @@ troupe_library(NAME apps_lab_check LEVEL 1
     moved_rows.cpp
     queues.cpp
     registers.cpp
+    replayed_writes.cpp
     replication_checker.cpp
     run_checks.cpp
     slot_checker.cpp

@@ -22,6 +22,7 @@ troupe_library(NAME apps_lab_world LEVEL 1
     receipt_checker.cpp
     receiver_faults.cpp
     reference_probe.cpp
+    renewal_probe.cpp
     replay_probe.cpp
     replica_watch.cpp
     restore_probe.cpp

@@ -67,6 +67,12 @@ void backup_client::try_write(
     done);
 }
 
+void backup_client::execute(slot in, storage::command what, const step_outcome& done) {
+  send_write(
+    {std::nullopt, in, std::move(what), storage::ack_mode::quorum, backup_step_deadline},
+    [done](const error& why) { done(!why); });
+}
+
 void backup_client::put_entry(const storage::catalog_put& x, const step_outcome& done) {
   send_write(
     router::write_catalog(

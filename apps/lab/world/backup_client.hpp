@@ -81,6 +81,7 @@ public:
 
   /// These await a majority. A write whose condition does not hold succeeds, too.
   void write(slot in, storage::conditional_write what, const step_outcome& done);
+  void execute(slot in, storage::command what, const step_outcome& done);
   void put_entry(const storage::catalog_put& x, const step_outcome& done);
 
   /// Cuts all shards, and checks that the cut has each slot once. Sets `to` only if it succeeds.

@@ -108,6 +108,19 @@ std::pair<value_name, std::string_view> wrong_value(
   return {};
 }
 
+/// Whether a new family would get the id of an existing one, and so share its rows.
+bool reuses_family_id(const storage::row_view& rows, slot in) {
+  auto highest = std::string{};
+  rows.scan({in, space::keys}, {}, [&](std::string_view, const storage::row& x) {
+    highest = std::max(highest, std::string{storage::family_of(x)});
+    return true;
+  });
+  if (highest.empty())
+    return false;
+  const auto last = rows.get({in, space::fields}, storage::last_family_key);
+  return !last || last->bytes < highest;
+}
+
 } // namespace
 
 const storage::row_view& cluster_cut::rows_of(slot in) const {
@@ -152,6 +165,9 @@ std::string fault_of_restore(
       return fmt::format(
         "the row {} (hex) of space {} in slot {} {}", to_hex(name.second),
         static_cast<int>(name.first), in.value(), fault);
+  for (auto in = slot{0}; in < slot{storage::slot_count}; in = in.next())
+    if (reuses_family_id(restored.rows_of(in), in))
+      return fmt::format("after a restore, slot {} would use an id twice", in.value());
   return {};
 }
 

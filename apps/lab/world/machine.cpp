@@ -2,6 +2,8 @@
 
 #include "actors/base/assert.hpp"
 #include "apps/node/node_config.hpp"
+#include "storage/log/lost_records.hpp"
+#include "storage/model/record_view.hpp"
 #include "storage/shards/messages.hpp"
 #include "storage/store/directory.hpp"
 
@@ -244,6 +246,28 @@ void machine::roll_back(const disk_copy& earlier) {
     stores_[path] = rows->clone();
   in_.groups->damaged(name(), false);
   damaged_ = true;
+}
+
+void machine::flush_stores() {
+  for (const auto& [path, rows] : stores_)
+    if (rows)
+      static_cast<void>(rows->flush()); // It cannot fail in memory.
+}
+
+expected<std::set<std::string>> machine::lost_keys() {
+  using namespace storage;
+  const auto ranges = list_lost_records(disk_, shards_directory);
+  if (!ranges)
+    return ranges.error();
+  auto result = std::set<std::string>{};
+  for (const auto& range : *ranges)
+    for (auto seq = range.first.seq; seq <= range.last.seq; seq = seq.next()) {
+      const auto x = read_lost_record(disk_, shards_directory, range, seq);
+      if (!x)
+        return x.error();
+      for_each_change(**x, [&](slot, const effect_view& e) { result.emplace(e.key); });
+    }
+  return result;
 }
 
 void machine::wipe() {

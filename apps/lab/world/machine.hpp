@@ -22,6 +22,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -92,6 +93,12 @@ public:
 
   /// Copies the disk, even while the node runs, like a snapshot of a virtual machine.
   [[nodiscard]] std::shared_ptr<const disk_copy> copy_disk() const;
+
+  /// Makes the stores durable, as a database may do at any time.
+  void flush_stores();
+
+  /// The keys that the records in all folders `lost+found` change.
+  [[nodiscard]] expected<std::set<std::string>> lost_keys();
 
   /// Fills the disk until only `bytes` are free. `make_room` undoes that.
   void leave_free(std::uint64_t bytes) { disk_.leave_free(bytes); }

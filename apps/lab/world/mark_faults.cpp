@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <string_view>
 #include <utility>
 
 namespace troupe::lab {
@@ -14,6 +15,9 @@ namespace {
 
 // Long enough for a sync, or for a message to another node.
 constexpr auto strike_delay_max = duration{std::chrono::milliseconds{25}};
+
+constexpr auto freeze_mark = std::string_view{"moves: slots are frozen"};
+constexpr auto freeze_storm_length = duration{std::chrono::milliseconds{500}};
 
 // Some bugs need a place to act in nearly each pass, and others need work to complete in between.
 constexpr auto buggify_rates = std::array{0.01, 0.05, 0.2, 0.5};
@@ -40,8 +44,23 @@ const machine* mark_faults::running_machine() const {
   return nullptr;
 }
 
+// Most moves that begin in a storm are aborted before their freeze. So the few moments from there
+// to the decision get storms of their own, once the run has had its first one.
+void mark_faults::buggify_after_freeze() {
+  if (buggifies_until_ == duration{} || !random_.chance(0.5))
+    return;
+  const auto fault = planned_fault{
+    .at = in_.engine->now(),
+    .kind = fault_kind::buggify,
+    .seed = random_(),
+    .length = freeze_storm_length};
+  in_.engine->after(duration{}, [this, fault] { in_.strike(fault); });
+}
+
 void mark_faults::reached(const mark_site& x) {
   const auto times = static_cast<double>(count(x));
+  if (x.name() == freeze_mark && has_element(areas_, x.area()))
+    buggify_after_freeze();
   if (
     waiting_.empty()
     || !random_.chance((has_element(areas_, x.area()) ? 1 : 0.05) / times))

@@ -44,6 +44,7 @@ public:
 
 private:
   [[nodiscard]] const machine* running_machine() const;
+  void buggify_after_freeze();
 
   environment in_;
   focus areas_;

@@ -126,6 +126,7 @@ node_world::node_world(const sim_request& request, simulated_app app)
            return nemesis_.were_clocks_unchecked() || nemesis_.skipped_time() > 0s;
          }},
         random_source{request.seed}},
+      renewals_{for_probes(), random_source{request.seed + 7}},
       pipelines_{for_probes(), random_source{request.seed}.fork()},
       queues_{for_probes(), random_source{~request.seed}} {
   apps::register_all_codecs(codecs_);
@@ -147,6 +148,7 @@ node_world::~node_world() {
   user_.stop();
   replays_.stop();
   expiries_.stop();
+  renewals_.stop();
   pipelines_.stop();
   queues_.stop();
   calls_.stop();
@@ -304,6 +306,10 @@ void node_world::start_clients() {
     cuts_.start();
   if (std::ranges::count(options_.plan, fault_kind::wall_jump, &planned_fault::kind) > 0)
     expiries_.start();
+  if (
+    !request_.focus.empty()
+    && (stage_.uses(features::storage) || stage_.uses(features::data) || moves))
+    renewals_.start();
   if (stage_.uses(features::data) || moves) {
     pipelines_.start();
     queues_.start();
@@ -373,6 +379,7 @@ sim_result node_world::summary() {
   for (const auto& [level, count] : user_.read_counts())
     counters_[level + " reads"] = count;
   counters_["expiries judged"] = expiries_.judged_count();
+  counters_["renewals judged"] = renewals_.judged_count();
   counters_["pipelined replies"] = pipelines_.checked_count();
   counters_["queue operations"] = queues_.answered_count();
   counters_["records replayed"] = replays_.written_count();
@@ -468,6 +475,7 @@ bool node_world::must_rest() {
   user_.stop();
   replays_.stop();
   expiries_.stop();
+  renewals_.stop();
   pipelines_.stop();
   queues_.stop();
   if (workload_)

@@ -17,6 +17,7 @@
 #include "apps/lab/world/queue_probe.hpp"
 #include "apps/lab/world/receiver_faults.hpp"
 #include "apps/lab/world/reference_probe.hpp"
+#include "apps/lab/world/renewal_probe.hpp"
 #include "apps/lab/world/replay_probe.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 #include "apps/lab/world/session_probe.hpp"
@@ -122,6 +123,7 @@ private:
   session_probe user_;
   replay_probe replays_;
   expiry_probe expiries_;
+  renewal_probe renewals_;
   pipeline_probe pipelines_;
   queue_probe queues_;
   std::unique_ptr<workload> workload_; // Null when the app has none.

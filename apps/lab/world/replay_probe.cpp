@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +42,12 @@ storage::row weak_row(std::string bytes) {
   return {router::redis::string_row, 0, 0, std::move(bytes)};
 }
 
+/// A replica that is removed takes its uncommitted records with it.
+bool may_remove_replicas(fault_kind x) {
+  return x == fault_kind::members || x == fault_kind::outage
+         || x == fault_kind::majority_outage || x == fault_kind::shard_outage;
+}
+
 error add_weak_sets(std::uint32_t count, router::redis::database_list& to) {
   for (std::uint32_t i = 0; i < count * router::redis::databases_per_set; ++i) {
     const auto set = fmt::format("weak-{}", i / router::redis::databases_per_set);
@@ -54,6 +62,7 @@ error add_weak_sets(std::uint32_t count, router::redis::database_list& to) {
 } // namespace
 
 void replay_probe::start(const fault_plan& plan) {
+  keeps_replicas_ = std::ranges::none_of(plan, may_remove_replicas, &planned_fault::kind);
   weaken_databases();
   put_regularly();
   replay();
@@ -128,7 +137,7 @@ void replay_probe::put() {
     router::redis::slot_of_database(database), fmt::format("weak-{}", ++put_count_)};
   write(at, weak_row("here"), storage::ack_mode::async, [=, this] {
     if (database % 2 != 0)
-      return;
+      return kept_[at.in.slot].push_back(at.key);
     // Then some of these writes meet the replay of their slot.
     const auto life
       = is_dense_ ? random_.between(duration{}, 2 * weak_key_life) : weak_key_life;
@@ -188,8 +197,42 @@ void replay_probe::replay() {
 }
 
 void replay_probe::check() {
-  if (is_dense_)
-    check_replaced();
+  if (!is_dense_)
+    return;
+  check_replaced();
+  if (keeps_replicas_ && std::ranges::none_of(*in_.machines, &machine::damaged))
+    check_kept();
+}
+
+void replay_probe::check_kept() {
+  const auto lost = std::make_shared<std::set<std::string>>();
+  for (const auto& x : *in_.machines) {
+    auto keys = x->lost_keys();
+    if (!keys)
+      return in_.violated("lost+found: it cannot be read: " + render(keys.error()));
+    lost->merge(*keys);
+  }
+  const auto client = in_.any_actor<router::data_client_actor>(random_);
+  if (!client)
+    return;
+  for (const auto& of_slot : kept_) {
+    auto request = router::data_read_request{};
+    request.in = of_slot.first;
+    request.keys = of_slot.second;
+    request.what = storage::row_fetch{storage::space::keys};
+    request.time_left = weak_deadline;
+    const auto check = [this, lost, keys = request.keys](const router::data_reply& x) {
+      const auto rows = storage::decode_rows(x.reply);
+      for (std::size_t i = 0; i < keys.size(); ++i)
+        if (!rows || (!rows->at(i) && !lost->contains(keys[i])))
+          return in_.violated(
+            "lost+found: the acknowledged key " + keys[i]
+            + " is neither stored nor saved");
+    };
+    ask<router::data_reply>(
+      in_.engine->system(), client, 2 * weak_deadline, std::move(request), check,
+      [](const error&) {});
+  }
 }
 
 void replay_probe::check_replaced() {

@@ -1,7 +1,7 @@
 /// A check in simulations: it replays lost records all the time, as an eager operator would, while
 /// the other probes and the workload check their promises. To have records that can be replayed, it
 /// writes keys with `ack = "async"`. Later it deletes or overwrites some of them, and no replay may
-/// undo that.
+/// undo that. In the end, each of the others is stored, or saved in some `lost+found`.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace troupe::lab {
 
@@ -48,6 +49,7 @@ private:
     storage::ack_mode mode, const std::function<void()>& acknowledged);
   void replay();
   void check_replaced();
+  void check_kept();
 
   probe_environment in_;
   random_source random_;
@@ -58,7 +60,9 @@ private:
   std::uint32_t database_turn_ = 0;
   /// By slot and key: what a majority has replaced the value with. None: it is deleted.
   std::map<slot, std::map<std::string, std::optional<std::string>>> replaced_;
+  std::map<slot, std::vector<std::string>> kept_; // Acknowledged, and never replaced.
   std::uint64_t written_count_ = 0;
+  bool keeps_replicas_ = false;
   bool is_weakened_ = false;
   bool stopped_ = false;
 };

@@ -207,6 +207,10 @@ void replica_watch::handled(const replica& core, const replica_output& out) {
     x.handled(core, out);
     groups_->slots_.handled(shard, out);
     groups_->moved_rows_.handled(shard, out);
+    groups_->replayed_.handled(shard, out);
+    groups_->executed_.saw_time(to_wall_ms(clock_->wall_time()));
+    if (out.apply)
+      groups_->executed_.applied(shard, *out.apply, s.dedup);
     if (groups_->receipts_)
       groups_->receipts_->handled(shard, s.commit, out);
     if (out.install)

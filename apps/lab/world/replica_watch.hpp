@@ -3,7 +3,9 @@
 #pragma once
 
 #include "actors/engine/node_clock.hpp"
+#include "apps/lab/check/executed_requests.hpp"
 #include "apps/lab/check/moved_rows.hpp"
+#include "apps/lab/check/replayed_writes.hpp"
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/world/life.hpp"
@@ -84,6 +86,8 @@ private:
   std::map<std::string, std::set<std::pair<shard_id, replica_id>>> hosted_;
   slot_checker slots_;
   moved_rows_checker moved_rows_;
+  executed_requests_checker executed_;
+  replayed_writes_checker replayed_;
   std::optional<receipt_checker> receipts_;
   std::vector<const replica_watch*> watches_; // In order of their lives.
 };

@@ -4,14 +4,18 @@
 #include "actors/base/text.hpp"
 #include "router/backups/backups.pb.h"
 #include "router/backups/slot_restore.hpp"
+#include "router/redis/commands/data_command.hpp"
 #include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
+#include "storage/model/key_slot.hpp"
 #include "storage/model/record_wire.hpp"
 #include "storage/shards/restore_gate.hpp"
 
 #include <array>
 #include <chrono>
 #include <memory>
+#include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -25,6 +29,9 @@ using router::v1::RestorePart;
 
 constexpr auto intruder_pause = duration{std::chrono::milliseconds{150}};
 constexpr auto move_head_start_max = duration{std::chrono::milliseconds{250}};
+
+/// The rows of a slot need several writes.
+constexpr auto small_write_bytes = std::size_t{4} << 10;
 
 /// The probe has rows in these slots, which are spread over all shards.
 constexpr auto restored_slots
@@ -45,6 +52,16 @@ all_of_writes(const std::vector<storage::conditional_write>& x) {
   return result;
 }
 
+/// Returns a command that writes a hash with so many fields that it is a family of rows.
+std::vector<std::string>
+command_for_family(const std::string& key, const std::string& text) {
+  constexpr auto field_count = 130;
+  auto result = std::vector<std::string>{"hset", key};
+  for (auto i = 0; i < field_count; ++i)
+    result.insert(result.end(), {std::to_string(i), key + text});
+  return result;
+}
+
 void add_effects(
   RestorePart& part, slot in, const std::vector<storage::effect>& effects) {
   auto& to = *part.mutable_rows()->add_slots();
@@ -54,10 +71,10 @@ void add_effects(
 }
 
 /// Returns a part that is of another backup.
-RestorePart foreign_part(std::uint64_t number) {
+RestorePart foreign_part(std::uint64_t number, std::span<const slot> slots) {
   auto result = RestorePart{};
   result.set_number(number);
-  for (const auto in : restored_slots)
+  for (const auto in : slots)
     add_effects(result, in, app_row_write("value", "foreign").effects);
   return result;
 }
@@ -128,12 +145,14 @@ RestorePart restore_probe::part_of(std::size_t rest, std::size_t count) const {
   result.set_number(number_);
   for (auto i = rest; i < storage::slot_count; i += count) {
     const auto in = slot{static_cast<std::uint16_t>(i)};
-    const auto planned = router::restore_slot(
-      {.in = in, .backup = &backup_->rows_of(in), .present = &closed_.rows_of(in)},
-      [&](const std::vector<storage::effect>& effects) {
-        add_effects(result, in, effects);
-        return error{};
-      });
+    auto what = router::slot_restore{in, &backup_->rows_of(in), &closed_.rows_of(in)};
+    if (trouble_)
+      what.write_bytes_max = small_write_bytes;
+    const auto planned
+      = router::restore_slot(what, [&](const std::vector<storage::effect>& effects) {
+          add_effects(result, in, effects);
+          return error{};
+        });
     if (!planned)
       violated(sentence_of(planned.error()));
   }
@@ -159,6 +178,13 @@ void restore_probe::write_everywhere(const storage::conditional_write& what) {
       [this, in, what](const step_outcome& done) { client_->write(in, what, done); });
 }
 
+void restore_probe::change_hashes(const std::vector<std::string>& command) {
+  const auto what = router::redis::encode_request(
+    std::vector<std::string_view>{command.begin(), command.end()});
+  steps_->then([this, what, in = storage::key_slot(command.at(1))](
+                 const step_outcome& done) { client_->execute(in, what, done); });
+}
+
 void restore_probe::cut(cluster_cut& to) {
   steps_->then([this, &to](const step_outcome& done) { client_->take_cut(to, done); });
 }
@@ -168,20 +194,28 @@ void restore_probe::maybe_strike(double probability) {
     steps_->then_call([this] { trouble_->strike(); });
 }
 
-// A write that was sent twice ends in doubt even if the gate refuses it, and some seeds send nearly
-// all writes twice. The next cut then shows whether it has had an effect.
+// A write that was sent twice ends in doubt even if the gate refuses it. But some attempt goes
+// through the node of the master, whose refusal arrives before any repetition.
 void restore_probe::must_refuse(std::string what, attempt x) {
-  constexpr auto doubts_max = 5;
-  steps_->then([this, what = std::move(what), x = std::move(x),
-                doubts = std::make_shared<int>(0)](const step_outcome& done) {
-    x([this, what, doubts, done](const error& why) {
-      if (!why)
-        violated(what + " is accepted");
-      done(
-        !why || is_rejected_as_late(why)
-        || (why == ec::deadline_exceeded && ++*doubts >= doubts_max));
+  steps_->then(
+    [this, what = std::move(what), x = std::move(x)](const step_outcome& done) {
+      x([this, what, done](const error& why) {
+        if (!why)
+          violated(what + " is accepted");
+        done(!why || is_rejected_as_late(why));
+      });
     });
-  });
+}
+
+// A part has only one error, which would hide the outcomes in other slots.
+void restore_probe::must_refuse_parts(
+  const std::string& what, const std::uint64_t& of, double pulse_ratio) {
+  for (const auto in : restored_slots)
+    must_refuse(what, [this, &of, in, pulse_ratio](const request_outcome& done) {
+      auto part = foreign_part(of, std::array{in});
+      part.set_pulse(client_->random().chance(pulse_ratio));
+      client_->try_node(part, done);
+    });
 }
 
 void restore_probe::prepare_backup() {
@@ -193,6 +227,9 @@ void restore_probe::prepare_backup() {
      app_row_write(row_of_lab_entity("deleted"), "before")});
   what.when.push_back({"value", storage::is_absent{}, storage::space::app});
   write_everywhere(what);
+  for (const auto* name : {"{lab}gone", "{lab}changed", "{lab}deleted"})
+    change_hashes(command_for_family(name, "before"));
+  change_hashes({"del", "{lab}gone"}); // It leaves a gap in the ids of the families.
 }
 
 void restore_probe::restore(const std::function<void()>& judge) {
@@ -203,6 +240,9 @@ void restore_probe::restore(const std::function<void()>& judge) {
       {app_row_write("value", "after"), app_row_write("added", "after"),
        app_row_write(row_of_lab_entity("added"), "after"),
        app_row_write(row_of_lab_entity("deleted"), std::nullopt)}));
+    change_hashes({"hset", "{lab}changed", "0", "after", "added", "after"});
+    change_hashes({"del", "{lab}deleted"});
+    change_hashes(command_for_family("{lab}added", "after"));
     if (client_->in().shard_count > 1 && client_->random().chance(0.3))
       abandon_during_move();
     steps_->then_call([this] {
@@ -238,7 +278,7 @@ void restore_probe::restore(const std::function<void()>& judge) {
   maybe_strike(0.5);
   steps_->then(
     [this](const step_outcome& done) { client_->ask_node(end_of(number_), done); });
-  // Before the next cut flushes the stores, only the logs say that the restore has ended.
+  // Until the stores are flushed, only the logs say that the restore has ended.
   if (trouble_ && client_->random().chance(0.3))
     steps_->then_call([this] { trouble_->restart_all(); });
   cut(opened_);
@@ -288,8 +328,9 @@ void restore_probe::begin_and_give_up() {
     client_->ask_node(part_of(client_->random().below(2), 2), done);
   });
   // Nobody waits for this one, so it may be under way when the next restore begins.
-  steps_->then_call(
-    [this] { client_->ask_node(foreign_part(superseded_), [](bool) {}); });
+  steps_->then_call([this] {
+    client_->ask_node(foreign_part(superseded_, restored_slots), [](bool) {});
+  });
 }
 
 void restore_probe::write_repeatedly() {
@@ -308,11 +349,7 @@ void restore_probe::write_repeatedly() {
 
 void restore_probe::send_superseded_requests() {
   maybe_strike(0.25);
-  must_refuse("a part of a superseded restore", [this](const request_outcome& done) {
-    auto part = foreign_part(superseded_);
-    part.set_pulse(client_->random().chance(0.3));
-    client_->try_node(part, done);
-  });
+  must_refuse_parts("a part of a superseded restore", superseded_, 0.3);
   must_refuse("the end of a superseded restore", [this](const request_outcome& done) {
     client_->try_node(end_of(superseded_), done);
   });
@@ -328,18 +365,20 @@ void restore_probe::send_requests_after_end() {
   steps_->then([this](const step_outcome& done) {
     client_->put_entry({"rights", "# new", storage::is_anything{}}, done);
   });
-  must_refuse("a part of a restore that has ended", [this](const request_outcome& done) {
-    client_->try_node(foreign_part(number_), done);
-  });
-  // The last cut has flushed the stores, so the replicas forget the number of the restore.
-  if (client_->random().chance(0.5))
-    steps_->then_call([this] { trouble_->restart_all(); });
-  must_refuse("a mark of a restore that has ended", [this](const request_outcome& done) {
+  must_refuse_parts("a part of a restore that has ended", number_, 0);
+  const auto late_mark = [this](const request_outcome& done) {
     const auto in = any_first_slot();
     const auto& store = closed_.shards.at(closed_.sources.at(in.value()).value());
     const auto fence = store->clone()->load()->at.seq;
     client_->try_write(in, storage::closing_write(number_, fence), done);
+  };
+  must_refuse("a mark of a restore that has ended", late_mark);
+  // After this, the replicas have forgotten the number of the restore.
+  steps_->then_call([this] {
+    trouble_->flush_all();
+    trouble_->restart_all();
   });
+  must_refuse("after a restart, a mark of a restore that has ended", late_mark);
   steps_->then(
     [this](const step_outcome& done) { client_->ask_node(end_of(number_), done); });
   cut(opened_);

@@ -18,6 +18,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace troupe::router::v1 {
 class RestoreEnd;
@@ -52,9 +53,12 @@ private:
 
   // These add steps.
   void write_everywhere(const storage::conditional_write& what);
+  void change_hashes(const std::vector<std::string>& command);
   void cut(cluster_cut& to);
   void maybe_strike(double probability);
   void must_refuse(std::string what, attempt x);
+  void
+  must_refuse_parts(const std::string& what, const std::uint64_t& of, double pulse_ratio);
   void abandon_during_move();
   void begin_and_give_up();
   void write_repeatedly();

@@ -38,6 +38,12 @@ void restore_trouble::restart_all() const {
     }
 }
 
+void restore_trouble::flush_all() const {
+  for (const auto& x : *in_.machines)
+    if (x->up())
+      x->flush_stores();
+}
+
 machine& restore_trouble::any_master() {
   const auto shard = random_.below(in_.groups->shards().size());
   const auto* watch = in_.groups->master_of(shard_id{static_cast<std::uint32_t>(shard)});

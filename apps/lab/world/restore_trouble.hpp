@@ -33,6 +33,9 @@ public:
   /// Lets all running machines lose power, and start again.
   void restart_all() const;
 
+  /// Flushes all stores, so that a restart replays none of the records that they have.
+  void flush_all() const;
+
 private:
   [[nodiscard]] machine& any_master();
   /// Begins a fault, and returns what ends it.

@@ -224,7 +224,10 @@ std::size_t world_clients::pick_key() {
 
 std::string world_clients::name_of(const operation& x) const {
   auto result = "{" + keys_[x.key].tag + "}-" + std::to_string(x.generation);
-  if (x.key / config_.shard_count % 3 == 2)
+  // With a focus, shards have too few keys to spare one of each for hashes.
+  if (
+    config_.keeps_ledgers ? (x.key + x.generation) % 3 == 1
+                          : x.key / config_.shard_count % 3 == 2)
     result += hash_mark;
   return result;
 }
