@@ -91,18 +91,16 @@ void executed_requests_checker::note_deleted_replies(const storage::write_view& 
 
 void executed_requests_checker::check(
   const executions& all, const storage::dedup_table& table) const {
-  using verdict = storage::dedup_table::verdict;
+  using enum storage::dedup_table::verdict;
   for (const auto& [request, x] : all) {
     const auto found = table.look_up(request, {});
-    if (found.what == verdict::fresh || found.what == verdict::full)
+    if (found.what == fresh || found.what == full)
       throw complaint_about(request, "is forgotten, and could be executed again");
-    if (
-      found.what == verdict::answered
-      && request.number >= answered_below_.at(request.client))
+    if (found.what == answered && request.number >= answered_below_.at(request.client))
       throw complaint_about(request, "counts as answered, but its client still waits");
-    if (found.what == verdict::stored && found.reply != x.reply)
+    if (found.what == stored && found.reply != x.reply)
       throw complaint_about(request, "would get another reply than the first time");
-    if (found.what == verdict::stored && x.has_lost_row)
+    if (found.what == stored && x.has_lost_row)
       throw complaint_about(request, "has lost the row with its reply");
   }
 }

@@ -2,6 +2,7 @@ troupe_test(RING unit
   SOURCES
     checkers_test.cpp
     counters_test.cpp
+    executed_requests_test.cpp
     history_file_test.cpp
     ledger_test.cpp
     linearizability_test.cpp
@@ -11,6 +12,7 @@ troupe_test(RING unit
     moved_rows_test.cpp
     register_sessions_test.cpp
     registers_test.cpp
+    replayed_writes_test.cpp
     replication_checker_test.cpp
     slot_checker_test.cpp
   DEPS troupe::apps_lab_check)
