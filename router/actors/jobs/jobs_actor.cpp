@@ -106,11 +106,11 @@ void jobs_state::start(const jobs_environment* environment, random_source random
     metrics.make_histogram(
       "troupe_jobs_timer_lateness_seconds",
       "How much later than planned timers of entities have entered the outbox.")});
-  rows_.read = [this](router::data_read_request x, const router::rows_answered& done) {
-    ask_data(self_, environment_->data, std::move(x), maybe_late(done));
+  rows_.read = [this](router::data_read_request x, router::rows_answered done) {
+    ask_data(self_, environment_->data, std::move(x), maybe_late(std::move(done)));
   };
-  rows_.write = [this](router::data_write_request x, const router::rows_answered& done) {
-    ask_data(self_, environment_->data, std::move(x), maybe_late(done));
+  rows_.write = [this](router::data_write_request x, router::rows_answered done) {
+    ask_data(self_, environment_->data, std::move(x), maybe_late(std::move(done)));
   };
   self_->send(
     environment->dispatcher,
@@ -122,10 +122,10 @@ void jobs_state::start(const jobs_environment* environment, random_source random
 
 // -- simulations
 
-router::rows_answered jobs_state::maybe_late(const router::rows_answered& done) {
+router::rows_answered jobs_state::maybe_late(router::rows_answered done) {
   if (mark_observer::present() == nullptr)
     return done;
-  return [this, done](expected<router::data_reply> x) {
+  return [this, done = std::move(done)](expected<router::data_reply> x) {
     auto delay = buggify_delay<"jobs: a shard answers late">(buggified_answer_delay_max);
     delay
       += buggify_delay<"timers: a shard answers late">(buggified_answer_delay_max / 4);
@@ -408,9 +408,9 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
       environment_->calls, limit + timeout,
       router::describe_service{x.spec->service, run_attachment(x.name, x.run), limit})
     .then(
-      [this, x, spec = *x.spec, answer, done](const router::description_ptr& found) {
+      [this, x, answer, done](const router::description_ptr& found) {
         if (found && router::is_entity_service(found->service()))
-          ask_service({x.name, x.run, &spec}, done);
+          ask_service(x, done);
         else
           answer(request_result::too_late, {});
       },

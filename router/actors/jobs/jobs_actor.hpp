@@ -185,7 +185,7 @@ private:
 
   void find_timers(shard_id shard, const std::vector<storage::outbox_row>& rows);
 
-  [[nodiscard]] router::rows_answered maybe_late(const router::rows_answered& done);
+  [[nodiscard]] router::rows_answered maybe_late(router::rows_answered done);
   [[nodiscard]] const row_tools& rows_of(shard_id shard) const;
   /// Null on real nodes, and if that mastership has ended.
   [[nodiscard]] shard_watch* watch_of(shard_id shard, std::uint64_t mastership) const;

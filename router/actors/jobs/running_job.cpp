@@ -157,8 +157,11 @@ void running_job::adopt(const job_run& x, moment at, output& out) {
 // -- requests
 
 void running_job::ask(live_run& x, moment at, output& out) const {
-  x.now = phase::asking;
   x.again_at = time_point::max();
+  // As a message, the run could take effect a second time.
+  if (what_.spec.action == job_action::message)
+    return end(x, run_outcome::unknown, "the job was replaced by a message", at);
+  x.now = phase::asking;
   out.requests.emplace_back(x.what).is_late
     = x.may_have_run && at.now - x.first_sent > what_.spec.retention;
 }

@@ -16,10 +16,13 @@ error unreadable() {
     ec::version_mismatch, "a newer version of troupe has written it; update this node");
 }
 
-/// Call it before a `running_job` ends. An earlier row in the same event may have caused requests,
-/// which point to its specification.
-void drop_requests(shard_jobs::output& out, const std::string& name) {
-  std::erase_if(out.requests, [&](const auto& x) { return x.name == name; });
+/// An earlier row in the same event may have caused requests for runs that are not stored any more.
+void drop_requests(
+  shard_jobs::output& out, const std::string& name, const std::optional<job>& stored) {
+  std::erase_if(out.requests, [&](const auto& x) {
+    return x.name == name
+           && (!stored || stored->removed || std::ranges::count(stored->running, x.run.due, &job_run::due) == 0);
+  });
 }
 
 } // namespace
@@ -57,9 +60,9 @@ void shard_jobs::follow(job_row x, moment at, output& out) {
       forget(found);
 }
 
-std::optional<job_row> shard_jobs::extract_newer(const std::string& name) {
+std::unique_ptr<job_row> shard_jobs::extract_newer(const std::string& name) {
   auto* x = find_or_null(jobs_, name);
-  return x != nullptr ? std::exchange(x->newer, std::nullopt) : std::nullopt;
+  return x != nullptr ? std::move(x->newer) : nullptr;
 }
 
 void shard_jobs::keep_only(const std::function<bool(const std::string& name)>& is_here) {
@@ -79,14 +82,13 @@ void shard_jobs::take(jobs::iterator to, job_row x, moment at, output& out) {
   auto& entry = to->second;
   if (entry.running && entry.running->is_changing()) {
     if (!entry.newer || x.version > entry.newer->version)
-      entry.newer = std::move(x);
+      entry.newer = std::make_unique<job_row>(std::move(x));
     return;
   }
   entry.bytes = std::move(x.bytes);
   entry.version = x.version;
   auto what = decode_job(entry.bytes);
-  if (!what || what->removed)
-    drop_requests(out, to->first);
+  drop_requests(out, to->first, what);
   if (!what) {
     out.errors.emplace_back(to->first, unreadable());
     entry.newer.reset();
@@ -197,7 +199,8 @@ void shard_jobs::perform(
   if (from.fetch)
     out.fetches.push_back(name);
   for (auto& run : from.requests)
-    out.requests.push_back({name, std::move(run), &job.what().spec});
+    out.requests.push_back(
+      {name, std::move(run), std::make_shared<const job_spec>(job.what().spec)});
   for (const auto& [run, is_news] : from.finished)
     out.finished.push_back(
       {name, run, run.began - run.due - delay_of(name, job.what().spec), is_news});
@@ -210,7 +213,6 @@ void shard_jobs::perform(
   }
   entry.bytes = encode(job.what());
   const auto start = start_of(name, job.what());
-  drop_requests(out, name);
   entry.running.reset();
   plan(x, start);
 }

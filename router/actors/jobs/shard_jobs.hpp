@@ -35,7 +35,7 @@ public:
   struct request {
     std::string name;
     job_run run;
-    const job_spec* spec = nullptr; ///< Valid until the next event.
+    std::shared_ptr<const job_spec> spec; ///< The job may be replaced in the same event.
   };
 
   struct finished_run {
@@ -127,12 +127,12 @@ private:
     time_point wake_at = time_point::max();
     std::optional<start_times::iterator> start{};
     // Has arrived during a write or a fetch, whose answer may be older.
-    std::optional<job_row> newer{};
+    std::unique_ptr<job_row> newer{};
   };
   using jobs = std::map<std::string, known_job>;
 
   void follow(job_row x, moment at, output& out);
-  [[nodiscard]] std::optional<job_row> extract_newer(const std::string& name);
+  [[nodiscard]] std::unique_ptr<job_row> extract_newer(const std::string& name);
   void take(jobs::iterator to, job_row x, moment at, output& out);
   void run(jobs::iterator x, moment at, output& out);
   [[nodiscard]] std::optional<schedule>

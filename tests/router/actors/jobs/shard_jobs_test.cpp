@@ -354,6 +354,53 @@ TEST_CASE_FIXTURE(
   CHECK(jobs->size() == 0);
 }
 
+TEST_CASE_FIXTURE(
+  jobs_fixture, "shard_jobs: a run that has begun is sent as it was ordered") {
+  spec.content = "old";
+  add();
+  auto replaced = decode_job(out.writes.at(0).bytes).value();
+  replaced.spec.content = "new";
+  out = jobs->changed({{"beat", encode(replaced), version + 2}}, at);
+  out = jobs->written("beat", version + 1, at);
+  CHECK(asked().due == noon);
+  CHECK(out.requests[0].spec->content == "old");
+}
+
+TEST_CASE_FIXTURE(
+  jobs_fixture,
+  "shard_jobs: a job that is ordered anew sends no run of the removed one") {
+  add();
+  const auto anew = job{.spec = spec, .next = noon - 1min};
+  out = jobs->changed({{"beat", encode(anew), version + 3}}, at);
+  out = jobs->written("beat", version + 1, at);
+  CHECK(out.requests.empty());
+  CHECK(out.writes.size() == 1);
+}
+
+TEST_CASE_FIXTURE(
+  jobs_fixture, "shard_jobs: a run is not repeated when its job has become a message") {
+  add();
+  confirm();
+  const auto run = asked();
+  auto replaced = stored();
+  replaced.spec.action = job_action::message;
+  row = {"beat", encode(replaced), ++version};
+  SUBCASE("by its master") {
+    out = jobs->changed({row}, at);
+    answer(run, request_result::unknown);
+    pass(duration{config.retry_after});
+  }
+  SUBCASE("by the next master") {
+    start(1s, 8);
+    out = jobs->read({row}, at);
+  }
+  CHECK(out.requests.empty());
+  confirm();
+  CHECK(stored().running.empty());
+  REQUIRE(stored().history.size() == 1);
+  CHECK(stored().history[0].outcome == run_outcome::unknown);
+}
+
 TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: no run begins before the last one") {
   add(job{.spec = spec, .next = noon - 1min, .last = noon});
   confirm();
