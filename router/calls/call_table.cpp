@@ -1,6 +1,7 @@
 #include "router/calls/call_table.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/marks.hpp"
 #include "router/balance/algorithms.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/description_wire.hpp"
@@ -38,6 +39,18 @@ bool is_left_to_outbox(const pending_call& call, const error& why) {
   const auto detail = call.request.message ? detail_of(why) : attempt_detail::none;
   return detail == attempt_detail::no_room || is_worker_loss(detail);
 }
+
+// For `buggify`. Links are seldom lost at the moments that matter to an entity's stored replies.
+bool may_feign_loss(const pending_call& call, const choice_table& routes) {
+  if (
+    mark_observer::present() == nullptr || routes.entity_field() == 0
+    || call.request.message || call.request.each)
+    return false;
+  const auto& settings = routes.settings_of(call.request.method);
+  return settings.mode == cluster_mode::failover && call.attempt <= settings.retry_count;
+}
+
+error feigned_loss() { return fail(ec::link_lost, "the link to the provider was lost"); }
 
 } // namespace
 
@@ -212,6 +225,10 @@ void call_table::attempt(
     send_to_several(number, mode, std::move(chosen), now, out);
   } else {
     send_to(number, std::move(chosen), now, out);
+    if (
+      may_feign_loss(x, *routes_)
+      && buggify<"entities: a call is repeated while it runs">())
+      retry_or_end(number, true, feigned_loss(), now, out);
   }
 }
 
@@ -357,6 +374,10 @@ void call_table::answered(invocation_result x, time_point now, output& out) {
     x.attempt > 0 && x.attempt < call->attempt && routes_ && routes_->entity_field() != 0)
     return;
   const auto is_latest = x.attempt == call->attempt && !call->waiting && !call->failure;
+  if (
+    is_latest && routes_ && may_feign_loss(*call, *routes_)
+    && buggify<"entities: a reply is lost">())
+    return retry_or_end(number, true, feigned_loss(), now, out);
   switch (x.outcome) {
     case outcome::answered:
       call->failure = {};
