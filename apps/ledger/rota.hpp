@@ -4,8 +4,8 @@
 #pragma once
 
 #include "apps/lab/plan/workload.hpp"
+#include "apps/ledger/service_adder.hpp"
 #include "apps/ledger/witness.hpp"
-#include "apps/node/service_environment.hpp"
 
 #include <cstdint>
 #include <map>
@@ -33,7 +33,7 @@ struct records {
   std::string violation;
 };
 
-[[nodiscard]] apps::service_maker services(std::shared_ptr<records> all);
+[[nodiscard]] service_adder services(std::shared_ptr<records> all);
 
 /// @pre the arguments outlive the result, and another workload keeps `seen` up to date.
 [[nodiscard]] std::unique_ptr<lab::workload>

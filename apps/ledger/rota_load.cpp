@@ -1,3 +1,4 @@
+#include "actors/base/marks.hpp"
 #include "actors/parts/rpc.hpp"
 #include "apps/ledger/rota.hpp"
 #include "router/actors/jobs/job.hpp"
@@ -167,7 +168,8 @@ private:
         all.emplace_back("run");
       else if (random_.chance(0.3))
         all.insert(all.end(), {"remove", "order"});
-      else if (x.kind == job_kind::once)
+      else if (
+        x.kind == job_kind::once || (x.kind == job_kind::loose && random_.chance(0.5)))
         all.emplace_back("order");
       else
         all.insert(all.end(), {"pause", "resume"});
@@ -218,6 +220,10 @@ private:
   void change(ordered_job& x) {
     const auto action = x.changes.front();
     x.changes.pop_front();
+    if (x.kind == job_kind::loose && action == "order" && random_.chance(0.3)) {
+      x.spec.action = one_of({jobs::job_action::call, jobs::job_action::message});
+      all_.by_name.at(x.name).may_refuse = false;
+    }
     x.asked_count += action == "run" ? 1U : 0U;
     act(x, action, [this, &x, action](const expected<jobs::v1::JobRow>& row) {
       x.first_due = row ? next_due(x, *row) : std::nullopt;
@@ -261,6 +267,8 @@ private:
       return;
     const auto lack = x.is_changing ? std::string{"awaits a change"} : lack_of(x, record);
     x.is_complete = lack.empty();
+    if (x.is_complete && is_judged(x))
+      mark<"jobs: a job of the rota has all runs that it owes">();
     if (x.is_complete)
       remove_job(x);
     else if (on_.now() > limit_)
@@ -268,12 +276,16 @@ private:
         = fmt::format("jobs: {} {} after the faults have ended", x.name, lack);
   }
 
+  // After a jump of a clock, a call may be too old to be repeated.
+  [[nodiscard]] bool is_judged(const ordered_job& x) const {
+    return !x.is_in_doubt && !seen_.has_had_wrong_clock();
+  }
+
   /// Returns an empty text if all runs that are owed have counted.
   [[nodiscard]] std::string
   lack_of(const ordered_job& x, const job_record& record) const {
     const auto& counted = record.counted;
-    // After a jump of a clock, a call may be too old to be repeated.
-    if (x.is_in_doubt || seen_.has_had_wrong_clock())
+    if (!is_judged(x))
       return {};
     if (x.kind == job_kind::manual)
       return counted.size() >= x.granted_count ? "" : "lacks a run that was asked for";

@@ -1,4 +1,3 @@
-#include "apps/kit/app_services.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/ledger/entries.hpp"
 #include "apps/ledger/rota.hpp"
@@ -70,12 +69,11 @@ private:
 
 } // namespace
 
-apps::service_maker services(std::shared_ptr<records> all) {
-  return [with = rota_tools{std::move(all)}](const apps::service_environment& node) {
+service_adder services(std::shared_ptr<records> all) {
+  return [with = rota_tools{std::move(all)}](
+           app& served, const apps::service_environment& /*node*/) {
     with.all->has_services = true;
-    auto served = app{"rota"};
     served.serve<shift>(with).serve<clerk>(with);
-    return apps::services_of(served)(node);
   };
 }
 

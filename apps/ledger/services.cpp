@@ -2,7 +2,6 @@
 
 #include "actors/parts/parts.pb.h"
 #include "actors/parts/rpc.hpp"
-#include "apps/kit/app_services.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/ledger/entries.hpp"
 #include "router/calls/config.hpp"
@@ -286,14 +285,12 @@ bool allows_few_calls(const apps::service_environment& node) {
   return node.config->of<router::call_config>().calls_max < few_calls;
 }
 
-apps::service_maker services(std::shared_ptr<witness> seen) {
-  return [seen = std::move(seen)](const apps::service_environment& node) {
+service_adder services(std::shared_ptr<witness> seen) {
+  return [seen = std::move(seen)](app& all, const apps::service_environment& node) {
     const auto with = node_tools{seen, node.part, seen->watch(node.context->clock)};
     seen->has_few_calls = allows_few_calls(node);
-    auto all = app{"ledger"};
     all.serve<book>(with).serve<desk>(with);
     all.serve<book>(serve_options{.group = twin_group}, with);
-    return apps::services_of(all)(node);
   };
 }
 

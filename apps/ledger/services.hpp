@@ -1,8 +1,8 @@
 /// The books and the desk of ledger.proto.
 #pragma once
 
+#include "apps/ledger/service_adder.hpp"
 #include "apps/ledger/witness.hpp"
-#include "apps/node/service_environment.hpp"
 
 #include <memory>
 
@@ -15,6 +15,6 @@ inline constexpr auto twin_group = "twin";
 /// Whether the node's settings allow only a few calls at a time.
 [[nodiscard]] bool allows_few_calls(const apps::service_environment& node);
 
-[[nodiscard]] apps::service_maker services(std::shared_ptr<witness> seen);
+[[nodiscard]] service_adder services(std::shared_ptr<witness> seen);
 
 } // namespace troupe::ledger

@@ -2,14 +2,14 @@
 #pragma once
 
 #include "apps/lab/plan/workload.hpp"
+#include "apps/ledger/service_adder.hpp"
 #include "apps/ledger/shop_audit.hpp"
-#include "apps/node/service_environment.hpp"
 
 #include <memory>
 
 namespace troupe::ledger::shop {
 
-[[nodiscard]] apps::service_maker services(std::shared_ptr<audit> books);
+[[nodiscard]] service_adder services(std::shared_ptr<audit> books);
 
 /// @pre `on` and `books` outlive the result.
 [[nodiscard]] std::unique_ptr<lab::workload> make_load(lab::stage& on, audit& books);

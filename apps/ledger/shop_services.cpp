@@ -1,4 +1,3 @@
-#include "apps/kit/app_services.hpp"
 #include "apps/ledger/services.hpp"
 #include "apps/ledger/shop.hpp"
 
@@ -298,15 +297,13 @@ private:
 
 } // namespace
 
-apps::service_maker services(std::shared_ptr<audit> books) {
-  return [books = std::move(books)](const apps::service_environment& node) {
+service_adder services(std::shared_ptr<audit> books) {
+  return [books = std::move(books)](app& all, const apps::service_environment& node) {
     const auto with = shop_tools{books, books->seen.watch(node.context->clock)};
     books->seen.has_few_calls = allows_few_calls(node);
     const auto twin = serve_options{.group = twin_group};
-    auto all = app{"shop"};
     all.serve<order>(with).serve<stock>(with).serve<bank>(with);
     all.serve<order>(twin, with).serve<stock>(twin, with);
-    return apps::services_of(all)(node);
   };
 }
 

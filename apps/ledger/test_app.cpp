@@ -1,5 +1,6 @@
 #include "apps/ledger/test_app.hpp"
 
+#include "apps/kit/app_services.hpp"
 #include "apps/ledger/entry_maker.hpp"
 #include "apps/ledger/load.hpp"
 #include "apps/ledger/rota.hpp"
@@ -8,7 +9,6 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -24,7 +24,7 @@ constexpr auto features_of_books
 
 apps::app with_test_app(apps::app program) {
   // A run has only the services that its focus uses. Its workload is made before its nodes start.
-  const auto makers = std::make_shared<std::vector<apps::service_maker>>();
+  const auto makers = std::make_shared<std::vector<service_adder>>();
   const auto seen = std::make_shared<witness>();
   const auto shop_books = std::make_shared<shop::audit>();
 
@@ -32,10 +32,10 @@ apps::app with_test_app(apps::app program) {
   app.features.assign(features_of_books.begin(), features_of_books.end());
   app.features.emplace_back(features::flows);
   app.services = [makers](const apps::service_environment& node) {
-    auto all = std::vector<router::service_definition>{};
-    for (const auto& make : *makers)
-      std::ranges::move(make(node), std::back_inserter(all));
-    return all;
+    auto all = troupe::app{"ledger"};
+    for (const auto& add : *makers)
+      add(all, node);
+    return apps::services_of(all)(node);
   };
   app.workload = [makers, seen, shop_books](lab::stage& on) {
     auto loads = std::vector<std::unique_ptr<lab::workload>>{};

@@ -41,6 +41,8 @@ foreach(program IN ITEMS troupe mall)
 endforeach()
 troupe_sim_test("nodes, a seed of each focus" troupe 50 "${nodes};apps/ledger"
   --seeds 1..11 --twice --jobs 1)
+troupe_sim_test("nodes, the books, the rota and the shop together" troupe 6 "apps/ledger"
+  --seeds 1..1 --focus jobs,flows --jobs 1)
 troupe_sim_test("nodes, 6 seeds of flows" troupe 15 "${nodes};apps/kit;apps/ledger"
   --seeds 1..6 --focus flows --jobs 1)
 troupe_sim_test("nodes, flows from seed 1000" troupe 60 "${nodes};apps/kit;apps/ledger" LONG

@@ -175,6 +175,11 @@ TEST_CASE("job_changes: a job is ordered, paused, resumed and removed") {
   begun.history.push_back({begun.asked[1]});
   begun.asked.clear();
   CHECK(run_now(begun, midday)->what.asked.at(0) > x->what.asked[1]);
+  auto odd = job{.next = midday + 1ms};
+  CHECK(run_now(odd, midday)->what.asked.at(0) == midday + 3ms);
+  odd.spec.at = midday + 3ms - 1min;
+  odd.spec.every = 1min;
+  CHECK(run_now(odd, midday)->what.asked.at(0) == midday + 5ms);
   CHECK(remove(x->what, midday)->what.removed);
   CHECK(pause(std::nullopt).error() == ec::not_found);
   spec.cron.clear();
