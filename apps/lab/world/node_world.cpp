@@ -383,6 +383,7 @@ sim_result node_world::summary() {
   counters_["pipelined replies"] = pipelines_.checked_count();
   counters_["queue operations"] = queues_.answered_count();
   counters_["records replayed"] = replays_.written_count();
+  counters_["weak writes judged"] = replays_.judged_count();
   counters_["cuts checked"] = cuts_.checked_count();
   counters_["steps"] = engine_.step_count();
   result.counters = counters_;
@@ -526,7 +527,8 @@ bool node_world::must_serve() {
   replays_.check();
   const auto served_in_time = [this] {
     return run_until(engine_.now() + serve_within, [this] {
-      return clients_.idle() && calls_.idle() && groups_.converged();
+      return clients_.idle() && calls_.idle() && replays_.checked()
+             && groups_.converged();
     });
   };
   auto served = served_in_time();

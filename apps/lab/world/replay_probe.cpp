@@ -214,25 +214,21 @@ void replay_probe::check_kept() {
   }
   const auto client = in_.any_actor<router::data_client_actor>(random_);
   if (!client)
-    return;
-  for (const auto& of_slot : kept_) {
-    auto request = router::data_read_request{};
-    request.in = of_slot.first;
-    request.keys = of_slot.second;
-    request.what = storage::row_fetch{storage::space::keys};
-    request.time_left = weak_deadline;
-    const auto check = [this, lost, keys = request.keys](const router::data_reply& x) {
-      const auto rows = storage::decode_rows(x.reply);
-      for (std::size_t i = 0; i < keys.size(); ++i)
-        if (!rows || (!rows->at(i) && !lost->contains(keys[i])))
-          return in_.violated(
-            "lost+found: the acknowledged key " + keys[i]
-            + " is neither stored nor saved");
-    };
-    ask<router::data_reply>(
-      in_.engine->system(), client, 2 * weak_deadline, std::move(request), check,
-      [](const error&) {});
-  }
+    return in_.violated("replay: a node of an idle cluster takes no reads");
+  for (const auto& of_slot : kept_)
+    fetch(
+      client,
+      {std::nullopt, of_slot.first, of_slot.second,
+       storage::row_fetch{storage::space::keys}, storage::read_level::lease,
+       weak_deadline},
+      [this, lost, keys = of_slot.second](const fetched_rows& rows) {
+        judged_count_ += keys.size();
+        for (std::size_t i = 0; i < keys.size(); ++i)
+          if (!rows.at(i) && !lost->contains(keys[i]))
+            return in_.violated(fmt::format(
+              "lost+found: the acknowledged key {} is neither stored nor saved",
+              keys[i]));
+      });
 }
 
 void replay_probe::check_replaced() {
@@ -249,18 +245,39 @@ void replay_probe::check_replaced() {
     }
     request.what = storage::row_fetch{storage::space::keys};
     request.time_left = weak_deadline;
-    const auto check = [this, values](const router::data_reply& x) {
-      const auto rows = storage::decode_rows(x.reply);
-      const auto bytes_in = [](const std::optional<storage::row>& y) {
-        return y ? std::optional{y->bytes} : std::nullopt;
+    fetch(client, request, [this, values](const fetched_rows& rows) {
+      const auto bytes_in = [](const std::optional<storage::row>& x) {
+        return x ? std::optional{x->bytes} : std::nullopt;
       };
-      if (!rows || !std::ranges::equal(*rows, values, {}, bytes_in))
+      if (!std::ranges::equal(rows, values, {}, bytes_in))
         in_.violated("replay: a deleted or overwritten value has returned");
-    };
-    ask<router::data_reply>(
-      in_.engine->system(), client, 2 * weak_deadline, std::move(request), check,
-      [](const error&) {});
+    });
   }
+}
+
+// No later read makes up for those after `stop`, so they are repeated until they succeed.
+void replay_probe::fetch(
+  const router::data_client_actor& through, const router::data_read_request& what,
+  const std::function<void(const fetched_rows&)>& judge) {
+  const auto is_last = stopped_ && is_dense_;
+  last_read_count_ += is_last ? 1 : 0;
+  const auto answered = [=, this](const router::data_reply& x) {
+    last_read_count_ -= is_last ? 1 : 0;
+    if (const auto rows = storage::decode_rows(x.reply))
+      judge(*rows);
+    else
+      in_.violated("replay: a read has a malformed answer");
+  };
+  const auto failed = [=, this](const error& why) {
+    if (!is_last || why == ec::link_lost) // The run has ended.
+      return;
+    in_.engine->after(weak_put_pause, [=, this] {
+      --last_read_count_;
+      fetch(through, what, judge);
+    });
+  };
+  ask<router::data_reply>(
+    in_.engine->system(), through, 2 * weak_deadline, what, answered, failed);
 }
 
 } // namespace troupe::lab

@@ -33,10 +33,14 @@ public:
 
   /// Reads the keys once more, because the answer to a replay may have been lost.
   void check();
+  [[nodiscard]] bool checked() const { return last_read_count_ == 0; }
 
   [[nodiscard]] std::uint64_t written_count() const { return written_count_; }
+  [[nodiscard]] std::uint64_t judged_count() const { return judged_count_; }
 
 private:
+  using fetched_rows = std::vector<std::optional<storage::row>>;
+
   void later(duration pause, std::function<void()> step);
   [[nodiscard]] std::uint32_t set_count() const;
   void weaken_databases();
@@ -50,6 +54,9 @@ private:
   void replay();
   void check_replaced();
   void check_kept();
+  void fetch(
+    const router::data_client_actor& through, const router::data_read_request& what,
+    const std::function<void(const fetched_rows&)>& judge);
 
   probe_environment in_;
   random_source random_;
@@ -62,6 +69,8 @@ private:
   std::map<slot, std::map<std::string, std::optional<std::string>>> replaced_;
   std::map<slot, std::vector<std::string>> kept_; // Acknowledged, and never replaced.
   std::uint64_t written_count_ = 0;
+  std::uint64_t judged_count_ = 0;    // Of the keys in `kept_`.
+  std::uint64_t last_read_count_ = 0; // Reads of `check` that are under way.
   bool keeps_replicas_ = false;
   bool is_weakened_ = false;
   bool stopped_ = false;
