@@ -576,9 +576,13 @@ error call_table::hide_failure(pending& x, expected<std::string>& result) const 
   if (result) {
     hidden = std::move(x.failure); // The call is stored.
   } else if (x.failure) {
+    // A write without an answer may have stored the call, which then still runs.
+    const auto is_in_doubt
+      = says_not_executed(x.failure) && !says_not_executed(result.error());
     result = fail(
-      code_of(x.failure), sentence_of(x.failure) + "; it could not be stored, either: "
-                            + sentence_of(result.error()));
+      code_of(is_in_doubt ? result.error() : x.failure),
+      sentence_of(x.failure)
+        + "; it could not be stored, either: " + sentence_of(result.error()));
   } else if ( // Who repeats a call with a key must learn whether it has succeeded.
     !x.request.id && step_after(x, result.error()) == next_step::reply_empty) {
     hidden = std::move(result.error());

@@ -184,6 +184,7 @@ TEST_CASE("call_table: failback reports what cannot be stored") {
   const auto failed
     = calls.answered(result_for(out.sends.at(0), outcome::not_executed, ec::busy));
   auto end = call_table::output{};
+  auto expected_code = ec::busy;
   SUBCASE("by the shard") {
     const auto late = calls.answered(result_for(out.sends[0], outcome::failed));
     CHECK(late.endings.empty()); // Only the shard can say so.
@@ -191,10 +192,13 @@ TEST_CASE("call_table: failback reports what cannot be stored") {
     refusal.attempt = 0;
     end = calls.answered(std::move(refusal));
   }
-  SUBCASE("in time") { end = calls.tick(calls_start + 1s); }
+  SUBCASE("in time, so it may still run") {
+    end = calls.tick(calls_start + 1s);
+    expected_code = ec::deadline_exceeded;
+  }
   REQUIRE(end.endings.size() == 1);
   const auto& why = end.endings[0].result.error();
-  CHECK(why == ec::busy);
+  CHECK(why == expected_code);
   CHECK(sentence_of(why).find("could not be stored") != std::string::npos);
 }
 
