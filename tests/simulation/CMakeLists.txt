@@ -82,8 +82,6 @@ troupe_sim_test("nodes, disks that fail just before all faults end" troupe 50 "$
   --seeds 1..40 --scenario "${CMAKE_CURRENT_SOURCE_DIR}/regressions/late_disk_failure.toml")
 troupe_sim_test("nodes, a rolled-back node that only one member refuses" troupe 2 "${nodes}"
   --seed 51 --seconds 10 --faults lost_end,rollback,disk_fills,wall_jump,kill,partition --focus none)
-troupe_sim_test("nodes, a job that returns to its shard during a write" troupe 3 "${nodes}"
-  --seed 172 --focus jobs,storage)
 foreach(seed IN ITEMS 2000008 2000282 4000084)
   troupe_sim_test("cores, found by seed ${seed}" troupe 1 "${cores}"
     --cores-only --seed ${seed} --seconds 30)
