@@ -4,12 +4,17 @@
 #include "apps/kit/scheduled_calls.hpp"
 #include "apps/kit/service_object.hpp"
 #include "router/actors/entities/entity_rows.hpp"
+#include "router/actors/entities/job_receipt.hpp"
+#include "router/actors/outbox/receipts.hpp"
+#include "router/actors/timers/timer_rows.hpp"
 #include "storage/model/key_slot.hpp"
+#include "storage/model/row_fetch.hpp"
 
 #include <chrono>
 #include <memory>
 #include <stdexcept>
 #include <utility>
+#include <variant>
 
 #include <fmt/format.h>
 
@@ -30,6 +35,28 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
 
   [[nodiscard]] std::string name() const { return change.name().substr(1); }
 
+  /// None if a newer version has written it.
+  [[nodiscard]] std::optional<jobs::job> wanted_job() const {
+    return change.job().empty() ? jobs::job{} : jobs::decode_job(change.job());
+  }
+
+  [[nodiscard]] bool orders_single_run() const {
+    const auto x = wanted_job();
+    return !change.job().empty() && x && x->spec.cron.empty()
+           && x->spec.every == duration::zero();
+  }
+
+  /// Its sender is the message of the due timer.
+  [[nodiscard]] router::receipt own_receipt() const {
+    const auto entity = router::state_key({with.service, change.key()});
+    const auto which = router::entity_timer{change.due_ms(), change.id()};
+    const auto message
+      = router::timer_row(entity, which, router::new_timer{which, {}, true});
+    return {
+      router::job_receipt_key(name(), entity, which),
+      {{storage::key_slot(change.key()), message.key}, change.due_ms()}};
+  }
+
   void read_job() {
     jobs::fetch_row(
       with.rows, name(),
@@ -37,6 +64,33 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
         if (!x)
           return self->done(x.error());
         self->found = *x;
+        if (self->orders_single_run())
+          self->read_receipt();
+        else
+          self->check_entity();
+      });
+  }
+
+  void read_receipt() {
+    auto request = router::data_read_request{};
+    request.in = storage::key_slot(name());
+    request.keys.push_back(own_receipt().key);
+    request.keys.emplace_back(router::receipt_horizon::key);
+    request.what = storage::row_fetch{storage::space::app};
+    request.time_left = job_check_time;
+    with.rows.read(
+      std::move(request),
+      [self = shared_from_this()](const expected<router::data_reply>& x) {
+        if (!x)
+          return self->done(x.error());
+        const auto rows = storage::decode_rows(x->reply);
+        if (!rows)
+          return self->done(rows.error());
+        if (rows->front()) {
+          mark<"jobs: a repeated change finds its receipt">();
+          return self->report_performed();
+        }
+        self->horizon = router::receipt_horizon::of(rows->back());
         self->check_entity();
       });
   }
@@ -65,8 +119,7 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
 
   void write_job() {
     auto present = found ? jobs::decode_job(found->bytes) : std::nullopt;
-    const auto wanted
-      = change.job().empty() ? jobs::job{} : jobs::decode_job(change.job());
+    const auto wanted = wanted_job();
     if ((found && !present) || !wanted)
       return done(troupe::fail(
         ec::version_mismatch,
@@ -80,22 +133,24 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
                         : jobs::order_job_late(wanted->spec, present, now, with.zones);
     if (!next)
       return done(next.error());
-    if (next->what == present && is_finished(*present)) {
-      mark<"jobs: a change is repeated after its run">();
-      return done({}); // This change has been performed. The row keeps its expiry.
-    }
     const auto version = found ? std::optional{found->version} : std::nullopt;
     auto request = jobs::write_of(name(), version, encode(next->what), next->expires);
     request.mode = storage::ack_mode::quorum; // The entity forgets the change afterwards.
+    auto& what = std::get<storage::conditional_write>(request.what);
+    // Somebody else has stored this job, and it has run. The row keeps its expiry.
+    if (next->what == present && is_finished(*present))
+      what.effects.clear();
+    if (horizon)
+      add_receipt(what, *horizon);
+    if (what.effects.empty())
+      return report_performed();
     with.rows.write(
       std::move(request),
       [self = shared_from_this()](const expected<router::data_reply>& x) {
         if (!x)
           self->done(x.error());
-        else if (buggify<"jobs: the answer to a change is lost">())
-          self->done(troupe::fail(ec::deadline_exceeded, "the shard has not answered"));
         else if (x->reply == router::write_done)
-          self->done({});
+          self->report_performed();
         else
           self->done(troupe::fail(
             ec::busy,
@@ -103,11 +158,30 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
       });
   }
 
+  // The entity still had the change after `seen` was read. So a receipt that has come and gone
+  // since then has changed the horizon.
+  void
+  add_receipt(storage::conditional_write& to, const router::receipt_horizon& seen) const {
+    const auto own = own_receipt();
+    to.when.push_back({own.key, storage::is_absent{}, storage::space::app});
+    to.when.push_back(seen.is_unchanged());
+    to.effects.push_back({own.key, storage::row{}, storage::space::app});
+    to.effects.push_back(router::receipt_list({own}, storage::to_wall_ms(now)));
+  }
+
+  void report_performed() const {
+    if (buggify<"jobs: the answer to a change is lost">())
+      done(troupe::fail(ec::deadline_exceeded, "the shard has not answered"));
+    else
+      done({});
+  }
+
   timer_tools& with;
   router::v1::DueTimer change;
   wall_point now;
   std::function<void(const error&)> done;
   std::optional<jobs::job_row> found;
+  std::optional<router::receipt_horizon> horizon; // Only a one-time job has a receipt.
 };
 
 } // namespace

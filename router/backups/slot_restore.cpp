@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/marks.hpp"
+#include "router/actors/entities/job_receipt.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
 #include "router/actors/outbox/outgoing_message.hpp"
 #include "router/actors/outbox/receipts.hpp"
@@ -203,6 +204,8 @@ private:
       key.remove_prefix(1);
     if (const auto entity = entity_of_row(key); !entity.empty())
       return is_in_backup(space::app, entity);
+    if (const auto job = job_of_receipt(key); in == space::app && !job.empty())
+      return is_in_backup(space::outbox, job);
     return in == space::outbox && key.starts_with(job_message_mark)
            && is_in_backup(in, job_of(key));
   }

@@ -2,6 +2,7 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/encoding.hpp"
+#include "router/actors/entities/job_receipt.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
 #include "router/actors/outbox/receipts.hpp"
 #include "router/redis/values/database.hpp"
@@ -69,7 +70,7 @@ slot_values values_in(const cluster_cut& cut, slot in) {
   return result;
 }
 
-/// Whether the row is part of an entity or a database that `backup` has.
+/// Whether the row is part of an entity, a job or a database that `backup` has.
 bool is_part_of(const slot_values& backup, const value_name& x) {
   const auto is_of_database = [](const value_name& y) {
     return y.first == space::keys
@@ -80,6 +81,8 @@ bool is_part_of(const slot_values& backup, const value_name& x) {
              return is_of_database(y.first);
            });
   auto key = std::string_view{x.second};
+  if (const auto job = router::job_of_receipt(key); x.first == space::app && !job.empty())
+    return backup.contains({space::outbox, std::string{job}});
   if (x.first == space::outbox && key.starts_with(router::failed_mark))
     key.remove_prefix(1);
   return backup.contains({space::app, std::string{router::entity_of_row(key)}});

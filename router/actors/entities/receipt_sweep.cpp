@@ -2,6 +2,7 @@
 
 #include "actors/base/marks.hpp"
 #include "router/actors/entities/entity_rows.hpp"
+#include "router/actors/entities/job_receipt.hpp"
 #include "router/data/messages.hpp"
 #include "storage/model/receipt_keys.hpp"
 #include "storage/model/row_fetch.hpp"
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <memory>
 #include <set>
 
 namespace troupe::router {
@@ -24,6 +26,56 @@ data_read_request sweep_read(slot in) {
   result.in = in;
   result.time_left = sweep_request_time;
   return result;
+}
+
+using states_receiver = std::function<void(const std::vector<sender_state>&)>;
+
+/// `reply` has the table of timers of the entity that has sent `x`.
+sender_state state_of_job_change(const receipt& x, const expected<data_reply>& reply) {
+  const auto rows = storage::decode_rows(reply ? reply->reply : std::string{});
+  if (!rows || rows->size() != 1)
+    return sender_state::unknown;
+  const auto& table = rows->front();
+  if (!table)
+    return sender_state::acknowledged;
+  const auto timers = decode_timers(table->bytes);
+  if (!timers)
+    return sender_state::unknown;
+  return is_change_pending(x.key, entity_of_row(x.sender.where.key), *timers)
+           ? sender_state::repeats
+           : sender_state::acknowledged;
+}
+
+/// The message with the change of a job may have become a dead letter, which an operator can retry
+/// under ever new keys. So such a change has only ended when its entity has no timer for it.
+void confirm_job_changes(
+  const row_reader& read, const std::vector<receipt>& all,
+  const std::vector<sender_state>& states, const states_receiver& done) {
+  struct inquiry {
+    std::vector<sender_state> states;
+    states_receiver done;
+    std::size_t steps_left = 1;
+
+    void end_step() {
+      if (--steps_left == 0)
+        done(states);
+    }
+  };
+  const auto shared = std::make_shared<inquiry>(inquiry{states, done});
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (states[i] != sender_state::acknowledged || job_of_receipt(all[i].key).empty())
+      continue;
+    const auto& sender = all[i].sender.where;
+    auto request = sweep_read(sender.in);
+    request.keys.push_back(std::string{entity_of_row(sender.key)} + 't'); // `timers_key`
+    request.what = storage::row_fetch{storage::space::app};
+    ++shared->steps_left;
+    read(std::move(request), [shared, i, x = all[i]](const expected<data_reply>& reply) {
+      shared->states[i] = state_of_job_change(x, reply);
+      shared->end_step();
+    });
+  }
+  shared->end_step();
 }
 
 } // namespace
@@ -70,18 +122,27 @@ void receipt_sweep::take(const storage::row_page& page) {
     unread_.pop_back();
   }
   auto lists = std::vector<due_list>{};
+  auto receipts = std::vector<receipt>{};
   auto senders = std::vector<sender_row>{};
   for (const auto& [at, value] : page.rows)
     if (
       auto all = at.key < due_below_ ? receipts_in(at.key, value.bytes) : std::nullopt) {
       for (const auto& x : *all)
         senders.push_back(x.sender);
+      receipts.insert(receipts.end(), all->begin(), all->end());
       lists.push_back({at, value.version, std::move(*all)});
     }
-  ask_senders(with_.read, senders, [this, due = std::move(lists)](const auto& states) {
-    delete_acknowledged(due, states);
-    step_ended();
-  });
+  auto finish = states_receiver{
+    [this, due = std::move(lists)](const std::vector<sender_state>& states) {
+      delete_acknowledged(due, states);
+      step_ended();
+    }};
+  ask_senders(
+    with_.read, senders,
+    [this, asked = std::move(receipts),
+     then = std::move(finish)](const std::vector<sender_state>& states) {
+      confirm_job_changes(with_.read, asked, states, then);
+    });
 }
 
 void receipt_sweep::delete_acknowledged(

@@ -181,6 +181,21 @@ public:
            && now->map->shard_of(slot{3'999}) == shard_id{2};
   }
 
+  template <class Request>
+  router::data_reply ask_shard(const Request& x) {
+    auto result = std::optional<router::data_reply>{};
+    for (auto attempts = 0; !result; ++attempts) {
+      REQUIRE(attempts < 5);
+      auto has_failed = false;
+      lab::ask<router::data_reply>(
+        nodes.engine().system(), any_node().find<router::data_client_actor>(), 60s, x,
+        [&](const router::data_reply& answer) { result = answer; },
+        [&](const error&) { has_failed = true; });
+      REQUIRE(nodes.run_until(2min, [&] { return result || has_failed; }));
+    }
+    return *result;
+  }
+
   seat_cluster(const seat_cluster&) = delete;
   seat_cluster& operator=(const seat_cluster&) = delete;
   ~seat_cluster() { ending_ = true; }
@@ -211,21 +226,6 @@ private:
           done(to_failure(answer.why));
       },
       [again](const error&) { again(); });
-  }
-
-  template <class Request>
-  router::data_reply ask_shard(const Request& x) {
-    auto result = std::optional<router::data_reply>{};
-    for (auto attempts = 0; !result; ++attempts) {
-      REQUIRE(attempts < 5);
-      auto has_failed = false;
-      lab::ask<router::data_reply>(
-        nodes.engine().system(), any_node().find<router::data_client_actor>(), 60s, x,
-        [&](const router::data_reply& answer) { result = answer; },
-        [&](const error&) { has_failed = true; });
-      REQUIRE(nodes.run_until(2min, [&] { return result || has_failed; }));
-    }
-    return *result;
   }
 
   bool ending_ = false; // Time passes while the nodes end.

@@ -1,11 +1,15 @@
 /// Timers, jobs, erasure and expiry of entities, while masters are killed and slots move.
+#include "actors/base/marks.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
+#include "storage/model/row_fetch.hpp"
 #include "tests/apps/kit/seat_cluster.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdlib>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -18,6 +22,58 @@ std::size_t count_released(const std::vector<shop::Item>& all, int times) {
     return x.parts_size() == times && (times == 0 || x.parts(0).name() != "early");
   }));
 }
+
+/// While `is_on`, no entity learns that its change of a job has been performed.
+struct lost_job_answers final : mark_observer {
+  void reached(const mark_site&) override {}
+  double buggify(const mark_site& x) override {
+    if (!is_on || x.name() != "jobs: the answer to a change is lost")
+      return 0;
+    ++count;
+    return 1;
+  }
+
+  bool is_on = true;
+  int count = 0;
+};
+
+/// A seat that has scheduled its release, and has not recorded that the job is stored.
+struct pending_job_change {
+  pending_job_change() { REQUIRE(cluster.ask(&seats::Plan, seat_item("ann", 1'000))); }
+
+  /// Also waits until the seat has forgotten the id of the run.
+  void run_job() {
+    cluster.nodes.run_for(90s);
+    REQUIRE(lost.count > 0);
+    REQUIRE(cluster.look("ann").parts_size() == 1);
+  }
+
+  void stop_for_two_days() {
+    for (std::size_t i = 0; i < cluster.nodes.size(); ++i)
+      cluster.nodes.at(i).crash(lab::crash_kind::power);
+    cluster.nodes.run_for(48h);
+    cluster.nodes.start();
+    cluster.nodes.run_for(20s);
+  }
+
+  void write_message(const std::string& key, std::optional<storage::row> value) {
+    auto what = storage::conditional_write{};
+    what.effects.push_back({key, std::move(value), storage::space::outbox});
+    cluster.ask_shard(router::data_write_request{
+      {}, storage::key_slot("ann"), std::move(what), storage::ack_mode::quorum, 20s});
+  }
+
+  void check_single_run() {
+    lost.is_on = false;
+    cluster.nodes.run_for(70s); // A retry and a sweep.
+    CHECK(cluster.look("ann").parts_size() == 1);
+    CHECK(cluster.rows_in(storage::space::outbox, "e").empty());
+    CHECK(cluster.rows_in(storage::space::app, "j").empty());
+  }
+
+  lost_job_answers lost;
+  seat_cluster cluster;
+};
 
 } // namespace
 
@@ -134,6 +190,43 @@ TEST_CASE("timers: the jobs of an entity change if and only if its method succee
   for (const auto* name : {"failed", "removed at once", "removed late", "erased"})
     CHECK_MESSAGE(cluster.look(name).parts_size() == 0, std::string{name});
   CHECK(cluster.listed_count() == 4);
+}
+
+TEST_CASE_FIXTURE(
+  pending_job_change, "timers: a job runs once, although its change outlives its row") {
+  run_job();
+  stop_for_two_days();
+  CHECK(cluster.rows_in(storage::space::outbox, "j").empty());
+  REQUIRE(cluster.rows_in(storage::space::outbox, "e").size() == 1);
+  check_single_run();
+}
+
+TEST_CASE_FIXTURE(
+  pending_job_change, "timers: a job runs, although its change is two days late") {
+  REQUIRE(lost.count == 0);
+  stop_for_two_days();
+  check_single_run();
+}
+
+TEST_CASE_FIXTURE(
+  pending_job_change,
+  "timers: a job runs once, although its change is set aside and retried") {
+  run_job();
+  auto request = router::data_read_request{};
+  request.in = storage::key_slot("ann");
+  request.keys = cluster.rows_in(storage::space::outbox, "e");
+  request.what = storage::row_fetch{storage::space::outbox};
+  request.time_left = 20s;
+  REQUIRE(request.keys.size() == 1);
+  const auto message = storage::decode_rows(cluster.ask_shard(request).reply);
+  REQUIRE(message);
+  write_message(request.keys.front(), std::nullopt);
+  stop_for_two_days();
+  REQUIRE(cluster.rows_in(storage::space::outbox, "").empty());
+  const auto lost_before = lost.count;
+  write_message(request.keys.front() + router::retry_mark, message->front());
+  REQUIRE(cluster.nodes.run_until(30s, [&] { return lost.count > lost_before; }));
+  check_single_run();
 }
 
 TEST_CASE("timers: an entity expires, and loses all rows although its node dies") {
