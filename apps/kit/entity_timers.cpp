@@ -46,7 +46,8 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
            && x->spec.every == duration::zero();
   }
 
-  /// Its sender is the message of the due timer.
+  /// Its sender is the message of the due timer. The time is 0, because the sweep would otherwise
+  /// raise the horizon to the present, and calls that are under way would look late.
   [[nodiscard]] router::receipt own_receipt() const {
     const auto entity = router::state_key({with.service, change.key()});
     const auto which = router::entity_timer{change.due_ms(), change.id()};
@@ -54,7 +55,7 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
       = router::timer_row(entity, which, router::new_timer{which, {}, true});
     return {
       router::job_receipt_key(name(), entity, which),
-      {{storage::key_slot(change.key()), message.key}, change.due_ms()}};
+      {{storage::key_slot(change.key()), message.key}, 0}};
   }
 
   void read_job() {

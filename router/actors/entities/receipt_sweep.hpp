@@ -3,7 +3,8 @@
 /// senders retry no more. The next pass repeats what fails. Writes are conditional, so two nodes
 /// may sweep the same slot.
 /// Not thread-safe. Cost: a pass makes one search for each slot. For each page, it makes one read
-/// for each slot of senders, and one read and one write for each slot of receivers.
+/// for each slot of senders, and one read and one write for each slot of receivers. The receipt
+/// of a job costs one more read.
 #pragma once
 
 #include "actors/base/noncopyable.hpp"
