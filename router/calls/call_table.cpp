@@ -497,7 +497,7 @@ void call_table::end(
   if (!result && call.may_have_run && hides_earlier_attempt(call, result.error()))
     result = fail(
       ec::link_lost,
-      "the call may have been executed, and could not be repeated: "
+      "the call may have been executed, and could not be retried: "
         + sentence_of(result.error()),
       is_worker_loss(detail_of(result.error())) ? subject_of(result.error()) : "");
   if (
@@ -577,8 +577,9 @@ error call_table::hide_failure(pending& x, expected<std::string>& result) const 
     hidden = std::move(x.failure); // The call is stored.
   } else if (x.failure) {
     // A write without an answer may have stored the call, which then still runs.
-    const auto is_in_doubt
-      = says_not_executed(x.failure) && !says_not_executed(result.error());
+    const auto is_in_doubt = says_not_executed(x.failure)
+                             && !says_not_executed(result.error())
+                             && result.error() != ec::too_large;
     result = fail(
       code_of(is_in_doubt ? result.error() : x.failure),
       sentence_of(x.failure)

@@ -192,6 +192,11 @@ TEST_CASE("call_table: failback reports what cannot be stored") {
     refusal.attempt = 0;
     end = calls.answered(std::move(refusal));
   }
+  SUBCASE("because it is too large") {
+    auto refusal = result_for(out.sends[0], outcome::failed, ec::too_large);
+    refusal.attempt = 0;
+    end = calls.answered(std::move(refusal));
+  }
   SUBCASE("in time, so it may still run") {
     end = calls.tick(calls_start + 1s);
     expected_code = ec::deadline_exceeded;
