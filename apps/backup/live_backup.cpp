@@ -31,7 +31,7 @@ constexpr auto transfers_max = 10;
 
 error half_restored() {
   return fail(
-    ec::in_use, "a restore to this cluster has not ended; repeat or abandon it first");
+    ec::in_use, "a restore to this cluster has not ended; retry or abandon it first");
 }
 
 /// Without a cut, a slot that moves is in two copies, or in none.
@@ -169,7 +169,7 @@ private:
       return fail(ec::wrong_state, sentence_of(time_ms.error()));
     else if (time_ms.error() == ec::unauthorized)
       return copy_without_cut(
-        *cluster, "this key may not cut through all shards; give it the right "
+        *cluster, "this key may not cut through all shards; give it the permission "
                   "operate=troupe.router.v1.Backups.Cut");
     return time_ms ? error{} : time_ms.error();
   }

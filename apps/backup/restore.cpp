@@ -236,7 +236,7 @@ public:
       return fail(
         ec::wrong_state,
         fmt::format(
-          "the restore of another backup, {}, has not ended; nothing was written. Repeat "
+          "the restore of another backup, {}, has not ended; nothing was written. Retry "
           "that one, or add --force",
           parts::printable(last->from())));
     }

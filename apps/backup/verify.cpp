@@ -179,7 +179,7 @@ void warn_of_limits(const manifest& x) {
       "the shards of this backup are not of one moment: a message that was on its way may "
       "be lost or executed twice");
   if (!x.has(storage::catalog_shard))
-    warn("this backup lacks the catalog: rules, rights and other settings are lost");
+    warn("this backup lacks the catalog: rules, permissions and other settings are lost");
   if (!x.missing_slots.empty())
     warn("this backup lacks all keys of the slots " + slots_text(x.missing_slots));
 }

@@ -43,7 +43,8 @@ std::string app_setting(const toml_entry& x, const std::string& section) {
     if (auto result = x.as_setting(kind))
       return std::move(*result);
   x.reject_key(
-    section + "." + x.key() + " must be a text, a number, true, false or a list of them");
+    section + "." + x.key()
+    + " must be a string, a number, true, false or a list of them");
 }
 
 // [app.NAME]

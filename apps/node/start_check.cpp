@@ -76,7 +76,7 @@ void warn_of_doubtful_paths(const config_set& config) {
     if (const auto number = obstacle_in_folder(to); number != 0)
       std::cerr << fmt::format(
         "warning: backup.to is '{}', where this user cannot write: {}; backups fail until its "
-        "share is mounted or its rights are changed\n",
+        "share is mounted or its permissions are changed\n",
         to, std::generic_category().message(number));
 }
 

@@ -20,7 +20,7 @@ using boost::asio::ip::tcp;
 
 std::string_view remedy_for(const boost::system::error_code& code) {
   if (code == boost::asio::error::access_denied)
-    return "choose a port above 1023, or run with the right to use this one";
+    return "choose a port above 1023, or run with permission to use this one";
   if (code.value() == EADDRNOTAVAIL)
     return "choose an address of this machine";
   return "choose another address";

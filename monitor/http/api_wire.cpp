@@ -36,7 +36,7 @@ expected<std::string> text_of(const Value& x) {
     default:
       return fail(
         ec::invalid_argument,
-        "arguments and flags are texts or numbers; a flag without a value is true");
+        "arguments and flags are strings or numbers; a flag without a value is true");
   }
 }
 

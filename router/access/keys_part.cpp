@@ -145,7 +145,7 @@ void prepare_keys(parts::environment& in) {
       *keys, in.context, in.config_of<cluster::token_config>())};
   if (const auto why = load_checks(*in.get<disk*>(), checks))
     in.context.log.error(
-      "the stored rights cannot be used; keys of people and programs permit nothing until "
+      "the stored permissions cannot be used; keys of people and programs permit nothing until "
       "this node has reached the catalog",
       "why", why);
   in.locator->put(checks.rights);

@@ -505,7 +505,7 @@ void release_drill(
     for (const auto& each : present->entries) {
       if (each.key == restore_entry_key && restore_under_way(each.value))
         return to.fail(
-          fail(ec::in_use, "a restore has not ended; repeat it, or use --abandon"));
+          fail(ec::in_use, "a restore has not ended; retry it, or use --abandon"));
       is_held
         = is_held || each.key == drill_entry_key || each.key == acme_drill_entry_key;
     }

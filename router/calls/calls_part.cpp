@@ -254,7 +254,7 @@ void describe(
 }
 
 const auto stored_note = std::string{
-  "No provider has answered. The call is stored, and will be repeated until it "
+  "No provider has answered. The call is stored, and will be retried until it "
   "succeeds."};
 
 constexpr auto idempotent_flag = std::string_view{"--idempotent"};

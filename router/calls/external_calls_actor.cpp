@@ -40,8 +40,8 @@ error check_rights(const external_call& x) {
   return permits(x.who.rights, actors::right::call, x.service)
            ? error{}
            : fail(
-             ec::unauthorized,
-             "the rights of " + x.who.name + " do not include calls of " + x.service);
+             ec::unauthorized, "the permissions of " + x.who.name
+                                 + " do not include calls of " + x.service);
 }
 
 bool is_silence(const error& x) {

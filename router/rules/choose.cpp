@@ -156,7 +156,7 @@ error why_not(const choice& x, const std::string& service) {
     case choice_result::no_retry:
       return fail(
         ec::busy, "too many calls of " + service
-                    + " are being repeated; see the settings retries.*");
+                    + " are being retried; see the settings retries.*");
     case choice_result::chosen:
       break;
   }

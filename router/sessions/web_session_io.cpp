@@ -39,7 +39,7 @@ void answer_session(
   if (auto* refusal = std::get_if<session_response>(&operation))
     done(std::move(*refusal));
   else if (!covers(rights, std::get<session_operation>(operation)))
-    done(refused(403, "the rights of your key do not include this session"));
+    done(refused(403, "the permissions of your key do not include this session"));
   else
     caf::anon_send(
       sessions,

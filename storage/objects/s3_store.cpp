@@ -29,7 +29,7 @@ std::string_view remedy_for(const s3_refusal& x, int status) {
   if (x.code == "AuthorizationHeaderMalformed" || (status >= 300 && status < 400))
     return "; check the region and the endpoint";
   if (status == 401 || status == 403 || x.code == "ExpiredToken")
-    return "; check the credentials and their rights";
+    return "; check the credentials and their permissions";
   return x.code.empty() && status < 500 ? "; check the endpoint" : "";
 }
 

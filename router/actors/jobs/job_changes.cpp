@@ -168,7 +168,7 @@ error check_name(const std::string& x) {
        rest.remove_prefix(utf8_size(rest)))
     if (utf8_size(rest) == 0)
       return wrong(
-        "the name of a job is a text in UTF-8; write other bytes as hex digits");
+        "the name of a job is a UTF-8 string; write other bytes as hex digits");
   return {};
 }
 

@@ -196,7 +196,7 @@ private:
     auto result = is_rows() ? row_to_json(record, x.key(), x.raw())
                             : state_to_json(record, x.raw());
     if (result && !parts::is_json(*result))
-      return fail(ec::malformed, "it has a text that is not UTF-8");
+      return fail(ec::malformed, "it has a string that is not UTF-8");
     return result;
   }
 
@@ -242,7 +242,7 @@ void read_stored(
   if (!permits(parts::rights_of(in.who, in.node->locator), actors::right::read, name))
     return to.fail(fail(
       ec::unauthorized,
-      fmt::format("the rights of {} do not include read={}", in.who, name)));
+      fmt::format("the permissions of {} do not include read={}", in.who, name)));
   if (auto data = in.need<data_client_actor>(to))
     std::make_shared<stored_reading>(in, std::move(data), std::move(*query), to)->begin();
 }

@@ -220,14 +220,14 @@ void failed_messages_state::tell(const failed_row& x) {
   auto trace = uuid{};
   static_cast<void>(cluster::uuid_from_wire(x.what.trace, trace)); // Else it has none.
   environment_->calls->context->log.warn(
-    "a message was set aside", "id", x.id(), "to", receiver_of(x.what), "from",
+    "a message became a dead letter", "id", x.id(), "to", receiver_of(x.what), "from",
     x.what.from, "trace", to_string(trace), "code", failure.code, "why", failure.why);
   journal_(
     {.kind = "messages",
      .text = failure.is_parked ? describe_parked(x)
                                : parts::printable(fmt::format(
-                                 "the message {} for {} was set aside: {}: {}", x.id(),
-                                 receiver_of(x.what), failure.code, failure.why)),
+                                 "the message {} for {} became a dead letter: {}: {}",
+                                 x.id(), receiver_of(x.what), failure.code, failure.why)),
      .subject = x.what.service});
 }
 
@@ -251,7 +251,8 @@ void failed_messages_state::show() {
         continue; // None expires.
       if (x.unhandled > 0)
         unhandled[service] = fmt::format(
-          "messages for {} were set aside; 'outbox failed' lists them; retry or drop them",
+          "messages for {} became dead letters; 'outbox failed' lists them; retry or "
+          "drop them",
           service);
       const auto rest
         = environment_->config.alert_after - time_from_to(x.handled_at_ms, wall_ms());

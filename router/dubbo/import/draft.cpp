@@ -67,7 +67,7 @@ void draft::expect_keys(
 
 std::string draft::text_of(const yaml_value& x) {
   if (!x.is_null() && x.what != yaml_value::kind::text)
-    omit(x, name_of(x) + " must be a text");
+    omit(x, name_of(x) + " must be a string");
   auto result = x.text;
   std::ranges::replace_if(
     result, [](char y) { return y == '\n' || y == '\r' || y == '\t'; }, ' ');

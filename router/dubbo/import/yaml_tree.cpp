@@ -89,7 +89,7 @@ public:
       const auto& key = flat[i];
       at_.line = static_cast<int>(key.line) - 1;
       if (key.what != kind::text)
-        stop("a key must be a text");
+        stop("a key must be a string");
       if (!seen.insert(key.text).second)
         stop(fmt::format(
           "'{}' appears twice; a line with --- separates two rules", key.text));

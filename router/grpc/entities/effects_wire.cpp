@@ -125,7 +125,8 @@ private:
         "the service {} is unknown; write it with its package, and import its file in {}",
         quoted_start(to), quoted_start(file.name()));
     if (!turn_.schema.reaches(service->full_name()))
-      return mistake("the rights of the server do not include {}", service->full_name());
+      return mistake(
+        "the permissions of the server do not include {}", service->full_name());
     const auto* method = service->FindMethodByName(x.method());
     if (method == nullptr || method->server_streaming() || method->client_streaming())
       return mistake(
@@ -191,7 +192,8 @@ private:
         "the type {} is unknown; import its file in {}", quoted_start(x.type()),
         quoted_start(turn_.schema.service().file()->name()));
     if (!turn_.schema.reaches(type->full_name()))
-      return mistake("the rights of the server do not include {}", type->full_name());
+      return mistake(
+        "the permissions of the server do not include {}", type->full_name());
     if (!turn_.schema.parse(*type, x.content()))
       return mistake("the content is no {}", type->full_name());
     result_.messages.push_back(

@@ -404,7 +404,8 @@ bool rpc_exchange::has_lost_access() const {
 void rpc_exchange::expel() {
   backend_.cancel(dialect_.form, rpc_cancel{ticket_});
   take(rpc_failure(
-    {grpc_code::unauthenticated, "the key or the rights of this client have ended"}));
+    {grpc_code::unauthenticated,
+     "the key or the permissions of this client have ended"}));
 }
 
 void rpc_exchange::take(rpc_event x) {

@@ -102,7 +102,8 @@ void gateway_state::on(rpc_task&& x) {
   if (!service.empty() && !permits(x.who.rights, actors::right::call, service))
     return x.tell(rpc_failure(grpc_status_of(fail(
       ec::unauthorized,
-      fmt::format("the rights of {} do not include calls of {}", x.who.name, service)))));
+      fmt::format(
+        "the permissions of {} do not include calls of {}", x.who.name, service)))));
   // A provider lists its keys for a caller without a name, which it takes for a node.
   if (x.what.method == keys_method && x.who.name.empty())
     x.who.name = anonymous_caller;

@@ -35,11 +35,11 @@ missing_right(const wanted_server& server, const google::protobuf::ServiceDescri
              ? fmt::format(
                "with keys, dubbo.adopt must name both {} and {}.{}, without *",
                x.full_name(), x.file()->options().java_package(), x.name())
-             : "the right 'provide' of its key does not include " + x.full_name();
+             : "the permission 'provide' of its key does not include " + x.full_name();
   for (auto i = 0; i < x.method_count(); ++i)
     if (const auto& type = x.method(i)->input_type()->full_name();
         is_event_method(*x.method(i)) && !cover(server.reach, type))
-      return "the right 'call' of its key does not include the event " + type;
+      return "the permission 'call' of its key does not include the event " + type;
   return {};
 }
 

@@ -232,8 +232,8 @@ void check_servers(
   const parts::rpc_context& in, const std::string& text,
   const std::function<void(const error&)>& done) {
   if (!permits(parts::rights_of(in.who, in.node->locator), actors::right::provide, "*"))
-    return done(
-      fail(ec::unauthorized, "adding and removing servers needs the right provide=*"));
+    return done(fail(
+      ec::unauthorized, "adding and removing servers needs the permission provide=*"));
   parts::parsed_by (&parse_server_list)(in, text, done);
 }
 

@@ -58,8 +58,10 @@ parts::shown view_binding(const v1::BindRedisKey::Reply&, const parts::invocatio
   const auto sentence
     = words[0] == "create" ? fmt::format("the set {} is ready", words[1])
       : words.size() == 2
-        ? fmt::format("new logins of {} use the common set", words[1])
-        : fmt::format("new logins of {} use the set {}", words[1], words[2]);
+        ? fmt::format(
+          "new and open connections of {} use the set of their port", words[1])
+        : fmt::format(
+          "new and open connections of {} use the set {}", words[1], words[2]);
   return {parts::json_text(words[1]), parts::one_line(sentence)};
 }
 

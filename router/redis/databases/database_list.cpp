@@ -227,8 +227,8 @@ error database_list::change(
   if (!place->home && place->terms != database_terms{})
     return fail(
       ec::invalid_argument,
-      "database 0 is spread over all shards, and has no budget or policy; use another database "
-      "as a cache");
+      "database 0 of the common set is spread over all shards, and has no budget or "
+      "policy; use another database or set as a cache");
   if (*place == default_place(place->terms.id))
     changed_.erase(place->terms.id);
   else

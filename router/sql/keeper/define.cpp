@@ -273,7 +273,7 @@ sql_error refusal_for_stopped(const job_work& x) {
   return sql_refusal(
     fmt::format("A job of '{}' has stopped halfway", x.database.name),
     fmt::format(
-      "See 'sql databases {0}'. Repeat or undo its statement, or use 'sql resume {0}'",
+      "See 'sql databases {0}'. Retry or undo its statement, or use 'sql resume {0}'",
       x.database.name));
 }
 

@@ -342,7 +342,7 @@ bool job_scheduler::settle(job_work& x, const turn& own) {
   } else if (
     !is_in_map || (job.phase != job_state::running && job.what == job_kind::define)) {
     close(
-      x, sql_error{1205, "HY000", "The job has not begun in time. Repeat the statement"});
+      x, sql_error{1205, "HY000", "The job has not begun in time. Retry the statement"});
   } else {
     job.phase = job_state::running;
     x.save();
@@ -460,7 +460,7 @@ void job_scheduler::stop(job_work& x, sql_error why) {
   const auto remedy
     = job.what == job_kind::define
         ? fmt::format(
-          "{} of {} schemas lack the change. Remove the cause and repeat the statement, "
+          "{} of {} schemas lack the change. Remove the cause and retry the statement, "
           "or execute the one that undoes it; see 'sql databases {}'",
           schemas_left(job).size(), job.before.size(), x.database.name)
         : fmt::format("Remove the cause, and use 'sql resume {}'", x.database.name);

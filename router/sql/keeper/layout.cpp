@@ -187,7 +187,7 @@ std::optional<sql_error> empty_slots(job_work& x) {
       }))
     return sql_refusal(
       fmt::format("The home schema of '{}' still has its tables", x.database.name),
-      "Repeat DROP DATABASE");
+      "Retry DROP DATABASE");
   x.in_groups(x.database.schemas(), [](server_link& link, const auto& schemas) {
     link.run("SET SESSION foreign_key_checks = 0");
     for (const auto& schema : schemas)

@@ -103,8 +103,8 @@ public:
             ? "Leave it out, or give both tables the same --group"
           : layout_.what == layout_kind::global
             ? "Leave it out, or declare that table with --global too"
-            : "Leave it out, let it join the keys of two split tables, or declare that "
-              "table with --global");
+            : "Leave it out, let it join the shard keys of two split tables, or declare "
+              "that table with --global");
       if (changes_key(x))
         return sql_refusal(
           fmt::format(

@@ -167,7 +167,7 @@ private:
         const auto whole = std::string_view{*text};
         if (seen.emplace(whole.substr(0, bytes), whole).first->second != whole)
           failure_ = cannot_merge(
-            fmt::format("an order of texts that differ only after {} bytes", bytes),
+            fmt::format("an order of strings that differ only after {} bytes", bytes),
             "Raise max_sort_length");
       }
     }
@@ -479,7 +479,7 @@ sql_error unexpected_result() {
   return sql_refusal(
     "troupe cannot merge the results of the slots, because they have other columns or values "
     "than expected",
-    "Repeat the statement if a table was being changed, and do not use UTF-16 or UTF-32 as "
+    "Retry the statement if a table was being changed, and do not use UTF-16 or UTF-32 as "
     "character_set_results");
 }
 

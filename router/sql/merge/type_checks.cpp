@@ -105,7 +105,7 @@ check_types(const merge_task& task, const std::vector<column_definition>& column
   for (auto i = std::size_t{0}; i < form.operands.size(); ++i) {
     const auto& x = form.operands[i];
     if (task.types[i].what == value_type::kind::other && (x.needs_key || x.needs_value))
-      return cannot_merge("by JSON or geometry", "Cast it to a text or a number");
+      return cannot_merge("by JSON or geometry", "Cast it to a string or a number");
   }
   auto formulas = std::vector<const formula*>{};
   for (auto i = std::size_t{0}; i < form.outputs.size(); ++i) {

@@ -134,7 +134,7 @@ private:
       if (x.is_away())
         return refused_plan(
           fmt::format("{} cannot be the parent of an ordinary table", described(x)),
-          "Split the child by the same key, or leave the foreign key out");
+          "Split the child by the same shard key, or leave the foreign key out");
     for (const auto* list : {&targets_, &models_, &parents_, &moved_})
       for (const auto& x : *list)
         add_database(result, x.database);
@@ -170,7 +170,8 @@ private:
           fmt::format(
             "cannot have a foreign key to {}, whose rows are not in the same schemas",
             quoted_name(x.name.substr(0, 64))),
-          "Make the parent global, split both by the same key, or leave the foreign key out");
+          "Make the parent global, split both by the same shard key, or leave the "
+          "foreign key out");
     for (auto i = at_; i < words_.size(); ++i) {
       if (
         words_.is(i, {"discard", "import"})

@@ -19,7 +19,7 @@ std::string key_remedy(const routing& x) {
       return fmt::format(
         "Add a condition {} = VALUE for the table {}", quoted_name(table.layout->key),
         quoted_name(table.name));
-  return "Use the same value for the keys of all split tables";
+  return "Use the same value for the shard keys of all split tables";
 }
 
 plan refused_in_several(const routing& x, std::string_view what) {
@@ -141,8 +141,8 @@ plan plan_spread(const routing& x) {
     return refused_plan(
       "A join or a subquery needs rows of different slots together",
       fmt::format(
-        "{}, or join the split tables by their keys, with one of them on the preserved side "
-        "of each outer join",
+        "{}, or join the split tables by their shard keys, with one of them on the "
+        "preserved side of each outer join",
         key_remedy(x)));
   if (const auto what = find_dependence(x, block))
     return refused_in_several(x, *what);

@@ -98,7 +98,7 @@ bool command_guard::holds_command() {
         else if (servers_.last_error().empty())
           refusal_ = sql_error{
             1105, "08S01",
-            "No server has shown the procedure to troupe, so nothing was executed. Repeat the statement"};
+            "No server has shown the procedure to troupe, so nothing was executed. Retry the statement"};
         else // It is missing, or troupe may not read it. Then only `judge` applies.
           ++judged_calls_;
         self->work();

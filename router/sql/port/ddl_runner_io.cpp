@@ -20,7 +20,7 @@ sql_error no_keeper(const std::string& failure) {
   return {
     1105, "08S01",
     fmt::format(
-      "The keeper of sharded databases does not answer ({}). Repeat the statement",
+      "The keeper of sharded databases does not answer ({}). Retry the statement",
       failure)};
 }
 
@@ -28,7 +28,7 @@ sql_error job_is_in_the_way() {
   return {
     1205, "HY000",
     "Another job or a move has the tables of this database; see 'sql databases' in the "
-    "troupe shell. Repeat the statement later"};
+    "troupe shell. Retry the statement later"};
 }
 
 sql_error job_may_go_on(const std::string& cause) {

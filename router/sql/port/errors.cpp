@@ -86,7 +86,7 @@ sql_error moved_in_transaction(std::string_view schema) {
   return {
     1213, "40001",
     fmt::format(
-      "'{}' has moved to another group during the transaction, which was rolled back. Repeat "
+      "'{}' has moved to another group during the transaction, which was rolled back. Retry "
       "the transaction",
       schema)};
 }

@@ -22,7 +22,7 @@ sql_error no_ids(const std::string& failure) {
     1105, "08S01",
     fmt::format(
       "The counter for the ids of this table does not answer ({}), so nothing was written. "
-      "Repeat the statement",
+      "Retry the statement",
       failure)};
 }
 
@@ -118,7 +118,7 @@ void id_assigner::ask_for_ids(id_request wanted, const step& again) {
       const auto retry = owner_.guarded([this] {
         router_.wait(
           {1205, "HY000",
-           "Another statement is about to write the same id. Repeat this one"});
+           "Another statement is about to write the same id. Retry this one"});
       });
       return groups_.draw_ticket() % 2 == 0 ? retry() : groups_.later(retry);
     }

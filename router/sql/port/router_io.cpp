@@ -30,7 +30,7 @@ sql_error moved_too_slowly(std::string_view schema) {
     1205, "HY000",
     fmt::format(
       "'{}' is being moved to another group, which takes too long; see 'sql moves' in the "
-      "troupe shell. Repeat the statement",
+      "troupe shell. Retry the statement",
       schema)};
 }
 
@@ -299,7 +299,7 @@ void statement_router::pass_plain(branch& to) {
       && !owner_.prepared().share_prepared(to))
       return fail(
         {1105, "HY000",
-         "The database has moved while the long parameters were sent. Repeat the statement"});
+         "The database has moved while the long parameters were sent. Retry the statement"});
     if (branches_.former_home() == &to)
       to.session().use(branches_.database);
     const auto part = owner_.relay_part();

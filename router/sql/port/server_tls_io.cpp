@@ -28,7 +28,7 @@ server_tls::load(const std::string& authorities) {
   return fail(
     ec::invalid_config,
     fmt::format(
-      "cannot read certificates from '{}' (sql.server_ca): check the path and its rights, "
+      "cannot read certificates from '{}' (sql.server_ca): check the path and its permissions, "
       "and that it is PEM in UTF-8",
       authorities),
     "sql.server_ca");

@@ -507,7 +507,8 @@ expected<std::string> read_sql_password(const std::string& path) {
   if (!file || (!std::getline(file, result) && !file.eof()))
     return fail(
       ec::invalid_config,
-      "cannot read '" + path + "' (sql.password_file): check the path and its rights",
+      "cannot read '" + path
+        + "' (sql.password_file): check the path and its permissions",
       "sql.password_file");
   auto password = password_in(result, path);
   if (!password)

@@ -86,7 +86,7 @@ std::optional<sql_error> write_results::take(
       return std::nullopt;
     return sql_error{
       1205, "HY000",
-      "Other writers keep adding rows that this write to a global table matches. Repeat the "
+      "Other writers keep adding rows that this write to a global table matches. Retry the "
       "statement, or use REPEATABLE READ"};
   }
   if (written_rows(x) > 0)

@@ -8,7 +8,7 @@ sql_error transaction_lost(std::string_view why) {
   return {
     1213, "40001",
     "The connection to the master was lost (" + std::string{why}
-      + "), and the transaction was rolled back. Repeat the transaction"};
+      + "), and the transaction was rolled back. Retry the transaction"};
 }
 
 sql_error outcome_unknown(std::string_view why) {
@@ -16,7 +16,7 @@ sql_error outcome_unknown(std::string_view why) {
     1105, "08007",
     "The connection to the master was lost (" + std::string{why}
       + ") while it executed this statement. Look whether it has taken effect before you "
-        "repeat it"};
+        "retry it"};
 }
 
 sql_error session_lost(std::string_view why) {
@@ -35,7 +35,7 @@ sql_error lost_snapshot() {
   return {
     1213, "40001",
     "This read-only transaction has read from a slave, which cannot execute this statement, "
-    "and was rolled back. Repeat the transaction"};
+    "and was rolled back. Retry the transaction"};
 }
 
 sql_error lost_sequence() {
@@ -79,7 +79,7 @@ sql_error lost_two_servers() {
   return {
     1105, "HY000",
     "Two servers failed while they executed this statement. It may be the cause: read "
-    "their error logs before you repeat it"};
+    "their error logs before you retry it"};
 }
 
 bool is_server_full(const sql_error& x) {

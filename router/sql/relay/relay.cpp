@@ -278,7 +278,7 @@ private:
     fail(
       sql_refusal(
         "The slots have answered with different columns",
-        "Repeat the statement when the change of the table has ended"),
+        "Retry the statement when the change of the table has ended"),
       out);
   }
 

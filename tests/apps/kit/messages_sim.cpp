@@ -168,7 +168,7 @@ TEST_CASE("messages: a refused message is kept, shown, retried and dropped") {
   cluster.write({});
   cluster.wait_until_delivered();
   CHECK(cluster.numbers() == "4 ");
-  CHECK(has_text(cluster.shell("journal"), "was set aside: full: no room"));
+  CHECK(has_text(cluster.shell("journal"), "became a dead letter: full: no room"));
   for (std::size_t i = 0; i < 3; ++i) {
     cluster.nodes.at(i).crash(lab::crash_kind::process);
     cluster.nodes.start_again(i);

@@ -203,7 +203,8 @@ class GrpcPortTest(MirrorTest):
             next(stream)
             self.shell(command, *key)
             self.refused(Code.UNAUTHENTICATED, "have ended", list, stream)
-        self.refused(Code.PERMISSION_DENIED, "rights of shop", client.show, Wish(), TIMEOUT, shop)
+        self.refused(Code.PERMISSION_DENIED, "permissions of shop", client.show, Wish(), TIMEOUT,
+                     shop)
         listed, described = client.reflect(
             [{"list_services": ""}, {"file_containing_symbol": "mirror.Mirror"}], metadata=shop)
         self.assertEqual(len(listed.list_services_response.service), 1)

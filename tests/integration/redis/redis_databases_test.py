@@ -95,7 +95,7 @@ class Databases(BackedUpTest):
             except RespError:
                 return False
         wait_until(is_within_budget, "the end of the evictions")
-        with self.assertRaisesRegex(RespError, "database 0 is spread"):
+        with self.assertRaisesRegex(RespError, "database 0 of the common set is spread"):
             in_database(other, 0, [("CONFIG", "SET", "maxmemory", 5000)])
 
     def test_a_key_and_a_port_have_a_set_of_their_own(self):

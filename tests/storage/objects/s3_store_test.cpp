@@ -85,7 +85,7 @@ TEST_CASE_FIXTURE(scripted_s3, "s3_store: a refusal is final, and shows no token
   CHECK(
     sentence_of(store->remove("a"))
     == "cannot remove s3://b/p/a at http://e: the store answers 403 SignatureDoesNotMatch "
-       "(no?); check the credentials and their rights");
+       "(no?); check the credentials and their permissions");
 }
 
 TEST_CASE_FIXTURE(

@@ -294,7 +294,8 @@ TEST_CASE("remote entities: messages and events need the rights of their server"
         "events { type: 'Note' }"}) {
     auto node = pad{"notes.Pad*"};
     node.call();
-    check_has(node.end(effects(text)), "the rights of the server do not include notes.");
+    check_has(
+      node.end(effects(text)), "the permissions of the server do not include notes.");
     CHECK(node.runtime.writes_count == 0);
   }
 }
