@@ -69,7 +69,7 @@ error check_encoding(std::string_view text, const toml_report& report) {
 std::string_view form_of(key_kind x) {
   switch (x) {
     case key_kind::text:
-      return "a text in quotes";
+      return "a string in quotes";
     case key_kind::time:
       return R"(a time in quotes, with its unit: "250 ms")";
     case key_kind::bytes:
@@ -81,7 +81,7 @@ std::string_view form_of(key_kind x) {
     case key_kind::ratio:
       return "a number without quotes";
     case key_kind::list:
-      return R"(a list of texts: ["a", "b"])";
+      return R"(a list of strings: ["a", "b"])";
   }
   return "something else";
 }
@@ -321,7 +321,7 @@ error read_toml(
   } catch (const toml::parse_error& x) {
     auto sentence = std::string{x.description()};
     if (has_substring(sentence, "unknown escape sequence"))
-      sentence += "; a text with backslashes needs single quotes";
+      sentence += "; a string with backslashes needs single quotes";
     else if (has_substring(sentence, "decimal integer: expected digit"))
       sentence += "; a size or a time needs quotes, as in \"10 MiB\"";
     return mistake_at(report, place_of(x.source()), sentence);

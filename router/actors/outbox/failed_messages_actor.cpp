@@ -72,10 +72,9 @@ void failed_messages_state::start(
   auto& metrics = *environment->calls->context->metrics;
   set_aside_ = &metrics.make_counter(
     "troupe_router_outbox_set_aside_total",
-    "Messages that were set aside, because they were refused or kept failing.");
+    "Messages that became dead letters, because they were refused or kept failing.");
   kept_ = &metrics.make_gauge(
-    "troupe_router_outbox_failed_messages",
-    "Messages that were set aside and are still kept.");
+    "troupe_router_outbox_failed_messages", "Dead letters that are still kept.");
   unhandled_.emplace(environment->alerts, "messages_failed");
   handled_.emplace(environment->alerts, "messages_compensated");
   parked_.emplace(environment->alerts, "messages_parked");

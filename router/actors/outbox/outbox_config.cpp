@@ -44,21 +44,21 @@ const std::vector<config_key>& outbox_config::keys() {
       "longer spares the services that fail."),
     key(
       "call_retention", &c::call_retention, {1s, 365 * 24h},
-      "How long a failed call of a service with cluster=failback is repeated. Afterwards it is "
-      "set aside."),
+      "How long a failed call of a service with cluster=failback is retried. Afterwards it "
+      "becomes a dead letter."),
     key(
       "failing_max", &c::failing_max, {10ms, 365 * 24h},
-      "How long a message is repeated whose method throws an exception or fails for good. "
-      "Afterwards it is set aside. Time in which the receiver is down or busy does not count. "
-      "Shorter lets later messages go on sooner, longer outlasts more trouble of a receiver. "
-      "The give_up_after of a method replaces it."),
+      "How long a message is retried whose method throws an exception or fails for good. "
+      "Afterwards it becomes a dead letter. Time in which the receiver is down or busy does not "
+      "count. Shorter lets later messages go on sooner, longer outlasts more trouble of a "
+      "receiver. The give_up_after of a method replaces it."),
     key(
       "missing_max", &c::missing_max, {10ms, 365 * 24h},
       "The same for a message whose method the providers lack, or whose call a rule forbids. "
       "Longer leaves more time to upgrade the service or to change the rule."),
     key(
       "failed_retention", &c::failed_retention, {1s, 365 * 24h},
-      "How long a message that was set aside is kept. Longer leaves more time to retry it, "
+      "How long a dead letter is kept. Longer leaves more time to retry it, "
       "shorter needs less disk space."),
     key(
       "alert_after", &c::alert_after, {1s, 365 * 24h},

@@ -496,7 +496,7 @@ void add_outbox_command(parts::part& to) {
      .about = "list the messages of entities that are to be delivered",
      .details
      = "A message stays until its receiver has got it. One that is refused or keeps "
-       "failing is set aside: 'outbox failed' lists these. 'outbox show ID' shows a "
+       "failing becomes a dead letter: 'outbox failed' lists these. 'outbox show ID' shows a "
        "message with its content, sender and trace. 'outbox retry ID' delivers a failed "
        "one again, and 'outbox retry all' those that have no failure method. 'outbox "
        "drop ID' deletes a message, and 'outbox drop failed' all failed ones. A parked message may have had its "

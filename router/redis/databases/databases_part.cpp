@@ -106,7 +106,7 @@ void bind_key(
           in, "keys",
           fmt::format(
             "The key {} uses the Redis databases of {}.", x.key(),
-            x.set().empty() ? "the common set" : "the set " + x.set()));
+            x.set().empty() ? "its port" : "the set " + x.set()));
       to({});
     });
 }

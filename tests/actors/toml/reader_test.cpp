@@ -59,13 +59,14 @@ TEST_CASE("toml: a wrong value is named with its line, its key and the right for
   const auto texts = [](entry x) { static_cast<void>(x.texts()); };
   const auto table = [](entry x) { static_cast<void>(x.entries()); };
   const auto list = [](entry x) { static_cast<void>(x.elements()); };
-  CHECK(value_complaint("1", text) == "f:2: a must be a text in quotes");
+  CHECK(value_complaint("1", text) == "f:2: a must be a string in quotes");
   CHECK(value_complaint("1", truth) == "f:2: a must be true or false, without quotes");
   CHECK(value_complaint("1.0", number) == "f:2: a must be a whole number without quotes");
   for (const auto* value : {"-1", "10", "'5'"})
     CHECK(value_complaint(value, digit) == "f:2: a must be a whole number from 0 to 9");
   for (const auto* value : {"'x'", "['x', 1]"})
-    CHECK(value_complaint(value, texts).starts_with("f:2: a must be a list of texts: "));
+    CHECK(
+      value_complaint(value, texts).starts_with("f:2: a must be a list of strings: "));
   CHECK(value_complaint("[]", texts) == "f:2: a must be a list of at least one text");
   CHECK(value_complaint("1", table) == "f:2: a must be a table");
   CHECK(value_complaint("{}", list) == "f:2: a must be written as [[a]]");

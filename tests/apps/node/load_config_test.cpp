@@ -155,7 +155,7 @@ TEST_CASE("config_file: each form of mistake is refused with line, key and remed
      "t.toml:2: link.idle_after must be a time in quotes, with its unit: \"250 ms\""},
     {"[link]\nqueue_bytes_max = 5\n",
      "t.toml:2: link.queue_bytes_max must be a size in quotes, with its unit: \"4 MiB\""},
-    {"[node]\nname = 5\n", "t.toml:2: node.name must be a text in quotes"},
+    {"[node]\nname = 5\n", "t.toml:2: node.name must be a string in quotes"},
     {"[engine]\nloops = \"5\"\n",
      "t.toml:2: engine.loops must be a whole number without quotes"},
     {"[engine]\nloops = 5.0\n",
@@ -163,9 +163,9 @@ TEST_CASE("config_file: each form of mistake is refused with line, key and remed
     {"[registry]\nvanished_ratio_max = \"x\"\n",
      "t.toml:2: registry.vanished_ratio_max must be a number without quotes"},
     {"[cluster]\njoin = \"a:1\"\n",
-     R"(t.toml:2: cluster.join must be a list of texts: ["a", "b"])"},
+     R"(t.toml:2: cluster.join must be a list of strings: ["a", "b"])"},
     {"[cluster]\njoin = [1]\n",
-     R"(t.toml:2: cluster.join must be a list of texts: ["a", "b"])"},
+     R"(t.toml:2: cluster.join must be a list of strings: ["a", "b"])"},
   };
   for (const auto& x : rows)
     CHECK(refusal(x.toml) == "invalid_config: " + x.refusal);

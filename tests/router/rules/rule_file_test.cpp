@@ -107,7 +107,7 @@ TEST_CASE("rule_file: a mistake is reported with its place") {
   CHECK(
     mistake_in(head + "tag = \"x\"\n" + head + "tag = \"x\"")
     == "a.toml:4:1: there is another rule 'a'; names are unique");
-  CHECK(mistake_in(head + "tag = 3") == "a.toml:3:7: tag must be a text in quotes");
+  CHECK(mistake_in(head + "tag = 3") == "a.toml:3:7: tag must be a string in quotes");
   CHECK(
     mistake_in("[rule]")
     == "a.toml:1:2: only rules can be here; each begins with [[rule]]");

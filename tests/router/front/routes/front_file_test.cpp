@@ -124,7 +124,7 @@ TEST_CASE("front_file: mistakes are named with their line") {
       {"[groups.a]\nservers = [{address = \"b:c\"}]", "f:2: "},
       {"[groups.a]\nservers = [{weight = 1}]", "f:2: a server needs an address"},
       {"[groups.a]\nservers = [{address = \"b:1\", weight = 0}]", "f:2: server.weight"},
-      {"[groups.a]\nstrategy = 1", "f:2: strategy must be a text in quotes"},
+      {"[groups.a]\nstrategy = 1", "f:2: strategy must be a string in quotes"},
       {group + "[[routes]]\ngroup = \"a\"", "f:3: a route needs one of prefix"},
       {group + "[[routes]]\nprefix = \"/\"\ngroup = \"b\"", "f:3: there is no group 'b'"},
       {group + "[[routes]]\nprefix = \"x\"\ngroup = \"a\"", "f:3: a location begins"},
