@@ -145,7 +145,9 @@ error take_focus(const sim_flags& x, const simulator& what, sim_options& into) {
     return refused("--focus needs whole nodes; omit --cores-only");
   auto wanted = parse_focus(*x.focus, what.rotation);
   if (!wanted)
-    return refused("--focus: " + sentence_of(wanted.error()));
+    return refused(
+      "--focus: " + sentence_of(wanted.error())
+      + (into.without_workload ? "; --no-workload leaves out the app's features" : ""));
   into.request.focus = std::move(*wanted);
   return {};
 }
@@ -235,10 +237,14 @@ apps::app_command sim_command(
        {"--shrink", "", "search for the shortest run that fails in the same way",
         &options.shrink}},
     .run = [x, program, services, workload, features]() -> expected<int> {
-      const auto load = x->flags.options.without_workload ? workload_maker{} : workload;
+      auto app = simulated_app{services, workload, features};
+      if (x->flags.options.without_workload) {
+        app.make_workload = {};
+        app.features.clear(); // Only the workload uses them.
+      }
       const auto simulator = x->flags.options.cores_only
                                ? make_cores_simulator()
-                               : make_nodes_simulator({services, load, features});
+                               : make_nodes_simulator(std::move(app));
       const auto wanted = options_of(x->flags, x->length, simulator);
       return wanted ? run_sim(program, simulator, *wanted, std::cout, std::cerr)
                     : wanted.error();

@@ -50,7 +50,8 @@ json line_of(const sim_result& x) {
     {"crashes", x.crash_count},
     {"faults", by_name(x.faults)},
     {"violations", x.violations},
-    {"marks", x.marks}};
+    {"marks", x.marks},
+    {"options", x.options}};
 }
 
 json to_json(const planned_fault& x) {
@@ -161,7 +162,7 @@ void print_totals(std::ostream& out, const sim_totals& totals, duration real) {
       << "faults that struck: " << counts_of(totals.faults) << '\n'
       << "also: " << counts_of(totals.counters) << '\n'
       << "rare paths reached: " << totals.marks.size() << " of " << all_marks().size()
-      << '\n'
+      << "; --marks lists them\n"
       << fixed(to_seconds(totals.simulated), 0) << " simulated seconds in "
       << fixed(spent, 1) << " s: " << fixed(to_seconds(totals.simulated) / spent, 0)
       << " simulated seconds per second, "
@@ -180,7 +181,6 @@ std::string print_line(const sim_result& x) { return dump(line_of(x)); }
 std::string print_result(const sim_result& x) {
   auto result = line_of(x);
   result["faults"] = x.faults; // Kinds by their numbers.
-  result["options"] = x.options;
   result["clients"] = x.client_count;
   result["last_events"] = x.last_events;
   result["counters"] = x.counters;

@@ -92,6 +92,11 @@ class SimScenarioTest(unittest.TestCase):
         self.assertEqual(run.returncode, 2, run.stderr)
         self.assertIn("needs a focus", run.stderr)
 
+    def test_a_focus_of_the_app_needs_its_workload(self) -> None:
+        run = troupe("sim", "--focus", "timers", "--no-workload")
+        self.assertEqual(run.returncode, 2, run.stderr)
+        self.assertIn("--no-workload leaves out", run.stderr)
+
 
 if __name__ == "__main__":
     sys.exit(main())

@@ -36,13 +36,14 @@ sim_result example() {
   return result;
 }
 
-TEST_CASE("sim_result_json: the line has eight fields, in their order") {
+TEST_CASE("sim_result_json: the line has its fields, in their order") {
   CHECK(
     print_line(example())
     == R"({"seed":18446744073709551615,"hash":"0123456789abcdef","events":5,"acked":4,)"
        R"("elections":3,"crashes":2,"faults":{"kill":2},"violations":["I2: lost\nhere"],)"
-       R"("marks":{"data: a rare path":3}})");
-  CHECK(print_line({}).ends_with(R"("faults":{},"violations":[],"marks":{}})"));
+       R"("marks":{"data: a rare path":3},"options":["replicas = 3"]})");
+  CHECK(
+    print_line({}).ends_with(R"("faults":{},"violations":[],"marks":{},"options":[]})"));
 }
 
 TEST_CASE("sim_result_json: a result reads back whole") {
