@@ -60,6 +60,9 @@ public:
     if (why)
       return why;
     const auto code = child_.exit_code().value_or(128 + SIGKILL);
+    // A program that is killed, as for lack of memory, cannot say so itself.
+    if (!is_stopped && code == 128 + SIGKILL)
+      say("the program was killed with SIGKILL");
     return is_stopped && code == 128 + SIGTERM ? EXIT_SUCCESS : code;
   }
 

@@ -188,7 +188,7 @@ void host_entrance::raise_alert() {
     {overload_condition, service_,
      fmt::format(
        "{} gets more calls than it can execute, and refuses some ({}). 'traffic' shows "
-       "the methods. Add providers or instances, or make the methods faster",
+       "the methods. Start more workers or providers, or make the methods faster",
        service_, last_reason_)});
   context_->clock->schedule(
     caf::strong_actor_ptr{host_}, overload_period,

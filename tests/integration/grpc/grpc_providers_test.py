@@ -84,8 +84,9 @@ class GrpcProvidersTest(MirrorTest):
         client = self.begin(3)
         once = client.method("mirror.Mirror/ShowOnce")
         ports = [self.base + 50 + i for i in range(3)]
-        runners = [self.process(TROUPE, "run", "--connect", node["link"], "--port", port, "--tag",
-                                f"lane={lane}", "--", *SERVER, "reflection", "health")
+        log = self.folder / "runners.log"
+        runners = [self.spawn(TROUPE, "run", "--connect", node["link"], "--port", port, "--tag",
+                              f"lane={lane}", "--", *SERVER, "reflection", "health", log=log)
                    for node, port, lane in zip(self.nodes(), ports, ("main", "main", "gray"))]
         names = [x["name"] for x in self.providers(3)]
         self.assertEqual(names, [f"n{i + 1}:{port}" for i, port in enumerate(ports)])
@@ -111,6 +112,7 @@ class GrpcProvidersTest(MirrorTest):
         self.under_load(once, drain_by_shell_and_by_health)
         self.under_load(client.show, lambda: (self.end(pids[0]), self.providers(2)))
         self.assertEqual(runners[0].wait(TIMEOUT), 128 + signal.SIGKILL)
+        self.assertEqual(log.read_text().count("run: the program was killed with SIGKILL"), 1)
 
         slow = once.future(Wish(tenant="acme", sleep_ms=3_000), 50)
         self.under_load(once, lambda: (runners[2].terminate(), runners[2].wait(TIMEOUT)))
