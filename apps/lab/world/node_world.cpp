@@ -63,6 +63,7 @@ world_clients_config clients_of(const world_options& x, const focus& on) {
     result.keys_per_shard = 1;
   }
   result.keeps_ledgers = !on.empty();
+  result.competes_for_room = !on.empty() && has_element(x.knobs, busy_providers_knob);
   result.client_count = x.client_count;
   result.lease_read_ratio = x.lease_read_ratio;
   result.shard_count = x.shard_count;

@@ -537,7 +537,7 @@ bool world_clients::undisturbed(const operation& x) const {
 
 bool world_clients::must_be_quick(const operation& x) const {
   return expected_ == answers::quick
-         || (expected_ == answers::quick_if_undisturbed && undisturbed(x));
+         || (expected_ == answers::quick_if_undisturbed && !config_.competes_for_room && undisturbed(x));
 }
 
 void world_clients::done(const operation_ptr& x, const std::string& how) {

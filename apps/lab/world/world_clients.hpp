@@ -38,6 +38,9 @@ struct world_clients_config {
   std::size_t keys_per_shard = 3;
   /// Whether clients also append to ledgers (`ledger.hpp`), often with little time.
   bool keeps_ledgers = false;
+  /// Whether dense work fills the few requests that a node accepts. A refused operation backs
+  /// off, so it may then be slow without any fault.
+  bool competes_for_room = false;
 };
 
 /// Call `start`, later `stop`, the checks once `idle`, and finally `judge`.

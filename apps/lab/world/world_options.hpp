@@ -17,7 +17,7 @@ namespace troupe::lab {
 // many retries. That reaches code that the defaults rarely reach. Source: BUGGIFY of FoundationDB,
 // "Testing Distributed Systems w/ Deterministic Simulation" (Wilson, 2014).
 
-/// This knob makes services refuse some calls as busy.
+/// This knob makes services and nodes refuse some requests as busy.
 inline constexpr auto busy_providers_knob = std::string_view{"few_requests"};
 
 /// This knob makes nodes resend a write every few milliseconds until it is answered.
