@@ -37,6 +37,8 @@ constexpr auto requests_at_first = std::size_t{16};
 // A few round trips of a simulated network.
 constexpr auto short_time_max = duration{std::chrono::milliseconds{80}};
 
+constexpr auto refused_retries_max = std::uint64_t{4};
+
 template <class T>
 void prefetch_object(const T& x) {
   constexpr auto line_bytes = std::size_t{64};
@@ -312,9 +314,28 @@ void data_calls::answered(
   for (const auto& each : answers)
     if (const auto* call = calls_.find(each.id >> attempt_bits))
       prefetch_object(*call);
-  for (auto& each : answers)
-    if (auto* call = calls_.find(each.id >> attempt_bits))
+  // Only for buggify. The retries never leave, so their refusals are true.
+  const auto refuse_until_deadline = [&](pending& x) {
+    x.deadline = std::min(x.deadline, now);
+    x.link.after = 0;
+    for (auto left = 1 + random_.below(refused_retries_max); left > 0; --left) {
+      auto unsent = output{};
+      send(x, x.node, now, unsent);
+      auto refusal = storage::data_answer{x.request.id, answer_status::busy, {}, {}, {}};
+      take(x, refusal, now, out);
+    }
+  };
+  for (auto& each : answers) {
+    auto* call = calls_.find(each.id >> attempt_bits);
+    if (call == nullptr)
+      continue;
+    if (
+      call->is_write() && call->stage == stage::in_flight && call->link.previous == 0
+      && buggify<"storage: an answer is lost, and all retries are refused">())
+      refuse_until_deadline(*call);
+    else
       take(*call, each, now, out);
+  }
   if (std::ranges::any_of(answers, [](const auto& x) { return x.master.has_value(); }))
     for (auto& [id, shard] : shards_)
       if (shard.opens_at == after_these_answers)
