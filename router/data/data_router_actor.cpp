@@ -20,6 +20,7 @@ using storage::answer_status;
 
 constexpr auto local_deadline = 10s;
 constexpr auto answer_delay_max = duration{800ms};
+constexpr auto late_answer_delay_max = duration{3s}; // Spans several ticks.
 
 // Size of a message to another node, unless a single request is larger. Other requests
 // would have to wait behind larger messages.
@@ -312,6 +313,11 @@ void data_router_state::on(storage::remote_answers& x) {
       = buggify_delay<"moves: answers are slower than a move">(answer_delay_max);
       delay > duration{})
     return environment_->context->clock->after(self_, delay, std::move(x));
+  // The copy arrives when its requests have ended, like an answer that misses its deadline.
+  if (const auto delay
+      = buggify_delay<"storage: an answer outlives its request">(late_answer_delay_max);
+      delay > duration{})
+    environment_->context->clock->after(self_, delay, storage::remote_answers{x});
   for (auto& each : forwards_->answered(std::move(x.answers)))
     each.to->take(each.shard, std::move(each.answers));
 }
