@@ -17,7 +17,9 @@ constexpr auto trouble_ms_max = 1'500;
 entry_maker::entry_maker(lab::stage& on)
     : on_{on}, random_{on.random().fork()},
       erase_ratio_{on.uses(features::entities) || random_.chance(0.5) ? 0.12 : 0},
-      has_recurring_jobs_{random_.chance(0.7)} {
+      has_recurring_jobs_{random_.chance(0.7)}, prefers_events_{
+                                                  on.uses(features::messages)
+                                                  && random_.chance(0.5)} {
   // Each seed has other slots.
   for (auto count = 2 + random_.below(3); count > 0; --count)
     books_.push_back(fmt::format("book{}-{}", count, random_.below(1'000)));
@@ -77,9 +79,9 @@ void entry_maker::add_sends(Entry& to, int depth) {
 
 void entry_maker::add_messages(Entry& to, int depth) {
   const auto& receiver = any_book();
-  const auto way = random_.chance(0.75)  ? Entry::MESSAGE
-                   : random_.chance(0.8) ? Entry::EVENT
-                                         : Entry::TO_DESK;
+  const auto way = random_.chance(prefers_events_ ? 0.4 : 0.75) ? Entry::MESSAGE
+                   : random_.chance(0.8)                        ? Entry::EVENT
+                                                                : Entry::TO_DESK;
   for (auto count = random_.chance(0.3) ? 1 + random_.below(burst_length_max) : 1;
        count > 0; --count) {
     auto& x = *to.add_sends() = make(way, receiver);

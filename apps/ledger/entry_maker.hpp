@@ -53,6 +53,7 @@ private:
   // Some seeds do without these, because their work could wake other work that is stranded.
   double erase_ratio_;
   bool has_recurring_jobs_;
+  bool prefers_events_; // Only several events of one sender are split together.
   bool has_subscription_ = false;
   std::uint64_t last_id_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "router/actors/outbox/dispatcher_actor.hpp"
 
+#include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/base/marks.hpp"
 #include "actors/parts/readable.hpp"
@@ -13,6 +14,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
@@ -102,6 +104,40 @@ storage::conditional_write deletion_of(const std::vector<message_place>& rows) {
   for (const auto& x : rows)
     result.effects.push_back({x.key, std::nullopt, storage::space::outbox});
   return result;
+}
+
+storage::conditional_write splitting(
+  const std::vector<std::pair<message_place, std::uint64_t>>& events,
+  std::vector<std::pair<std::string, std::string>> rows) {
+  using storage::space;
+  auto result = storage::conditional_write{{}, {}, std::string{split_done}, {}};
+  for (const auto& [where, version] : events) {
+    result.when.push_back({where.key, storage::has_version{version}, space::outbox});
+    result.effects.push_back({where.key, std::nullopt, space::outbox});
+  }
+  for (auto& [key, bytes] : rows)
+    result.effects.push_back(
+      {key, storage::row{0, 0, 0, std::move(bytes)}, space::outbox});
+  return result;
+}
+
+storage::conditional_write splitting_first_event(const outbox_queue::split& x) {
+  const auto prefix = x.events.front().first.key + '/';
+  auto rows = x.rows;
+  std::erase_if(rows, [&](const auto& row) { return !row.first.starts_with(prefix); });
+  return splitting({x.events.front()}, std::move(rows));
+}
+
+/// Counts the `rows` that the queue still has to delete. It never evicts such a row. Returns 0 in
+/// production.
+std::ptrdiff_t audited_deletion_count(
+  const outbox_queue& queue, const std::vector<message_place>& rows) {
+  if (mark_observer::present() == nullptr)
+    return 0;
+  return std::ranges::count_if(rows, [&](const message_place& x) {
+    const auto* found = queue.find(message_id(x.in, x.key));
+    return found != nullptr && found->where == x && found->in == nullptr;
+  });
 }
 
 } // namespace
@@ -418,32 +454,40 @@ void dispatcher_state::remove(
      all = std::make_shared<const std::vector<message_place>>(std::move(rows))](
       const expected<data_reply>& reply) {
       const auto at = now();
-      if (auto* queue = queue_of(shard, mastership))
+      if (auto* queue = queue_of(shard, mastership)) {
+        // `outbox_audit` trusts the report of a deletion, so it cannot check this.
+        const auto in_doubt = reply ? 0 : audited_deletion_count(*queue, *all);
         for (const auto& x : *all)
           begin(shard, queue->removed(x, static_cast<bool>(reply), at));
+        const auto deletion_in_doubt_is_repeated
+          = in_doubt == 0 || audited_deletion_count(*queue, *all) >= in_doubt;
+        TROUPE_ASSERT(deletion_in_doubt_is_repeated);
+      }
       end_event();
     });
 }
 
 void dispatcher_state::split(shard_id shard, outbox_queue::split x) {
-  using storage::space;
-  auto what = storage::conditional_write{{}, {}, std::string{split_done}, {}};
-  for (const auto& [where, version] : x.events) {
-    what.when.push_back({where.key, storage::has_version{version}, space::outbox});
-    what.effects.push_back({where.key, std::nullopt, space::outbox});
-  }
-  for (auto& [key, bytes] : std::exchange(x.rows, {}))
-    what.effects.push_back({key, storage::row{0, 0, 0, std::move(bytes)}, space::outbox});
-  write(
-    x.events.front().first.in, std::move(what),
-    [report = reporter(shard), x](const expected<data_reply>& reply) {
-      const auto how = !reply                       ? outbox_queue::split_result::failed
-                       : reply->reply == split_done ? outbox_queue::split_result::done
-                                                    : outbox_queue::split_result::refused;
-      report([&](outbox_queue& queue, time_point at) {
-        return queue.split_ended(x, how, at);
-      });
-    });
+  const auto in = x.events.front().first.in;
+  auto earlier = std::optional<storage::conditional_write>{};
+  if (x.events.size() > 1 && buggify<"messages: an earlier master splits one event">())
+    earlier = splitting_first_event(x);
+  auto what = splitting(x.events, std::exchange(x.rows, {}));
+  const auto done
+    = rows_answered{[report = reporter(shard), x](const expected<data_reply>& reply) {
+        const auto how = !reply ? outbox_queue::split_result::failed
+                         : reply->reply == split_done
+                           ? outbox_queue::split_result::done
+                           : outbox_queue::split_result::refused;
+        report([&](outbox_queue& queue, time_point at) {
+          return queue.split_ended(x, how, at);
+        });
+      }};
+  if (!earlier)
+    return write(in, std::move(what), done);
+  write(in, *std::move(earlier), [this, in, what, done](const expected<data_reply>&) {
+    write(in, what, done);
+  });
 }
 
 void dispatcher_state::read(shard_id shard, const outbox_reading::page& what) {
