@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/text.hpp"
+#include "router/actors/outbox/failed_messages.hpp"
 #include "router/backups/backups.pb.h"
 #include "router/backups/slot_restore.hpp"
 #include "router/redis/commands/data_command.hpp"
@@ -42,6 +43,15 @@ std::string row_of_lab_entity(std::string_view suffix) {
   auto result = std::string{"elab/"};
   append_big_endian(result, 1, 4);
   return result.append("x").append(suffix);
+}
+
+/// Writes or deletes an outbox row of that entity. No node delivers the stub of a parked message.
+storage::conditional_write lab_message_write(std::string_view suffix, bool exists) {
+  auto result = app_row_write(
+    row_of_lab_entity(suffix),
+    exists ? std::optional{std::string{router::parked_stub}} : std::nullopt);
+  result.effects.front().space = storage::space::outbox;
+  return result;
 }
 
 storage::conditional_write
@@ -224,7 +234,8 @@ void restore_probe::prepare_backup() {
   auto what = all_of_writes(
     {app_row_write("value", "before"), app_row_write("busy", "before"),
      app_row_write(row_of_lab_entity(""), "before"),
-     app_row_write(row_of_lab_entity("deleted"), "before")});
+     app_row_write(row_of_lab_entity("deleted"), "before"),
+     lab_message_write("deleted", true)});
   what.when.push_back({"value", storage::is_absent{}, storage::space::app});
   write_everywhere(what);
   for (const auto* name : {"{lab}gone", "{lab}changed", "{lab}deleted"})
@@ -239,7 +250,8 @@ void restore_probe::restore(const std::function<void()>& judge) {
     write_everywhere(all_of_writes(
       {app_row_write("value", "after"), app_row_write("added", "after"),
        app_row_write(row_of_lab_entity("added"), "after"),
-       app_row_write(row_of_lab_entity("deleted"), std::nullopt)}));
+       app_row_write(row_of_lab_entity("deleted"), std::nullopt),
+       lab_message_write("added", true), lab_message_write("deleted", false)}));
     change_hashes({"hset", "{lab}changed", "0", "after", "added", "after"});
     change_hashes({"del", "{lab}deleted"});
     change_hashes(command_for_family("{lab}added", "after"));
