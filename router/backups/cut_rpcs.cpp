@@ -3,6 +3,7 @@
 // A cut has two rounds. First the masters of all shards pause their requests. When all have
 // confirmed that, each marks the end of its log, goes on, and copies its store as of the mark. A
 // node runs the rounds, so that they do not depend on the program or its network.
+#include "actors/base/assert.hpp"
 #include "actors/base/marks.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/readable.hpp"
@@ -148,9 +149,12 @@ void ask_masters(
     query.set_shard(master.first.value());
     cluster::ask_peer<v1::MakeOwnCut>(
       cut.in, master.second, query, deadline,
-      [all, node = master.second](expected<v1::MakeOwnCut::Reply> x) {
+      [all, node = master.second,
+       number = query.cut()](expected<v1::MakeOwnCut::Reply> x) {
         if (x && buggify<"backups: the answer of a master is lost">())
-          x = fail(ec::link_lost, "the link to a master has ended");
+          x = number % 2 == 0
+                ? fail(ec::link_lost, "the link to a master has ended")
+                : fail(ec::deadline_exceeded, "a master has not answered in time");
         if (x) {
           auto& copy = *all->state.reply.add_copies();
           copy.set_node(to_string(node));
@@ -176,7 +180,12 @@ void remove_copies(const running_cut& cut) {
   }
 }
 
-void copy_paused(const running_cut& cut, const parts::answer<v1::MakeCut>& to) {
+void copy_paused(
+  const running_cut& cut, const cut_round& paused, const parts::answer<v1::MakeCut>& to) {
+  // Otherwise a master could pause after another one has resumed.
+  const auto all_masters_have_paused
+    = std::cmp_equal(paused.reply.copies_size(), cut.masters.size());
+  TROUPE_ASSERT(all_masters_have_paused);
   const auto time_ms = storage::to_wall_ms(cut.in.node->context.clock->wall_time());
   ask_masters(cut, cut_step::copy, cut.in.deadline * 3 / 4, [=](cut_round& x) {
     if (x.why) {
@@ -221,7 +230,7 @@ void make_cut(
   const auto deadline = pause_of(x.pause_max_ms()) + pause_timeout;
   ask_masters(cut, cut_step::pause, deadline, [cut, to, deadline](cut_round& paused) {
     if (!paused.why)
-      return copy_paused(cut, to);
+      return copy_paused(cut, paused, to);
     mark<"backups: a cut is cancelled in its first round">();
     // A pause also ends by itself, so the answers do not matter.
     ask_masters(cut, cut_step::cancel, deadline, [](cut_round&) {});
