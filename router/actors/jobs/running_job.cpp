@@ -19,6 +19,9 @@ constexpr auto overlapping_max = std::size_t{100};
 // Messages in one write, if many runs were missed.
 constexpr auto messages_max = std::size_t{100};
 
+// Each failure doubles the next pause, and simulations wait only so long for a run.
+constexpr auto buggified_failures_max = 3U;
+
 /// The same, without the runs under way.
 std::optional<wall_point> next_start_of(std::string_view name, const job& x) {
   if (!x.asked.empty())
@@ -208,6 +211,11 @@ running_job::output running_job::answered(
     || found->what.server != to.server)
     return {};
   auto& x = *found;
+  // As if the request in doubt had been executed, and the target had refused this one.
+  if (
+    what == request_result::done && x.may_have_run && x.failures < buggified_failures_max
+    && buggify<"jobs: the repeat of a run in doubt is refused">())
+    what = request_result::not_executed;
   if (what == request_result::done)
     end(x, run_outcome::done, {}, at);
   else if (what == request_result::too_late)
@@ -219,6 +227,12 @@ running_job::output running_job::answered(
     try_next_server(x, at);
   else
     try_again(x, what, std::move(text), at);
+  if (mark_observer::present() != nullptr && x.now == phase::pausing) {
+    const auto has_new_id = x.next && x.next->attempt != x.what.attempt;
+    const auto only_an_error_reply_changes_the_id
+      = has_new_id == (what == request_result::failed);
+    TROUPE_ASSERT(only_an_error_reply_changes_the_id);
+  }
   auto out = output{};
   go_on(at, out);
   return out;
