@@ -170,7 +170,17 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
     to.effects.push_back(router::receipt_list({own}, storage::to_wall_ms(now)));
   }
 
+  /// Acts like a node that is late with a removal of the job, which this change has replaced.
+  void attempt_outdated_removal() const {
+    auto removal = change;
+    removal.clear_job();
+    removal.set_due_ms(0); // No stored change has this time.
+    change_job(with, removal, now, [](const error& /*why*/) {});
+  }
+
   void report_performed() const {
+    if (!change.job().empty() && buggify<"jobs: an outdated removal follows a change">())
+      attempt_outdated_removal();
     if (buggify<"jobs: the answer to a change is lost">())
       done(troupe::fail(ec::deadline_exceeded, "the shard has not answered"));
     else
