@@ -258,8 +258,12 @@ void running_job::try_again(
       end(x, run_outcome::unknown, std::move(text), at);
     return;
   }
-  if (x.failures > what_.spec.retries)
-    return end(x, run_outcome::failed, std::move(text), at);
+  if (x.failures > what_.spec.retries) {
+    // A refusal says nothing about an earlier request that had no answer.
+    const auto is_in_doubt = what == request_result::not_executed && x.may_have_run;
+    return end(
+      x, is_in_doubt ? run_outcome::unknown : run_outcome::failed, std::move(text), at);
+  }
   pause(x, at);
   x.servers_down = 0;
   x.what.text = std::move(text);

@@ -175,6 +175,24 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a request without an answer keeps i
   CHECK(asked().is_late);
 }
 
+TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a refused retry leaves a run in doubt") {
+  spec.retries = 1;
+  add();
+  confirm();
+  auto first_result = request_result::unknown;
+  auto outcome = run_outcome::unknown;
+  SUBCASE("after a request without an answer") {}
+  SUBCASE("but not after another refusal") {
+    first_result = request_result::not_executed;
+    outcome = run_outcome::failed;
+  }
+  answer(asked(), first_result);
+  pass(config.retry_after);
+  answer(asked(), request_result::not_executed);
+  confirm();
+  CHECK(stored().history.at(0).outcome == outcome);
+}
+
 TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: another server is asked if one is down") {
   spec.action = job_action::get;
   spec.urls = {"http://a/", "http://b/"};
