@@ -25,10 +25,12 @@ set(TROUPE_LAST nice -n 10)
 set(TROUPE_BACKGROUND RESOURCE_GROUPS cores:1)
 set(TROUPE_BACKGROUND_COST 10000)
 
-set(TROUPE_TIMEOUT_tidy 1200)
+# A test in the background gets hardly any CPU time until the other tests are over, so its limit
+# must outlast a whole run.
+set(TROUPE_TIMEOUT_tidy 3600)
 set(TROUPE_TIMEOUT_unit 60)
 set(TROUPE_TIMEOUT_actor 120)
-set(TROUPE_TIMEOUT_simulation 1200)
+set(TROUPE_TIMEOUT_simulation 3600)
 set(TROUPE_TIMEOUT_integration 600)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # These builds run many times slower.
   set(TROUPE_SANITIZED ON)
