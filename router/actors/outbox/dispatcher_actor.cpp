@@ -108,16 +108,15 @@ storage::conditional_write deletion_of(const std::vector<message_place>& rows) {
 
 storage::conditional_write splitting(
   const std::vector<std::pair<message_place, std::uint64_t>>& events,
-  std::vector<std::pair<std::string, std::string>> rows) {
+  const std::vector<std::pair<std::string, std::string>>& rows) {
   using storage::space;
   auto result = storage::conditional_write{{}, {}, std::string{split_done}, {}};
   for (const auto& [where, version] : events) {
     result.when.push_back({where.key, storage::has_version{version}, space::outbox});
     result.effects.push_back({where.key, std::nullopt, space::outbox});
   }
-  for (auto& [key, bytes] : rows)
-    result.effects.push_back(
-      {key, storage::row{0, 0, 0, std::move(bytes)}, space::outbox});
+  for (const auto& [key, bytes] : rows)
+    result.effects.push_back({key, storage::row{0, 0, 0, bytes}, space::outbox});
   return result;
 }
 
@@ -125,7 +124,7 @@ storage::conditional_write splitting_first_event(const outbox_queue::split& x) {
   const auto prefix = x.events.front().first.key + '/';
   auto rows = x.rows;
   std::erase_if(rows, [&](const auto& row) { return !row.first.starts_with(prefix); });
-  return splitting({x.events.front()}, std::move(rows));
+  return splitting({x.events.front()}, rows);
 }
 
 /// Counts the `rows` that the queue still has to delete. It never evicts such a row. Returns 0 in
