@@ -314,7 +314,7 @@ void data_calls::answered(
   for (const auto& each : answers)
     if (const auto* call = calls_.find(each.id >> attempt_bits))
       prefetch_object(*call);
-  // Only for buggify. The retries never leave, so their refusals are true.
+  // Simulates a shard that refuses all retries. They are never sent, so none can be executed.
   const auto refuse_until_deadline = [&](pending& x) {
     x.deadline = std::min(x.deadline, now);
     x.link.after = 0;

@@ -110,7 +110,8 @@ std::vector<forwards::reply>
 forwards::answered(std::vector<storage::data_answer> answers) {
   auto result = std::vector<reply>{};
   for (auto& answer : answers) {
-    // A higher id would be used again. Only simulations exclude malformed answers.
+    // An answer with an id above `last_` could be taken for that of a later request. Only
+    // simulations assert this, because a real peer may send anything.
     TROUPE_ASSERT(answer.id <= last_ || mark_observer::present() == nullptr);
     auto found = find(answer.id);
     if (found == batches_.end())

@@ -211,7 +211,7 @@ running_job::output running_job::answered(
     || found->what.server != to.server)
     return {};
   auto& x = *found;
-  // As if the request in doubt had been executed, and the target had refused this one.
+  // Simulates a target that has executed the unanswered request, and refuses its retry.
   if (
     what == request_result::done && x.may_have_run && x.failures < buggified_failures_max
     && buggify<"jobs: the repeat of a run in doubt is refused">())

@@ -454,7 +454,7 @@ void dispatcher_state::remove(
       const expected<data_reply>& reply) {
       const auto at = now();
       if (auto* queue = queue_of(shard, mastership)) {
-        // `outbox_audit` trusts the report of a deletion, so it cannot check this.
+        // An unconfirmed deletion must stay queued. `outbox_audit` cannot see whether it does.
         const auto in_doubt = reply ? 0 : audited_deletion_count(*queue, *all);
         for (const auto& x : *all)
           begin(shard, queue->removed(x, static_cast<bool>(reply), at));
