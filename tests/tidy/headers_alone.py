@@ -46,9 +46,11 @@ def compile_alone(tree, path, command):
     return f"{path} does not compile alone:\n{run.stderr}"
 
 
-def command_of(tree, build):
+def command_of(tree, build, path=""):
     generated = [*build.glob("apps/*/*_generated"), *build.glob("tests/apps/kit/*_generated")]
-    of_apps = [f"-isystem{x}" for x in (build / "generated/options", *sorted(generated))]
+    # Two folders may each have a shop.proto, and a header means the one of its own.
+    generated.sort(key=lambda x: (x.parent != (build / path).parent, x))
+    of_apps = [f"-isystem{x}" for x in (build / "generated/options", *generated)]
     return [*GCC, "-std=c++20", "-I", str(tree.root), "-isystem", str(build / "generated"),
             *of_apps, "-x", "c++", "-"]
 
@@ -63,11 +65,10 @@ def check_all(tree, build, what):
                         lambda paths: paths, HEADERS_MAX, HEADERS_ROTATING)
         announce("headers that have not compiled alone yet", chosen, len(headers))
         headers = list(chosen)
-    command = command_of(tree, build)
     failures = 0
     with ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count()))) as pool:
         for path, trouble in zip(headers, pool.map(
-                lambda path: compile_alone(tree, path, command), headers)):
+                lambda path: compile_alone(tree, path, command_of(tree, build, path)), headers)):
             if trouble:
                 failures += 1
                 print(trouble, flush=True)
