@@ -28,9 +28,11 @@ from turn import number
 
 # Work is counted in seconds of a quarter of a core, the unit of the tests' weights.
 QUARTERS = 8
-WORK_OF_RUN = 18 * 60 * QUARTERS  # The last test, and linking the programs, fill the 20 minutes.
+# On a 2.0 GHz Xeon with both cores busy, the tests take a quarter longer than they declare. That,
+# the last test, and linking the programs fill the 20 minutes.
+WORK_OF_RUN = 14 * 60 * QUARTERS
 RUNS_OF_ROTATION = 4
-WEIGHT_IN_BACKGROUND = 3  # Such a test uses more than its weight, which counts what others lose.
+WEIGHT_IN_BACKGROUND = 4  # Such a test needs a whole core; its weight counts what others lose.
 
 SECONDS_MAX = 3_600
 PATTERNS = ("*.cpp", "*.hpp", "*.proto", "*.py", "*.ts", "*.tsx", "*.js", "*.java", "*.sh",
@@ -136,10 +138,12 @@ def run(tests: Sequence[LongTest], build: Path, jobs: int, with_quick: bool = Fa
                       check=False, timeout=SECONDS_MAX).returncode != 0:
         return False
     flags = ["-R", pattern_of(tests)]
+    environment = os.environ | {"JOBS": str(jobs)}
     if with_quick:
+        environment["TROUPE_WHOLE_SUITES"] = "yes"  # cmake/test_cases.cmake.in
         flags = ["-LE", "^full$", "-E", pattern_of(x for x in long_tests(build) if x not in tests)]
     return subprocess.run([ROOT / "tools" / "ctest.sh", str(build), *flags],
-                          env=os.environ | {"JOBS": str(jobs)}, check=False,
+                          env=environment, check=False,
                           timeout=SECONDS_MAX * (2 if with_quick else 1)).returncode == 0
 
 
