@@ -35,6 +35,7 @@ void find_in_shards(
   const cluster_info& x, const alerts_config& config, std::vector<finding>& out) {
   auto shards_behind = std::map<std::string, std::vector<std::string>>{}; // By node.
   auto absent = std::set<std::string>{};
+  auto rebuilt = std::set<std::string>{};
   for (const auto& shard : x.shards) {
     const auto number = std::to_string(shard.shard);
     auto missing = std::vector<std::string>{};
@@ -43,12 +44,18 @@ void find_in_shards(
         missing.push_back(replica.node);
       if (replica.is_missing && replica.loss <= replica_loss::node_down)
         absent.insert(replica.node);
-      if (replica.is_missing || replica.is_behind || replica.lag > config.lag_max)
-        shards_behind[replica.node].push_back(number);
+      if (replica.loss == replica_loss::disk_lost)
+        rebuilt.insert(replica.node);
+      if (replica.is_missing || replica.is_behind || replica.lag > config.lag_max) {
+        // During a rebuild, the lost replica and the new one have the same node name.
+        auto& numbers = shards_behind[replica.node];
+        if (numbers.empty() || numbers.back() != number)
+          numbers.push_back(number);
+      }
     }
-    const auto remedy = missing.empty()
-                          ? "'shards " + number + "' shows its replicas."
-                          : "Start these nodes again: " + short_list(missing) + ".";
+    const auto remedy = missing.empty() ? "'shards " + number + "' shows its replicas."
+                                        : "These nodes are down or unreachable: "
+                                            + short_list(missing) + ".";
     if (!shard.has_master)
       out.push_back(
         {alert_condition::shard_without_master, "shard " + number,
@@ -65,13 +72,18 @@ void find_in_shards(
            "so the master answers all of them. {}",
            number, remedy)});
   }
-  for (const auto& [node, shards] : shards_behind)
+  for (const auto& [node, shards] : shards_behind) {
+    const auto* advice = ", although it runs. Look at 'shards' and at its log";
+    if (absent.contains(node))
+      advice = ". Start it again if it is down, or else check its network";
+    else if (rebuilt.contains(node))
+      advice = ", because it has lost its disk. 'shards' shows the rebuild";
     out.push_back(
       {alert_condition::replicas_missing, node,
        node + " lacks recent data of " + (shards.size() == 1 ? "shard " : "shards ")
-         + short_list(shards)
-         + (absent.contains(node) ? ". Start it again if it is down" : ", although it runs. Look at 'shards' and at its log")
+         + short_list(shards) + advice
          + ": until it has caught up, the cluster survives fewer failures."});
+  }
 }
 
 void find_errors(
@@ -199,8 +211,8 @@ std::vector<finding> find_conditions(const cluster_info& x, const alerts_config&
     result.push_back(
       {alert_condition::node_dead, node,
        fmt::format(
-         "{0} is dead. Start it again. If it will not come back, 'drain {0}' moves its "
-         "replicas to other nodes.",
+         "{0} is dead or unreachable. If it has stopped, start it again; if it runs, check its "
+         "network. If it will not come back, 'drain {0}' moves its replicas to other nodes.",
          node)});
   find_troubles(x, result);
   find_errors(x, config, result);

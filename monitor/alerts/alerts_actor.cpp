@@ -316,7 +316,8 @@ void alerts_actor_state::take(const findings& found, const stored_state& before)
     next.alerts = tracker_->checked(
       std::move(next.alerts), without_new_shards(*found, *reported_), now(),
       environment_.context->clock->wall_time());
-  const auto finds_nothing = found ? found->empty() : !environment_.config.enabled;
+  const auto finds_nothing
+    = found ? !tracker_->is_watching() && found->empty() : !environment_.config.enabled;
   const auto is_quiet = finds_nothing && next.alerts.alerts.empty()
                         && next.alerts.notices.empty() && next == before.state;
   if (!is_quiet)

@@ -40,6 +40,8 @@ own_alerts::output own_alerts::look(const input& in, time_point now, wall_point 
     const auto [found, is_new]
       = reports_.try_emplace({x.condition, x.subject}, watch{x, now, wall});
     found->second.what = x;
+    if (found->second.raised)
+      found->second.raised->what.text = x.text;
     found->second.well_since.reset();
     out.has_new_report = out.has_new_report || is_new;
   }
@@ -120,10 +122,13 @@ std::vector<finding> own_alerts::troubles() const {
 
 std::vector<alert> own_alerts::with(std::vector<alert> stored, bool is_recent) const {
   auto result = std::move(stored);
-  if (!is_recent)
+  if (!is_recent) {
     std::erase_if(result, [this](const alert& x) {
       return !reports_.contains({x.what.condition, x.what.subject});
     });
+    for (auto& x : result)
+      x.what.text = reports_.at({x.what.condition, x.what.subject}).what.text;
+  }
   if (outage_.raised)
     result.push_back(*outage_.raised);
   for (const auto& [which, x] : reports_)

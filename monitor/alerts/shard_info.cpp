@@ -73,7 +73,9 @@ sentence_about(const std::string& node, replica_loss loss, const std::string& sh
     return fmt::format(
       "{} has lost its disk, and has no new replica of {} yet", node, shards);
   return fmt::format(
-    "{} is down, so a replica of {} is missing; start it again", node, shards);
+    "{} is down or unreachable, so a replica of {} is missing; start it again, or repair the "
+    "network",
+    node, shards);
 }
 
 } // namespace

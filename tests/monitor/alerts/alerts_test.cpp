@@ -82,6 +82,45 @@ TEST_CASE("alert_book: a condition that comes and goes raises one alert") {
   CHECK(x.state.notices.size() == 1);
 }
 
+TEST_CASE("alert_book: a condition that holds most of the time raises one alert") {
+  auto x = watched_cluster{};
+  for (auto at = 0s; at < 100s;
+       at += 2s) { // Met at four of five checks, for 6 s in a row.
+    const auto count
+      = x.check(at, at % 10s < 8s ? std::vector{dead_node} : std::vector<finding>{});
+    CHECK(count == (at < 14s ? 0 : 1));
+  }
+  CHECK(x.state.alerts.at(0).since == wall_point{1h});
+  CHECK(x.state.notices.size() == 1);
+}
+
+TEST_CASE("alert_book: short conditions with longer pauses do not add up") {
+  auto x = watched_cluster{};
+  for (auto at = 0s; at < 220s; at += 2s) {
+    CHECK(
+      x.check(at, at % 22s < 10s ? std::vector{dead_node} : std::vector<finding>{}) == 0);
+    CHECK(x.book.is_watching() == (at % 22s < 18s));
+  }
+}
+
+TEST_CASE(
+  "alert_book: the text of an alert follows the facts, slowly and without notices") {
+  auto x = watched_cluster{};
+  const auto text_after = [&x](duration at, const std::string& text) {
+    REQUIRE(x.check(at, {{alert_condition::job_failed, "clean", text}}) == 1);
+    return x.state.alerts[0].what.text;
+  };
+  CHECK(text_after(0s, "first") == "first");
+  x.state.alerts[0].acknowledged_by = "ann";
+  CHECK(text_after(2s, "second") == "second");
+  CHECK(text_after(10s, "third") == "second");
+  CHECK(text_after(12s, "third") == "third");
+  CHECK(x.state.alerts[0].id == 1);
+  CHECK(x.state.alerts[0].acknowledged_by == "ann");
+  REQUIRE(x.state.notices.size() == 1);
+  CHECK(x.state.notices[0].about.what.text == "first"); // A retried post stays the same.
+}
+
 TEST_CASE("alert_book: an alert ends when its condition has been absent for a while") {
   auto x = watched_cluster{};
   x.check(0s, {dead_node});

@@ -34,6 +34,18 @@ struct lone_node {
 
 } // namespace
 
+TEST_CASE_FIXTURE(
+  lone_node, "own_alerts: a text follows the facts without a master's help") {
+  in.troubles = {wrong_clock()};
+  CHECK(look(0s).empty());
+  const auto raised = look(20s);
+  REQUIRE(raised.size() == 1);
+  in.troubles[0].text = "set it back";
+  CHECK(look(22s).empty());
+  CHECK(core.with({}, true).at(0).what.text == "set it back");
+  CHECK(core.with({raised[0].about}, false).at(0).what.text == "set it back");
+}
+
 TEST_CASE_FIXTURE(lone_node, "own_alerts: an outage raises one alert, which ends") {
   CHECK(look(0s).empty());
   in.has_master = false;

@@ -81,6 +81,24 @@ TEST_CASE(
   CHECK(findings(22, 20).empty());
 }
 
+TEST_CASE("alert_rules: a rebuild names each shard once, and the lost disk") {
+  using enum replica_loss;
+  auto info = cluster_info{};
+  info.shards = {shard_with(true, {none, none, disk_lost, none})};
+  info.shards[0].replicas[3].node = "n3";
+  info.shards[0].replicas[3].is_behind = true;
+  const auto found = find_conditions(info, {});
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].text.starts_with(
+    "n3 lacks recent data of shard 1, because it has lost its disk"));
+}
+
+TEST_CASE("alert_rules: a dead node may be running") {
+  const auto found = find_conditions({{}, {"n3"}, {}}, {});
+  REQUIRE(found.size() == 1);
+  CHECK(mentions(found[0].text, "if it runs, check its network"));
+}
+
 TEST_CASE("alert_rules: a node that cannot reach other replicas is found") {
   auto info = cluster_info{};
   info.nodes.resize(1);
