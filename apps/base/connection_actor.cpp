@@ -19,6 +19,8 @@ using namespace std::chrono_literals;
 
 constexpr auto connect_deadline = duration{2s};
 
+constexpr auto race_retries_max = 2;
+
 // After this time the list of members is outdated, and the next request reloads it.
 constexpr auto learn_interval = duration{5s};
 
@@ -70,15 +72,24 @@ std::vector<std::string> connection_state::known_addresses() const {
 
 // Tries one address after the other. If all fail, reports the error of the first.
 void connection_state::connect(
-  std::vector<std::string> addresses, duration deadline, const connected& done) {
+  std::vector<std::string> addresses, duration deadline, const connected& done,
+  int race_count) {
   if (addresses.empty())
     return done(fail(
       ec::unreachable,
       moves_ ? "no other node of the cluster is known" : "the connection was lost"));
+  const auto all = addresses;
   const auto address = addresses.front();
   addresses.erase(addresses.begin());
   auto try_next = [=, this](const error& cause) {
     auto why = actors::ours(cause);
+    // The node has dropped one lane of the new link before the other one arrived. Nodes need this
+    // code among themselves, but callers would take it for a final answer.
+    if (why == ec::already_exists) {
+      if (race_count < race_retries_max)
+        return connect(all, deadline, done, race_count + 1);
+      why = fail(ec::link_lost, address + ": " + sentence_of(why));
+    }
     if (why == ec::deadline_exceeded)
       why = fail(
         ec::deadline_exceeded,

@@ -71,8 +71,9 @@ private:
   };
 
   [[nodiscard]] place* current();
-  void
-  connect(std::vector<std::string> addresses, duration deadline, const connected& done);
+  void connect(
+    std::vector<std::string> addresses, duration deadline, const connected& done,
+    int race_count = 0);
   void arrive(const connected_node& where, duration deadline, const connected& done);
   void request_from(
     place& at, const parts::admin_request& x,
