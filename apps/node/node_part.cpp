@@ -14,6 +14,7 @@
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "cluster/link/messages.hpp"
+#include "cluster/link/parts.hpp"
 #include "cluster/membership/admin.pb.h"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "cluster/model/uuid_wire.hpp"
@@ -27,6 +28,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -40,15 +42,41 @@ using parts::tone;
 // For reading the alerts in the catalog.
 constexpr auto alerts_timeout_ms = 2'000U;
 
+constexpr auto start_the_others = ". Otherwise, start them, or repair the network";
+
 std::string keys_problem(const std::vector<std::string>& shards) {
   return (shards.size() == 1 ? "shard " + shards.front() + " has no master: its"
                              : "shards " + join(shards, ", ") + " have no master: their")
          + " keys cannot be read or written";
 }
 
+/// Names the addresses that this node dials, if it reaches no other node; else empty. Once a node
+/// answers, gossip supplies the current addresses, and outdated seeds do no harm.
+std::string dials_in_vain(
+  const parts::rpc_context& in, const std::vector<cluster::link_summary>& links) {
+  const auto seeds = in.get<cluster::seed_list>().addresses;
+  auto all = std::set<std::string>{seeds.begin(), seeds.end()};
+  for (const auto& x : links) {
+    if (x.peer.role != cluster::link_role::node)
+      continue;
+    if (x.up)
+      return {};
+    if (!x.address.empty())
+      all.insert(x.address);
+  }
+  all.erase(in.get<cluster::member>().endpoints.link);
+  if (all.empty())
+    return {};
+  return "this node reaches no other node, and dials "
+         + monitor::short_list({all.begin(), all.end()})
+         + " in vain. If the others have new addresses, stop it, and name one of them with "
+           "'troupe join HOST:PORT' or in cluster.join";
+}
+
 /// Says what does not work because shards have no master, what to do about it, and which
-/// replicas the other shards miss.
-std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
+/// replicas the other shards miss. `in_vain` is the result of `dials_in_vain`.
+std::vector<std::string>
+problems_of(const storage::v1::ShardsQuery::Reply& x, const std::string& in_vain) {
   auto result = std::vector<std::string>{};
   auto shards = std::vector<std::string>{};
   auto info = std::vector<monitor::shard_info>{};
@@ -66,7 +94,8 @@ std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
   if (!shards.empty())
     result.push_back(keys_problem(shards));
   if (!result.empty())
-    result.push_back(monitor::remedy_for(info));
+    result.push_back(
+      (in_vain.empty() ? "" : in_vain + ". Otherwise, ") + monitor::remedy_for(info));
   for (auto& text : monitor::missing_replicas(info))
     result.push_back(std::move(text));
   return result;
@@ -145,13 +174,17 @@ void show_with_slot_moves(
 
 void show_with_alerts(
   const parts::rpc_context& in, const storage::v1::ShardsQuery::Reply& shards,
-  parts::shown result, const parts::receiver<parts::shown>& done) {
+  const std::string& in_vain, parts::shown result,
+  const parts::receiver<parts::shown>& done) {
   // Without a master, reading the catalog would only delay the answer.
   const auto can_read = catalog_has_master(shards);
   auto query = AlertsQuery{};
   query.set_patience_ms(can_read ? alerts_timeout_ms : 0);
   in.ask(query, [=](const expected<AlertsQuery::Reply>& x) mutable {
-    auto problems = problems_of(shards);
+    auto problems = problems_of(shards, in_vain);
+    // A node without replicas may know no shard.
+    if (shards.shards().empty() && !in_vain.empty())
+      problems.push_back(in_vain + start_the_others);
     add_alerts(
       parts::alerts_of(*in.node->locator)->list(), x ? *x : AlertsQuery::Reply{},
       !std::ranges::all_of(shards.shards(), &storage::v1::ShardRow::has_master),
@@ -168,20 +201,36 @@ void show_with_alerts(
 /// Adds to `result` what does not work, moves or waits in the cluster, and passes it to
 /// `done`. Waits for other nodes as the command `shards` does.
 void show_with_cluster(
-  const parts::rpc_context& in, parts::shown result,
+  const parts::rpc_context& in, const std::string& in_vain, parts::shown result,
   const parts::receiver<parts::shown>& done) {
   using storage::v1::ShardsQuery;
   in.ask(ShardsQuery{}, [=](const expected<ShardsQuery::Reply>& x) mutable {
     if (x)
-      return show_with_alerts(in, *x, std::move(result), done);
+      return show_with_alerts(in, *x, in_vain, std::move(result), done);
     // This node has not joined yet, or else the asker is an app and may not see the cluster.
     auto problems = std::vector<std::string>{};
-    if (x.error() == ec::wrong_state)
+    if (x.error() == ec::wrong_state) {
       add_alerts(parts::alerts_of(*in.node->locator)->list(), {}, false, problems);
+      if (!in_vain.empty())
+        problems.push_back(in_vain + start_the_others);
+    }
     if (!problems.empty())
       add_problems(problems, result);
     done(std::move(result));
   });
+}
+
+void show_with_links(
+  const parts::rpc_context& in, const parts::shown& result,
+  const parts::receiver<parts::shown>& done) {
+  in.self
+    ->request(
+      in.get<cluster::links_actor>(), in.deadline / 4, cluster::atom::list_links_v)
+    .then(
+      [=](const std::vector<cluster::link_summary>& links) {
+        show_with_cluster(in, dials_in_vain(in, links), result, done);
+      },
+      [=](const error&) { show_with_cluster(in, {}, result, done); });
 }
 
 using namespace std::chrono_literals;
@@ -454,7 +503,7 @@ error run_status(
          {"half replaced; run 'troupe key rotate' again to finish, or with --undo to go "
           "back",
           tone::warning}});
-    show_with_cluster(in, std::move(result), done);
+    show_with_links(in, result, done);
   });
   return {};
 }

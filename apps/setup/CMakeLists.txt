@@ -6,6 +6,7 @@ troupe_library(NAME apps_setup
     machine.cpp
     own_address.cpp
     own_node.cpp
+    own_seeds.cpp
     protos.cpp
     setup_files.cpp
     start.cpp

@@ -34,13 +34,13 @@ address_in(const config_settings& x, const std::string& key) {
 
 void plan_port(
   config_settings& to, const config_settings& given, const std::string& section,
-  const std::string& host) {
+  const node_host& place) {
+  const auto& host = place.name;
   const auto listen_key = section + ".listen";
   auto listen = *actors::parse_address(find_key(listen_key)->print(config_set{}));
-  if (cluster::is_loopback(host))
-    listen.host = host;
-  else
-    listen.host = !has_substring(host, ":") ? "0.0.0.0" : "::";
+  listen.host = cluster::is_loopback(host) ? host : place.wildcard;
+  if (listen.host == "localhost") // The ports for clients take no names.
+    listen.host = "127.0.0.1";
   listen = address_in(given, listen_key).value_or(listen);
   put_setting(to, listen_key, to_string(listen));
   // Others must reach the link port, also if a router passes `host` on to it. The other ports follow
@@ -99,7 +99,7 @@ std::string host_in(const config_settings& given) {
 }
 
 config_settings plan_settings(
-  const config_settings& given, const node_places& places, const std::string& host,
+  const config_settings& given, const node_places& places, const node_host& host,
   std::string_view host_name) {
   auto result = config_settings{};
   put_setting(result, "node.name", name_for_host(host_name));
@@ -133,16 +133,23 @@ actors::address local_link_of(const config_set& x) {
 }
 
 std::string
-with_host(std::string text, const config_settings& given, const std::string& host) {
+with_host(std::string text, const config_settings& given, const node_host& host) {
   for (const auto& [key, x] : given.all()) {
     const auto old = address_in(given, key);
-    if (
-      !(key.ends_with(".listen") || key.ends_with(".advertise")) || !old
-      || old->host != host_in(given))
+    if (!(key.ends_with(".listen") || key.ends_with(".advertise")) || !old)
+      continue;
+    const auto is_planned
+      = key == "link.listen" || key == "resp.listen" || key == "http.listen";
+    auto next = *old;
+    if (old->host == host_in(given))
+      next.host = host.name;
+    else if (is_planned && old->host == "0.0.0.0")
+      next.host = host.wildcard;
+    else
       continue;
     for (const auto quote : {'"', '\''}) {
       const auto from = quote + x.value + quote;
-      const auto to = quote + to_string(actors::address{host, old->port}) + quote;
+      const auto to = quote + to_string(next) + quote;
       text = replace_all(text, from, to);
     }
   }

@@ -27,9 +27,15 @@ void put_setting(
 /// Returns the host that `given` advertises for links, or nothing.
 [[nodiscard]] std::string host_in(const config_settings& given);
 
+/// Where others reach a node.
+struct node_host {
+  std::string name;                 ///< A host name or IP address.
+  std::string wildcard = "0.0.0.0"; ///< The host to listen at: this or "::".
+};
+
 /// Returns `given` plus defaults: paths from `places`, ports at `host`, a name from `host_name`.
 [[nodiscard]] config_settings plan_settings(
-  const config_settings& given, const node_places& places, const std::string& host,
+  const config_settings& given, const node_places& places, const node_host& host,
   std::string_view host_name);
 
 /// Parses and validates `x`, and adds the defaults. Fails with ec::invalid_config.
@@ -39,9 +45,9 @@ void put_setting(
 [[nodiscard]] actors::address local_link_of(const config_set& x);
 
 /// Returns the text of a config file in which the node's ports have `host` in place of
-/// `host_in(given)`. Comments stay.
+/// `host_in(given)`, and listen for IPv6 if `host` needs that. Comments stay.
 /// @param given the settings of `text`
 [[nodiscard]] std::string
-with_host(std::string text, const config_settings& given, const std::string& host);
+with_host(std::string text, const config_settings& given, const node_host& host);
 
 } // namespace troupe::apps

@@ -5,6 +5,7 @@
 #include "apps/setup/config_plan.hpp"
 #include "apps/setup/machine.hpp"
 #include "apps/setup/own_address.hpp"
+#include "apps/setup/own_seeds.hpp"
 #include "apps/setup/setup_files.hpp"
 #include "apps/setup/start.hpp"
 #include "apps/setup/token_input.hpp"
@@ -179,6 +180,8 @@ expected<int> run_join(const program_names& program, const join_request& request
     return x.error();
   if (auto why = fetch_missing(*x, request.member))
     return why;
+  if (auto why = x->is_set_up && member ? add_seed(*x, *member) : error{})
+    return why;
   if (const auto client = bring_up(*x); !client)
     return client.error();
   // With a copy of it, a clone of this machine could use the token again.
@@ -204,7 +207,8 @@ app_command join_command(program_names program) {
     .details
     = "It reads the token from the variable TROUPE_TOKEN, or from the standard input.\n"
       "'init' and the shell command 'token' print the whole command. If it fails, repeat it\n"
-      "on the same machine. A second run keeps all keys, settings and data."};
+      "on the same machine. A second run keeps all keys, settings and data. It adds NODE to\n"
+      "the addresses at which the node looks for its cluster."};
 }
 
 } // namespace troupe::apps

@@ -85,6 +85,7 @@ error check_listeners(const config_set& config) {
     std::pair{"resp", config.of<router::redis::resp_port_config>().listen},
     std::pair{"http", config.of<monitor::http_port_config>().listen}};
   for (auto [section, place] : ports) {
+    const auto shown_host = place.host == "::" ? "[::]" : place.host;
     if (place.host == "::") // It has the port of IPv4, too.
       place.host = "0.0.0.0";
     // The node reports a failure with other kinds of hosts.
@@ -95,7 +96,7 @@ error check_listeners(const config_set& config) {
         code_of(why),
         fmt::format(
           "{}; end what uses the port, or choose another with --set {}.listen={}:PORT",
-          sentence_of(why), section, place.host));
+          sentence_of(why), section, shown_host));
   }
   return {};
 }
@@ -131,9 +132,17 @@ error plan_new_node(machine& x, const std::function<expected<std::string>()>& fi
   const auto host = named.empty() ? find_host() : expected<std::string>{named};
   if (!host)
     return host.error();
-  x.settings = plan_settings(x.settings, x.places, *host, host_name());
+  x.settings
+    = plan_settings(x.settings, x.places, {*host, wildcard_for(*host)}, host_name());
   if (auto why = use_settings(x))
     return why;
+  if (const auto& link = x.config.of<cluster::link_config>().listen;
+      link.host == "0.0.0.0" && has_only_ipv6(*host) && !check_own_host(*host))
+    return fail(
+      ec::invalid_argument,
+      fmt::format(
+        "{} has only IPv6, but link.listen takes only IPv4; set it to [::]:{}", *host,
+        link.port));
   if (auto why = check_no_data(x.config.of<node_config>().data_dir))
     return why;
   return check_listeners(x.config);
@@ -173,17 +182,14 @@ error read_settings(machine& x) {
 error change_address(machine& x) {
   if (auto why = check_own_host(x.options.address))
     return why;
-  if (const auto& data = x.config.of<node_config>().data_dir; data_directory_locked(data))
-    return fail(
-      ec::in_use,
-      "the node runs with its former address; stop it with '"
-        + (x.places.unit_user ? "systemctl stop " + x.places.unit() : "kill $(cat " + router::as_shell_word(lock_file_of(data)) + ")")
-        + "', and repeat this command");
+  if (data_directory_locked(x.config.of<node_config>().data_dir))
+    return must_stop_first(x, "the node runs with its former address");
   const auto path = x.places.config_file();
   const auto text = actors::read_text("the config file", path);
   if (!text)
     return text.error();
-  if (auto why = replace_config(x, with_host(*text, x.settings, x.options.address)))
+  const auto host = node_host{x.options.address, wildcard_for(x.options.address)};
+  if (auto why = replace_config(x, with_host(*text, x.settings, host)))
     return why;
   if (auto why = read_settings(x))
     return why;
@@ -275,6 +281,15 @@ expected<machine> open_machine(
     auto why = make_private_folder(result.places.cluster_dir(), result.places.unit_user))
     return why;
   return result;
+}
+
+error must_stop_first(const machine& x, const std::string& why) {
+  const auto lock = lock_file_of(x.config.of<node_config>().data_dir);
+  const auto command = x.places.unit_user
+                         ? "systemctl stop " + x.places.unit()
+                         : "kill $(cat " + router::as_shell_word(lock) + ")";
+  return fail(
+    ec::in_use, why + "; stop it with '" + command + "', and repeat this command");
 }
 
 expected<std::shared_ptr<cluster::tls_keys>> keys_of(const machine& x) {

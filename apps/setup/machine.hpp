@@ -47,6 +47,9 @@ struct machine {
   const program_names& program, const setup_options& options,
   const std::function<expected<std::string>()>& find_host);
 
+/// Returns ec::in_use with the reason `why`, and the command that stops the node.
+[[nodiscard]] error must_stop_first(const machine& x, const std::string& why);
+
 /// Loads the cluster keys (the secrets that all nodes share) that the node uses, or will use.
 [[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>> keys_of(const machine& x);
 

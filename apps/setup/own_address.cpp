@@ -39,6 +39,8 @@ std::string numeric_host(const sockaddr& x) {
            : "";
 }
 
+bool is_ipv6_host(const std::string& numeric) { return has_substring(numeric, ":"); }
+
 bool is_link_local(const std::string& host) {
   return host.starts_with("169.254.") || host.starts_with("fe80:");
 }
@@ -118,8 +120,7 @@ std::string default_device_in(std::string_view routes) {
 
 expected<std::string> choose_address(
   const std::vector<interface_address>& all, const std::string& default_device) {
-  const auto is_v6
-    = [](const interface_address& x) { return has_substring(x.host, ":"); };
+  const auto is_v6 = [](const interface_address& x) { return is_ipv6_host(x.host); };
   auto left = all;
   if (!std::ranges::all_of(left, is_v6))
     std::erase_if(left, is_v6);
@@ -157,9 +158,9 @@ error check_own_host(const std::string& host) {
     if (!cluster::is_loopback(x.host))
       own.push_back(x.host);
   const auto meant = numeric_hosts_of(host);
-  const auto is_own = [&own](const std::string& x) {
-    return x.starts_with("127.") || x == "::1" || is_link_local(x)
-           || std::ranges::count(own, x) > 0;
+  const auto is_own = [&all](const std::string& x) {
+    return x.starts_with("127.") || is_link_local(x)
+           || std::ranges::count(*all, x, &interface_address::host) > 0;
   };
   if (std::ranges::any_of(meant, is_own))
     return {};
@@ -172,6 +173,28 @@ error check_own_host(const std::string& host) {
       "passes it on to this machine (NAT), use --set link.advertise={} instead",
       host, meant.empty() ? "no known name" : "no address", fmt::join(own, ", "),
       to_string(actors::address{host, cluster::link_config{}.listen.port})));
+}
+
+std::string choose_wildcard(
+  const std::vector<std::string>& meant, const std::vector<interface_address>& own) {
+  return std::ranges::any_of(meant, is_ipv6_host)
+             && std::ranges::any_of(own, is_ipv6_host, &interface_address::host)
+           ? "::"
+           : "0.0.0.0";
+}
+
+std::string wildcard_for(const std::string& host) {
+  // These cannot do without IPv6, even if a sandbox hides the machine's addresses.
+  if (has_only_ipv6(host))
+    return "::";
+  const auto own = interface_addresses(0);
+  return choose_wildcard(
+    numeric_hosts_of(host), own ? *own : std::vector<interface_address>{});
+}
+
+bool has_only_ipv6(const std::string& host) {
+  const auto meant = numeric_hosts_of(host);
+  return meant.empty() ? is_ipv6_host(host) : std::ranges::all_of(meant, is_ipv6_host);
 }
 
 expected<std::string> own_address_towards(const actors::address& other) {

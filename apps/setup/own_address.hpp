@@ -29,6 +29,17 @@ struct interface_address {
 /// of them or a name for one.
 [[nodiscard]] error check_own_host(const std::string& host);
 
+/// Returns the host at which a port must listen to be reached at all of `meant`: "::", which takes
+/// IPv4 too, or "0.0.0.0" if `meant` or the machine's `own` addresses lack IPv6.
+[[nodiscard]] std::string choose_wildcard(
+  const std::vector<std::string>& meant, const std::vector<interface_address>& own);
+
+/// Does that for the addresses of `host`, which may be a name, and those of this machine.
+[[nodiscard]] std::string wildcard_for(const std::string& host);
+
+/// Whether `host` is an IPv6 address, or a name with only such addresses.
+[[nodiscard]] bool has_only_ipv6(const std::string& host);
+
 /// Returns the address from which this machine would dial `other`. Fails with ec::unreachable.
 [[nodiscard]] expected<std::string> own_address_towards(const actors::address& other);
 

@@ -12,6 +12,7 @@
 #include "apps/node/node_config.hpp"
 #include "apps/setup/config_plan.hpp"
 #include "apps/setup/own_address.hpp"
+#include "apps/setup/own_seeds.hpp"
 #include "apps/setup/setup_files.hpp"
 #include "apps/setup/token_input.hpp"
 #include "cluster/keys/own_keys.hpp"
@@ -145,11 +146,23 @@ error connect_to_own(const machine& x, const background_node& node, connection& 
     code_of(foreign), "the node does not answer at its address: " + sentence_of(foreign));
 }
 
+/// Empty, or sentences for a node that has met no other member.
+std::string advice_on_seeds(const machine& x) {
+  const auto seeds = known_seeds_of(x);
+  if (!seeds || seeds->empty())
+    return {};
+  return fmt::format(
+    " It looks for its cluster at {}. If the other machines have new addresses, name one of "
+    "them: '{} join HOST:PORT'.",
+    fmt::join(*seeds, ", "), router::as_shell_word(x.program.typed));
+}
+
 /// Returns the process id.
 expected<std::uint64_t>
 await_node(const machine& x, const background_node& node, connection& client) {
   const auto name = x.config.of<node_config>().name.value();
   auto result = std::uint64_t{0};
+  auto is_joining = false;
   const auto why = keep_trying(x.options.deadline, [&] {
     if (auto ended = check_still_runs(x, node))
       return ended;
@@ -159,6 +172,7 @@ await_node(const machine& x, const background_node& node, connection& client) {
     if (!status)
       return status.error();
     result = status->pid();
+    is_joining = status->phase() == "joining";
     return missing_in({name, *status});
   });
   if (!why)
@@ -168,10 +182,10 @@ await_node(const machine& x, const background_node& node, connection& client) {
   return fail(
     ec::deadline_exceeded,
     fmt::format(
-      "the node was started, but is not ready: {}. The machines must reach each other's link "
+      "the node was started, but is not ready: {}.{} The machines must reach each other's link "
       "ports, here {}. See {}, and repeat this command.",
-      sentence_of(why), to_string(x.config.of<cluster::link_config>().advertise),
-      where_the_log_is(x)));
+      sentence_of(why), is_joining ? advice_on_seeds(x) : "",
+      to_string(x.config.of<cluster::link_config>().advertise), where_the_log_is(x)));
 }
 
 /// The catalog begins on the first node alone. Until it has grown, that node must not fail.

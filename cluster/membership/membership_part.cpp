@@ -22,6 +22,7 @@ std::vector<actors::child_spec> membership_children(parts::environment& in) {
     auto seeds = in.get<seed_list>().addresses;
     for (auto& x : read_seeds(*in.get<disk*>()))
       seeds.push_back(std::move(x));
+    in.locator->put(seed_list{seeds}); // For `status`.
     auto core = membership{
       in.config_of<membership_config>(), in.get<member>(), seeds, in.random()};
     return in.engine->spawn(

@@ -6,11 +6,13 @@
 namespace troupe::apps {
 namespace {
 
-config_settings planned_from(const std::string& file, const std::string& host) {
+config_settings planned_from(
+  const std::string& file, const std::string& host,
+  const std::string& wildcard = "0.0.0.0") {
   const auto given = parse_config(file, "given.toml");
   REQUIRE(given);
-  const auto plan
-    = plan_settings(*given, {"shop", "/a \"b\"", "/data"}, host, "db.example");
+  const auto plan = plan_settings(
+    *given, {"shop", "/a \"b\"", "/data"}, {host, wildcard}, "db.example");
   const auto stored = parse_config(print_config(plan), "shop.toml");
   REQUIRE(stored);
   REQUIRE(config_of(*stored));
@@ -33,8 +35,10 @@ TEST_CASE("config_plan: all ports listen everywhere, and advertise the address")
   CHECK(planned_value(plan, "http.advertise") == "none"); // It follows the link.
   CHECK(to_string(local_link_of(*config_of(plan))) == "127.0.0.1:7400");
   CHECK(
-    to_string(local_link_of(*config_of(planned_from("", "fd00::1")))) == "[::1]:7400");
+    to_string(local_link_of(*config_of(planned_from("", "fd00::1", "::"))))
+    == "[::1]:7400");
   CHECK(planned_value(planned_from("", "127.0.0.2"), "http.listen") == "127.0.0.2:8400");
+  CHECK(planned_value(planned_from("", "localhost"), "resp.listen") == "127.0.0.1:6400");
 }
 
 TEST_CASE("config_plan: a new address replaces that of the node, and no other") {
@@ -44,7 +48,19 @@ TEST_CASE("config_plan: a new address replaces that of the node, and no other") 
   };
   const auto text = file_at("10.0.0.1");
   CHECK(
-    with_host(text, planned_from(text, "10.0.0.1"), "10.0.0.12") == file_at("10.0.0.12"));
+    with_host(text, planned_from(text, "10.0.0.1"), {"10.0.0.12"})
+    == file_at("10.0.0.12"));
+}
+
+TEST_CASE(
+  "config_plan: ports listen for IPv6 if the name needs it, also after a change") {
+  const auto plan = planned_from("", "six.example", "::");
+  CHECK(planned_value(plan, "link.listen") == "[::]:7400");
+  CHECK(planned_value(plan, "resp.listen") == "[::]:6400");
+  CHECK(planned_value(plan, "link.advertise") == "six.example:7400");
+  const auto before = planned_from("", "10.0.0.1");
+  CHECK(
+    with_host(print_config(before), before, {"six.example", "::"}) == print_config(plan));
 }
 
 TEST_CASE("config_plan: given settings stay") {

@@ -15,6 +15,17 @@ TEST_CASE("own_address: the default route with the lowest metric counts") {
   CHECK(default_device_in("").empty());
 }
 
+TEST_CASE("own_address: ports listen for IPv6 if both the name and the machine have it") {
+  const auto v4 = interface_address{"eth0", "10.0.0.1"};
+  const auto v6 = interface_address{"eth0", "fd00::1"};
+  CHECK(choose_wildcard({v6.host}, {v4, v6}) == "::");
+  CHECK(choose_wildcard({v4.host, v6.host}, {v4, v6}) == "::");
+  CHECK(choose_wildcard({v4.host, v6.host}, {v4}) == "0.0.0.0");
+  CHECK(choose_wildcard({v4.host}, {v4, v6}) == "0.0.0.0");
+  CHECK(wildcard_for(v6.host) == "::");
+  CHECK(wildcard_for(v4.host) == "0.0.0.0");
+}
+
 TEST_CASE("own_address: without a default route, only a single address is chosen") {
   const auto v6 = interface_address{"eth0", "fd00::1"};
   const auto v4 = interface_address{"eth0", "10.0.0.1"};

@@ -56,6 +56,22 @@ class ChangedMachine(Machines):
             x["state"] == "alive" and all("10.0.0.7:" in x[y] for y in ("link", "resp", "http"))
             for x in self.shell("a", "members")), "the new address")
 
+        # Now all machines get new addresses.
+        for number, name in enumerate("ab", 1):
+            self.end(self.process_of(FILES / name / DATA))
+            old = "10.0.0.1" if name == "a" else "10.0.0.7"
+            do("ip", "-n", name, "address", "del", f"{old}/24", "dev", "eth0")
+            do("ip", "-n", name, "address", "add", f"10.0.1.{number}/24", "dev", "eth0")
+        self.until_it_works("a", "troupe init --address 10.0.1.1 --timeout 3s")
+        self.fails(self.on("b", "troupe join --address 10.0.1.2 --timeout 1s"), 1, "not ready")
+        wait_until(lambda: "dials 10.0.0.1:7400 in vain"
+                   in str(self.shell("b", "status").get("problems")), "the outdated seed")
+        self.fails(self.on("b", "troupe join 10.0.1.1"), 1, "stop it")
+        self.end(self.process_of(FILES / "b" / DATA))
+        self.succeeds(self.on("b", "troupe join 10.0.1.1"))
+        self.assertEqual({x["link"] for x in self.shell("b", "members")},
+                         {"10.0.1.1:7400", "10.0.1.2:7400"})
+
 
 if __name__ == "__main__":
     continue_with_own_run()
