@@ -52,6 +52,7 @@ void copy_fetcher_state::begin_next() {
   waiting_.pop_front();
   auto config = copy_transfer_config{};
   config.bytes_per_second = in_.bytes_per_second;
+  config.piece_count_max = piece_count_for_lane(in_.lane_window_bytes);
   auto core = copy_transfer{wanted.shard, (*random_)(), config, now()};
   auto files = incoming_copy{*in_.files, wanted.directory};
   in_.context->log.info(
@@ -67,8 +68,8 @@ void copy_fetcher_state::ask(const copy_query& x) {
 }
 
 void copy_fetcher_state::perform(const copy_transfer::output& out) {
-  if (out.ask)
-    ask(*out.ask);
+  for (const auto& x : out.ask)
+    ask(x);
   if (out.complete) {
     finish();
     return;
@@ -113,11 +114,13 @@ error copy_fetcher_state::take(const copy_answer& x) {
       return why;
     perform(core.listed(*list, std::move(*missing), now()));
   } else if (const auto* piece = std::get_if<copy_piece>(&x.what)) {
-    if (auto why = check_room(piece->bytes.size()))
-      return why;
-    if (auto why = files.write(*piece))
-      return why;
-    perform(core.stored(*piece, now()));
+    for (const auto& next : core.arrived(*piece, now())) {
+      if (auto why = check_room(next.bytes.size()))
+        return why;
+      if (auto why = files.write(next))
+        return why;
+    }
+    perform(core.stored(now()));
   } else {
     perform(core.gone(now()));
   }

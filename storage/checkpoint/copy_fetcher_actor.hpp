@@ -17,6 +17,7 @@
 #include "storage/model/store.hpp"
 #include "storage/replica/messages.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -67,6 +68,7 @@ struct copy_fetcher_environment {
   copy_checker check_copy;            ///< Verifies a copy, and returns its log position.
   std::uint64_t bytes_per_second = 0; ///< The rate limit. Must be set.
   disk_room* room = nullptr;          ///< Checks for free disk space. May be null.
+  std::size_t lane_window_bytes = 0;  ///< Of the bulk lane. 0: one piece at a time.
 };
 
 class copy_fetcher_state {

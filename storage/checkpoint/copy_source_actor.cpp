@@ -1,6 +1,7 @@
 #include "storage/checkpoint/copy_source_actor.hpp"
 
 #include "storage/checkpoint/copy_fetcher_actor.hpp"
+#include "storage/checkpoint/copy_renewal.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -85,7 +86,39 @@ copy_source_state::made_copy* copy_source_state::find(const asked_copy& in) {
 
 void copy_source_state::on(const asked_copy& in, const copy_wanted&) {
   if (find(in) != nullptr)
-    return send_list(in);
+    send_list(in);
+  else if (renewed_by(in) != nullptr)
+    renew(in);
+  else
+    make_and_list(in);
+}
+
+copy_source_state::made_copy* copy_source_state::renewed_by(const asked_copy& in) {
+  const auto found = copies_.find(in.by);
+  return found != copies_.end() && found->second.number + 1 == in.copy ? &found->second
+                                                                       : nullptr;
+}
+
+// A copy that is still good gets the new id. The receiver has all of its large files already.
+void copy_source_state::renew(const asked_copy& in) {
+  self_->request(stores_.at(in.by.shard).replica, epoch_deadline, atom::status_v)
+    .then(
+      [this, in](const replica_status& x) {
+        auto* old = renewed_by(in);
+        if (
+          old != nullptr && old->log_base
+          && log_outlasts_copy(old->list.at.seq, *old->log_base, x.base))
+          old->number = in.copy;
+        if (find(in) != nullptr)
+          send_list(in);
+        else
+          make_and_list(in);
+        plan_removal();
+      },
+      [in](const error& why) { in.answer(copy_refused{sentence_of(why)}); });
+}
+
+void copy_source_state::make_and_list(const asked_copy& in) {
   remove(in.by);
   const auto shard = in.by.shard;
   const auto found = stores_.find(shard);
@@ -130,6 +163,7 @@ void copy_source_state::send_list(const asked_copy& in) {
       [this, in](const replica_status& x) {
         if (auto* copy = find(in)) {
           copy->list.of_source = x.at;
+          copy->log_base = copy->log_base.value_or(x.base);
           in.answer(copy->list);
         } else {
           in.answer(copy_gone{});

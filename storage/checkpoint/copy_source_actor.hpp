@@ -17,6 +17,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -102,6 +103,7 @@ private:
     std::string path;
     std::string system_path;
     copy_list list;
+    std::optional<lsn> log_base; ///< Of the replica, when the copy was first listed.
     time_point asked_at;
   };
 
@@ -130,6 +132,10 @@ private:
   void on(const asked_copy& in, const piece_wanted& x);
   void on(const asked_copy& in, const copy_done& x);
 
+  /// Returns the copy that `in` asks to renew; null if it is no renewal.
+  [[nodiscard]] made_copy* renewed_by(const asked_copy& in);
+  void renew(const asked_copy& in);
+  void make_and_list(const asked_copy& in);
   [[nodiscard]] error make(made_copy& copy, const serve_copies& from);
   /// Adds the epoch of the replica to the list, and sends it.
   void send_list(const asked_copy& in);

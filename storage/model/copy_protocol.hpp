@@ -1,7 +1,7 @@
 /// The messages by which a replica downloads a snapshot (*copy*) of the database of another replica
 /// (the *source*), like Raft's InstallSnapshot.
 ///
-/// The receiver asks for one thing at a time, and repeats the request if no answer comes. So
+/// The receiver asks for each piece, and repeats the request if no answer comes. So
 /// it alone decides how fast the copy is sent, and the source remembers only which copies it
 /// has made. Any message may be lost, late or duplicated.
 ///

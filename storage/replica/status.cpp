@@ -51,7 +51,8 @@ replica_status status_of(const replica& x) {
     .peers = {},
     .running_since = s.running_since,
     .config_at = s.log.config_lsn(),
-    .ack = s.timing().ack};
+    .ack = s.timing().ack,
+    .base = s.log.base().seq};
   if (s.master) {
     for (const auto& member : s.config().members)
       result.peers.push_back(status_of(s, member));

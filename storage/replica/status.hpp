@@ -70,6 +70,7 @@ struct replica_status {
   std::optional<epoch> running_since{};
   lsn config_at{};                 ///< Index of the last CONFIG in its log.
   ack_mode ack = ack_mode::quorum; ///< The shard's default, by that CONFIG.
+  lsn base{};                      ///< Index of the last record that its log has deleted.
 };
 
 [[nodiscard]] replica_status status_of(const replica& x);

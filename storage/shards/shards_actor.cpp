@@ -137,7 +137,7 @@ void shards_state::start_copying() {
     make_copy_fetcher,
     copy_fetcher_environment{
       in_.context, in_.files, links, in_.open_store, in_.check_copy, config_.resync_rate,
-      in_.room},
+      in_.room, in_.bulk_window_bytes},
     random_->fork()));
   in_.directory->put(copy_fetcher_name, caf::actor_cast<caf::strong_actor_ptr>(fetcher_));
 }

@@ -64,6 +64,7 @@ struct shards_environment {
   disk_room* room = nullptr;           ///< Tracks free disk space. May be null.
   store_opener open_store;             ///< Opens a replica's database.
   copy_checker check_copy;             ///< Verifies a snapshot of a database.
+  std::size_t bulk_window_bytes = 0;   ///< Bounds the pieces of a snapshot under way.
   const evaluator* commands = nullptr; ///< Executes commands, except in the catalog.
   node_id self;
   troupe::incarnation incarnation;            ///< Counts the starts of the node.

@@ -1,5 +1,6 @@
 #include "actors/base/text.hpp"
 #include "cluster/founding/identity_store.hpp"
+#include "cluster/link/link_config.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
@@ -37,6 +38,8 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     environment.room = in.get<disk_room*>();
     environment.open_store = tools.open_store;
     environment.check_copy = tools.check_copy;
+    environment.bulk_window_bytes
+      = in.config_of<cluster::link_config>().window_bulk_bytes;
     environment.commands = in.get<const evaluator*>();
     environment.self = self.id;
     environment.incarnation = self.incarnation;
