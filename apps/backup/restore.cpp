@@ -10,6 +10,7 @@
 #include "apps/backup/files.hpp"
 #include "apps/backup/orders.hpp"
 #include "apps/backup/repositories.hpp"
+#include "apps/backup/request_window.hpp"
 #include "apps/backup/shard_copies.hpp"
 #include "apps/backup/target_checks.hpp"
 #include "apps/backup/verify.hpp"
@@ -59,7 +60,8 @@ constexpr auto call_margin = std::chrono::seconds{1};
 
 constexpr auto named_jobs_max = std::size_t{10};
 
-/// Collects the writes of a restore, and sends them in larger requests.
+/// Collects the writes of a restore, and sends them in larger requests. Several are under way at
+/// once: a restore changes each row once at most, so their order does not matter.
 class row_writer {
 public:
   row_writer(admin_client& client, duration deadline, std::uint64_t number)
@@ -78,17 +80,11 @@ public:
   /// Tells the cluster that the restore runs, if that is due.
   [[nodiscard]] error pulse() { return is_pulse_due() ? flush() : error{}; }
 
+  /// Returns when all writes so far are executed.
   [[nodiscard]] error flush() {
-    auto why = keep_trying(deadline_, [this] {
-      // Only a pulse finds out that another restore has taken over.
-      next_.set_pulse(is_pulse_due());
-      const auto reply = client_->ask(next_, deadline_);
-      if (reply && next_.pulse())
-        pulsed_at_ = std::chrono::steady_clock::now();
-      return reply ? error{} : reply.error();
-    });
-    next_.clear_rows();
-    bytes_ = write_count_ = 0;
+    auto why = send_patiently(take_next());
+    while (!why && !under_way_.empty())
+      why = await_oldest();
     return why;
   }
 
@@ -96,18 +92,55 @@ private:
   static constexpr auto request_bytes = std::size_t{1} << 20;
   static constexpr auto request_writes = std::size_t{1'024};
 
+  /// More would not fit into the send queue of the link.
+  static constexpr auto request_count_max = std::size_t{4};
+
+  router::v1::RestorePart take_next() {
+    auto result = std::exchange(next_, {});
+    next_.set_number(result.number());
+    bytes_ = write_count_ = 0;
+    return result;
+  }
+
+  error send_patiently(router::v1::RestorePart x) {
+    return keep_trying(deadline_, [&] {
+      // Only a pulse finds out that another restore has taken over.
+      x.set_pulse(is_pulse_due());
+      const auto reply = client_->ask(x, deadline_);
+      if (reply && x.pulse())
+        pulsed_at_ = std::chrono::steady_clock::now();
+      return reply ? error{} : reply.error();
+    });
+  }
+
+  error await_oldest() {
+    auto [part, reply] = under_way_.take();
+    if (reply)
+      return {};
+    return is_passing(reply.error()) ? send_patiently(std::move(part)) : reply.error();
+  }
+
   [[nodiscard]] bool is_pulse_due() const {
     return std::chrono::steady_clock::now() >= pulsed_at_ + pulse_interval;
   }
 
   error count(std::size_t bytes) {
     bytes_ += bytes;
-    return bytes_ < request_bytes && ++write_count_ < request_writes ? error{} : flush();
+    if (bytes_ < request_bytes && ++write_count_ < request_writes)
+      return {};
+    while (under_way_.is_full())
+      if (auto why = await_oldest())
+        return why;
+    if (is_pulse_due())
+      return flush();
+    under_way_.send(*client_, take_next(), deadline_, true);
+    return {};
   }
 
   admin_client* client_;
   duration deadline_;
   router::v1::RestorePart next_;
+  request_window<router::v1::RestorePart> under_way_{request_count_max};
   std::size_t bytes_ = 0;
   std::size_t write_count_ = 0;
   std::chrono::steady_clock::time_point pulsed_at_ = std::chrono::steady_clock::now();

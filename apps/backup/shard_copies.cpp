@@ -238,9 +238,10 @@ error shard_copies::fetch_file(
   const std::function<error(std::uint64_t)>& meanwhile) {
   const auto bytes = what.list.files[number].bytes;
   auto out = std::ofstream{path, std::ios::binary | std::ios::trunc};
+  auto asked_until = std::uint64_t{0};
+  ahead_.clear();
   for (auto offset = std::uint64_t{0}; out && offset < bytes;) {
-    const auto piece
-      = ask<storage::copy_piece>(what, storage::piece_wanted{number, offset});
+    const auto piece = piece_at(what, number, offset, asked_until);
     if (!piece)
       return piece.error();
     if (piece->offset != offset || piece->bytes.empty())
@@ -254,6 +255,38 @@ error shard_copies::fetch_file(
   }
   out.close();
   return out ? error{} : actors::system_error("cannot write " + path, errno);
+}
+
+/// Returns a piece, and asks for the following ones, from the offset `asked_until` on.
+expected<storage::copy_piece> shard_copies::piece_at(
+  const remote_copy& what, std::uint32_t file, std::uint64_t offset,
+  std::uint64_t& asked_until) {
+  const auto bytes = what.list.files[file].bytes;
+  const auto node = nodes_.find(what.node);
+  while (node != nodes_.end() && asked_until < bytes && !ahead_.is_full()) {
+    auto query = storage::v1::CopyQuery{};
+    to_wire(
+      storage::copy_query{
+        what.shard, what.number, storage::piece_wanted{file, asked_until}},
+      *query.mutable_question());
+    asked_until += storage::copy_piece_bytes;
+    ahead_.send(*node->second, std::move(query), deadline_, asked_until <= bytes);
+  }
+  if (!ahead_.empty()) {
+    auto reply = ahead_.take().reply;
+    if (!reply && reply.error() == ec::deadline_exceeded) {
+      nodes_.erase(what.node);
+      return reply.error();
+    }
+    auto answer = storage::copy_answer{};
+    if (reply && from_wire(*reply->mutable_answer(), answer))
+      if (auto* piece = std::get_if<storage::copy_piece>(&answer.what))
+        return std::move(*piece);
+  }
+  // A single request connects if it must, and explains a failure.
+  ahead_.clear();
+  asked_until = offset + storage::copy_piece_bytes;
+  return ask<storage::copy_piece>(what, storage::piece_wanted{file, offset});
 }
 
 /// Asks for one byte of each copy that waits for its turn.

@@ -4,8 +4,10 @@
 
 #include "actors/base/noncopyable.hpp"
 #include "apps/backup/progress.hpp"
+#include "apps/backup/request_window.hpp"
 #include "apps/base/admin_client.hpp"
 #include "apps/inject/members.hpp"
+#include "storage/checkpoint/copy_transfer.hpp"
 #include "storage/model/copy_protocol.hpp"
 #include "storage/shards/admin.pb.h"
 
@@ -111,12 +113,18 @@ private:
   [[nodiscard]] error fetch_file(
     const remote_copy& what, std::uint32_t number, const std::string& path,
     const std::function<error(std::uint64_t)>& meanwhile);
+  [[nodiscard]] expected<storage::copy_piece> piece_at(
+    const remote_copy& what, std::uint32_t file, std::uint64_t offset,
+    std::uint64_t& asked_until);
   [[nodiscard]] error keep_alive();
   void give_back();
 
   admin_client* client_;
   duration deadline_;
   std::map<std::string, std::unique_ptr<admin_client>> nodes_; // By address.
+  // The next pieces of the file that is being fetched.
+  request_window<storage::v1::CopyQuery> ahead_{
+    storage::copy_transfer_config{}.piece_count_max};
   std::vector<remote_copy> made_;
   std::map<shard_id, std::uint64_t> fetched_; // The number of the last copy.
   // For each path, the database that its files belong to.

@@ -11,6 +11,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 namespace troupe::apps {
 
@@ -40,7 +41,19 @@ public:
       exchange(parts::method_of(Query::descriptor()), parts::serialize(x), deadline));
   }
 
-protected:
+  /// Like `ask`, but a `connection` returns at once. `done` runs at most once, on any thread, and
+  /// must not block. Any number of requests may be in progress.
+  template <class Query>
+  void ask_later(
+    const Query& x, duration deadline, parts::receiver<typename Query::Reply> done) {
+    exchange_later(
+      parts::method_of(Query::descriptor()), parts::serialize(x), deadline,
+      [done = std::move(done)](const expected<std::string>& body) {
+        done(reply_of<Query>(body));
+      });
+  }
+
+private:
   template <class Query>
   [[nodiscard]] static expected<typename Query::Reply>
   reply_of(const expected<std::string>& body) {
@@ -52,10 +65,15 @@ protected:
     return reply;
   }
 
-private:
   /// Sends the request `body` of the rpc `method`, and returns its reply.
   [[nodiscard]] virtual expected<std::string>
   exchange(const std::string& method, const std::string& body, duration deadline) = 0;
+
+  virtual void exchange_later(
+    const std::string& method, const std::string& body, duration deadline,
+    parts::receiver<std::string> done) {
+    done(exchange(method, body, deadline));
+  }
 };
 
 } // namespace troupe::apps

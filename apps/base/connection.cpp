@@ -182,11 +182,10 @@ expected<std::string> connection::exchange(
 }
 
 void connection::exchange_later(
-  std::string method, std::string body, duration deadline,
+  const std::string& method, const std::string& body, duration deadline,
   parts::receiver<std::string> done) {
   caf::anon_send(
-    engine_->later,
-    later_request{{std::move(method), std::move(body), deadline}, std::move(done)});
+    engine_->later, later_request{{method, body, deadline}, std::move(done)});
 }
 
 } // namespace troupe::apps

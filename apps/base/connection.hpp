@@ -8,7 +8,6 @@
 
 #include <memory>
 #include <string>
-#include <utility>
 
 namespace troupe::cluster {
 class tls_keys;
@@ -22,7 +21,8 @@ enum class reach {
   one_node, ///< Only the node that `connect` reached.
 };
 
-/// Call `connect`, then the blocking `ask` or `ask_later`. `at` opens a second connection.
+/// Call `connect`, then the blocking `ask`, or `ask_later` from any thread. `at` opens a second
+/// connection.
 class connection final : public admin_client {
 public:
   explicit connection(reach asked = reach::cluster);
@@ -36,26 +36,14 @@ public:
   [[nodiscard]] expected<std::unique_ptr<admin_client>>
   at(const std::string& address, duration deadline) const override;
 
-  /// Like `ask`, but returns at once. `done` runs exactly once, on a thread of the connection, and
-  /// must not block. Any number of requests may be in progress. Safe from any thread.
-  template <class Query>
-  void ask_later(
-    const Query& x, duration deadline, parts::receiver<typename Query::Reply> done) {
-    exchange_later(
-      parts::method_of(Query::descriptor()), parts::serialize(x), deadline,
-      [done = std::move(done)](const expected<std::string>& body) {
-        done(reply_of<Query>(body));
-      });
-  }
-
 private:
   struct engine;
 
   [[nodiscard]] expected<std::string> exchange(
     const std::string& method, const std::string& body, duration deadline) override;
   void exchange_later(
-    std::string method, std::string body, duration deadline,
-    parts::receiver<std::string> done);
+    const std::string& method, const std::string& body, duration deadline,
+    parts::receiver<std::string> done) override;
 
   error no_keys_; // Why the keys of this process cannot be used.
   std::shared_ptr<const cluster::tls_keys> keys_;
