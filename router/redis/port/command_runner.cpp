@@ -177,7 +177,7 @@ void command_runner::dispatch(const context& c) {
   const auto refused_before = c.out.rejected_count + c.out.redirect_count;
   if (c.spec.is_data() && !is_keyspace_task(c.spec, c.in) && !is_pubsub_command(c.spec))
     parse_and_execute(c);
-  else if (!queue_.is_idle() && needs_idle_queue(c))
+  else if (!queue_.is_idle() && needs_idle_queue(c) && !defers(c))
     hold(c);
   else
     execute_at_port(c);
@@ -437,6 +437,10 @@ void command_runner::ended(
     pubsub_.reset();
   }
   queue_.ended(ticket, std::move(outcome), out);
+  note_progress();
+}
+
+void command_runner::note_progress() {
   is_stalled_ = false;
   awaits_all_ = awaits_all_ && !queue_.is_idle();
 }
@@ -444,8 +448,12 @@ void command_runner::ended(
 void command_runner::go_on(const port_environment& in, pipeline_output& out) {
   if (client_.database_version != in.database_version)
     find_database(client_, in);
-  if (pubsub_.is_open())
+  if (pubsub_.is_open()) {
+    const auto size_before = queue_.size();
     pubsub_.serve(in, out);
+    if (queue_.size() < size_before) // A deferred PUBLISH has ended.
+      note_progress();
+  }
   if (job_)
     advance_job(in, out);
   else if (!held_.empty() && !is_stalled_ && !awaits_all_)
@@ -781,12 +789,23 @@ bool command_runner::awaits_earlier_messages(const context& c) {
   return true;
 }
 
+// A client that reads a later write could publish ahead of the message, which Redis rules out.
+bool command_runner::defers(const context& c) const {
+  return is_publish(c.spec) && c.to == reply_route::client
+         && (queue_.has_writes() || pubsub_.has_deferred())
+         && config_.overlap == overlap_mode::all && pubsub_.may_defer();
+}
+
 void command_runner::execute_pubsub(const context& c) {
   if (client_.terms.hub == nullptr)
     return answer(error_reply("ERR this port has no channels"), c);
   if (c.spec.id == command_id::monitor && c.to == reply_route::inner)
     return answer(error_reply("ERR MONITOR isn't allowed for DENY BLOCKING client"), c);
-  pubsub_.execute(c.spec, c.request, c.out);
+  // Not `defers` again: another thread may have enabled notifications meanwhile.
+  if (is_publish(c.spec) && c.to == reply_route::client && !queue_.is_idle())
+    pubsub_.defer(c.spec, c.request);
+  else
+    pubsub_.execute(c.spec, c.request, c.out);
 }
 
 } // namespace troupe::router::redis

@@ -3,7 +3,7 @@
 ///
 /// A command on data leaves at once, unless it would overtake another (`command_order`). A command
 /// that may concern any key, such as CALL, SCAN or PUBLISH, begins when all earlier ones are
-/// answered, and the later ones wait for its reply.
+/// answered, and the later ones wait for its reply, unless it `defers`.
 /// The connection calls `go_on`, then `execute` while it `has_room` and is not `is_busy`. It sends
 /// the requests in `out` to shards, reports each with `ended`, and takes replies from `queue()`.
 /// Does no I/O, except through features. Not thread-safe; each connection owns one.
@@ -134,6 +134,7 @@ private:
   static void count_call(const command_spec& spec, const port_environment& in);
   /// Executes the command again when another has ended.
   void hold(const context& c);
+  void note_progress();
   void execute_held(const port_environment& in, pipeline_output& out);
   void start(std::function<void(task_done)> task, reply_route to, pipeline_output& out);
   void begin_job(std::unique_ptr<port_job> job, const context& c);
@@ -156,6 +157,8 @@ private:
   [[nodiscard]] message_source source_of_messages(const command_spec& x) const;
   /// Returns whether it holds the command, because its messages could overtake earlier ones.
   [[nodiscard]] bool awaits_earlier_messages(const context& c);
+  /// Whether the command is a PUBLISH that waits in the queue, while later commands go on.
+  [[nodiscard]] bool defers(const context& c) const;
   void execute_pubsub(const context& c);
 
   resp_pipeline_config config_;

@@ -548,6 +548,7 @@ void resp_connection::close() {
 void resp_connection::leave_if_idle() {
   if (call_count_ > 0)
     return;
+  pipeline_.publish_abandoned();
   if (const auto& session = order_.session())
     clients_.shared().environment.sessions->close(session->client());
   clients_.forget(*this);

@@ -94,7 +94,7 @@ public:
   /// Whether `resume` would have nothing to do.
   [[nodiscard]] bool is_drained() const {
     return is_drained_ && pressure_ == memory_pressure::none
-           && !runner_.pubsub().has_messages();
+           && !runner_.pubsub().has_messages() && !runner_.pubsub().has_deferred();
   }
 
   /// Identifies the partly received command or pending login, so that the caller can time it out.
@@ -112,6 +112,9 @@ public:
 
   /// Frees all buffers, because the client is gone. Later reports are ignored.
   void abandon();
+
+  /// Call it after `abandon`, once all requests to shards have ended.
+  void publish_abandoned() { runner_.pubsub().publish_abandoned(); }
 
   /// Memory of the input, of the commands under way, and of the replies that were not taken.
   [[nodiscard]] std::size_t held_bytes() const {

@@ -141,7 +141,7 @@ const std::vector<config_key>& resp_pipeline_config::keys() {
       "slots of database 0 at once, and so take effect in another order. loads: runs of "
       "unconditional SET, HSET, EXPIRE and RESTORE, and runs of reads. nothing: only runs of "
       "reads, which slows bulk loads down. all: any commands, which is fastest, but lets the "
-      "release of a lock overtake the writes before it."),
+      "release of a lock overtake the writes before it, and a write an earlier PUBLISH."),
     key(
       "in_flight_max", &c::in_flight_max, {1, session_writes_max},
       "Largest number of unanswered commands of one connection. The node reads no further "

@@ -79,6 +79,40 @@ void pubsub_session::execute(
   perform(std::move(begun), out);
 }
 
+bool pubsub_session::may_defer() const {
+  const auto* hub = client_.terms.hub;
+  return hub != nullptr && hub->wanted_events() == 0
+         && !(pubsub_ && pubsub_->is_subscribed());
+}
+
+void pubsub_session::defer(const command_spec& spec, request_arguments request) {
+  auto refusal = pubsub_client::output{};
+  auto message = pubsub().message_of(spec, request, caller(), refusal);
+  if (!message)
+    return queue_.answer_now(refusal.replies);
+  auto& added = deferred_.emplace_back();
+  added.ticket = queue_.add_other(reply_route::client, message->bytes());
+  added.what = std::move(message);
+}
+
+void pubsub_session::publish_due(pipeline_output& out) {
+  while (has_deferred() && !publishes_deferred_
+         && queue_.is_first(deferred_.front().ticket)) {
+    publishes_deferred_ = true;
+    auto begun = pubsub_client::output{};
+    pubsub_->publish(deferred_.front().what, begun);
+    perform(std::move(begun), out);
+  }
+}
+
+// They cannot wait for room. So they go as a PUBLISH does whose wait has timed out.
+void pubsub_session::publish_abandoned() {
+  for (; has_deferred(); deferred_.pop_front())
+    client_.terms.hub->use([this](pubsub_hub::access to) {
+      static_cast<void>(to.core.publish(deferred_.front().what, to.now, to.out));
+    });
+}
+
 void pubsub_session::block(
   const parsed_command& x, const port_environment& in, pipeline_output& out) {
   auto begun = pubsub_client::output{};
@@ -123,13 +157,21 @@ void pubsub_session::serve(const port_environment& in, pipeline_output& out) {
     pubsub_->poll(caller(), limit - std::min(limit, queue_.ready().size()), next);
   }
   perform(std::move(next), out);
+  publish_due(out);
 }
 
 void pubsub_session::perform(pubsub_client::output&& x, pipeline_output& out) {
-  if (queue_.is_muted())
+  if (publishes_deferred_ && !x.replies.empty()) {
+    publishes_deferred_ = false;
+    auto outcome = data_outcome{};
+    outcome.reply = std::move(x.replies);
+    queue_.ended(deferred_.front().ticket, std::move(outcome), out);
+    deferred_.pop_front();
+  } else if (queue_.is_muted()) {
     push_only_messages(x.replies);
-  else
+  } else {
     queue_.push(x.replies);
+  }
   out.closes = out.closes || x.closes;
   if (!x.attempt)
     return;

@@ -7,8 +7,10 @@
 #include "actors/base/noncopyable.hpp"
 #include "router/redis/port/client_state.hpp"
 #include "router/redis/port/reply_queue.hpp"
+#include "router/redis/port/vector_queue.hpp"
 #include "router/redis/pubsub/client.hpp"
 
+#include <cstdint>
 #include <memory>
 
 namespace troupe::router::redis {
@@ -23,6 +25,17 @@ public:
   /// Begins MONITOR or a command on channels.
   /// @pre the port has a `pubsub_hub` (the node's shared Pub/Sub state), here and in `block`.
   void execute(const command_spec& spec, request_arguments request, pipeline_output& out);
+  /// Whether `defer` is allowed. Subscriptions of the client itself, and notifications about its
+  /// later writes, would show that a message is late.
+  [[nodiscard]] bool may_defer() const;
+  /// Takes a PUBLISH or SPUBLISH that `serve` executes when all earlier commands are answered.
+  /// Later commands need not wait for it.
+  void defer(const command_spec& spec, request_arguments request);
+  [[nodiscard]] bool has_deferred() const { return !deferred_.empty(); }
+  /// Publishes the deferred messages of a client that is gone, since its later writes may have
+  /// been executed. @pre its requests to shards have ended.
+  void publish_abandoned();
+
   /// Begins a blocking command.
   void block(const parsed_command& x, const port_environment& in, pipeline_output& out);
 
@@ -64,6 +77,12 @@ public:
     const port_environment& in) const;
 
 private:
+  struct deferred_message {
+    std::uint64_t ticket = 0;
+    message_ptr what;
+  };
+
+  void publish_due(pipeline_output& out);
   [[nodiscard]] pubsub_client& pubsub();
   [[nodiscard]] pubsub_caller caller() const;
   void perform(pubsub_client::output&& x, pipeline_output& out);
@@ -73,6 +92,9 @@ private:
   reply_queue& queue_;
   std::size_t output_bytes_max_;
   std::unique_ptr<pubsub_client> pubsub_; // Null until a command needs it.
+  vector_queue<deferred_message, 1> deferred_;
+  bool publishes_deferred_
+    = false; // The next reply of `pubsub_` is for the first of them.
   bool is_woken_ = false;
   bool may_block_ = true;
 };

@@ -60,8 +60,11 @@ void reply_queue::join(
       = out.requests[i].command_count;
 }
 
-std::uint64_t reply_queue::add_other(reply_route to) {
-  waiting_.emplace_back().to = actual(to);
+std::uint64_t reply_queue::add_other(reply_route to, std::size_t bytes) {
+  auto& added = waiting_.emplace_back();
+  added.to = actual(to);
+  added.bytes = bytes;
+  request_bytes_ += bytes;
   return first_ticket_ + waiting_.size() - 1;
 }
 

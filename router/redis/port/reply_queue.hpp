@@ -88,7 +88,13 @@ public:
   void join(pipeline_output& out, std::size_t first, const resp_limits& limits);
 
   /// Reserves a place for the reply to WAIT, CALL or a plug-in's task. Returns its ticket.
-  [[nodiscard]] std::uint64_t add_other(reply_route to);
+  /// `bytes` count as `request_bytes` until then.
+  [[nodiscard]] std::uint64_t add_other(reply_route to, std::size_t bytes = 0);
+
+  /// Whether all commands before the one with this ticket are answered.
+  [[nodiscard]] bool is_first(std::uint64_t ticket) const {
+    return ticket == first_ticket_;
+  }
 
   /// Adds a reply behind those of all commands so far.
   /// @pre `to` is the client, or the queue is idle.

@@ -164,18 +164,27 @@ void pubsub_client::unsubscribe(
   poll(0, out);
 }
 
-void pubsub_client::publish(topic_kind kind, request_arguments words, output& out) {
+message_ptr pubsub_client::message_of(
+  const command_spec& spec, request_arguments request, const pubsub_caller& by,
+  output& out) {
+  caller_ = by;
   if (const auto refusal
-      = channel_refusal(words[0], actors::right::write, caller_.rights);
+      = channel_refusal(request[1], actors::right::write, caller_.rights);
       !refusal.empty()) {
     out.replies += refusal;
-    return;
+    return nullptr;
   }
-  auto message = std::make_shared<const pubsub_message>(
-    pubsub_message{topic_of(kind, words[0]), std::string{words[1]}});
-  if (message->bytes() > hub_.config().message_bytes_max)
-    return put_error(
-      out.replies, "ERR a message may have at most half of link.frame_bytes_max");
+  const auto kind
+    = spec.name == "publish" ? topic_kind::channel : topic_kind::shard_channel;
+  auto result = std::make_shared<const pubsub_message>(
+    pubsub_message{topic_of(kind, request[1]), std::string{request[2]}});
+  if (result->bytes() <= hub_.config().message_bytes_max)
+    return result;
+  put_error(out.replies, "ERR a message may have at most half of link.frame_bytes_max");
+  return nullptr;
+}
+
+void pubsub_client::publish(message_ptr message, output& out) {
   auto count = std::optional<std::int64_t>{};
   hub_.use([&](pubsub_hub::access in) {
     if (in.core.await_room(id_, in.now))
@@ -289,14 +298,14 @@ void pubsub_client::execute(
   output& out) {
   caller_ = by;
   const auto words = request.subspan(1);
-  if (spec.name == "publish")
-    publish(topic_kind::channel, words, out);
-  else if (spec.name == "spublish")
-    publish(topic_kind::shard_channel, words, out);
-  else if (spec.name.ends_with("unsubscribe"))
+  if (is_publish(spec)) {
+    if (auto message = message_of(spec, request, by, out))
+      publish(std::move(message), out);
+  } else if (spec.name.ends_with("unsubscribe")) {
     unsubscribe(spec.name, words, out);
-  else
+  } else {
     subscribe(spec.name, words, out);
+  }
 }
 
 void pubsub_client::attempt_ended(data_status status, std::string reply, output& out) {

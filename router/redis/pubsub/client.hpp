@@ -41,6 +41,10 @@ struct pubsub_caller {
   return x.group == "pubsub" && !x.name.starts_with("pubsub");
 }
 
+[[nodiscard]] inline bool is_publish(const command_spec& x) {
+  return x.name == "publish" || x.name == "spublish";
+}
+
 class pubsub_client : public noncopyable {
 public:
   /// What the connection must do. The member functions append to it.
@@ -60,6 +64,13 @@ public:
   void execute(
     const command_spec& spec, request_arguments request, const pubsub_caller& by,
     output& out);
+
+  /// PUBLISH or SPUBLISH in two steps. `message_of` returns null if it has answered with an error.
+  /// It may be called at any time, and `publish` when `execute` may.
+  [[nodiscard]] message_ptr message_of(
+    const command_spec& spec, request_arguments request, const pubsub_caller& by,
+    output& out);
+  void publish(message_ptr message, output& out);
 
   /// Executes MONITOR. The caller has checked the rights.
   void monitor(const pubsub_caller& by, output& out);
@@ -117,7 +128,6 @@ private:
   }
   void subscribe(std::string_view command, request_arguments names, output& out);
   void unsubscribe(std::string_view command, request_arguments names, output& out);
-  void publish(topic_kind kind, request_arguments words, output& out);
   /// Takes in signals, ends the command if it can, and adds messages.
   void poll(std::size_t room_bytes, output& out);
   void add_confirmation(std::string_view command, const pubsub_topic* x);

@@ -15,6 +15,7 @@ troupe_test(RING unit
     pipeline_batch_test.cpp
     pipeline_call_test.cpp
     pipeline_near_rows_test.cpp
+    pipeline_publish_test.cpp
     pipeline_readonly_test.cpp
     pipeline_test.cpp
     pipeline_unfinished_test.cpp
