@@ -166,6 +166,10 @@ public:
   /// Reads one of `files()` and compares its checksums. Fails with `ec::corrupt` if it is
   /// damaged. Does nothing if the store has removed it. Any thread may call it.
   [[nodiscard]] virtual error check_file(const store_file&) const { return {}; }
+
+  /// Returns how far the merges of files are behind: 0 while they keep up, which is cheap to find
+  /// out, and 1 when `flush` must wait for them. The caller should slow down in between.
+  [[nodiscard]] virtual double merge_debt() const { return 0; }
 };
 
 /// Forwards reads to a replica's current store, which `show` replaces. Holds no rows itself.

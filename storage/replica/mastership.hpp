@@ -245,7 +245,7 @@ struct mastership {
   /// The last deletion of a search that has left expired rows. It is applied without waiting.
   lsn search_waits_for;
   std::deque<write_waiter> waiters; ///< In the order of their records.
-  /// Requests that came before `start` was applied, or while their slot moves.
+  /// Requests that came before `start` was applied, or while their slot moves or the store is behind.
   std::deque<client_request> early;
   /// After a slow event, the master yields its thread until this time; `max()` if it does not.
   time_point rests_until = time_point::max();

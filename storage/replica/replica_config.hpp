@@ -61,7 +61,7 @@ struct replica_config {
   std::size_t uncommitted_bytes_max = std::size_t{64} << 20;
 
   /// Maximum bytes of committed records that the store has not applied yet. Above it, a
-  /// master answers writes with Busy, and a slave stops receiving records. This limits
+  /// master lets writes wait in order, and a slave stops receiving records. This limits
   /// the memory use when the store is slow.
   std::size_t unapplied_bytes_max = std::size_t{64} << 20;
 

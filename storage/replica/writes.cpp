@@ -17,6 +17,7 @@
 #include "storage/replica/slot_moves.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <limits>
 #include <map>
 #include <span>
@@ -26,7 +27,18 @@ namespace troupe::storage {
 
 namespace {
 
-/// Whether the majority or the store is too far behind for the log to grow.
+// A request stops waiting for the store so long before its deadline. Its client then learns in time
+// that it was not executed.
+constexpr auto refusal_time = duration{std::chrono::milliseconds{250}};
+
+/// Whether new writes wait until the store has applied more.
+bool is_store_behind(const replica_state& s) {
+  return s.log.load_after(s.applied) > s.self.unapplied_bytes_max
+         && unapplied_bytes(s) > s.self.unapplied_bytes_max;
+}
+
+/// Whether the majority or the store is too far behind for the log to grow. The store's limit is a
+/// quarter higher here, for writes that have had their turn, and then had to load rows.
 bool is_full(const replica_state& s) {
   const auto smaller_limit
     = std::min(s.self.uncommitted_bytes_max, s.self.unapplied_bytes_max);
@@ -35,7 +47,8 @@ bool is_full(const replica_state& s) {
   if (s.log.load_after(s.applied) <= smaller_limit)
     return false; // The usual case, with one look at the log.
   return s.log.load_after(s.commit) > s.self.uncommitted_bytes_max
-         || unapplied_bytes(s) > s.self.unapplied_bytes_max;
+         || unapplied_bytes(s)
+              > s.self.unapplied_bytes_max + s.self.unapplied_bytes_max / 4;
 }
 
 // During a handover the log must not grow: the next master is elected only if it has all records.
@@ -315,6 +328,25 @@ void postpone(turn& t, client_request&& request) {
   m.early.push_back(std::move(request));
 }
 
+/// A refused write would lose its turn to newer ones each time, and fail although the store makes
+/// progress. A read that follows a write of its client keeps its place among the waiting writes.
+bool waits_for_store(const turn& t, const client_request& request) {
+  const auto& m = *t.s.master;
+  if (const auto* read = std::get_if<read_request>(&request);
+      read != nullptr && (m.early.empty() || !read->order || read->order->after == 0))
+    return false;
+  return is_store_behind(t.s) && ticket_of(request) != no_client && !m.handover
+         && t.now + refusal_time < deadline_of(request);
+}
+
+void wait_for_store(turn& t, client_request&& request) {
+  auto& m = *t.s.master;
+  if (m.early.size() >= t.s.self.waiting_count_max)
+    return refuse(t, ticket_of(request), answer_status::busy);
+  m.deadline = std::min(m.deadline, deadline_of(request) - refusal_time);
+  m.early.push_back(std::move(request));
+}
+
 bool counts_as_long(replica_state& s, const client_request& request) {
   if (buggify<"storage: a command runs on a slow worker">())
     return suits_worker(request) && owns(s, slot_of(request));
@@ -342,6 +374,8 @@ void handle(turn& t, client_request&& request) {
     wait_for_lock(t, std::move(request));
   else if (must_hold(t, request))
     hold_lane(t, std::move(request));
+  else if (waits_for_store(t, request))
+    wait_for_store(t, std::move(request));
   else if (counts_as_long(t.s, request))
     lock_slot(t, std::move(request));
   else if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows))
@@ -394,9 +428,9 @@ void delete_in_slot(
     handle(t, std::move(write));
 }
 
-void expire(turn& t, std::deque<client_request>& waiting) {
+void expire(turn& t, std::deque<client_request>& waiting, duration sooner = {}) {
   std::erase_if(waiting, [&](const client_request& x) {
-    if (t.now < deadline_of(x))
+    if (t.now + sooner < deadline_of(x))
       return false;
     mark<"storage: a request expires in a queue">();
     refuse(t, ticket_of(x), answer_status::busy);
@@ -614,6 +648,11 @@ void expire_clients(turn& t) {
   expire_writes(t);
   expire_reads(t);
   m.deadline = earliest_deadline(m);
+  if (!is_store_behind(t.s))
+    return;
+  expire(t, m.early, refusal_time);
+  for (const auto& x : m.early)
+    m.deadline = std::min(m.deadline, deadline_of(x) - refusal_time);
 }
 
 void fail_waiting_clients(turn& t) {

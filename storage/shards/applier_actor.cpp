@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/marks.hpp"
 #include "storage/model/record_view.hpp"
+#include "storage/shards/apply_pace.hpp"
 #include "storage/shards/background_actor.hpp"
 
 #include <algorithm>
@@ -25,6 +26,9 @@ duration pause_before(std::uint64_t expiry_ms, std::uint64_t wall_ms, duration s
 }
 
 constexpr auto tight_flush_after = duration{std::chrono::seconds{1}};
+
+// The debt of a busy store ends with each merge, and soon begins again. The log shows one overload.
+constexpr auto overload_ends_after = duration{std::chrono::seconds{30}};
 
 bool deletes_rows(const apply_batch& batch) {
   return std::ranges::any_of(batch.records, [](const record_ptr& x) {
@@ -72,6 +76,9 @@ void applier_state::start(
   context_ = context;
   flusher_ = std::move(flusher);
   config_ = config;
+  pauses_ = &context->metrics->make_counter(
+    "troupe_storage_apply_pauses_total",
+    "Pauses of stores between two batches of writes, because their merges are behind.");
 }
 
 void applier_state::on(serve_store& x) {
@@ -105,14 +112,27 @@ void applier_state::on(apply_job& x) {
   const auto found = stores_.find(x.shard);
   if (found == stores_.end())
     return;
-  auto& to = found->second;
+  found->second.waiting.push_back(std::move(x));
+  apply_if_due(found->second);
+}
+
+void applier_state::apply_if_due(entry& x) {
+  for (; !x.waiting.empty() && x.paused_until <= now(); x.waiting.pop_front())
+    apply(x, std::move(x.waiting.front()));
+  if (!x.waiting.empty())
+    alarm_.plan(self_, *context_->clock, x.paused_until);
+}
+
+void applier_state::apply(entry& to, apply_job x) {
   if (auto why = to.what->apply(x.batch)) {
     context_->log.error("records cannot be applied", "shard", x.shard, "why", why);
     give_up(to, std::move(why));
     return;
   }
   self_->send(to.owner, batch_applied{x.batch.last().seq});
-  to.applied_bytes += bytes_of(x.batch);
+  const auto bytes = bytes_of(x.batch);
+  to.applied_bytes += bytes;
+  pace(x.shard, to, bytes);
   if ((!to.has_deleted || to.has_more_expired) && deletes_rows(x.batch)) {
     to.has_deleted = true;
     if (to.has_more_expired)
@@ -126,6 +146,30 @@ void applier_state::on(apply_job& x) {
   search_if_due(x.shard, to);
   if (to.feed)
     self_->send(to.feed, std::move(x));
+}
+
+void applier_state::pace(shard_id shard, entry& x, std::size_t bytes) {
+  const auto pause = pause_after_batch(bytes, x.what->merge_debt());
+  if (pause == duration::zero())
+    return;
+  x.paused_until = now() + pause;
+  pauses_->add();
+  if (!std::exchange(last_pause_, now()))
+    context_->log.warn(
+      "writes are slowed down, because merges of files are behind", "shard", shard,
+      "remedy", "write less, or give the node more processor time or a faster disk");
+  alarm_.plan(self_, *context_->clock, now() + overload_ends_after);
+}
+
+void applier_state::report_full_speed() {
+  if (!last_pause_)
+    return;
+  if (const auto due = *last_pause_ + overload_ends_after; now() < due) {
+    alarm_.plan(self_, *context_->clock, due);
+    return;
+  }
+  last_pause_.reset();
+  context_->log.info("writes are no longer slowed down");
 }
 
 void applier_state::count_dirty(entry& x) {
@@ -240,9 +284,11 @@ void applier_state::tick(std::uint64_t number) {
   if (!alarm_.rings(number))
     return;
   for (auto& [shard, x] : stores_) {
+    apply_if_due(x);
     flush_if_due(shard, x);
     search_if_due(shard, x);
   }
+  report_full_speed();
 }
 
 applier_actor::behavior_type make_applier(

@@ -4,8 +4,12 @@
 /// Both block on the disk, so each has its own thread in production. They are separate because
 /// records must be applied during a flush. A store's error ends the actor that meets it, and the
 /// node. Corruption of a store ends only its replica, with ec::corrupt.
+///
+/// A store whose merges are behind gets its batches at a lower rate (`apply_pace.hpp`). The other
+/// stores do not wait for it.
 #pragma once
 
+#include "actors/base/metrics.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "storage/model/disk_room.hpp"
@@ -13,8 +17,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -100,10 +106,16 @@ private:
     time_point search_at = time_point::max(); // When to search for expired rows.
     bool has_more_expired = false;            // The last search has hit its limit.
     std::size_t new_expiring_rows = 0;        // Applied since then.
+    std::deque<apply_job> waiting;            // A replica sends one at a time.
+    time_point paused_until = time_point::min();
   };
 
   /// Ends the replica if its store is damaged, or else this actor.
   void give_up(const entry& x, error why);
+  void apply_if_due(entry& x);
+  void apply(entry& to, apply_job x);
+  void pace(shard_id shard, entry& x, std::size_t bytes);
+  void report_full_speed();
   void count_dirty(entry& x);
   void flush_if_due(shard_id shard, entry& x);
   void flush_largest_if_due();
@@ -119,6 +131,8 @@ private:
   std::map<shard_id, entry> stores_;
   std::size_t dirty_bytes_ = 0; // Sum over all stores.
   actors::wake_timer alarm_;
+  counter* pauses_ = nullptr;
+  std::optional<time_point> last_pause_; // None once the log says that merges keep up.
 };
 
 /// Spawn function of the applier, which ends with the error of the first batch that cannot be

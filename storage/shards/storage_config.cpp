@@ -120,7 +120,7 @@ std::vector<config_key> log_and_shipping_keys() {
       key.bytes(
         "unapplied_bytes_max", &c::unapplied_bytes_max, {kib(4), gib(4)},
         "Largest amount of committed records of a shard that its store has not applied yet. "
-        "Beyond it, clients are asked to retry their writes, and a slave makes its master "
+        "Beyond it, new writes wait for their turn, and a slave makes its master "
         "wait. Larger tolerates longer pauses of the store; smaller bounds memory. At least "
         "storage.batch_bytes. auto follows limits.memory and the number of shards, from 2 to "
         "64 MiB."))};

@@ -28,17 +28,25 @@ rocksdb::Options options_of_file(const rocksdb::DB& of) {
   return result;
 }
 
-/// Whether RocksDB would slow down its own writes with one more file.
-bool is_behind_with_merges(rocksdb::DB& files) {
-  using names = rocksdb::DB::Properties;
-  const auto options = files.GetOptions();
+/// The debt begins where RocksDB would slow down its own writes with one more file. More files make
+/// a merge cheaper for each byte, and reads slower. A merge or a scan opens all of them at once.
+double debt_of_files(rocksdb::DB& files, const rocksdb::Options& options) {
+  constexpr auto unmerged_count_max = 80;
   auto count = std::string{};
+  files.GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &count);
+  const auto free_count = options.level0_slowdown_writes_trigger - 1;
+  const auto count_max
+    = std::max(free_count + 1, std::min(options.max_open_files / 2, unmerged_count_max));
+  return static_cast<double>(parse_number<int>(count).value_or(0) + 1 - free_count)
+         / (count_max - free_count);
+}
+
+/// The debt begins at half of the bytes at which RocksDB would slow down its own writes.
+double debt_of_bytes(rocksdb::DB& files, const rocksdb::Options& options) {
   auto bytes = std::uint64_t{0};
-  files.GetProperty(names::kNumFilesAtLevelPrefix + "0", &count);
-  files.GetIntProperty(names::kEstimatePendingCompactionBytes, &bytes);
-  return parse_number<int>(count).value_or(0) + 1
-           >= options.level0_slowdown_writes_trigger
-         || bytes >= options.soft_pending_compaction_bytes_limit;
+  files.GetIntProperty(rocksdb::DB::Properties::kEstimatePendingCompactionBytes, &bytes);
+  const auto limit = static_cast<double>(options.soft_pending_compaction_bytes_limit);
+  return 2 * static_cast<double>(bytes) / limit - 1;
 }
 
 /// Whether the disk is below its reserve, up to 1 GiB. The first level has a quarter of that size.
@@ -236,12 +244,12 @@ private:
   /// Opens the files that may have `key`, and leaves its blocks in the page cache.
   void touch(const std::string& key) const { seek(key, 1); }
 
-  /// RocksDB would take any number of files, so this waits while it is behind with merging them.
+  /// RocksDB would take any number of files, so this waits if slower writes have not been enough.
   /// Its own wait, in `Flush`, would never end on a full disk: the merge needs the room of the log,
   /// which keeps its records until this flush is done.
   void wait_for_merges() const {
     auto& files = *to_->files;
-    while (is_behind_with_merges(files) && !is_short_of_room(files)) {
+    while (merge_debt_of(files) >= 1) {
       if (auto failure = to_->failure->first()) // RocksDB merges no more.
         to_->give_up(std::move(failure));
       files.GetEnv()->SleepForMicroseconds(merge_poll_us);
@@ -304,6 +312,13 @@ flush_buffer(const change_buffer& changes, const rocksdb_rows& to, space_set& ex
   return unless_unreadable([&]() -> expected<flushed_buffer> {
     return table_writer{changes, to, expiring}.write();
   });
+}
+
+double merge_debt_of(rocksdb::DB& files) {
+  const auto options = files.GetOptions();
+  const auto debt
+    = std::max(debt_of_files(files, options), debt_of_bytes(files, options));
+  return debt <= 0 || is_short_of_room(files) ? 0 : std::min(debt, 1.0);
 }
 
 std::shared_ptr<rocksdb::Env> make_ingestion_env(rocksdb::Env& base) {

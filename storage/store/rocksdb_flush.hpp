@@ -24,12 +24,16 @@ struct flushed_buffer {
   std::uint64_t deleted_bytes = 0; ///< Estimated uncompressed size of the deleted rows.
 };
 
-/// Writes `changes` to the database of `to`. Blocks, also while RocksDB has too many files to
-/// compact. `expiring` has the key spaces with entries in the expiry index; new ones are added.
+/// Writes `changes` to the database of `to`. Blocks, also while its `merge_debt_of`
+/// is 1. `expiring` has the key spaces with entries in the expiry index; new ones are added.
 /// @pre `to` has no buffers, `changes` has at least one change and no writer, and nobody else
 /// changes the database.
 [[nodiscard]] expected<flushed_buffer>
 flush_buffer(const change_buffer& changes, const rocksdb_rows& to, space_set& expiring);
+
+/// Measures `store::merge_debt`. It is 0 on a disk below its reserve, where merges may need the
+/// room that only further deletes and flushes can free.
+[[nodiscard]] double merge_debt_of(rocksdb::DB& files);
 
 // -- ingestion that leaves a database which can be opened, whichever step fails
 

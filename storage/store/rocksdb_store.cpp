@@ -313,6 +313,7 @@ expected<position> rocksdb_store::flush_alone() {
   if (!written)
     return written.error();
   deleted_bytes_ += written->deleted_bytes;
+  may_have_debt_ = true;
   delete_replaced_files();
   open_all_files();
 
@@ -323,6 +324,15 @@ expected<position> rocksdb_store::flush_alone() {
   memory_.set(open_bytes_);
   const auto replacing = std::scoped_lock{buffers_mutex_};
   flushing_.reset();
+  return result;
+}
+
+double rocksdb_store::merge_debt() const {
+  if (!may_have_debt_.exchange(false))
+    return 0;
+  const auto result = merge_debt_of(*rows_);
+  if (result > 0)
+    may_have_debt_ = true;
   return result;
 }
 

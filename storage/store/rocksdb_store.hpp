@@ -138,6 +138,7 @@ public:
   [[nodiscard]] std::function<std::uint64_t()> digest_of_now() const override;
   [[nodiscard]] std::vector<store_file> files() const override;
   [[nodiscard]] error check_file(const store_file& x) const override;
+  [[nodiscard]] double merge_debt() const override;
 
 private:
   /// Changes whose rows are prefetched together.
@@ -214,6 +215,7 @@ private:
   std::atomic<std::size_t> open_bytes_ = 0;
   std::atomic<std::uint64_t> deleted_bytes_ = 0; // Since the last compaction began.
   mutable std::atomic<bool> has_looked_for_garbage_ = false;
+  mutable std::atomic<bool> may_have_debt_ = true; // Only flushes add files.
 };
 
 } // namespace troupe::storage

@@ -75,7 +75,8 @@ TEST_CASE_FIXTURE(fixture, "replica: a write whose deadline passes has an unknow
   CHECK(out.answers.at(0).at == position{epoch{2}, lsn{4}});
 }
 
-TEST_CASE("replica: a master whose store is slow refuses writes until it has caught up") {
+TEST_CASE(
+  "replica: a master whose store is slow lets writes wait until it has caught up") {
   auto self = replica_fixture::self();
   self.unapplied_bytes_max = 1;
   auto f = fixture{0, self};
@@ -86,8 +87,17 @@ TEST_CASE("replica: a master whose store is slow refuses writes until it has cau
   REQUIRE(f.out.apply); // Committed, but not applied yet.
   auto batch = *f.out.apply;
   CHECK(f.out.answers.at(0).status == answer_status::ok);
-  f.out = f.core.write(f.some_write(2), f.now);
-  CHECK(f.out.append.empty());
+  for (const auto& [number, time] :
+       {std::pair{2U, 5'000ms}, {3U, 300ms}, {4U, 5'000ms}}) {
+    auto request = f.some_write(number);
+    request.deadline = f.now + time;
+    f.out = f.core.write(request, f.now);
+    CHECK(f.out.append.empty());
+    CHECK(f.out.answers.empty());
+  }
+  auto hasty = f.some_write(5);
+  hasty.deadline = f.now + 100ms;
+  f.out = f.core.write(hasty, f.now);
   CHECK(f.out.answers.at(0).status == answer_status::busy);
   f.out = f.core.sessions_closed({node_id{uuid{0, 8}}, incarnation{1}, 9, {}}, f.now);
   CHECK(f.out.append.empty());
@@ -95,10 +105,14 @@ TEST_CASE("replica: a master whose store is slow refuses writes until it has cau
   f.now += 100ms;
   f.tick();
   CHECK(f.sent<beat>().size() == 2);
+  REQUIRE(f.out.answers.size() == 1); // In time for its client to learn of the refusal.
+  CHECK(f.out.answers[0].to == ticket{3});
+  CHECK(f.out.answers[0].status == answer_status::busy);
   REQUIRE(!f.store.apply(batch));
   f.out = f.core.applied_to(lsn{4}, f.now);
-  f.out = f.core.write(f.some_write(2), f.now);
-  CHECK(f.out.append.size() == 1);
+  REQUIRE(f.out.append.size() == 2);
+  CHECK(write_in(*f.out.append[0])->request.number == 2);
+  CHECK(write_in(*f.out.append[1])->request.number == 4);
 }
 
 TEST_CASE("replica: a retry whose reply was dropped is told so, and not executed again") {

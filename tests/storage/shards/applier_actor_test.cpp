@@ -1,5 +1,6 @@
 /// The applier and the flusher.
 #include "storage/shards/applier_actor.hpp"
+#include "storage/shards/apply_pace.hpp"
 #include "tests/storage/model/records.hpp"
 #include "tests/storage/replica/data_samples.hpp"
 #include "tests/storage/shards/actor_doubles.hpp"
@@ -37,7 +38,9 @@ public:
   [[nodiscard]] std::size_t buffered_bytes() const override {
     return flush_count == 0 ? first_buffer_bytes : 0;
   }
+  [[nodiscard]] double merge_debt() const override { return debt; }
 
+  double debt = 0;
   std::size_t first_buffer_bytes = 0;
   std::optional<ec> failure;
   int flush_count = 0;
@@ -108,6 +111,40 @@ TEST_CASE_FIXTURE(applier_fixture, "applier: a batch is seen, told and fed") {
   CHECK(applied[1].seq == lsn{2});
   CHECK(fed == std::vector{lsn{0}, lsn{1}, lsn{2}});
   CHECK(rows->flush_count == 0);
+}
+
+TEST_CASE("apply_pace: the pause grows smoothly with the debt, up to a limit") {
+  constexpr auto bytes = std::size_t{1} << 20;
+  CHECK(pause_after_batch(bytes, 0) == 0s);
+  auto last = pause_after_batch(bytes, 0.01);
+  CHECK(last < 20ms);
+  for (auto percent = 2; percent <= 50; ++percent) {
+    const auto next = pause_after_batch(bytes, percent / 100.0);
+    CHECK(next > last);
+    CHECK(next < last + last / 5);
+    last = next;
+  }
+  CHECK(pause_after_batch(100 * bytes, 1) == apply_pause_max);
+}
+
+TEST_CASE_FIXTURE(
+  applier_fixture, "applier: a store pauses while its merges are behind") {
+  apply(256 << 10);
+  CHECK(!context.logged("slowed down"));
+  rows->debt = 1;
+  apply(256 << 10);
+  apply(10);
+  CHECK(context.logged("writes are slowed down"));
+  system.advance(400ms);
+  CHECK(all_of<batch_applied>(told).size() == 2);
+  rows->debt = 0;
+  system.advance(200ms);
+  apply(10);
+  CHECK(fed == std::vector{lsn{0}, lsn{1}, lsn{2}, lsn{3}, lsn{4}});
+  CHECK(context.metrics->counted("troupe_storage_apply_pauses_total") == 1);
+  CHECK(!context.logged("no longer slowed down"));
+  system.advance(30s);
+  CHECK(context.logged("no longer slowed down"));
 }
 
 TEST_CASE_FIXTURE(applier_fixture, "applier: so many bytes are flushed at once") {

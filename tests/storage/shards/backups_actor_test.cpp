@@ -121,10 +121,12 @@ TEST_CASE_FIXTURE(
   auto asked = system.self()->request(
     nodes.at(master).replica, caf::infinite, cut_request{7, cut_step::copy, 50ms});
   pass(3s);
-  const auto large = write_of(++request_count, "put k " + std::string(1'000, 'v'));
+  const auto large = write_of(++request_count, "put k " + std::string(2'000, 'v'));
   REQUIRE(answer_to(master, large).status == answer_status::ok);
   pass(450ms);
-  CHECK(client_write() == answer_status::busy);
+  auto hasty = write_of(++request_count, "put k v");
+  hasty.time_left = 100ms; // Too short to wait for the store.
+  CHECK(answer_to(master, hasty).status == answer_status::busy);
   pass(150ms);
   --request_count;
   REQUIRE(client_write() == answer_status::ok);

@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <doctest/doctest.h>
 #include <rocksdb/file_system.h>
@@ -175,8 +176,28 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  tight_store,
+  "rocksdb_merges: the debt grows with each file long before a flush waits") {
+  disk->room = 0;
+  disk->roomy_answer_count = 1'000'000;
+  auto debts = std::vector<double>{};
+  for (auto i = 0; i < 40; ++i) {
+    change(i, false);
+    flush();
+    debts.push_back(rows->merge_debt());
+  }
+  CHECK(debts[10] == 0);
+  CHECK(debts[25] > 0);
+  CHECK(debts[39] > debts[38]);
+  CHECK(debts[39] < 0.5);
+  disk->room = UINT64_MAX;
+  REQUIRE(rows->compact({}));
+  CHECK(rows->merge_debt() == 0);
+}
+
+TEST_CASE_FIXTURE(
   tight_store, "rocksdb_merges: flushes wait for merges only until the disk is full") {
-  constexpr auto flush_count = 30; // RocksDB is behind with 20 files.
+  constexpr auto flush_count = 85; // A flush waits with 80 files.
   disk->room = 0;
   disk->roomy_answer_count = 2 * flush_count;
   auto flushes = std::async(std::launch::async, [this] {
