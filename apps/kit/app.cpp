@@ -167,10 +167,11 @@ router::service_definition define_served(
     make = knowing({methods.service, name}, std::move(make));
     place.served_as = std::move(name);
   }
-  auto result
-    = methods.entity_key.empty()
-        ? define_service(methods, make, place)
-        : define_entities(methods, make, place, node.config->of<router::entity_config>());
+  auto result = methods.entity_key.empty()
+                  ? define_service(methods, make, place)
+                  : define_entities(
+                    methods, make, place, node.config->of<router::entity_config>(),
+                    node.part->get<std::shared_ptr<router::entity_memory>>());
   result.name = {x.as.group, methods.service, x.as.version};
   result.instances = x.options.instances;
   result.own_thread = x.options.own_thread;

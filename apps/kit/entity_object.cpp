@@ -123,6 +123,15 @@ entity_object::entity_object(
       "the stored state has another type; a newer version of the app may have written it"};
 }
 
+// The app's class is unknown here, and measuring a message would cost a walk through all of it.
+std::size_t entity_object::bytes(std::size_t state_bytes) const {
+  constexpr auto usual_object_bytes = std::size_t{384};
+  constexpr auto parsed_growth = std::size_t{3};
+  return sizeof(*this) + sizeof(entity_calls) + with_.service.size()
+         + 2 * with_.key.size() + 2 * with_.mark.size() + usual_object_bytes
+         + parsed_growth * state_bytes;
+}
+
 expected<router::entity_changes> entity_object::take_changes(const router::call_id& by) {
   if (const auto why = calls_->forgotten())
     return troupe::fail(ec::invalid_argument, *why);

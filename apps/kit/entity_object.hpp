@@ -127,6 +127,8 @@ public:
 
   [[nodiscard]] service& object() { return *object_; }
 
+  [[nodiscard]] std::size_t bytes(std::size_t state_bytes) const override;
+
   /// Sends the buffered calls. Call it whenever the app's code has returned.
   void returned() { calls_->send(); }
 

@@ -284,14 +284,15 @@ entity_methods_of(const detail::method_table& methods) {
 
 router::service_definition define_entities(
   const detail::method_table& methods, std::function<std::unique_ptr<service>()> make,
-  service_place place, const router::entity_config& config) {
+  service_place place, const router::entity_config& config,
+  const std::shared_ptr<router::entity_memory>& memory) {
   const auto outer = with_timer_method(methods);
   auto result = router::service_definition{{"", methods.service, ""}, {}};
   const auto* type = methods.methods.at(0).request->GetDescriptor();
   result.entity_field
     = static_cast<std::uint32_t>(type->FindFieldByName(methods.entity_key)->number());
   result.make_methods =
-    [&methods, outer, make = std::move(make), place = std::move(place), config,
+    [&methods, outer, make = std::move(make), place = std::move(place), config, memory,
      key_field = result.entity_field](router::service_runtime& runtime) {
       const auto& served_as = place.served_as.empty() ? methods.service : place.served_as;
       entity_service* made = nullptr;
@@ -305,7 +306,8 @@ router::service_definition define_entities(
             .config = config,
             .secret = {place.random->draw(), place.random->draw()},
             .runtime = runtime,
-            .context = *place.context});
+            .context = *place.context,
+            .memory = memory});
         made = object.get();
         return object;
       };

@@ -3,6 +3,7 @@
 #include "actors/engine/asio_loop.hpp"
 #include "actors/engine/posix_cores.hpp"
 #include "actors/limits/posix_resources.hpp"
+#include "router/actors/entities/config.hpp"
 #include "storage/shards/storage_config.hpp"
 
 #include <cstdint>
@@ -44,13 +45,17 @@ std::optional<std::string> doubt_about_memory(const config_set& config) {
   // Records and their rows.
   const auto backlog
     = 2 * shards.unapplied_share(shards.shard_count) * shards.shard_count;
-  if (caches + backlog + limits.client_memory.bytes + storage::program_bytes <= budget)
+  const auto entities = config.of<router::entity_config>().bytes_in(plan);
+  if (
+    caches + entities + backlog + limits.client_memory.bytes + storage::program_bytes
+    <= budget)
     return std::nullopt;
   return fmt::format(
-    "limits.memory is {} MiB, but the caches may take {} MiB, waiting writes {} MiB "
-    "(storage.unapplied_bytes_max), limits.client_memory {} MiB, and the program {} MiB",
-    in_mib(budget), in_mib(caches), in_mib(backlog), in_mib(limits.client_memory.bytes),
-    in_mib(storage::program_bytes));
+    "limits.memory is {} MiB, but the caches may take {} MiB, entities {} MiB "
+    "(entity.bytes_max), waiting writes {} MiB (storage.unapplied_bytes_max), "
+    "limits.client_memory {} MiB, and the program {} MiB",
+    in_mib(budget), in_mib(caches), in_mib(entities), in_mib(backlog),
+    in_mib(limits.client_memory.bytes), in_mib(storage::program_bytes));
 }
 
 void show_effective_sizes(
@@ -62,11 +67,12 @@ void show_effective_sizes(
   const auto rows
     = in.config_of<storage::storage_config>().following(plan).row_table_bytes;
   const auto stores = in.config_of<storage::store_config>().following(plan);
+  const auto entities = in.config_of<router::entity_config>().bytes_in(plan);
   in.context.log.info(
     "loops and caches", "loops", loop_count, "data_loops", data_count, "memory_mib",
     in_mib(memory), "row_table_mib", in_mib(rows), "block_cache_mib",
     in_mib(stores.block_cache_bytes), "write_buffer_mib",
-    in_mib(stores.write_buffer_bytes));
+    in_mib(stores.write_buffer_bytes), "entities_mib", in_mib(entities));
   // No error, because earlier versions accept it, and one file may serve machines of all sizes.
   if (const auto wanted = in.config_of<actors::engine_config>().data_loop_count;
       wanted > data_count)
@@ -88,7 +94,8 @@ void show_effective_sizes(
   show("troupe_limits_memory_max_bytes", "Memory from which the caches follow.", memory);
   for (const auto& [cache, bytes] :
        {std::pair{"row_table", rows}, std::pair{"block_cache", stores.block_cache_bytes},
-        std::pair{"write_buffer", stores.write_buffer_bytes}})
+        std::pair{"write_buffer", stores.write_buffer_bytes},
+        std::pair{"entities", entities}})
     show(
       "troupe_limits_cache_max_bytes", "Memory that a cache may take.", bytes,
       {{"cache", cache}});

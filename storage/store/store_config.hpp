@@ -22,10 +22,11 @@ struct memory_plan {
   std::size_t write_buffer_bytes = std::size_t{32} << 20;
   /// Committed records of all shards that their stores have not applied yet.
   std::size_t backlog_bytes = std::numeric_limits<std::size_t>::max();
+  std::size_t entity_bytes = std::size_t{256} << 20; ///< The entities of all services.
 };
 
-/// The memory that a node needs besides its clients, caches and log records.
-inline constexpr auto program_bytes = std::uint64_t{128} << 20;
+/// The memory that a node needs besides its clients, caches, entities and log records.
+inline constexpr auto program_bytes = std::uint64_t{96} << 20;
 
 /// Divides a node's memory budget, of which clients may take `client_bytes`. Each size has a
 /// minimum, so the plan may exceed a small budget.

@@ -184,10 +184,15 @@ public:
   /// The text of the last exception that a method has thrown, or empty.
   [[nodiscard]] const std::string& last_exception() const { return last_exception_; }
 
+  /// The size of the serialized state; 0 if none is in memory.
+  [[nodiscard]] std::size_t state_bytes() const {
+    return copy_ ? copy_->bytes.size() : 0;
+  }
+
   [[nodiscard]] std::size_t bytes() const { ///< Estimates the memory use.
-    return sizeof(*this) + name_.key.size()
+    return sizeof(*this) + name_.service.size() + name_.key.size() + last_exception_.size()
            + (stored_messages_.capacity() + thrown_.capacity()) * sizeof(call_id)
-           + (copy_ ? copy_->bytes.size() + copy_->timers.size() * timer_bytes + 2 * copy_->replies.bytes() : 0);
+           + (copy_ ? copy_->bytes.capacity() + copy_->timers.size() * timer_bytes + 2 * copy_->replies.bytes() : 0);
   }
 
 private:

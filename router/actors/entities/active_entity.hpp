@@ -24,6 +24,9 @@ namespace troupe::router {
 class entity_cache {
 public:
   virtual ~entity_cache() = default;
+
+  /// Estimates its memory, if the entity's serialized state has `state_bytes`.
+  [[nodiscard]] virtual std::size_t bytes(std::size_t state_bytes) const = 0;
 };
 
 struct entity_request {
@@ -52,6 +55,12 @@ struct active_entity : activation {
 
   active_entity(entity_name which, const entity_surroundings& around)
       : activation{std::move(which), around}, in{storage::key_slot(name().key)} {}
+
+  /// Estimates the memory use, including that of `object`.
+  [[nodiscard]] std::size_t bytes() const {
+    return activation::bytes() + sizeof(*this) - sizeof(activation)
+           + (object ? object->bytes(state_bytes()) : 0);
+  }
 
   slot in;                              ///< The hash slot of the entity's key.
   std::map<call_id, asked_call> asked;  ///< The calls that are not answered yet.

@@ -22,10 +22,13 @@ const std::vector<config_key>& entity_config::keys() {
       "idle_after", &c::idle_after, {10ms, 24h},
       "An entity without calls leaves the memory after this time. Longer saves reading its "
       "state again, shorter saves memory."),
-    key(
-      "bytes_max", &c::bytes_max, {mib(1), gib(64)},
-      "Memory for the states of a service's entities on a node. Beyond it, those that were "
-      "not called for the longest time leave the memory."),
+    storage::or_automatic(
+      &c::bytes_max,
+      key.bytes(
+        "bytes_max", &c::bytes_max, {mib(1), gib(64)},
+        "Memory for the entities of all services on a node, about 3 KiB for each and four "
+        "times its state. Beyond it, those that were not called for the longest time leave "
+        "the memory. auto follows limits.memory.")),
     key(
       "waiting_max", &c::waiting_max, {1, 1'000'000},
       "Calls that may wait for one entity; further ones fail as busy. Larger survives longer "

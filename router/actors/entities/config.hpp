@@ -4,8 +4,10 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/time.hpp"
+#include "storage/store/store_config.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -16,7 +18,8 @@ struct entity_config {
   std::chrono::milliseconds retention = std::chrono::minutes{10};
   /// An entity without calls is evicted from memory after this time.
   std::chrono::milliseconds idle_after = std::chrono::minutes{2};
-  byte_size bytes_max = mib(256);    ///< Memory for one service's entities on a node.
+  /// Memory for the entities of all services on a node.
+  std::size_t bytes_max = storage::automatic_bytes;
   std::uint32_t waiting_max = 1'000; ///< Calls that may queue for one entity.
   std::uint32_t timers_max = 10'000; ///< Per entity.
   std::uint32_t exceptions_max = 5;  ///< So many in a row make an entity refuse calls.
@@ -24,6 +27,11 @@ struct entity_config {
   byte_size replies_bytes_max = kib(16); ///< Size of an entity's row of recent replies.
   /// Only for simulations: receipts are swept as soon as their senders have finished.
   bool sweeps_eagerly = false;
+
+  /// Returns `bytes_max`, or the share of `plan` if it is automatic.
+  [[nodiscard]] std::size_t bytes_in(const storage::memory_plan& plan) const {
+    return storage::size_or(bytes_max, plan.entity_bytes);
+  }
 
   [[nodiscard]] static const std::vector<config_key>& keys();
 };

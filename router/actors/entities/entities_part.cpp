@@ -16,8 +16,10 @@
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/snapshot_cell.hpp"
+#include "storage/shards/parts.hpp"
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -137,6 +139,12 @@ struct dispatcher_tools {
 
   dispatcher_environment environment;
 };
+
+void share_entity_memory(parts::environment& in) {
+  const auto plan = in.get<storage::shards_tools>().memory;
+  in.locator->put(
+    std::make_shared<entity_memory>(in.config_of<entity_config>().bytes_in(plan)));
+}
 
 std::vector<actors::child_spec> children(parts::environment& in) {
   const auto dispatcher = [&in] {
@@ -327,6 +335,7 @@ parts::part entities_part() {
     .stage = parts::part_stage::member,
     .needs = {"router"},
     .config = {schema_of<outbox_config>()},
+    .prepare = share_entity_memory,
     .children = children,
     .rpcs
     = {parts::read_only(entities), parts::read_only(own_entities),

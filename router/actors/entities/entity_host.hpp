@@ -80,6 +80,7 @@ public:
     sip_key secret; ///< A random hash key, against hash flooding.
     service_runtime& runtime;
     const actors::actor_context& context;
+    std::shared_ptr<entity_memory> memory{}; ///< The node's. Null: the host has its own.
   };
 
   entity_host(tools with, entity_code& code);
@@ -122,16 +123,19 @@ private:
   [[nodiscard]] error check_nodes(const entity_changes& x) const;
   void end_call(active_entity& in, entity_result&& result);
   void clean_up();
+  void make_room_soon();
 
   tools with_;
   entity_code& code_;
   entity_surroundings surroundings_;
   bool cleaning_ = false;
+  bool making_room_ = false;
   entity_events events_{with_.runtime, std::bind_front(&entity_host::perform, this)};
   std::shared_ptr<entity_watches> watches_
     = std::make_shared<entity_watches>(with_.runtime);
   std::shared_ptr<result_waits> results_ = std::make_shared<result_waits>(with_.runtime);
-  entity_set<active_entity> entities_{with_.terms.service, surroundings_, with_.secret};
+  entity_set<active_entity> entities_{
+    with_.terms.service, surroundings_, with_.secret, with_.memory};
   entity_store store_{
     {with_.runtime, with_.context, events_, *watches_, *results_, with_.terms}};
 };

@@ -30,6 +30,9 @@ namespace {
 
 constexpr auto clean_period = std::chrono::seconds{1};
 
+// One timer serves the evictions of many calls.
+constexpr auto eviction_delay = std::chrono::milliseconds{2};
+
 bool is_version_of(const std::string& service, const std::string& caller) {
   const auto name = registry::parse_service_name(caller);
   return name && name->interface_name == service;
@@ -165,6 +168,8 @@ void entity_host::perform(active_entity& of, activation::output& out, time_point
   if (!out.answers.empty() && of.calls_count() == 0)
     code_.rest(of);
   entities_.changed(of);
+  if (!making_room_ && entities_.lacks_memory())
+    make_room_soon();
   if (out.run)
     run(of, *out.run);
   if (out.run && out.run->holds_write)
@@ -198,6 +203,15 @@ void entity_host::clean_up() {
   cleaning_ = entities_.size() > 0;
   if (cleaning_)
     with_.runtime.after(clean_period, [this] { clean_up(); });
+}
+
+// Not at once, because callers on the stack may refer to entities that have just become idle.
+void entity_host::make_room_soon() {
+  making_room_ = true;
+  with_.runtime.after(eviction_delay, [this] {
+    making_room_ = false;
+    entities_.passivate(with_.runtime.now());
+  });
 }
 
 // -- beginning and ending turns

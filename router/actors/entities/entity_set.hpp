@@ -7,11 +7,13 @@
 #include "actors/base/sip_hash.hpp"
 #include "actors/base/time.hpp"
 #include "router/actors/entities/activation.hpp"
+#include "router/actors/entities/entity_memory.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <list>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,12 +28,16 @@ template <class Entity>
 class entity_set : public noncopyable {
 public:
   /// @param secret Keeps clients from choosing keys with equal hashes.
+  /// @param memory Shared with the node's other sets. Null: the set has its own.
   /// @pre `surroundings` outlives the set.
   entity_set(
-    std::string service, const entity_surroundings& surroundings, const sip_key& secret)
-      : service_{std::move(service)}, surroundings_{surroundings}, by_key_{
-                                                                     0,
-                                                                     key_hash{secret}} {}
+    std::string service, const entity_surroundings& surroundings, const sip_key& secret,
+    const std::shared_ptr<entity_memory>& memory = nullptr)
+      : service_{std::move(service)}, surroundings_{surroundings},
+        by_key_{0, key_hash{secret}}, memory_{
+                                        memory ? memory
+                                               : std::make_shared<entity_memory>(
+                                                 surroundings.config.bytes_in({}))} {}
 
   /// Returns the entity, adding it if missing. It stays at its address until it is dropped.
   [[nodiscard]] Entity& at(std::string_view key, time_point now) {
@@ -48,25 +54,33 @@ public:
   /// Recounts the memory that an entity of this set uses. Call it after each event of the entity.
   void changed(Entity& which) {
     auto& x = static_cast<entry&>(which);
-    bytes_ -= x.counted_bytes;
-    x.counted_bytes = x.bytes();
-    bytes_ += x.counted_bytes;
+    const auto asked = x.bytes() + entry_bytes;
+    const auto taken = asked + asked / 8; // The allocator rounds sizes up.
+    memory_.replace(std::exchange(x.counted_bytes, taken), taken);
   }
+
+  /// Whether `passivate` should be called soon.
+  [[nodiscard]] bool lacks_memory() const { return memory_.is_exceeded(); }
 
   /// Evicts idle entities that are too old or exceed the memory limit. Call it now and then.
   void passivate(time_point now) {
     const auto& config = surroundings_.config;
     for (auto x = by_age_.begin(); x != by_age_.end();) {
-      const auto is_full
-        = bytes_ > config.bytes_max.bytes || buggify<"entities: memory is short">();
-      if (now - x->moved < config.idle_after && !is_full)
+      const auto is_full = lacks_memory();
+      const auto is_short = is_full || buggify<"entities: memory is short">();
+      const auto must_go = [&](time_point used) {
+        return is_short || now - used >= config.idle_after || memory_.is_displaced(used);
+      };
+      if (!must_go(x->moved))
         break;
-      if (!x->idle(now) || (now - x->used < config.idle_after && !is_full)) {
+      if (!x->idle(now) || !must_go(x->used)) {
         ++x;
         continue;
       }
       mark<"entities: an entity leaves the memory">();
-      bytes_ -= x->counted_bytes;
+      if (is_full)
+        memory_.evicted(x->moved);
+      memory_.replace(x->counted_bytes, 0);
       by_key_.erase(x->name().key);
       x = by_age_.erase(x);
     }
@@ -93,7 +107,7 @@ public:
   }
 
   [[nodiscard]] std::size_t size() const { return by_age_.size(); }
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t bytes() const { return memory_.bytes(); }
 
 private:
   /// To move an entity in `by_age_` costs three cache misses, so not every call does it.
@@ -107,6 +121,10 @@ private:
     std::size_t counted_bytes = 0;
   };
   using place = typename std::list<entry>::iterator;
+
+  /// What an entity takes here besides its own `bytes`: the links of `by_age_`, and about three
+  /// buckets of `by_key_`.
+  static constexpr auto entry_bytes = sizeof(entry) - sizeof(Entity) + 16 + 3 * 32;
 
   struct key_hash {
     sip_key secret;
@@ -130,7 +148,7 @@ private:
     std::string_view, place, key_hash, std::equal_to<>,
     std::allocator<std::pair<std::string_view, place>>, /*StoreHash=*/true>
     by_key_;
-  std::size_t bytes_ = 0;
+  entity_memory::share memory_;
 };
 
 } // namespace troupe::router

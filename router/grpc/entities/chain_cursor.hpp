@@ -65,6 +65,9 @@ public:
 
   [[nodiscard]] bool has_kept_state() const { return kept_.id != 0; }
 
+  /// The copy of the state is in the worker's process.
+  [[nodiscard]] std::size_t bytes(std::size_t) const override { return sizeof(*this); }
+
 private:
   void end_chain() {
     const auto chain = std::exchange(chain_, nullptr);

@@ -5,6 +5,7 @@
 
 #include "actors/parts/part.hpp"
 #include "router/actors/entities/config.hpp"
+#include "router/actors/entities/entity_memory.hpp"
 #include "router/calls/call.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/grpc/entities/lost_turns.hpp"
@@ -36,7 +37,8 @@ struct entity_node {
   const actors::actor_context* context = nullptr; ///< Outlives the services.
   entity_config config{};
   random_source random{0};
-  std::shared_ptr<type_checks> types{}; ///< Null: stored types are not checked.
+  std::shared_ptr<type_checks> types{};    ///< Null: stored types are not checked.
+  std::shared_ptr<entity_memory> memory{}; ///< Null: each service has its own.
   std::shared_ptr<lost_turns> lost = std::make_shared<lost_turns>();
 };
 

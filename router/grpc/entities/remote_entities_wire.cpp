@@ -42,7 +42,8 @@ public:
            .config = node.config,
            .secret = {node.random(), node.random()},
            .runtime = runtime,
-           .context = *node.context},
+           .context = *node.context,
+           .memory = node.memory},
           *this},
         runtime_{runtime}, address_{server.worker->address()},
         turns_{std::make_shared<remote_turns>(remote_turns::tools{*schema_, host_, runtime, *node.context, server.worker, {node.random(), node.random()}})},
@@ -154,7 +155,7 @@ private:
 entity_node entity_node_of(parts::environment& in) {
   return {
     &in.context, in.config_of<entity_config>(), in.random.fork(),
-    in.get<std::shared_ptr<type_checks>>()};
+    in.get<std::shared_ptr<type_checks>>(), in.get<std::shared_ptr<entity_memory>>()};
 }
 
 expected<service_definition>

@@ -2,47 +2,16 @@
 
 LONG=1 uses 100,000 entities."""
 
-import http.client
-import json
 import os
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.backups.backed_up import BackedUpTest
-from integration.lib import LONG, PROGRAMS, TIMEOUT, environment, main, wait_until
+from integration.entities.till_client import TILL, Client
+from integration.lib import LONG, environment, main, wait_until
 
-TILL = PROGRAMS / "till_app"
 COUNT = 100_000 if LONG else 100
 CLIENTS = 16
 os.environ["TILL_TIMERS"] = "1"
-
-
-class Client:
-    """Repeats a request until a node has answered it."""
-
-    def __init__(self, nodes):
-        self.addresses = [x["http"] for x in nodes]
-        self.connection = http.client.HTTPConnection(self.addresses[0], timeout=TIMEOUT)
-
-    def post(self, method, request, key=None):
-        deadline = time.monotonic() + TIMEOUT
-        while time.monotonic() < deadline:
-            try:
-                self.connection.request("POST", f"/svc/till.{method}", json.dumps(request),
-                                        {"Idempotency-Key": key} if key else {})
-                response = self.connection.getresponse()
-                body = json.loads(response.read())
-                if response.status not in (502, 503, 504):
-                    return response.status, body
-            except (OSError, http.client.HTTPException):
-                self.close()
-                self.addresses.append(self.addresses.pop(0))
-                self.connection = http.client.HTTPConnection(self.addresses[0], timeout=TIMEOUT)
-            time.sleep(0.05)
-        raise AssertionError(f"no node has answered {method} {request}")
-
-    def close(self):
-        self.connection.close()
 
 
 class TimersTest(BackedUpTest):

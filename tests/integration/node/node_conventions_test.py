@@ -134,6 +134,7 @@ class Conventions(LocalClusterTest):
                 (["--limits.memory=256MiB"], "limits.client_memory 256 MiB"),
                 (["--limits.memory=512MiB", "--storage.row_table_bytes=2GiB"], "take 2080 MiB"),
                 (["--limits.memory=1GiB", "--storage.unapplied_bytes_max=1GiB"], "writes 2048 MiB"),
+                (["--limits.memory=512MiB", "--entity.bytes_max=256MiB"], "entities 256 MiB"),
                 (["--loops=3", "--engine.data_loops=9"], "is 9, but the node will have 2")):
             self.assertRegex(self.succeeds(self.run_node("--check", *flags)).stderr,
                              f"warning: .*{named}")

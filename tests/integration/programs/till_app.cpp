@@ -155,7 +155,8 @@ int main(int argc, char** argv) {
   if (std::getenv("TILL_SENDERS") != nullptr)
     return troupe::app{"till"}.serve<till_sender>().run(argc, argv);
   if (std::getenv("TILL_TIMERS") != nullptr)
-    return troupe::app{"till"}.serve<basket>().serve<till_counter>().run(argc, argv);
+    return troupe::app{"till"}.serve<basket>().serve<account>().serve<till_counter>().run(
+      argc, argv);
   if (std::getenv("TILL_RETYPED") != nullptr)
     return troupe::app{"till"}.serve<item>().serve<retyped_account>().run(argc, argv);
   return troupe::app{"till"}.serve<item>().serve<account>().run(argc, argv);

@@ -102,6 +102,7 @@ class DataLoopsTest(LocalClusterTest):
         shown = dict(line.rsplit(" ", 1) for line in page.splitlines())
         for name, value in (("loops", 2), ("data_loops", 1), ("memory_max_bytes", 4 << 30),
                             ('cache_max_bytes{cache="row_table"}', 928 << 20),
+                            ('cache_max_bytes{cache="entities"}', 464 << 20),
                             ('cache_max_bytes{cache="block_cache"}', 20 << 20),
                             ('cache_max_bytes{cache="write_buffer"}', 128 << 20)):
             self.assertEqual(float(shown[f"troupe_limits_{name}"]), value, name)

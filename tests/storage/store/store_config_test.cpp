@@ -38,6 +38,8 @@ TEST_CASE("store_config: what cannot work is refused with key, value and range")
 TEST_CASE("store_config: automatic sizes follow the budget, and explicit ones stay") {
   const auto plan = plan_memory(gib(4).bytes + mib(384).bytes, mib(256).bytes);
   CHECK(plan.row_table_bytes == gib(1).bytes);
+  CHECK(plan.entity_bytes == mib(512).bytes);
+  CHECK(plan_memory(mib(512).bytes, mib(256).bytes).entity_bytes == mib(32).bytes);
   auto config = store_config{};
   CHECK(config.following(plan).block_cache_bytes == mib(512).bytes);
   CHECK(config.following(plan).write_buffer_bytes == mib(128).bytes);

@@ -1,8 +1,11 @@
+#include "router/actors/entities/active_entity.hpp"
 #include "router/actors/entities/entity_set.hpp"
 #include "router/calls/entity_key.hpp"
 #include "tests/router/actors/entities/entity_fixture.hpp"
 
+#include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -94,7 +97,7 @@ TEST_CASE("entity_set: idle entities leave, those with calls stay") {
 TEST_CASE("entity_set: beyond the bytes, the oldest leave first") {
   auto around = test_surroundings{};
   auto& config = around.config;
-  config.bytes_max = kib(25);
+  config.bytes_max = kib(30).bytes;
   const auto now = time_point{1h};
   auto all = entity_set<activation>{"test.Counter", around, {}};
   for (const auto* key : {"a", "b", "c"}) {
@@ -109,7 +112,7 @@ TEST_CASE("entity_set: beyond the bytes, the oldest leave first") {
   all.passivate(now);
   CHECK(all.list("a", 1).empty());
   CHECK(all.size() == 2);
-  CHECK(all.bytes() < 25 * 1'024);
+  CHECK(all.bytes() < 30 * 1'024);
 }
 
 TEST_CASE("entity_set: entities with calls are listed first, and then by their keys") {
@@ -123,4 +126,72 @@ TEST_CASE("entity_set: entities with calls are listed first, and then by their k
   for (const auto* x : all.list({}, 3))
     keys += x->name().key;
   CHECK(keys == "zab");
+}
+
+namespace {
+
+/// Two services of one node.
+struct sharing_sets {
+  static constexpr auto bytes_max = std::size_t{1} << 20;
+
+  /// Uses new entities for a second, and evicts when a host would.
+  void use(entity_set<activation>& which, int count) {
+    for (auto i = 0; i < count; ++i) {
+      static_cast<void>(which.at(std::to_string(++last_key), now));
+      if (which.lacks_memory())
+        which.passivate(now);
+      most_bytes = std::max(most_bytes, memory->used_bytes());
+    }
+    now += 1s;
+    first.passivate(now);
+    second.passivate(now);
+  }
+
+  test_surroundings around;
+  std::shared_ptr<entity_memory> memory = std::make_shared<entity_memory>(bytes_max);
+  entity_set<activation> first{"test.First", around, {}, memory};
+  entity_set<activation> second{"test.Second", around, {}, memory};
+  time_point now{1h};
+  int last_key = 0;
+  std::size_t most_bytes = 0;
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(
+  sharing_sets, "entity_set: a busy service takes the memory of an idle one") {
+  use(first, 2'000);
+  CHECK(first.bytes() > bytes_max * 9 / 10);
+  for (auto i = 0; i < 12; ++i)
+    use(second, 2'000);
+  CHECK(first.size() == 0);
+  CHECK(second.bytes() > bytes_max * 8 / 10);
+  CHECK(most_bytes <= bytes_max + bytes_max / 8);
+}
+
+TEST_CASE_FIXTURE(
+  sharing_sets, "entity_set: a few entities in use outlast a flood of others") {
+  for (auto i = 0; i < 5; ++i) {
+    use(second, 2'000);
+    CHECK(first.size() == (i == 0 ? 0 : 2));
+    for (const auto* key : {"a", "b"})
+      static_cast<void>(first.at(key, now));
+    first.passivate(now);
+  }
+}
+
+TEST_CASE_FIXTURE(
+  sharing_sets, "entity_set: an entity counts with its object, until its set ends") {
+  struct large_object final : entity_cache {
+    [[nodiscard]] std::size_t bytes(std::size_t) const override { return 50'000; }
+  };
+  {
+    auto third = entity_set<active_entity>{"test.Third", around, {}, memory};
+    auto& x = third.at("a", now);
+    CHECK(memory->used_bytes() > sizeof(active_entity));
+    x.object = std::make_unique<large_object>();
+    third.changed(x);
+    CHECK(memory->used_bytes() > 50'000 + sizeof(active_entity));
+  }
+  CHECK(memory->used_bytes() == 0);
 }
