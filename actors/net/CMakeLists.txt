@@ -8,6 +8,7 @@ troupe_library(NAME actors_net
     port_budget.cpp
     port_listener_io.cpp
     port_server_io.cpp
+    silent_peer_io.cpp
     socket_poller_io.cpp
     socket_stream_io.cpp
     tls_identity.cpp

@@ -1,5 +1,7 @@
 #include "actors/net/socket_stream_io.hpp"
 
+#include "actors/net/silent_peer_io.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -51,9 +53,8 @@ bool socket_stream::open(tcp::socket socket) {
   socket.non_blocking(true, failure);
   if (!failure)
     socket.set_option(tcp::no_delay{true}, failure);
-  if (!failure) // Otherwise a silent tunnel would outlive a peer without power.
-    socket.set_option(tcp::socket::keep_alive{true}, failure);
-  if (failure)
+  // Otherwise a quiet stream or tunnel would outlive a peer without power by hours.
+  if (failure || !probe_idle_peer(socket.native_handle(), {}))
     return false;
   const auto descriptor = socket.release(failure); // Asio does not watch it any more.
   return !failure && open(descriptor);

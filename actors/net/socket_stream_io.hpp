@@ -61,11 +61,13 @@ public:
       : poller_{poller}, owner_{owner} {}
   ~socket_stream() { close(); }
 
-  /// Takes over a connected socket. Returns false if the connection is broken.
+  /// Takes over a connected socket, with the default `tcp_probes`. Returns false if the connection
+  /// is broken.
   [[nodiscard]] bool open(boost::asio::ip::tcp::socket socket);
   /// Takes a non-blocking socket of any family. Sets no options. Owns it even after a failure.
   [[nodiscard]] bool open(int descriptor);
   [[nodiscard]] bool is_open() const { return descriptor_ >= 0; }
+  [[nodiscard]] int descriptor() const { return descriptor_; } ///< For socket options.
 
   /// Starts TLS as the server, for all further input and output. Call it after `open`.
   void encrypt(std::shared_ptr<const tls_certificates> keys) {

@@ -1,6 +1,7 @@
 #include "router/front/proxy/server_io.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/net/silent_peer_io.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
@@ -162,6 +163,17 @@ namespace {
 // A request must reach a server before that closes an idle connection.
 constexpr auto keep_alive_margin = std::chrono::seconds{1};
 
+// The kernel gives up later than `peer_silence_max`, so that `check` is first, and knows the cause.
+// Tunnels are many and mostly idle, so they get fewer probes.
+constexpr auto request_probes = actors::tcp_probes{
+  .idle = std::chrono::seconds{2}, .interval = std::chrono::seconds{1}, .count = 13};
+constexpr auto tunnel_probes = actors::tcp_probes{
+  .idle = std::chrono::seconds{6}, .interval = std::chrono::seconds{2}, .count = 4};
+
+// A server that is down may be merely slow or draining, and then still answers its requests.
+constexpr auto down_server_silence_max = duration{std::chrono::seconds{3}};
+constexpr auto silence_check_interval = duration{std::chrono::seconds{1}};
+
 bool is_lack_of_node(const boost::system::error_code& x) {
   const auto code = x.value();
   return code == EMFILE || code == ENFILE || code == ENOBUFS || code == ENOMEM
@@ -234,8 +246,8 @@ boost::system::error_code server_connection::open_stream() {
   auto failure = boost::system::error_code{};
   if (all_.config().servers[server_].socket_path().empty()) {
     socket_.set_option(boost::asio::ip::tcp::no_delay{true}, failure);
-    if (!failure) // Otherwise a silent tunnel would outlive a peer without power.
-      socket_.set_option(boost::asio::socket_base::keep_alive{true}, failure);
+    if (!failure && !actors::probe_idle_peer(socket_.native_handle(), request_probes))
+      failure = {errno, boost::system::system_category()};
   } else { // Asio reports success if the queue of a Unix socket is full.
     socket_.remote_endpoint(failure);
     if (failure == boost::asio::error::not_connected)
@@ -276,6 +288,8 @@ void server_connection::use(connection_user& user) {
 }
 
 void server_connection::set_deadline() {
+  if (awaits_server())
+    all_.environment_.needs_sweeps();
   if (timeless_ || paused_)
     deadline_ = time_point::max();
   else if (unsent_bytes() > 0)
@@ -380,6 +394,8 @@ void server_connection::go_on() {
 
 void server_connection::take_any_time() {
   timeless_ = true;
+  // A Unix socket refuses, and needs none.
+  static_cast<void>(actors::probe_idle_peer(stream_.descriptor(), tunnel_probes));
   set_deadline();
 }
 
@@ -400,9 +416,24 @@ void server_connection::release(bool keep) {
   deadline_is(kept_until_);
 }
 
+bool server_connection::is_due(time_point now) const {
+  return now >= deadline_ || (awaits_server() && now >= next_silence_check_);
+}
+
+void server_connection::check_silence(time_point now) {
+  next_silence_check_ = now + silence_check_interval;
+  const auto silence = actors::silence_of_peer(stream_.descriptor());
+  if (
+    silence >= actors::peer_silence_max
+    || (silence >= down_server_silence_max && !all_.pool().is_up(server_)))
+    fail(server_failure::late, "its machine does not answer");
+}
+
 void server_connection::check(time_point now) {
-  if (now < deadline_)
+  if (!is_due(now))
     return;
+  if (now < deadline_)
+    return check_silence(now);
   if (connecting_)
     fail(server_failure::unreachable, "no connection within connect_deadline");
   else if (unsent_bytes() > 0)
@@ -586,8 +617,9 @@ bool upstream::sweep() {
   auto has_deadlines = false;
   auto late = std::vector<std::shared_ptr<server_connection>>{};
   for (const auto& [_, x] : open_) {
-    has_deadlines = has_deadlines || x->deadline() != time_point::max();
-    if (at >= x->deadline())
+    has_deadlines
+      = has_deadlines || x->deadline() != time_point::max() || x->awaits_server();
+    if (x->is_due(at))
       late.push_back(x);
   }
   for (const auto& x : late)

@@ -32,7 +32,7 @@ class upstream;
 enum class server_failure : std::uint8_t {
   unreachable,
   broken,        ///< The server has closed the connection.
-  late,          ///< A timeout has passed.
+  late,          ///< A timeout has passed, or the server's machine is silent.
   malformed,     ///< The response is not valid HTTP/1.1.
   no_descriptor, ///< The node lacks a descriptor or memory. This is no fault of the server.
 };
@@ -101,9 +101,14 @@ public:
   /// Whether the server's side is still open, as far as the socket knows.
   [[nodiscard]] bool is_alive() const { return stream_.is_alive(); }
 
-  // Only for `upstream`. `use` lends an idle connection to `user`; `check` enforces `deadline`.
+  // Only for `upstream`. `use` lends an idle connection to `user`; `check` enforces `deadline`,
+  // and fails a connection that `awaits_server` if the server's machine is silent.
   void use(connection_user& user);
   [[nodiscard]] time_point deadline() const { return deadline_; }
+  [[nodiscard]] bool awaits_server() const {
+    return user_ != nullptr && !connecting_ && !paused_;
+  }
+  [[nodiscard]] bool is_due(time_point now) const; ///< Whether `check` has work.
   void check(time_point now);
   void close();
 
@@ -119,6 +124,7 @@ private:
   void stop_writing();
   [[nodiscard]] std::string failure_of_stream() const;
   void fail(server_failure why, std::string_view cause);
+  void check_silence(time_point now);
   void set_deadline();
   void deadline_is(time_point at);
 
@@ -130,6 +136,7 @@ private:
   connection_user* user_ = nullptr;
   time_point deadline_ = time_point::max();
   time_point kept_until_ = time_point::max();
+  time_point next_silence_check_{};
   bool is_used_ = false;
   bool is_private_ = false;
   bool paused_ = false;

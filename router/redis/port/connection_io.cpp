@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/sure_reply.hpp"
 #include "actors/base/text.hpp"
+#include "actors/net/silent_peer_io.hpp"
 #include "router/redis/port/clients_io.hpp"
 #include "router/redis/port/joined_writes.hpp"
 #include "router/redis/port/reply_queue.hpp"
@@ -13,10 +14,6 @@
 #include <chrono>
 #include <cstring>
 #include <limits>
-
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
 
 namespace troupe::router::redis {
 
@@ -30,15 +27,14 @@ constexpr auto linger_time = 2s;
 // Fits most pipelines, so that the input buffer seldom changes its size.
 constexpr auto input_bytes_min = std::size_t{2} << 10;
 
+// A blocked client whose machine is gone would swallow the next element.
+constexpr auto blocked_probes_factor = 20;
+
 /// Lets the kernel probe a silent client, and close the connection after three probes without
 /// an answer. Returns false if the connection is broken.
-bool probe_after(int descriptor, std::chrono::milliseconds silence) {
-  const auto set = [descriptor](int name, int value) {
-    return ::setsockopt(descriptor, IPPROTO_TCP, name, &value, sizeof(value)) == 0;
-  };
-  const auto seconds = static_cast<int>(
-    std::max(std::chrono::duration_cast<std::chrono::seconds>(silence).count(), 1L));
-  return set(TCP_KEEPIDLE, seconds) && set(TCP_KEEPINTVL, seconds) && set(TCP_KEEPCNT, 3);
+bool probe_after(const actors::socket_stream& stream, duration silence) {
+  return actors::probe_idle_peer(
+    stream.descriptor(), {.idle = silence, .interval = silence, .count = 3});
 }
 
 /// The number of slaves that hold the write, from a master's reply.
@@ -76,8 +72,8 @@ resp_connection::resp_connection(
 
 void resp_connection::start(boost::asio::ip::tcp::socket socket) {
   if (
-    !probe_after(socket.native_handle(), clients_.shared().settings.port.keepalive)
-    || !stream_.open(std::move(socket)))
+    !stream_.open(std::move(socket))
+    || !probe_after(stream_, clients_.shared().settings.port.keepalive))
     return close();
   if (auto certificates = clients_.certificates())
     stream_.encrypt(std::move(certificates));
@@ -327,6 +323,10 @@ void resp_connection::announce(const std::string& set, const sentinel_event& x) 
 void resp_connection::count_as_blocked(bool x) {
   if (std::exchange(is_counted_as_blocked_, x) != x)
     clients_.shared().metrics.blocked.add(x ? 1 : -1);
+  // It stays so, because such a client blocks again and again.
+  if (x && !is_probed_often_)
+    is_probed_often_ = probe_after(
+      stream_, clients_.shared().settings.port.keepalive / blocked_probes_factor);
 }
 
 void resp_connection::called(std::uint64_t ticket, std::string reply) {

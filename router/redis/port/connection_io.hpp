@@ -153,6 +153,7 @@ private:
   bool reminder_due_ = false;       // `look_at_command` is scheduled.
   bool is_paused_ = false;
   bool is_counted_as_blocked_ = false;
+  bool is_probed_often_ = false; // By TCP keepalive, since it has blocked.
   bool in_flushing_ = false;
   bool in_settled_ = false;
 };

@@ -90,7 +90,8 @@ const std::vector<config_key>& resp_port_config::keys() {
     key(
       "keepalive", &c::keepalive, {1s, 24h},
       "Idle time after which TCP probes the client's machine. After three more such "
-      "periods without an answer the connection is closed.")
+      "periods without an answer the connection is closed. For a client that has waited in a "
+      "blocking command, the period is a twentieth of this, and at least 1 s.")
       .with_alias("door.keepalive")};
   return result;
 }

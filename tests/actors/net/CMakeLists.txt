@@ -2,6 +2,7 @@ troupe_test(RING integration
   SOURCES
     asio_name_lookup_test.cpp
     port_server_io_test.cpp
+    silent_peer_io_test.cpp
     socket_poller_test.cpp
   DEPS troupe::actors_net)
 
