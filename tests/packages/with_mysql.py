@@ -29,6 +29,7 @@ SCRIPTS = [
     "sql_recovery_test",
     "sql_tables_comparison_test",
     "sql_concurrency_test",
+    "power_cut_test",
 ]
 
 

@@ -23,6 +23,7 @@ troupe_library(NAME router_sql_port
     router_io.cpp
     server_tls_io.cpp
     servers_io.cpp
+    session_claims.cpp
     statements.cpp
     sums.cpp
     transaction.cpp

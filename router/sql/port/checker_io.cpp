@@ -25,6 +25,8 @@ checker::checker(boost::asio::io_context& context, servers& all, std::size_t ser
 void checker::sweep(time_point now) {
   if (checking_ && now >= deadline_)
     return fail(check_overdue, true);
+  update_claims();
+  search_orphans(now);
   if (checking_ || now < next_)
     return;
   checking_ = true;
@@ -68,6 +70,7 @@ void checker::connect() {
         return fail("it refuses the login of sql.user: " + why->text, false);
       connection_ = connection;
       connection_->use(this);
+      claims_.reconnected(connection_->greeting().connection);
       hidden_due_ = {};
       check();
     });
@@ -111,7 +114,8 @@ void checker::ask_mysql() {
     return;
   hidden_due_ = all_.now() + all_.config().accounts_interval;
   ask(mysql_hidden_query(0), [this](const auto& rows) {
-    hides_sessions_ = !has_nothing_hidden(rows);
+    // What it finds does not matter, because this connection has the claims.
+    hides_sessions_ = !rows || rows->empty() || value_of(rows->front(), "thread").empty();
   });
 }
 
@@ -162,6 +166,51 @@ void checker::refuse(std::string why) {
   all_.checked(server_, {.unsupported = std::move(why)});
 }
 
+// -- the sessions of this node, and of nodes that are gone
+
+void checker::session_opened(server_thread x) {
+  claims_.opened(x);
+  update_claims();
+}
+
+void checker::update_claims() {
+  if (!connection_ || is_claiming_)
+    return;
+  const auto query = claims_.query(all_.now());
+  if (query.empty())
+    return;
+  is_claiming_ = true;
+  ask(query, [this](const auto& rows) {
+    is_claiming_ = false;
+    if (const auto former = claims_.answered(rows, all_.now()))
+      send(fmt::format("KILL CONNECTION {}", *former), [](std::string_view) {});
+    update_claims();
+  });
+}
+
+void checker::search_orphans(time_point now) {
+  if (!connection_ || now < search_due_)
+    return;
+  search_due_ = time_point::max();
+  ask(orphan_search::list_query, [this](const auto& list) {
+    const auto query
+      = orphans_.listed(list.value_or(std::vector<sql_row>{}), all_.config().user);
+    if (query.empty())
+      return end_search({});
+    ask(query, [this](const auto& holders) {
+      end_search(orphans_.answered(holders.value_or(std::vector<sql_row>{}), all_.now()));
+    });
+  });
+}
+
+void checker::end_search(const std::vector<orphan>& found) {
+  search_due_ = all_.now() + orphan_search_interval;
+  for (const auto& x : found)
+    ask(fmt::format("KILL CONNECTION {}", x.session), [this, x](const auto& answer) {
+      all_.orphan_killed(server_, x, answer.has_value(), last_error_);
+    });
+}
+
 // -- queries
 
 void checker::ask(std::string_view query, rows_callback done) {
@@ -203,6 +252,7 @@ void checker::fail(const std::string& why, bool is_lost) {
   checking_ = busy_ = false;
   definitions_.clear();
   last_error_.clear();
+  orphans_ = {}; // The server may restart, and reuse its ids.
   name_.cancel();
   for (const auto& x :
        {std::exchange(connection_, nullptr), std::exchange(connecting_, nullptr)})

@@ -1,9 +1,11 @@
-/// The SQL proxy's periodic health check of one database server, with troupe's own account.
+/// The SQL proxy's periodic health check of one database server, with troupe's own account. Its
+/// connection also claims this node's sessions, and ends those of nodes that are gone.
 #pragma once
 
 #include "actors/base/time.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/port/connection_io.hpp"
+#include "router/sql/port/session_claims.hpp"
 #include "router/sql/protocol/group.hpp"
 #include "router/sql/protocol/result.hpp"
 
@@ -46,6 +48,10 @@ public:
   /// fail at once while the checker is not logged in, or 10,000 queries wait.
   void send(std::string_view query, answer_callback done);
 
+  /// Report that a connection for clients has logged in at the server, and that it is closed.
+  void session_opened(server_thread x);
+  void session_closed(server_thread x) { claims_.closed(x); }
+
   void close(); ///< Disconnects, and fails the waiting queries.
 
   /// The server's address when it was looked up last.
@@ -67,6 +73,9 @@ private:
   void refuse(std::string why);
   void take_replication(const std::optional<std::vector<sql_row>>& rows);
   [[nodiscard]] bool admits_node(const sql_row& info);
+  void update_claims();
+  void search_orphans(time_point now);
+  void end_search(const std::vector<orphan>& found);
   void run_next();
   void fail(const std::string& why, bool is_lost);
   void connection_lost(server_connection& x, const sql_error& why) override;
@@ -84,6 +93,10 @@ private:
   std::string last_error_;  // The server's error for the last query.
   std::deque<std::pair<std::string, answer_callback>> waiting_; // Payloads and callbacks.
   time_point hidden_due_;
+  session_claims claims_;
+  orphan_search orphans_;
+  time_point search_due_;
+  bool is_claiming_ = false;
   bool hides_sessions_ = false;
   bool busy_ = false; // The connection executes something.
   bool checking_ = false;

@@ -1,5 +1,6 @@
 #include "router/sql/port/client_io.hpp"
 
+#include "actors/net/silent_peer_io.hpp"
 #include "router/sql/port/clients_io.hpp"
 #include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/packet.hpp"
@@ -13,6 +14,10 @@
 namespace troupe::sql {
 
 namespace {
+
+// They begin early enough for `peer_silence_max`. A client without locks has a minute.
+constexpr auto client_probes = actors::tcp_probes{
+  .idle = std::chrono::seconds{5}, .interval = std::chrono::seconds{2}, .count = 27};
 
 constexpr std::size_t login_bytes_max = std::size_t{64} << 10;
 
@@ -81,7 +86,9 @@ port_client::port_client(
 
 void port_client::start(boost::asio::ip::tcp::socket socket) {
   moved_at_ = all_.servers().now();
-  if (!stream_.open(std::move(socket)))
+  if (
+    !stream_.open(std::move(socket))
+    || !actors::probe_idle_peer(stream_.descriptor(), client_probes))
     return close();
   prepare_greeting(moved_at_);
 }
@@ -529,6 +536,12 @@ void port_client::check(time_point now) {
   const auto is_client_late = phase_ != phase::executing || stream_.unsent_bytes() > 0
                               || (dispatcher_ && dispatcher_->expects_upload());
   if (is_client_late && now - moved_at_ >= timeout(is_idle))
+    return close();
+  // Other clients may wait for its locks.
+  if (
+    now - moved_at_ >= actors::peer_silence_max && dispatcher_
+    && (dispatcher_->in_transaction() || dispatcher_->may_have_lock())
+    && actors::silence_of_peer(stream_.descriptor()) >= actors::peer_silence_max)
     close();
 }
 

@@ -223,6 +223,7 @@ servers::make_connection(std::size_t server, server_connection::closed_callback 
 void servers::connect(std::size_t server, const std::shared_ptr<connection_waiter>& who) {
   const auto connection = make_connection(server, [this](server_connection& x) {
     pools_[x.server()].remove(x.number());
+    checkers_[x.server()]->session_closed(x.greeting().connection);
     connections_.erase(x.number());
     serve_waiting_soon();
   });
@@ -234,6 +235,9 @@ void servers::connect(std::size_t server, const std::shared_ptr<connection_waite
     checkers_[server]->where(), credentials, now() + config_.connect_deadline,
     [this, connection, who](const std::optional<sql_error>& why) {
       connection->rights_since = now();
+      if (!why)
+        checkers_[connection->server()]->session_opened(
+          connection->greeting().connection);
       if (why)
         connect_failed(connection->server(), who, *why);
       else if (who->has_left())
@@ -286,6 +290,21 @@ void servers::kill(
         metrics_[server].name, "thread", thread, "why", why.text);
     },
     is_needed);
+}
+
+void servers::orphan_killed(
+  std::size_t server, const orphan& x, bool has_succeeded, const std::string& why) {
+  if (has_succeeded)
+    return log_.info(
+      "ended a session of a silent node at a database server", "server",
+      metrics_[server].name, "thread", x.session, "node", x.node);
+  // Another node may have been faster.
+  if (why.empty() || why.starts_with("Unknown thread") || now() < next_kill_warning_)
+    return;
+  next_kill_warning_ = now() + std::chrono::seconds{1};
+  log_.warn(
+    "a session of a silent node keeps its locks; KILL it, and grant sql.user the right to do so",
+    "server", metrics_[server].name, "thread", x.session, "node", x.node, "why", why);
 }
 
 void servers::abandon(server_connection& x, std::shared_ptr<const void> token) {

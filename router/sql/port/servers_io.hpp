@@ -54,6 +54,7 @@ struct server_metrics {
 [[nodiscard]] counter& make_refusals(metrics_registry& registry);
 
 class checker;
+struct orphan;
 
 /// The requirements for the connection that a client waits for.
 struct connection_needs {
@@ -220,6 +221,10 @@ public:
   /// Enables TLS on `x` if `sql.server_tls` asks for it with these credentials.
   void secure(server_connection& x, const sql::credentials& credentials) const;
   void checked(std::size_t server, server_info info); ///< Reports a successful check.
+
+  /// Logs the outcome of a KILL for the session of a node that is gone. `why`: the server's error.
+  void orphan_killed(
+    std::size_t server, const orphan& x, bool has_succeeded, const std::string& why);
 
   /// Reports a failed health check. `is_lost`: the server's connections are unusable.
   void failed(std::size_t server, const std::string& why, bool is_lost);

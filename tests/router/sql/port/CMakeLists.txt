@@ -3,6 +3,7 @@ troupe_test(RING unit
     commit_test.cpp
     ids_test.cpp
     places_test.cpp
+    session_claims_test.cpp
     statements_test.cpp
     sums_test.cpp
     transaction_test.cpp
