@@ -150,6 +150,16 @@ data_outcome outcome_of(data_refusal why, std::optional<shard_id> shard, slot in
   return {status_of(why), shard, {}, {}, sentence_of(why, name, in)};
 }
 
+data_outcome unreached_outcome(shard_id shard, const node_name& master) {
+  return {
+    status_of(data_refusal::no_master),
+    shard,
+    {},
+    {},
+    "this node cannot reach " + master.value() + ", the master of shard "
+      + to_string(shard)};
+}
+
 error error_of(const data_outcome& x) {
   TROUPE_ASSERT(x.status != data_status::done);
   switch (x.status) {

@@ -96,6 +96,9 @@ enum class data_refusal : std::uint8_t {
 [[nodiscard]] data_outcome
 outcome_of(data_refusal why, std::optional<shard_id> shard, slot in);
 
+/// Like `data_refusal::no_master`, if the shard has a master that this node cannot reach.
+[[nodiscard]] data_outcome unreached_outcome(shard_id shard, const node_name& master);
+
 /// Converts a failure: ec::unreachable for `no_quorum`, ec::busy (also for `disk_full`),
 /// ec::too_large, ec::wrong_state for `record_lost`, or ec::deadline_exceeded for `unknown`.
 /// @pre `x` is not done.

@@ -362,6 +362,7 @@ void data_calls::take(
       auto& shard = shards_[*x.shard];
       shard.hop_count = 0;
       shard.refusal_count = 0;
+      shard.unreached.reset();
       note_speed(x, answer, now);
     }
     if (is_from_before)
@@ -429,6 +430,8 @@ void data_calls::refused(
     return;
   }
   auto& shard = shards_[*x.shard];
+  if (shard.unreached == x.node)
+    shard.unreached.reset();
   if (follow(shard, x, answer.master)) {
     mark<"data: calls follow a hint to another master">();
     // Later calls must not overtake those whose refusal is still on its way.
@@ -481,8 +484,10 @@ void data_calls::lost_if(
       continue;
     if (state.hinted == node)
       state.hinted.reset();
-    if (!state.hinted && map_->master_of(id) == node)
+    if (!state.hinted && map_->master_of(id) == node) {
+      state.unreached = node;
       close(state, now);
+    }
   }
   for (auto number : calls_.numbers()) {
     auto& x = *calls_.find(number);
@@ -629,6 +634,13 @@ time_point data_calls::wake_at() const {
   return result;
 }
 
+const data_node* data_calls::unreached_master(shard_id shard) const {
+  const auto* state = find_or_null(shards_, shard);
+  return state != nullptr && state->unreached
+           ? find_or_null(map_->nodes(), *state->unreached)
+           : nullptr;
+}
+
 void data_calls::expire(pending& x, output& out) {
   auto why = data_refusal::no_answer;
   if (x.is_write() && (x.may_be_done || x.unresolved))
@@ -649,6 +661,9 @@ void data_calls::expire(pending& x, output& out) {
     mark<"data: a write ends in doubt">();
   else if (x.is_write() && x.attempt > 0)
     mark<"data: a write that was sent ends as not executed">();
+  if (why == data_refusal::no_master)
+    if (const auto* master = unreached_master(*x.shard))
+      return end(x, unreached_outcome(*x.shard, master->name), out);
   finish(x, why, out);
 }
 

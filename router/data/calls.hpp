@@ -207,6 +207,7 @@ private:
     unsigned hop_count = 0;        // Hints followed in a row.
     unsigned refusal_count = 0;    // Times closed in a row.
     std::optional<time_point> opens_at; // The shard has refused: send nothing until then.
+    std::optional<node_id> unreached;   // The link to this master broke; no answer since.
     waiting held;
   };
 
@@ -268,6 +269,8 @@ private:
   void pop_timer();
   void is_due(pending& x, time_point now, output& out);
   [[nodiscard]] duration wait_after(unsigned refusal_count);
+  /// Returns null unless the shard has a master to which requests get lost.
+  [[nodiscard]] const data_node* unreached_master(shard_id shard) const;
   void expire(pending& x, output& out);
   void end(pending& x, data_outcome outcome, output& out);
   void finish(pending& x, data_refusal why, output& out);

@@ -93,6 +93,7 @@ struct shard_role_entry {
   lsn as_of{};                         ///< A committed record.
   std::vector<member> members{};       ///< At `as_of`; empty from earlier versions.
   std::vector<replica_id> reluctant{}; ///< Slaves that should not become master.
+  std::vector<replica_id> lagging{};   ///< Slaves that are silent or far behind.
 
   friend bool operator==(const shard_role_entry&, const shard_role_entry&) = default;
 };

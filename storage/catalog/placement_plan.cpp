@@ -332,6 +332,12 @@ private:
     return true;
   }
 
+  [[nodiscard]] bool can_lead(const planned_shard& x, const member& to) const {
+    return can_take(to.node, x.wanted.shard) && !find(to.node)->handovers_pause
+           && std::ranges::count(x.master->reluctant, to.replica) == 0
+           && std::ranges::count(x.master->lagging, to.replica) == 0;
+  }
+
   void balance_masterships() {
     auto best = std::optional<std::pair<int, mastership_move>>{};
     for (const auto& [shard, x] : in_.shards) {
@@ -343,8 +349,7 @@ private:
       if (!rests && (!limits_.balances_masterships || shard == catalog_shard))
         continue;
       for (const auto& to : x.wanted.members) {
-        const auto is_reluctant = std::ranges::count(x.master->reluctant, to.replica) > 0;
-        if (to.node == from || is_reluctant || !can_take(to.node, shard))
+        if (to.node == from || !can_lead(x, to))
           continue;
         const auto gain = static_cast<int>(count_of(master_counts_, from))
                           - static_cast<int>(count_of(master_counts_, to.node));
@@ -399,8 +404,10 @@ placement_plan forecast(plan_input in) {
   // Each shard changes some times at most, so this is never reached.
   const auto steps_max = 100 * (in.shards.size() + 1);
   for (auto& [shard, x] : in.shards) {
-    if (x.master)
+    if (x.master) {
       x.master->members = x.wanted.members;
+      x.master->lagging.clear(); // They catch up.
+    }
     std::erase_if(x.damaged, [&members = x.wanted.members](replica_id replica) {
       return std::ranges::count(members, replica, &member::replica) == 0;
     });

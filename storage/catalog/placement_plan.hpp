@@ -44,8 +44,9 @@ struct planned_node {
   std::string zone{};
   bool alive = true;
   bool in_maintenance = false;
-  node_verdict data{};    ///< How shards with user data may use the node.
-  node_verdict catalog{}; ///< How the catalog may use it.
+  node_verdict data{};          ///< How shards with user data may use the node.
+  node_verdict catalog{};       ///< How the catalog may use it.
+  bool handovers_pause = false; ///< Handovers to it are backing off after a failure.
 };
 
 struct planned_shard {

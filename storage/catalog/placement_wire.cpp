@@ -243,6 +243,8 @@ byte_buffer encode(const shard_role_entry& x) {
   out.set_as_of(x.as_of.value());
   for (const auto slave : x.reluctant)
     out.add_reluctant(slave.value());
+  for (const auto slave : x.lagging)
+    out.add_lagging(slave.value());
   for (const auto& from : x.members)
     put(from, *out.add_members());
   return entry_bytes(out);
@@ -263,6 +265,8 @@ expected<shard_role_entry> decode_shard_role(byte_view bytes) {
   result.as_of = lsn{in.as_of()};
   for (const auto slave : in.reluctant())
     result.reluctant.emplace_back(slave);
+  for (const auto slave : in.lagging())
+    result.lagging.emplace_back(slave);
   return result;
 }
 

@@ -53,8 +53,10 @@ placer::output placer::mastership(bool held, time_point now) {
 
 placer::output placer::member(const cluster::member_news& x, time_point now) {
   info_.member(x, now);
-  if (disturbs(x.what))
+  if (disturbs(x.what)) {
     balance_at_ = now + config_.balance_after;
+    failed_handovers_.clear(); // That node may have been the cause.
+  }
   return changed(now);
 }
 
@@ -63,8 +65,10 @@ placer::output placer::entries(
   unread = info_.entries(x, now, wall);
   if (
     std::exchange(balance_asked_ms_, info_.orders().balance_asked_ms)
-    < info_.orders().balance_asked_ms)
+    < info_.orders().balance_asked_ms) {
     balance_at_ = now;
+    failed_handovers_.clear();
+  }
   return changed(now);
 }
 
@@ -107,7 +111,20 @@ placer::output placer::failed(time_point now) {
   return changed(now);
 }
 
-placer::output placer::handed_over(time_point now) {
+placer::output placer::handed_over(const node_id& to, time_point now) {
+  failed_handovers_.erase(to);
+  return end_handover(now);
+}
+
+placer::output placer::handover_failed(const node_id& to, time_point now) {
+  auto& x = failed_handovers_[to];
+  x.pause = std::min<duration>(
+    2 * std::max<duration>(x.pause, config_.handover_pause), config_.handover_pause_max);
+  x.at = now;
+  return end_handover(now);
+}
+
+placer::output placer::end_handover(time_point now) {
   is_handing_over_ = false;
   handover_at_ = now + config_.handover_pause;
   return changed(now);
@@ -172,6 +189,9 @@ plan_input placer::present_input(time_point now) {
   for (const auto& [shard, x] : repairs_)
     if (const auto found = result.shards.find(shard); found != result.shards.end())
       found->second.repairs_pause = now < x.at + x.pause;
+  for (const auto& [node, x] : failed_handovers_)
+    if (const auto found = result.nodes.find(node); found != result.nodes.end())
+      found->second.handovers_pause = now < x.at + x.pause;
   return result;
 }
 
@@ -207,6 +227,8 @@ void placer::improve(output& out, time_point now) {
   look_at(balance_at_);
   look_at(handover_at_);
   for (const auto& [shard, x] : repairs_)
+    look_at(x.at + x.pause);
+  for (const auto& [node, x] : failed_handovers_)
     look_at(x.at + x.pause);
 }
 

@@ -40,7 +40,7 @@ public:
     /// Write these to the catalog. Then call `written`, or `failed` after a refusal or timeout.
     std::vector<catalog_put> puts;
     std::vector<std::string> begun; ///< Moves that the catalog has accepted, for people.
-    /// Ask the master to hand over. Report with `handed_over`.
+    /// Ask the master to hand over. Report with `handed_over` or `handover_failed`.
     std::optional<mastership_move> handover;
     /// What cannot be done and why, if that has changed; empty if nothing is in the way.
     std::optional<std::string> failure;
@@ -67,8 +67,9 @@ public:
   written(const std::vector<std::optional<std::uint64_t>>& versions, time_point now);
   [[nodiscard]] output failed(time_point now); ///< Plans again after a back-off.
 
-  /// The master has handed over, or could not.
-  [[nodiscard]] output handed_over(time_point now);
+  /// Report the result of `output::handover`. `to` is the node that was to take over.
+  [[nodiscard]] output handed_over(const node_id& to, time_point now);
+  [[nodiscard]] output handover_failed(const node_id& to, time_point now);
 
   [[nodiscard]] output tick(time_point now);
 
@@ -87,6 +88,7 @@ public:
 private:
   /// Something has changed: plans again, or soon.
   output changed(time_point now);
+  output end_handover(time_point now);
   output act(time_point now);
   void place_new(output& out, time_point now);
   [[nodiscard]] plan_input present_input(time_point now);
@@ -121,11 +123,12 @@ private:
   time_point handover_at_;                 ///< No mastership is handed over before.
   std::uint64_t balance_asked_ms_ = 0;
 
-  struct repair {
+  struct backoff {
     time_point at;
     duration pause{};
   };
-  std::map<shard_id, repair> repairs_; ///< The latest replacement of a damaged replica.
+  std::map<shard_id, backoff> repairs_; ///< The latest replacement of a damaged replica.
+  std::map<node_id, backoff> failed_handovers_; ///< The latest one to each node.
   std::chrono::milliseconds retry_after_{0};
   std::string failure_;
 };

@@ -207,7 +207,9 @@ void placer_state::perform(placer::output out) {
       if (why)
         in_.context->log.info(
           "a mastership stays where it is", "shard", what.shard, "why", render(why));
-      perform(core_->handed_over(now()));
+      perform(
+        why ? core_->handover_failed(what.to.node, now())
+            : core_->handed_over(what.to.node, now()));
     });
   if (out.failure && !out.failure->empty())
     in_.context->log.warn("shards cannot be placed as they should", "why", *out.failure);

@@ -40,6 +40,9 @@ struct placer_config {
   /// Pause after a master has handed over, or has refused to.
   std::chrono::milliseconds handover_pause{2'000};
 
+  /// The pause before another handover to a node doubles with each failed one, up to this.
+  std::chrono::milliseconds handover_pause_max{120'000};
+
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();
 };

@@ -11,6 +11,7 @@ troupe_library(NAME storage_replica
     full_disk.cpp
     grace_periods.cpp
     group_commit.cpp
+    handover.cpp
     inbox.cpp
     log_tail.cpp
     long_job.cpp

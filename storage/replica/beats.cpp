@@ -6,6 +6,7 @@
 #include "storage/replica/following.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/full_disk.hpp"
+#include "storage/replica/handover.hpp"
 #include "storage/replica/majority.hpp"
 #include "storage/replica/membership.hpp"
 #include "storage/replica/reads.hpp"
@@ -41,64 +42,11 @@ time_point quorum_deadline(const replica_state& s, time_point now) {
   return std::max(majority_heard(s, now), s.master->since) + s.timing().election_timeout;
 }
 
-/// Returns the voter with the most of this log among those heard recently; none when
-/// there is none outside of `failed`. Reluctant ones are the last choice.
-std::optional<replica_id>
-best_slave(const turn& t, const std::set<replica_id>& failed = {}) {
-  auto result = std::optional<replica_id>{};
-  auto best = std::pair{false, lsn{0}};
-  auto heard_after = t.now - t.s.timing().election_timeout;
-  for (const auto& [id, p] : t.s.master->peers) {
-    auto is_there = p.heard && p.acked_sent_at > heard_after && !failed.contains(id);
-    const auto rank = std::pair{!p.reluctant, p.match};
-    if (is_there && t.s.config().is_voter(id) && (!result || rank > best)) {
-      result = id;
-      best = rank;
-    }
-  }
-  return result;
-}
-
-void hand_over(turn& t, replica_id to) {
-  // The successor's Vote may arrive late, and voters ignore their promise for it. So this
-  // epoch cannot have a lease any more.
-  t.s.master->lease_given_up = true;
-  send(t, to, transfer_now{});
-}
-
-time_point transfer_deadline(const turn& t) {
-  return t.now + t.s.timing().election_timeout;
-}
-
-/// The slave was late. Perhaps TransferNow was lost, perhaps the slave still stands. Both
-/// may stand: a replica votes only once in an epoch.
-void try_next_slave(turn& t) {
-  auto& handover = t.s.master->handover;
-  mark<"storage: a handover fails">();
-  handover->failed.insert(handover->to);
-  auto next = handover->to_any ? best_slave(t, handover->failed) : std::nullopt;
-  if (!next) {
-    handover.reset();
-    return;
-  }
-  handover->to = *next;
-  handover->deadline = transfer_deadline(t);
-  handover->asked = false;
-  advance_transfer(t);
-}
-
-/// Writes wait during a handover. So the slave must be close behind, and an attempt that has
-/// failed is not repeated soon.
-void leave_to_willing_slave(turn& t) {
-  constexpr auto timeouts_between_attempts = 5;
-  auto& m = *t.s.master;
-  if (!t.s.reluctant || !m.announced || m.handover || t.now < m.handover_after)
-    return;
-  const auto to = best_slave(t);
-  if (!to || m.peers.at(*to).reluctant || m.peers.at(*to).match < t.s.applied)
-    return;
-  m.handover_after = t.now + timeouts_between_attempts * t.s.timing().election_timeout;
-  start_transfer(t, to);
+/// Loads share their threads with other shards, so they get at least an `election_timeout`.
+bool are_loads_stuck(const turn& t) {
+  const auto& m = *t.s.master;
+  const auto limit = std::max(t.s.self.disk_stall, t.s.timing().election_timeout);
+  return !m.lane_of_load.empty() && t.now >= m.loads_moved_at + limit;
 }
 
 } // namespace
@@ -152,7 +100,7 @@ void on(turn& t, replica_id from, const beat_ack& m) {
   p.applied = m.applied;
   p.disk = m.disk;
   if (std::exchange(p.reluctant, m.reluctant) != m.reluctant)
-    ++t.s.reluctance_changes;
+    ++t.s.fitness_changes;
   resend_if_stuck(t, from);
   rounds_advanced(t);
 }
@@ -185,49 +133,36 @@ void master_tick(turn& t) {
   auto& m = *t.s.master;
   if (!is_fresh(t.s, t.now)) {
     mark<"storage: a master loses its majority">();
-    step_down(t);
+    step_down(t, "the master has lost its majority");
     return;
   }
   const auto is_settled = t.now >= m.since + t.s.timing().election_timeout;
   if (
     m.unsynced_since
     && (t.now >= *m.unsynced_since + t.s.self.disk_stall || (is_settled && buggify<"storage: a sync takes too long for a master">()))) {
-    if (auto to = best_slave(t))
-      hand_over(t, *to);
-    step_down(t);
+    abandon_mastership(t, "the master's disk does not finish a sync");
     return;
   }
-  if (m.handover && t.now >= m.handover->deadline)
-    try_next_slave(t);
+  // Without a successor, it still serves the rows that are in memory.
+  if (are_loads_stuck(t) && best_slave(t)) {
+    abandon_mastership(t, "the master's disk does not finish a read");
+    return;
+  }
+  if (m.announced)
+    master_is_known(t, m.since);
+  if (t.now >= transfer_deadline(m))
+    give_up_successor(t);
   if (t.now >= m.beat_at) {
+    watch_lag(t);
     raise_format(t);
     advance_members(t);
     leave_to_willing_slave(t);
-    if (is_settled && !m.handover && buggify<"storage: a master is asked to hand over">())
-      start_transfer(t, std::nullopt);
+    if (
+      is_settled && !m.is_handing_over()
+      && buggify<"storage: a master is asked to hand over">())
+      start_transfer(t, std::nullopt, "a simulated fault");
     send_beats(t, false);
   }
-}
-
-void start_transfer(turn& t, std::optional<replica_id> to) {
-  if (!t.s.master)
-    return;
-  auto to_any = !to;
-  if (!to)
-    to = best_slave(t);
-  if (!to || *to == t.s.id() || !t.s.config().is_voter(*to))
-    return;
-  t.s.master->handover = transfer{*to, transfer_deadline(t), false, to_any, {}};
-  advance_transfer(t);
-}
-
-void advance_transfer(turn& t) {
-  auto& m = *t.s.master;
-  if (
-    !m.handover || m.handover->asked || m.peers[m.handover->to].match < t.s.log.end().seq)
-    return;
-  m.handover->asked = true;
-  hand_over(t, m.handover->to);
 }
 
 time_point next_master_tick(const turn& t) {
@@ -235,9 +170,7 @@ time_point next_master_tick(const turn& t) {
   auto result = std::min(m.beat_at, quorum_deadline(t.s, t.now));
   if (m.unsynced_since)
     result = std::min(result, *m.unsynced_since + t.s.self.disk_stall);
-  if (m.handover)
-    result = std::min(result, m.handover->deadline);
-  return result;
+  return std::min(result, transfer_deadline(m));
 }
 
 } // namespace troupe::storage

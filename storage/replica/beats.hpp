@@ -1,11 +1,11 @@
 /// Raft's heartbeats (*Beats*) from a shard's master (leader) to its slaves (followers), with
-/// leases and leadership transfer. A *round* is one numbered Beat to every member. A `turn` holds
+/// leases. A *round* is one numbered Beat to every member. A `turn` holds
 /// the replica's state, output and time for one event.
 ///
 /// By acknowledging a round, a member promises to elect no other master for a while. The promise
 /// counts from when the round was *sent*, the only start that the master can rely on.
 ///
-/// All functions but `on` and `start_transfer` require that this replica is the master. This file
+/// All functions but `on` require that this replica is the master. This file
 /// owns `round`, `sent_at` and `beat_at` of `mastership` (the master's state), and `acked_round`
 /// and `acked_sent_at` of its peers.
 #pragma once
@@ -41,17 +41,8 @@ void on(turn& t, replica_id from, const beat_ack& m);
 [[nodiscard]] time_point lease_end(const replica_state& s);
 
 /// Runs the master's timers: sends the next Beat, tries the next slave when a handover is late, and
-/// steps down when the majority is silent or the local disk does not sync.
+/// steps down when the majority is silent or the local disk does not sync or read.
 void master_tick(turn& t);
-
-/// Starts a handover of the mastership to `to`, or to the best slave when `to` is none.
-/// If the chosen slave is late, the next best one is tried. Until it is over, writes are
-/// answered with Busy: for one `election_timeout` per slave at most. Does nothing unless this
-/// replica is the master and the successor is another voter.
-void start_transfer(turn& t, std::optional<replica_id> to);
-
-/// Sends `transfer_now` (Raft's TimeoutNow) once the successor has the whole log.
-void advance_transfer(turn& t);
 
 /// Returns when `master_tick` must be called next.
 [[nodiscard]] time_point next_master_tick(const turn& t);

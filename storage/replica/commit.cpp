@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace troupe::storage {
 
@@ -73,7 +74,7 @@ void announce(turn& t) {
   if (m.announced || t.s.commit < m.start)
     return;
   m.announced = true;
-  t.out.told.emplace_back(became_master{t.s.at});
+  t.out.told.emplace_back(became_master{t.s.at, std::exchange(t.s.vacancy_cause, {})});
 }
 
 void pass_notes(turn& t) {

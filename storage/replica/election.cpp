@@ -4,10 +4,13 @@
 #include "actors/base/marks.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
+#include "storage/replica/election_turns.hpp"
+#include "storage/replica/handover.hpp"
 #include "storage/replica/reply_rows.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::storage {
 
@@ -16,8 +19,45 @@ namespace {
 /// How often a replica asks another one to stand before it stands itself.
 constexpr auto stand_please_count_max = 2;
 
+/// Pre-votes that need no turn. A usual failover takes one or two.
+constexpr auto free_asking_count = std::uint64_t{3};
+
+/// After so many pre-votes without an answer, the peers count as gone.
+constexpr auto unanswered_count_max = std::uint64_t{3};
+
+/// The length of a turn, and the time after which a master has lasted, in `election_timeout`s.
+constexpr auto settling_timeouts = 2;
+
+constexpr auto unexplained_handover = "the master has handed over";
+
 duration some_beats(turn& t) {
   return t.s.random.between(duration::zero(), 3 * t.s.timing().beat);
+}
+
+/// Sets the election timer after a vote. The second ballot in a row gets half as much time again,
+/// and later ones twice as much. A longer wait would delay the recovery from a lost message.
+void await_ballot(turn& t) {
+  const auto halves = std::min<std::uint64_t>(++t.s.backoff.ballot_count + 1, 4);
+  const auto shortest
+    = t.s.timing().election_timeout * static_cast<duration::rep>(halves) / 2;
+  t.s.election_at = t.now + t.s.random.between(shortest, 2 * shortest);
+}
+
+/// Returns false if this replica must leave the next pre-vote to other shards of its node.
+bool take_turn(turn& t) {
+  auto& x = t.s.backoff;
+  if (x.asking_count < free_asking_count || !t.s.self.turns)
+    return true;
+  x.has_turn = t.s.self.turns->take(
+    t.s.self.who.shard, t.now, settling_timeouts * t.s.timing().election_timeout);
+  return x.has_turn;
+}
+
+/// Explains an election for which no master has given a reason.
+std::string presumed_cause(const replica_state& s) {
+  if (s.running_since)
+    return "the master has stopped answering";
+  return s.log.end().at > epoch{1} ? "no master was heard after a start" : "";
 }
 
 void stand(turn& t, bool for_transfer);
@@ -34,6 +74,8 @@ void start_asking(turn& t) {
 void become_master(turn& t) {
   t.s.candidate.reset();
   t.s.known_master = t.s.id();
+  if (t.s.vacancy_cause.empty())
+    t.s.vacancy_cause = presumed_cause(t.s);
   t.s.running_since = t.s.running_since.value_or(t.s.at);
   auto& m = t.s.master.emplace(*t.s.stored, t.s.self.row_bytes_max, ~t.s.self.seed);
   m.since = t.now;
@@ -59,7 +101,7 @@ void stand(turn& t, bool for_transfer) {
   t.s.stream = {};
   t.s.stand_please_count = 0;
   t.s.candidate = candidacy{{t.s.id()}};
-  restart_election_timer(t);
+  await_ballot(t);
   persist(t);
   send_to_voters(t, vote{t.s.log.end(), for_transfer});
   if (t.s.candidate->votes.size() >= t.s.config().majority())
@@ -104,7 +146,30 @@ void election_timeout(turn& t) {
     restart_election_timer(t);
     return;
   }
+  if (!take_turn(t)) {
+    restart_election_timer(t);
+    return;
+  }
+  ++t.s.backoff.asking_count;
+  ++t.s.backoff.unanswered_count;
   start_asking(t);
+}
+
+void master_is_known(turn& t, time_point since) {
+  if (std::exchange(t.s.backoff.has_turn, false))
+    t.s.self.turns->give_back(t.s.self.who.shard);
+  if (t.now >= since + settling_timeouts * t.s.timing().election_timeout)
+    t.s.backoff = {};
+}
+
+// Turns stay necessary: on an overloaded node, peers seem to go and return all the time. And
+// turns pass on quickly once elections succeed.
+void peer_is_heard(turn& t, replica_id from, bool has_restarted) {
+  const auto unanswered_count = std::exchange(t.s.backoff.unanswered_count, 0);
+  if (has_restarted || unanswered_count >= unanswered_count_max)
+    t.s.backoff.ballot_count = 0;
+  if (has_restarted && t.s.master && t.s.master->peers.contains(from))
+    forget_failed_handovers(t.s.master->peers.at(from));
 }
 
 void on_master_suspected(turn& t) {
@@ -158,10 +223,12 @@ void on(turn& t, replica_id from, const pre_vote_reply& m) {
 void on(turn& t, replica_id from, const vote& m) {
   if (!t.s.may_vote())
     return;
+  if (m.transfer && t.s.vacancy_cause.empty())
+    t.s.vacancy_cause = unexplained_handover;
   auto granted = (!t.s.voted_for || t.s.voted_for == from) && m.end >= t.s.log.end();
   if (granted && !t.s.voted_for) {
     t.s.voted_for = from;
-    restart_election_timer(t);
+    await_ballot(t);
     persist(t);
   }
   if (!granted)
@@ -184,12 +251,14 @@ void on(turn& t, replica_id, const stand_please&) {
 
 // Needs no pre-vote and may break the own promise, because the master has given its lease
 // up. That holds for one attempt: later ones are ordinary elections.
-void on(turn& t, replica_id, const transfer_now&) {
-  if (!t.s.master && !t.s.candidate && t.s.may_stand())
-    stand(t, true);
+void on(turn& t, replica_id, const transfer_now& m) {
+  if (t.s.master || t.s.candidate || !t.s.may_stand())
+    return;
+  t.s.vacancy_cause = m.why.empty() ? unexplained_handover : m.why;
+  stand(t, true);
 }
 
-void step_down(turn& t) {
+void step_down(turn& t, std::string why) {
   t.s.candidate.reset();
   if (!t.s.master)
     return;
@@ -200,7 +269,8 @@ void step_down(turn& t) {
   t.s.master.reset();
   t.s.known_master.reset();
   restart_election_timer(t);
-  t.out.told.emplace_back(became_slave{});
+  t.s.vacancy_cause = why;
+  t.out.told.emplace_back(became_slave{std::move(why)});
 }
 
 } // namespace troupe::storage

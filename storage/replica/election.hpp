@@ -1,7 +1,7 @@
 /// Raft's leader election for a shard: pre-vote, vote, handover, and stepping down. *Master*,
 /// *slave*, *epoch* and `lsn` are leader, follower, term and log index. A `turn` holds the
 /// replica's state, output and time for one event. This file owns `at`, `voted_for`, `asking`,
-/// `candidate`, `sticky_until` and `election_at` of `replica_state`.
+/// `candidate`, `sticky_until`, `election_at` and `backoff` of `replica_state`.
 ///
 /// Four rules make elections safe:
 ///
@@ -15,11 +15,17 @@
 /// keep a replica with a broken link from deposing a healthy master; random delays keep
 /// two candidates from splitting the votes again and again.
 ///
+/// Elections that fail back off: each further ballot gets more time, and the replicas of a node
+/// take turns (`election_turns.hpp`). Pre-votes never slow down otherwise, because only they
+/// notice that a partition has healed.
+///
 /// Source: Raft (Ongaro's thesis, sections 3.4, 3.6 and 9.6); preferring the replica with
 /// the freshest log is from MHA for MySQL.
 #pragma once
 
 #include "storage/replica/state.hpp"
+
+#include <string>
 
 namespace troupe::storage {
 
@@ -42,10 +48,17 @@ void on(turn& t, replica_id from, const pre_vote_reply& m);
 void on(turn& t, replica_id from, const vote& m);
 void on(turn& t, replica_id from, const vote_reply& m);
 void on(turn& t, replica_id, const stand_please&);
-void on(turn& t, replica_id, const transfer_now&);
+void on(turn& t, replica_id, const transfer_now& m);
 
-/// Ends a candidacy or mastership, and answers all clients that wait.
-void step_down(turn& t);
+/// Ends a candidacy or mastership, and answers all clients that wait. `why` is for people.
+void step_down(turn& t, std::string why);
+
+/// Reports that the shard has had its present master from `since` on. One that lasts ends the
+/// back-off of elections.
+void master_is_known(turn& t, time_point since);
+
+/// Reports a message of a peer. If the peer has returned, failed ballots and handovers are forgotten.
+void peer_is_heard(turn& t, replica_id from, bool has_restarted);
 
 /// Sets the election timer to a random time between one and two `election_timeout`s from now.
 void restart_election_timer(turn& t);

@@ -8,6 +8,7 @@
 #include "storage/replica/full_disk.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -65,7 +66,10 @@ void follow(turn& t, replica_id master) {
   TROUPE_ASSERT(!t.s.master); // There would be two masters in one epoch.
   t.s.candidate.reset();
   t.s.asking.reset();
-  t.s.known_master = master;
+  if (std::exchange(t.s.known_master, master) != master)
+    t.s.following_since = t.now;
+  t.s.vacancy_cause.clear();
+  master_is_known(t, t.s.following_since);
   t.s.stand_please_count = 0;
   t.s.has_yielded = false;
   t.s.sticky_until = std::max(t.s.sticky_until, t.now + t.s.timing().stick());

@@ -24,7 +24,9 @@ bool is_alive(turn& t, const message& m) {
   auto& latest = t.s.incarnations[m.from];
   if (m.from_incarnation < latest)
     return false;
+  const auto has_restarted = latest != incarnation{0} && latest < m.from_incarnation;
   latest = m.from_incarnation;
+  peer_is_heard(t, m.from, has_restarted);
   return true;
 }
 

@@ -53,9 +53,12 @@ struct peer {
   std::uint32_t format_max = 0; ///< The newest log format that it supports; 0: unknown.
   bool takes_copies = false;    ///< Can install a snapshot of a store.
   bool reluctant = false;       ///< Avoids becoming master.
-  bool is_spare = false;        ///< Not needed for commits (`spare_slaves.hpp`).
+  bool lags = false;     ///< Has lacked committed records, or been silent, for a while.
+  bool is_spare = false; ///< Not needed for commits (`spare_slaves.hpp`).
   disk_level disk = disk_level::ample;
-  int close_beats = 0; ///< Beats for which it has lagged by one batch at most.
+  int close_beats = 0;       ///< Beats for which it has lagged by one batch at most.
+  duration handover_pause{}; ///< Back-off; doubles with each failed handover to it.
+  time_point handover_after = time_point::min(); ///< The end of that pause.
   std::optional<outgoing_stream> stream;
 };
 
@@ -140,10 +143,24 @@ struct pending_read {
 /// A handover of the mastership to a slave.
 struct transfer {
   replica_id to;
-  time_point deadline;         ///< When to give up on `to`.
-  bool asked = false;          ///< TransferNow was sent.
-  bool to_any = false;         ///< If `to` fails, try the next best slave.
-  std::set<replica_id> failed; ///< Slaves that were too late.
+  time_point deadline{};         ///< When to give up on `to`.
+  bool asked = false;            ///< TransferNow was sent.
+  bool to_any = false;           ///< If `to` fails, try the next best slave.
+  std::set<replica_id> failed{}; ///< Slaves that were too late.
+  std::string why;               ///< For people.
+};
+
+/// The first phase of a handover, in which writes go on.
+struct catch_up {
+  transfer what;
+  lsn goal; ///< The end of the log at `since`.
+  time_point since;
+};
+
+/// The period in which a slave must answer and get the log up to `commit`, or else it lags.
+struct lag_period {
+  time_point since = time_point::min();
+  lsn commit;
 };
 
 /// A step of a slot migration between shards that is appended, and not applied yet.
@@ -214,6 +231,8 @@ struct mastership {
   mastership(const row_view& store, std::size_t row_bytes_max, std::uint64_t seed)
       : rows{store, row_bytes_max, seed} {}
 
+  [[nodiscard]] bool is_handing_over() const { return catching_up || handover; }
+
   time_point since;       ///< When this replica was elected.
   lsn start;              ///< The first record of this epoch.
   bool announced = false; ///< That record is committed, and `became_master` was told.
@@ -228,8 +247,9 @@ struct mastership {
   std::map<replica_id, peer> peers;
   std::optional<time_point> newer_format_since; ///< All members support a higher level.
   std::optional<time_point> unsynced_since; ///< The own disk lacks records since then.
-  std::optional<transfer> handover;
-  time_point handover_after; ///< When a master that must go may try again to hand over.
+  std::optional<catch_up> catching_up;
+  std::optional<transfer> handover; ///< The second phase, in which the log must not grow.
+  lag_period lag;
 
   commit_group group;
   expected_clients expected;
@@ -252,6 +272,7 @@ struct mastership {
   std::deque<client_request> deferred; ///< Requests that wait for `rests_until`.
   std::map<lane_id, waiting_lane> loads;
   std::map<std::uint64_t, lane_id> lane_of_load; ///< By the number of each running load.
+  time_point loads_moved_at; ///< When a load last ended, or began while none ran.
   watched_rows watched;
   /// The held lanes in `loads`, by the arrival of their first request.
   std::map<slot, std::multimap<time_point, lane_id>> held;

@@ -2,7 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/marks.hpp"
-#include "storage/replica/beats.hpp"
+#include "storage/replica/handover.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -14,9 +14,6 @@ namespace {
 
 /// For how many beats a learner must have been close behind before it becomes a voter.
 constexpr auto close_beats_min = 3;
-
-/// Waits between two attempts to hand the mastership over, because clients wait during one.
-constexpr auto handover_pause = 5; // Times `election_timeout`.
 
 /// Notes for how many beats each slave has lacked at most one batch.
 void watch_learners(turn& t) {
@@ -34,21 +31,6 @@ void watch_learners(turn& t) {
 bool is_wanted_voter(const wanted_members& wanted, replica_id x) {
   const auto* found = wanted.find(x);
   return found != nullptr && found->role == member_role::voter;
-}
-
-/// Returns the wanted voter with the most of the log among those that answer.
-std::optional<replica_id> successor(const turn& t) {
-  auto result = std::optional<replica_id>{};
-  auto match = lsn{0};
-  const auto heard_after = t.now - t.s.timing().election_timeout;
-  for (const auto& [id, p] : t.s.master->peers)
-    if (
-      p.heard && p.acked_sent_at > heard_after && t.s.config().is_voter(id)
-      && is_wanted_voter(*t.s.wanted, id) && (!result || p.match > match)) {
-      result = id;
-      match = p.match;
-    }
-  return result;
 }
 
 void add(shard_config& to, member x) {
@@ -137,12 +119,13 @@ void advance_members(turn& t) {
     change_config(t, std::move(*next));
     return;
   }
-  if (is_wanted_voter(*t.s.wanted, t.s.id()) || t.now < m.handover_after)
+  if (is_wanted_voter(*t.s.wanted, t.s.id()))
     return;
-  if (const auto to = successor(t)) {
-    m.handover_after = t.now + handover_pause * t.s.timing().election_timeout;
-    start_transfer(t, to);
-  }
+  const auto suits = [&t](replica_id x) {
+    return is_wanted_voter(*t.s.wanted, x) && may_try_handover(t, x);
+  };
+  if (const auto to = best_slave(t, suits))
+    start_transfer(t, to, "the master's replica moves to another node");
 }
 
 } // namespace troupe::storage

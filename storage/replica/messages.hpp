@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -60,6 +61,7 @@ struct node_suspected {
 /// Hand the mastership over to `to`, or to the best slave.
 struct transfer_mastership {
   std::optional<replica_id> to;
+  std::string why{}; ///< For the log and the journal.
 };
 
 // -- from the log

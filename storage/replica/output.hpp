@@ -71,10 +71,13 @@ struct checkpoint_install {
   friend bool operator==(const checkpoint_install&, const checkpoint_install&) = default;
 };
 
-struct became_slave {};
+struct became_slave {
+  std::string why{}; ///< For people.
+};
 /// The first record of the epoch is committed. Before that, the master cannot serve clients.
 struct became_master {
   epoch at;
+  std::string why{}; ///< For people. Empty for the first master of a shard.
 };
 /// The replica has taken itself out of service.
 struct was_quarantined {

@@ -10,7 +10,9 @@
 #include "storage/model/epoch_history.hpp"
 #include "storage/model/record.hpp"
 
+#include <cstddef>
 #include <cstdint>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -177,6 +179,9 @@ struct stand_please {
 /// Hands the leadership over: the receiver starts an election at once (Raft's TimeoutNow).
 struct transfer_now {
   static constexpr auto name = "transfer_now";
+  static constexpr auto why_bytes_max = std::size_t{200};
+
+  std::string why{}; ///< For people. Empty from earlier versions.
 
   friend bool operator==(const transfer_now&, const transfer_now&) = default;
 };

@@ -7,6 +7,7 @@
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/group_commit.hpp"
+#include "storage/replica/handover.hpp"
 #include "storage/replica/inbox.hpp"
 #include "storage/replica/membership.hpp"
 #include "storage/replica/reads.hpp"
@@ -76,7 +77,7 @@ time_point next_wake(const turn& t) {
 
 replica::replica(replica_config self, const row_view& stored, const evaluator* commands) {
   state_.random = random_source{self.seed};
-  state_.self = self;
+  state_.self = std::move(self);
   state_.stored = &stored;
   state_.commands = commands;
   state_.order = dynamic_cast<const precedence*>(commands);
@@ -200,13 +201,14 @@ replica_output replica::rows_expired(const expired_rows& found, time_point now) 
   return handle(now, [&](turn& t) { delete_expired(t, found); });
 }
 
-replica_output replica::transfer_to(std::optional<replica_id> to, time_point now) {
+replica_output
+replica::transfer_to(std::optional<replica_id> to, time_point now, std::string why) {
   return handle(now, [&](turn& t) {
     if (
       to && t.s.master && t.s.master->peers.contains(*to)
       && t.s.master->peers.at(*to).reluctant)
       return;
-    start_transfer(t, to);
+    start_transfer(t, to, why.empty() ? "a handover was requested" : std::move(why));
   });
 }
 
@@ -218,8 +220,11 @@ replica_output replica::slaves_awaited(std::size_t count, time_point now) {
   });
 }
 
-replica_output replica::set_reluctant(bool x, time_point now) {
-  return handle(now, [&](turn& t) { t.s.reluctant = x; });
+replica_output replica::set_reluctant(bool x, time_point now, std::string cause) {
+  return handle(now, [&](turn& t) {
+    t.s.reluctant = x;
+    t.s.reluctance_cause = std::move(cause);
+  });
 }
 
 replica_output replica::disk_is(disk_level level, time_point now) {

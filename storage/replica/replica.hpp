@@ -66,16 +66,18 @@ public:
   /// Handles a request of a hash-slot migration between shards. The answer holds a `slot_reply`.
   [[nodiscard]] replica_output move_slots(move_request request, time_point now);
 
-  /// Hands the mastership over to `to`, or to the best slave.
-  [[nodiscard]] replica_output transfer_to(std::optional<replica_id> to, time_point now);
+  /// Hands the mastership over to `to`, or to the best slave. `why` is for people.
+  [[nodiscard]] replica_output
+  transfer_to(std::optional<replica_id> to, time_point now, std::string why = {});
 
   /// Reports that a client waits for `count` slaves, so records go to all at once if necessary.
   [[nodiscard]] replica_output slaves_awaited(std::size_t count, time_point now);
 
   /// A reluctant replica is master only while no other one can be. As master, it hands over
   /// to a slave that is not reluctant. As slave, it stands one election timeout later than
-  /// the others, and a `transfer_to` that names it has no effect.
-  [[nodiscard]] replica_output set_reluctant(bool x, time_point now);
+  /// the others, and a `transfer_to` that names it has no effect. `cause` is for people.
+  [[nodiscard]] replica_output
+  set_reluctant(bool x, time_point now, std::string cause = {});
 
   /// Reports how full the node's disk is (`replica/full_disk.hpp`).
   [[nodiscard]] replica_output disk_is(disk_level level, time_point now);

@@ -13,11 +13,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace troupe::storage {
+
+class election_turns;
 
 struct replica_config {
   identity who; ///< The ids of cluster, shard and replica.
@@ -37,8 +40,11 @@ struct replica_config {
 
   std::uint64_t seed = 0; ///< Seed of all random decisions.
 
-  /// A master hands over when a sync of its log takes longer. Shorter detects a failing
-  /// disk sooner; longer tolerates a busy one.
+  /// Shared by the replicas of a node. Null: this replica never waits for a turn.
+  std::shared_ptr<election_turns> turns;
+
+  /// A master hands over when a sync of its log or a load of rows takes longer. Shorter detects a
+  /// failing disk sooner; longer tolerates a busy one.
   duration disk_stall = std::chrono::seconds{2};
 
   /// Maximum bytes of records in one Ship (AppendEntries) message. Larger needs fewer messages;

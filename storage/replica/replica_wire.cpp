@@ -96,7 +96,9 @@ struct body_writer {
     put(x.common, *out.mutable_common());
   }
   void operator()(const stand_please&) const { message.mutable_stand_please(); }
-  void operator()(const transfer_now&) const { message.mutable_transfer_now(); }
+  void operator()(const transfer_now& x) const {
+    message.mutable_transfer_now()->set_why(x.why);
+  }
   void operator()(const stale&) const { message.mutable_stale(); }
 };
 
@@ -237,7 +239,7 @@ std::optional<message_body> read_body(const v1::ReplicaMessage& in) {
     case v1::ReplicaMessage::kStandPlease:
       return stand_please{};
     case v1::ReplicaMessage::kTransferNow:
-      return transfer_now{};
+      return transfer_now{in.transfer_now().why().substr(0, transfer_now::why_bytes_max)};
     case v1::ReplicaMessage::kStale:
       return stale{};
     case v1::ReplicaMessage::BODY_NOT_SET:

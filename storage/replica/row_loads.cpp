@@ -70,6 +70,8 @@ void ask_for_rows(turn& t, lane_id lane, waiting_lane& waiting, rows_at_hand& la
   auto& m = *t.s.master;
   waiting.load = ++t.s.load_count;
   ++waiting.round_count;
+  if (m.lane_of_load.empty())
+    m.loads_moved_at = t.now;
   m.lane_of_load.emplace(waiting.load, lane);
   waiting.loading.clear();
   auto places = lacking.take_missing();
@@ -286,6 +288,7 @@ void on_rows_loaded(turn& t, const finished_load& x) {
   if (!t.s.master)
     return;
   auto& m = *t.s.master;
+  m.loads_moved_at = t.now;
   // A load of an earlier mastership may have missed changes since then.
   const auto lane = m.lane_of_load.extract(x.asked.number);
   if (lane.empty()) {

@@ -1,8 +1,8 @@
 #include "storage/replica/shipping.hpp"
 
 #include "actors/base/marks.hpp"
-#include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
+#include "storage/replica/handover.hpp"
 #include "storage/replica/spare_slaves.hpp"
 
 #include <algorithm>

@@ -50,7 +50,7 @@ void plan_sharing(turn& t) {
 /// disk may refuse records that reach it after their commit (`full_disk.hpp`).
 bool needs_all_slaves(const turn& t) {
   const auto& m = *t.s.master;
-  return t.now < m.sparing.awaited_until || m.handover || t.s.reluctant
+  return t.now < m.sparing.awaited_until || m.is_handing_over() || t.s.reluctant
          || std::ranges::any_of(
            m.peers, [](const auto& x) { return x.second.disk != disk_level::ample; });
 }

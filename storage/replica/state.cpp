@@ -33,7 +33,10 @@ void persist(turn& t) { t.out.hard = hard_state{t.s.at, t.s.voted_for}; }
 
 void adopt(turn& t, epoch newer) {
   TROUPE_ASSERT(newer > t.s.at);
-  step_down(t);
+  const auto hands_over = t.s.master && t.s.master->handover;
+  step_down(
+    t,
+    hands_over ? t.s.master->handover->why : "another replica has begun a newer epoch");
   t.s.at = newer;
   t.s.voted_for.reset();
   t.s.verified = lsn{0};
@@ -50,7 +53,7 @@ void quarantine(turn& t, std::string why) {
 }
 
 void quarantine(turn& t, was_quarantined why) {
-  step_down(t);
+  step_down(t, "the master's replica is quarantined");
   t.s.asking.reset();
   t.s.known_master.reset();
   t.s.quarantined = true;

@@ -36,6 +36,14 @@ struct candidacy {
   std::set<replica_id> votes;
 };
 
+/// The elections since a master has last lasted for a while.
+struct election_backoff {
+  std::uint64_t ballot_count = 0;     ///< Epochs in which this replica has voted.
+  std::uint64_t asking_count = 0;     ///< Pre-votes that its timer has begun.
+  std::uint64_t unanswered_count = 0; ///< Those since the last message of a peer.
+  bool has_turn = false;              ///< Has taken one of `replica_config::turns`.
+};
+
 /// The records that a slave gets from its master.
 struct incoming_stream {
   std::uint64_t id = 0;
@@ -108,7 +116,12 @@ struct replica_state {
   int stand_please_count = 0; ///< Times it asked a peer to stand since hearing a master.
   bool reluctant = false;     ///< Avoids becoming master (`replica::set_reluctant`).
   bool has_yielded = false;   ///< Has skipped an election timeout out of reluctance.
-  std::uint64_t reluctance_changes = 0; ///< How often a `peer::reluctant` has changed.
+  std::string reluctance_cause; ///< For people.
+  /// How often a `peer::reluctant` or a `peer::lags` has changed.
+  std::uint64_t fitness_changes = 0;
+  election_backoff backoff;
+  time_point following_since; ///< When `known_master` was first heard.
+  std::string vacancy_cause;  ///< Why the last master has gone, if that is known.
 
   disk_level disk = disk_level::ample; ///< How full this node's disk is.
   /// Bytes of records that `makes_room_for` may still accept on an exhausted disk.

@@ -56,9 +56,12 @@ replica_status status_of(const replica& x) {
   if (s.master) {
     for (const auto& member : s.config().members)
       result.peers.push_back(status_of(s, member));
-    for (const auto& [id, slave] : s.master->peers)
+    for (const auto& [id, slave] : s.master->peers) {
       if (slave.reluctant)
         result.reluctant.push_back(id);
+      if (slave.lags)
+        result.lagging.push_back(id);
+    }
   }
   return result;
 }

@@ -71,6 +71,8 @@ struct replica_status {
   lsn config_at{};                 ///< Index of the last CONFIG in its log.
   ack_mode ack = ack_mode::quorum; ///< The shard's default, by that CONFIG.
   lsn base{};                      ///< Index of the last record that its log has deleted.
+  /// Only from a master: the slaves that have been silent or behind for a while.
+  std::vector<replica_id> lagging{};
 };
 
 [[nodiscard]] replica_status status_of(const replica& x);

@@ -42,6 +42,7 @@ void order_handover(
   auto query = v1::TransferMastership{};
   query.set_shard(what.shard.value());
   query.set_node(to_string(what.to.node));
+  query.set_why(what.why);
   parts::ask_admin(
     self, names, query, handover_deadline,
     [done](const expected<v1::TransferMastership::Reply>& x) {
@@ -205,7 +206,7 @@ void with_master(
 /// Asks the node of the master, and waits for its successor.
 void transfer_from(
   const parts::rpc_context& in, const shard_role_entry& master,
-  const std::vector<cluster::member>& all, replica_id successor,
+  const std::vector<cluster::member>& all, replica_id successor, const std::string& why,
   const parts::answer<v1::TransferMastership>& to) {
   auto result = v1::TransferMastership::Reply{};
   result.set_shard(master.shard.value());
@@ -216,6 +217,7 @@ void transfer_from(
   auto query = v1::TransferOwnMastership{};
   query.set_shard(master.shard.value());
   query.set_replica(successor.value());
+  query.set_why(why.empty() ? "an operator has asked for it" : why);
   cluster::ask_peer<v1::TransferOwnMastership>(
     in, master.node, query, in.deadline,
     [=](const expected<v1::TransferOwnMastership::Reply>& x) {
@@ -242,7 +244,7 @@ void transfer(
       to, cluster::atom::members_v, [=](const std::vector<cluster::member>& all) {
         const auto successor = successor_of(master, all, x.node());
         if (successor)
-          transfer_from(in, master, all, *successor, to);
+          transfer_from(in, master, all, *successor, x.why(), to);
         else
           to.fail(successor.error());
       });
@@ -256,7 +258,7 @@ void transfer_own(
     in.node->names->find(shard_name(shard_id{x.shard()})));
   if (!replica)
     return to.fail(fail(ec::not_found, "this node has no replica of the shard"));
-  auto order = transfer_mastership{};
+  auto order = transfer_mastership{{}, x.why()};
   if (x.replica() != 0)
     order.to = replica_id{x.replica()};
   in.self->request(replica, in.deadline, order)

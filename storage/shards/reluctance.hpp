@@ -4,6 +4,7 @@
 /// replica that is not. They notice a change with their next heartbeat. Thread-safe.
 #pragma once
 
+#include "actors/base/text.hpp"
 #include "actors/parts/locator.hpp"
 
 #include <atomic>
@@ -28,8 +29,14 @@ public:
 
   [[nodiscard]] bool any() const { return any_.load(std::memory_order_relaxed); }
 
+  /// Returns the reasons as one text, for people.
+  [[nodiscard]] std::string causes() const {
+    const auto guard = std::lock_guard{mutex_};
+    return join(reasons_, ", ");
+  }
+
 private:
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::set<std::string> reasons_;
   std::atomic<bool> any_ = false;
 };

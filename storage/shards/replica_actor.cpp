@@ -39,6 +39,13 @@ std::optional<lsn> common_in(const replica_state& s, const message& x) {
   return std::nullopt;
 }
 
+/// A reason may come from another node, cut anywhere. The journal needs valid UTF-8.
+std::string as_plain_reason(std::string text) {
+  std::ranges::replace_if(
+    text, [](char x) { return x < ' ' || x > '~'; }, '?');
+  return text;
+}
+
 } // namespace
 
 void replica_shell::start(
@@ -54,7 +61,7 @@ void replica_shell::start(
     self_, environment_.context->clock, limits.answers, &metrics_->unsent_answers);
   rows_ = std::move(opened.rows);
   rows_in_memory_.emplace(*rows_);
-  core_.emplace(config, *rows_in_memory_, environment_.commands);
+  core_.emplace(std::move(config), *rows_in_memory_, environment_.commands);
   core_->watch_time([clock = environment_.context->clock](time_point since) {
     return clock->now() - since;
   });
@@ -119,8 +126,8 @@ void replica_shell::follow_disk() {
 void replica_shell::follow_reluctance() {
   const auto& s = core_->state();
   if (environment_.reluctant && environment_.reluctant->any() != s.reluctant)
-    enqueue(core_->set_reluctant(!s.reluctant, now()));
-  if (std::exchange(shown_reluctance_, s.reluctance_changes) != s.reluctance_changes)
+    enqueue(core_->set_reluctant(!s.reluctant, now(), environment_.reluctant->causes()));
+  if (std::exchange(shown_fitness_, s.fitness_changes) != s.fitness_changes)
     tell_listener();
 }
 
@@ -150,7 +157,7 @@ void replica_shell::on(const expired_rows& x) {
 caf::result<caf::ok_atom> replica_shell::on(const transfer_mastership& x) {
   transfers_.push_back(self_->make_response_promise<caf::ok_atom>());
   auto result = transfers_.back();
-  enqueue(core_->transfer_to(x.to, now()));
+  enqueue(core_->transfer_to(x.to, now(), x.why));
   finish();
   return result;
 }
@@ -270,11 +277,14 @@ void replica_shell::perform(replica_output& out) {
 void replica_shell::tell(const news& x) {
   for (const auto& notes : core_->take_dropped_notes())
     environment_.commands->dropped(notes);
-  if (const auto* won = std::get_if<became_master>(&x))
-    log_.info("master", "shard", who_.shard, "epoch", won->at);
-  else if (std::holds_alternative<became_slave>(x))
-    log_.info("master no more", "shard", who_.shard);
-  else if (const auto* damage = std::get_if<was_quarantined>(&x)) {
+  if (const auto* won = std::get_if<became_master>(&x)) {
+    const auto why = won->why.empty() ? "the shard is new" : as_plain_reason(won->why);
+    log_.info("master", "shard", who_.shard, "epoch", won->at, "why", why);
+    if (environment_.note_master && !won->why.empty())
+      environment_.note_master(who_.shard, won->at, why);
+  } else if (const auto* lost = std::get_if<became_slave>(&x)) {
+    log_.info("master no more", "shard", who_.shard, "why", as_plain_reason(lost->why));
+  } else if (const auto* damage = std::get_if<was_quarantined>(&x)) {
     damage_ = damage->why;
     rolled_back_ = damage->rolled_back;
     if (damage->diverged_behind)
@@ -418,7 +428,9 @@ void replica_shell::answer_waits() {
 // Answers when the whole output was performed, because the node may end after the answer.
 void replica_shell::answer_transfers() {
   const auto& master = core_->state().master;
-  if (transfers_.empty() || saving_ || !held_.empty() || (master && master->handover))
+  if (
+    transfers_.empty() || saving_ || !held_.empty()
+    || (master && master->is_handing_over()))
     return;
   for (auto& promise : std::exchange(transfers_, {})) {
     if (master)
@@ -436,7 +448,7 @@ replica_actor::behavior_type make_replica(
   actors::install_defaults(self, environment.context);
   auto* shell = &self->state;
   auto* clock = environment.context->clock;
-  shell->start(std::move(environment), limits, config, std::move(opened));
+  shell->start(std::move(environment), limits, std::move(config), std::move(opened));
   // CAF tries the handlers in this order, so the frequent ones come first.
   return {
     [shell](local_requests& x) { shell->on(x); },

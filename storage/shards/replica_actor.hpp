@@ -57,6 +57,9 @@ namespace troupe::storage {
 /// The stores that a replica has used. Each stays alive while it has readers.
 using used_stores = std::vector<std::weak_ptr<const store>>;
 
+/// Tells the journal why this node has become the master of a shard.
+using master_note = std::function<void(shard_id, epoch, const std::string& why)>;
+
 /// The actor's dependencies. `context` and `commands` must outlive the actor.
 struct replica_environment {
   const actors::actor_context* context = nullptr;
@@ -79,6 +82,7 @@ struct replica_environment {
   std::shared_ptr<replica_reader> reader; ///< For direct reads. May be null.
   std::shared_ptr<used_stores> stores;    ///< May be null. Only the actor changes it.
   std::shared_ptr<const reluctance> reluctant; ///< Reasons not to lead. May be null.
+  master_note note_master;                     ///< May be empty.
 };
 
 struct replica_limits {
@@ -265,7 +269,7 @@ private:
   actors::wake_timer alarm_;
   replica_role shown_role_ = replica_role::slave;
   std::optional<shard_master> shown_master_; // What the listener was told last.
-  std::uint64_t shown_reluctance_ = 0;       // `reluctance_changes` at that time.
+  std::uint64_t shown_fitness_ = 0;          // `fitness_changes` at that time.
   bool outbox_open_ = false;
   lsn outbox_told_; // While it is open, the outbox knows the commits up to here.
   std::vector<slot_range> outbox_slots_; // What the outbox was told last.

@@ -114,6 +114,8 @@ replica_config shards_state::config_of(const identity& who) {
   result.incarnation = in_.incarnation;
   result.seed = (*random_)();
   result.long_ratio = in_.long_ratio;
+  // Everything else waits for the catalog, so its elections never wait.
+  result.turns = who.shard == catalog_shard ? nullptr : turns_;
   result.disk_stall = config_.disk_stall;
   result.batch_bytes = config_.batch_bytes;
   result.group_delay_max = config_.group_commit_delay;
@@ -156,6 +158,7 @@ void shards_state::start_replica(const identity& who, opened_replica opened) {
   environment.listener = caf::actor_cast<replica_listener>(self_);
   environment.observer = in_.observer;
   environment.reluctant = in_.reluctant;
+  environment.note_master = in_.note_master;
   // The cluster needs its own records to recover, and they are few.
   environment.room = is_catalog ? nullptr : in_.room;
   if (!is_catalog)

@@ -289,7 +289,7 @@ void shards_state::announce(shard_id shard) {
     if (x.announced)
       role = encode(shard_role_entry{
         shard, x.at, x.replica, in_.self, in_.incarnation, x.commit, x.members,
-        x.reluctant});
+        x.reluctant, x.lagging});
     if (x.quarantined && !x.outdated)
       damage = encode(damage_entry{shard, x.replica, x.damage});
     if (x.quarantined)
@@ -339,7 +339,9 @@ caf::result<caf::ok_atom> shards_state::hand_over(duration deadline) {
     if (!replica.news || replica.news->status.role != replica_role::master)
       continue;
     ++all->missing;
-    self_->request(replica.actor, deadline, transfer_mastership{})
+    self_
+      ->request(
+        replica.actor, deadline, transfer_mastership{{}, "the master's node shuts down"})
       .then(
         [all](caf::ok_atom) { all->one_less(); },
         [all](error& why) {

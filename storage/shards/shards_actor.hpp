@@ -24,6 +24,7 @@
 #include "registry/registry_actor.hpp"
 #include "storage/catalog/catalog_feed_actor.hpp"
 #include "storage/catalog/placement.hpp"
+#include "storage/replica/election_turns.hpp"
 #include "storage/shards/applier_actor.hpp"
 #include "storage/shards/beat_bundler_actor.hpp"
 #include "storage/shards/log_writer_actor.hpp"
@@ -39,6 +40,7 @@
 #include "storage/shards/storage_config.hpp"
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -76,6 +78,8 @@ struct shards_environment {
   double long_ratio = 0;
   std::shared_ptr<damage_alarm> alarm;           ///< Alerts operators. May be null.
   std::shared_ptr<const reluctance> reluctant{}; ///< Reasons not to lead. May be null.
+  /// Tells the journal why this node has become the master of a shard. May be empty.
+  std::function<void(shard_id, epoch, const std::string& why)> note_master{};
 };
 
 class shards_state : public noncopyable {
@@ -191,6 +195,7 @@ private:
   storage_config config_;
   storage_genesis genesis_;
   std::optional<random_source> random_;
+  std::shared_ptr<election_turns> turns_ = std::make_shared<election_turns>();
   flusher_actor flusher_;
   applier_actor applier_;
   std::vector<row_loader_actor> loaders_;

@@ -1,4 +1,5 @@
 #include "actors/base/text.hpp"
+#include "actors/parts/journal_note.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/link_config.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
@@ -53,6 +54,16 @@ std::vector<actors::child_spec> children(parts::environment& in) {
       shards_directory);
     in.locator->put(environment.alarm);
     environment.reluctant = reluctance_of(*in.locator);
+    environment.note_master = [locator = in.locator, node = self.name.value()](
+                                shard_id shard, epoch at, const std::string& why) {
+      const auto name = "shard " + to_string(shard);
+      parts::note(
+        *locator, {.kind = "master",
+                   .text = node + " took over " + name + " in epoch " + to_string(at)
+                           + ", because " + why,
+                   .node = node,
+                   .subject = name});
+    };
     auto memory = tools.memory;
     memory.write_buffer_bytes
       = in.config_of<store_config>().following(memory).write_buffer_bytes;

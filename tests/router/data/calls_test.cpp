@@ -95,6 +95,15 @@ TEST_CASE("data_calls: held at the deadline, a write was surely not done") {
   CHECK(a.calls.wake_at() == time_point::max());
 }
 
+TEST_CASE("data_calls: a master that cannot be reached is named at the deadline") {
+  auto a = asker{};
+  CHECK(a.call(read_call()).value() > 0);
+  a.lose(n1, 4'999ms);
+  a.tick(5s);
+  CHECK(a.ending().status == data_status::no_quorum);
+  CHECK(a.ending().why == "this node cannot reach n, the master of shard 1");
+}
+
 TEST_CASE("data_calls: a slot whose owner is unknown is said so at the deadline") {
   auto a = asker{};
   auto fresh = data_calls{{}, random_source{7}};

@@ -371,7 +371,10 @@ TEST_CASE("placement_plan: a node in maintenance keeps replicas, but no mastersh
     CHECK(placed.master->node != plan_node(2));
 }
 
-TEST_CASE("placement_plan: a reluctant replica gets no mastership") {
+TEST_CASE("placement_plan: a reluctant or lagging replica gets no mastership") {
+  auto list = &shard_role_entry::reluctant;
+  SUBCASE("reluctant") {}
+  SUBCASE("lagging") { list = &shard_role_entry::lagging; }
   auto x = planned_cluster::of_three(3, 6);
   for (auto& [shard, placed] : x.in.shards)
     for (const auto& each : placed.wanted.members) {
@@ -379,7 +382,7 @@ TEST_CASE("placement_plan: a reluctant replica gets no mastership") {
         placed.master->node = each.node;
         placed.master->replica = each.replica;
       } else if (each.node == plan_node(2)) {
-        placed.master->reluctant = {each.replica};
+        (*placed.master).*list = {each.replica};
       }
     }
   const auto plan = next_steps(x.in, {2, true});

@@ -38,6 +38,14 @@ const auto some_role = shard_role_entry{
   {{replica_id{2}, home_node, member_role::voter},
    {replica_id{5}, home_node, member_role::learner}}};
 
+TEST_CASE("placement_wire: a role names the slaves that lag") {
+  auto x = some_role;
+  x.lagging = {replica_id{5}};
+  const auto read = decode_shard_role(encode(x));
+  REQUIRE(read);
+  CHECK(read->lagging == x.lagging);
+}
+
 const auto some_damage = damage_entry{shard_id{3}, replica_id{2}, "a file is gone"};
 
 template <class T>

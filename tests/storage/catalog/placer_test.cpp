@@ -235,8 +235,37 @@ TEST_CASE_FIXTURE(
   REQUIRE(out.handover);
   CHECK(out.handover->from == test::node_of(1));
   CHECK(!wait(1s).handover);
-  CHECK(!core.handed_over(now).handover);
+  CHECK(!core.handed_over(out.handover->to.node, now).handover);
   CHECK(wait(2s).handover);
+}
+
+TEST_CASE_FIXTURE(
+  placer_fixture,
+  "placer: failed handovers wait longer each time, until a node returns") {
+  place(3);
+  for (auto& [shard, x] : placed) {
+    const auto own = std::ranges::find(x.members, test::node_of(1), &member::node);
+    (void)push(test::master_push(x, 2, *own));
+  }
+  auto attempts = std::vector<time_point>{};
+  const auto fail_for = [&](duration length) {
+    for (const auto end = now + length; now < end;)
+      if (const auto next = wait(1s).handover) {
+        if (next->to.node == test::node_of(2))
+          attempts.push_back(now);
+        REQUIRE(!core.handover_failed(next->to.node, now).handover);
+      }
+  };
+  const auto pause_before
+    = [&](std::size_t i) { return attempts.at(i) - attempts.at(i - 1); };
+  fail_for(10min);
+  CHECK(pause_before(1) == 4s);
+  CHECK(pause_before(2) == 8s);
+  CHECK(pause_before(attempts.size() - 1) == 2min);
+  attempts.clear();
+  (void)core.member(test::joined(3), now);
+  fail_for(70s);
+  CHECK(pause_before(1) == 4s);
 }
 
 TEST_CASE_FIXTURE(

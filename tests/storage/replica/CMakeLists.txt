@@ -2,11 +2,13 @@ troupe_test(RING unit
   SOURCES
     beat_bundles_test.cpp
     direct_reads_test.cpp
+    election_backoff_test.cpp
     election_test.cpp
     formats_test.cpp
     freshness_test.cpp
     full_disk_test.cpp
     group_commit_test.cpp
+    handover_test.cpp
     log_tail_test.cpp
     lost_writes_test.cpp
     master_test.cpp

@@ -119,9 +119,12 @@ TEST_CASE_FIXTURE(fixture, "replica: a successor gets the whole log before it st
   out = core.write(some_write(1), now);
   out = core.transfer_to(replica_id{2}, now);
   CHECK(sent<transfer_now>().empty());
-  out = core.write(some_write(2), now);
-  CHECK(out.answers.at(0).status == answer_status::not_master);
+  CHECK(core.write(some_write(2), now).append.size() == 1);
   acked(2, 4);
+  CHECK(sent<transfer_now>().empty());
+  out = core.write(some_write(3), now);
+  CHECK(out.answers.at(0).status == answer_status::not_master);
+  acked(2, 5);
   CHECK(sent<transfer_now>().size() == 1);
   CHECK(!holds_lease(core, now));
 }

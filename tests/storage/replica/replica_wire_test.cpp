@@ -62,6 +62,7 @@ std::vector<message> samples() {
          needs_checkpoint{},
          stand_please{},
          transfer_now{},
+         transfer_now{"n1 is in maintenance"},
          stale{}})
     result.push_back(from_one_to_two(std::move(body)));
   auto stranger = from_one_to_two(stale{});

@@ -156,6 +156,7 @@ TEST_CASE_FIXTURE(locking_master, "slot locks: cuts and handovers do not wait") 
   send(1, "slow k a");
   CHECK(core.mark_cut(now).append.size() == 1);
   out = core.transfer_to(replica_id{2}, now);
+  acked(2, end_of(*this).seq.value());
   REQUIRE(core.state().master->handover);
   finish();
   CHECK(out.append.empty());
