@@ -29,7 +29,7 @@ troupe_library(NAME apps_node
     troupe::router_front_cache troupe::router_front_limits troupe::router_front_room
     troupe::router_front_certificates
     troupe::router_actors_jobs troupe::router_backups troupe::monitor_series troupe::monitor_alerts troupe::monitor_health
-    troupe::monitor_capacity troupe::monitor_http troupe::storage_clocks
+    troupe::monitor_capacity troupe::monitor_http troupe::storage_clocks troupe::storage_sickness
     troupe::router_actors_listing troupe::apps_inject troupe::storage_space troupe::apps_migration troupe::router_actors_types
     troupe::router_dubbo_registry
     troupe::router_redis_import troupe::router_redis_statistics troupe::router_join

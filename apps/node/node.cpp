@@ -51,7 +51,7 @@ member_of(const config_set& config, const cluster::stored_identity& identity) {
        to_string(config.of<monitor::http_port_config>().advertise)},
     .protocols = {cluster::link_version_min, cluster::link_version_max},
     .meta
-    = encode(cluster::member_meta{.inject = config.of<inject_config>().allow, .zone = own.zone, .roles = own.roles, .compares_clocks = true, .checks_order = true, .knows_replies = true}),
+    = encode(cluster::member_meta{.inject = config.of<inject_config>().allow, .zone = own.zone, .roles = own.roles, .compares_clocks = true, .checks_order = true, .knows_replies = true, .reports_health = true}),
     .refutation = {},
     .state = cluster::member_state::alive,
     .accuser = {}};

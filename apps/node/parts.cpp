@@ -60,6 +60,7 @@ const std::vector<parts::part>& node_parts() {
     registry::registry_part(),
     storage::clocks_part(),
     storage::shards_part(),
+    storage::sickness_part(),
     storage::placement_part(),
     router::client_tls_part(),
     router::data_part(),

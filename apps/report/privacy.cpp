@@ -23,7 +23,7 @@ constexpr auto harmless_events = std::string_view{
 constexpr auto harmless_conditions = std::string_view{
   " shard_without_master node_dead replicas_missing peers_unreachable slaves_behind error_rate"
   " disk_full certificate_expires clock_differs disk_reserve disk_hangs descriptors_low"
-  " part_off"
+  " part_off node_sick"
   " provider_overloaded replica_damaged records_lost clone_refused clone_accepted backup_old "};
 
 constexpr auto harmless_keys = std::string_view{
@@ -33,7 +33,8 @@ constexpr auto harmless_keys = std::string_view{
 
 // These parts know nodes, disks and logs, but no requests.
 constexpr auto parts_without_data = std::string_view{
-  " clocks founding limits links log membership migration node placement registry shards space "};
+  " clocks founding limits links log membership migration node placement registry shards space "
+  "sickness "};
 
 // Except in these fields.
 constexpr auto quoting_keys

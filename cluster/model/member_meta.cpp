@@ -13,6 +13,7 @@ constexpr auto inject_word = std::string_view{"inject"};
 constexpr auto clocks_word = std::string_view{"clocks"};
 constexpr auto order_word = std::string_view{"order"};
 constexpr auto replies_word = std::string_view{"replies"};
+constexpr auto health_word = std::string_view{"health"};
 constexpr auto zone_word = std::string_view{"zone="};
 constexpr auto roles_word = std::string_view{"roles="};
 constexpr auto resp_word = std::string_view{"resp_cluster="};
@@ -68,6 +69,8 @@ std::string encode(const member_meta& x) {
     words.emplace_back(order_word);
   if (x.knows_replies)
     words.emplace_back(replies_word);
+  if (x.reports_health)
+    words.emplace_back(health_word);
   if (x.resp_cluster_port)
     words.push_back(std::string{resp_word} + std::to_string(*x.resp_cluster_port));
   for (const auto& [set, where] : x.resp_ports)
@@ -88,6 +91,8 @@ member_meta decode_member_meta(std::string_view text) {
       result.checks_order = true;
     else if (word == replies_word)
       result.knows_replies = true;
+    else if (word == health_word)
+      result.reports_health = true;
     else if (word.starts_with(zone_word))
       result.zone = word.substr(zone_word.size());
     else if (word.starts_with(roles_word))

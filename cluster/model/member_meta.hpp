@@ -36,8 +36,9 @@ struct member_meta {
   /// The open Redis ports by their sets of databases, "" being the common set. Each is "host:port",
   /// or ":port" on the host of `node_endpoints::resp`. Release 0.3 names none.
   std::map<std::string, std::string> resp_ports{};
-  bool checks_order = false;  ///< Its masters check the order of requests. From 0.5 on.
-  bool knows_replies = false; ///< Reads messages with a reply or a tag. From 0.5 on.
+  bool checks_order = false;   ///< Its masters check the order of requests. From 0.5 on.
+  bool knows_replies = false;  ///< Reads messages with a reply or a tag. From 0.5 on.
+  bool reports_health = false; ///< Answers questions about its health. From 0.5 on.
 
   [[nodiscard]] bool has(node_role x) const;
 

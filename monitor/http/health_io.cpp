@@ -3,9 +3,11 @@
 #include "actors/engine/asio_watchdog.hpp"
 #include "monitor/health/catch_up_actor.hpp"
 #include "monitor/health/data_check_actor.hpp"
+#include "storage/sickness/probe_advice.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -52,7 +54,11 @@ void ask_checker(
 void show_data_health(
   const parts::environment& in, const router::http_responder& respond) {
   ask_checker<data_check_actor, check_data>(in, [&in, respond](const failing_shards& x) {
-    respond(checked_health_of(present_health(in), "data", "unreached_shards", x));
+    const auto advice = in.locator->get<std::shared_ptr<sickness::probe_advice>>();
+    const auto sheds = x && x->empty() && advice && advice->fails;
+    respond(checked_health_of(
+      present_health(in), "data", "unreached_shards",
+      sheds ? fail(ec::busy, "this node is sick; the alert node_sick says why") : x));
   });
 }
 

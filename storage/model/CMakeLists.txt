@@ -23,4 +23,5 @@ troupe_library(NAME storage_model
     storage.proto
     storage_wire.cpp
     store_rows.cpp
+    work_times.cpp
   DEPS troupe::actors_parts)

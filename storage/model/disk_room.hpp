@@ -7,6 +7,7 @@
 #include "actors/base/disk.hpp"
 #include "actors/base/time.hpp"
 #include "storage/model/store.hpp"
+#include "storage/model/work_times.hpp"
 
 #include <array>
 #include <atomic>
@@ -103,6 +104,9 @@ public:
   /// Returns when the oldest current wait began; `time_point::max()` if nobody waits.
   [[nodiscard]] time_point log_waits_since() const;
 
+  /// How long the work with this disk takes.
+  [[nodiscard]] work_times& times() { return times_; }
+
 private:
   struct garbage {
     std::weak_ptr<store> rows;
@@ -129,6 +133,8 @@ private:
   time_point tight_until_ = time_point::min();
   std::map<shard_id, garbage> stores_;
   shard_id last_compacted_;
+
+  work_times times_; // Has a mutex of its own.
 };
 
 } // namespace troupe::storage

@@ -124,6 +124,7 @@ void applier_state::apply_if_due(entry& x) {
 }
 
 void applier_state::apply(entry& to, apply_job x) {
+  const auto timed = timed_work{config_.room, *context_->clock, disk_work::apply};
   if (auto why = to.what->apply(x.batch)) {
     context_->log.error("records cannot be applied", "shard", x.shard, "why", why);
     give_up(to, std::move(why));
@@ -209,6 +210,8 @@ void applier_state::flush_largest_if_due() {
 
 void applier_state::flush(shard_id shard, entry& x) {
   x.flushing = true;
+  x.timed_flush
+    = std::make_unique<timed_work>(config_.room, *context_->clock, disk_work::flush);
   x.flushes_deletes = std::exchange(x.has_deleted, false);
   x.applied_bytes = 0;
   dirty_bytes_ -= std::exchange(x.dirty_bytes, 0);
@@ -267,6 +270,7 @@ void applier_state::on(const flush_done& x) {
   if (found == stores_.end() || found->second.what != x.what)
     return; // The shard has another store now, or none.
   auto& from = found->second;
+  from.timed_flush.reset();
   if (x.why) {
     give_up(from, x.why);
     return; // It is not flushed again.

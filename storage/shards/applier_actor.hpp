@@ -14,6 +14,7 @@
 #include "actors/engine/wake_timer.hpp"
 #include "storage/model/disk_room.hpp"
 #include "storage/shards/store_messages.hpp"
+#include "storage/shards/timed_work.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -101,6 +102,7 @@ private:
     std::size_t dirty_bytes = 0;
     time_point dirty_since = time_point::max();
     bool flushing = false;
+    std::unique_ptr<timed_work> timed_flush;
     bool has_deleted = false; // Rows were deleted since the last flush began.
     bool flushes_deletes = false;
     time_point search_at = time_point::max(); // When to search for expired rows.

@@ -375,7 +375,10 @@ void log_rounds::synced(const error& why) {
     return settle(why);
   if (const auto begin = std::exchange(sync_began_, std::nullopt)) {
     metrics_.syncs.add();
-    metrics_.sync_time.record(now() - *begin);
+    const auto end = now();
+    metrics_.sync_time.record(end - *begin);
+    if (in_.room != nullptr)
+      in_.room->times().ended(disk_work::sync, *begin, end);
   }
   if (auto job = in_.log->next_job())
     self_->send(

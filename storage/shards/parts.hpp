@@ -60,4 +60,7 @@ struct shard_action {
 /// before the shards.
 [[nodiscard]] parts::part clocks_part();
 
+/// Compares the health of this node with that of its peers.
+[[nodiscard]] parts::part sickness_part();
+
 } // namespace troupe::storage

@@ -4,6 +4,7 @@
 #include "actors/base/marks.hpp"
 #include "actors/engine/turn_end.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/shards/timed_work.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -100,12 +101,19 @@ void load_together(
 
 } // namespace
 
-row_loader_actor::behavior_type
-make_row_loader(row_loader_actor::pointer self, const actors::actor_context* context) {
+row_loader_actor::behavior_type make_row_loader(
+  row_loader_actor::pointer self, const actors::actor_context* context, disk_room* room) {
   actors::install_defaults(self, context);
   return {
-    [self](load_job& x) { load_all(self, x, x.asked); },
-    [self, context](load_bundle& x) { load_together(self, *context->clock, x); },
+    [self, context, room](load_job& x) {
+      const auto timed = timed_work{room, *context->clock, disk_work::load};
+      load_all(self, x, x.asked);
+    },
+    [self, context, room](load_bundle& x) {
+      const auto timed = timed_work{room, *context->clock, disk_work::load};
+      load_together(self, *context->clock, x);
+    },
+    // Not timed: a scan or a script may take long on a good disk.
     [self](const read_job& x) {
       unless_damaged(self, x.to, [&] {
         self->send(

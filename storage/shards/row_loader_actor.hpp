@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
+#include "storage/model/disk_room.hpp"
 #include "storage/shards/store_messages.hpp"
 
 #include <cstddef>
@@ -34,9 +35,10 @@ using row_loader_actor = caf::typed_actor<
   // Executes a follower read or a scan on a snapshot. Answers with `read_answered`.
   caf::reacts_to<read_job>>;
 
-/// Spawn function of a row loader. @pre `context` outlives the actor.
-row_loader_actor::behavior_type
-make_row_loader(row_loader_actor::pointer self, const actors::actor_context* context);
+/// Spawn function of a row loader. It reports the times of its loads to `room`, unless that is null.
+/// @pre `context` and `room` outlive the actor.
+row_loader_actor::behavior_type make_row_loader(
+  row_loader_actor::pointer self, const actors::actor_context* context, disk_room* room);
 
 /// Collects the loads of the replicas of one loop, and gives them to one row loader at the end
 /// of the loop's turn. The loaders take turns.

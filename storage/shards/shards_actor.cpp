@@ -111,7 +111,7 @@ void shards_state::start_helpers(node_log_ptr log) {
   applying.expiry_rows_max = config_.expiry_rows_max;
   applier_ = watched(spawn_waiting(make_applier, in_.context, flusher_, applying));
   for (auto i = 0U; i < config_.loader_count; ++i)
-    loaders_.push_back(watched(spawn_waiting(make_row_loader, in_.context)));
+    loaders_.push_back(watched(spawn_waiting(make_row_loader, in_.context, in_.room)));
   outbox_ = watched(spawn_waiting(make_outbox, in_.context));
   scrubber_ = watched(spawn_waiting(
     make_scrubber,

@@ -96,7 +96,7 @@ if(TROUPE_SANITIZED)
 endif()
 
 troupe_test(NAME node_simulation RING simulation
-  FOLDERS apps/node apps/lab registry router/calls monitor/series
+  FOLDERS apps/node apps/lab registry router/calls monitor/series storage/sickness
   SOURCES
     disk_hang_sim.cpp
     leave_sim.cpp
@@ -105,6 +105,7 @@ troupe_test(NAME node_simulation RING simulation
     pubsub_sim.cpp
     push_sim.cpp
     series_sim.cpp
+    sick_node_sim.cpp
   DEPS troupe::entry troupe::actors_sim)
 
 # Mutants of the log and of its files run this program by its name.

@@ -92,7 +92,7 @@ class Backups(Probe):
 
 
 class Alerts(Probe):
-    parts = "alerts health space limits"
+    parts = "alerts health space sickness limits"
     needs = Needs.FREE_DISK
     may_lag = True
 

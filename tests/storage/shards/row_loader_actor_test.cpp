@@ -57,7 +57,7 @@ struct loader_fixture {
   std::shared_ptr<generous_store> rows = std::make_shared<generous_store>();
   std::string told;
   std::vector<std::size_t> sizes; ///< Of what `other` has got.
-  row_loader_actor loader = system.spawn(make_row_loader, &context);
+  row_loader_actor loader = system.spawn(make_row_loader, &context, nullptr);
   row_loader_actor other = system.spawn(make_counting_loader, &sizes);
   replica_actor asker
     = caf::actor_cast<replica_actor>(system.spawn(make_load_asker, &told));

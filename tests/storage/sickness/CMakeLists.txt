@@ -1,0 +1,3 @@
+troupe_test(RING unit
+  SOURCES diagnosis_test.cpp
+  DEPS troupe::storage_sickness)
