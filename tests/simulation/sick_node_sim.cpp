@@ -1,5 +1,6 @@
 /// Masters leave a node with a lasting fault, stay away, and return when the fault has ended.
 #include "actors/parts/alerts.hpp"
+#include "storage/shards/storage_config.hpp"
 #include "storage/sickness/probe_advice.hpp"
 #include "tests/simulation/node_cluster.hpp"
 
@@ -54,7 +55,8 @@ struct sick_cluster {
     {.seed = 1,
      .node_count = 3,
      .services = [](std::size_t) { return std::vector<router::service_definition>{}; },
-     .configure = [](config_set&) {}}};
+     .configure
+     = [](config_set& x) { x.of<storage::storage_config>().shard_count = 4; }}};
 };
 
 TEST_CASE_FIXTURE(sick_cluster, "nodes: all masters leave both ends of a cut link") {
