@@ -23,7 +23,7 @@ side_by_side = printf '%s\0' $(1) | xargs -0 -n 1 -P $(if $(filter 1,$(JOBS)),1,
   sh -c '$$0 || { echo "failed: $$0"; exit 1; }'
 
 .PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image sdk unit \
-  samples static-samples sim marks sim-coverage timers chaos drill soak mutants model bench check build \
+  samples static-samples sim marks sim-coverage timers chaos sick drill soak mutants model bench check build \
   everything console install docs site form format tidy gcc asan tsan fuzz clean clangd test-builds \
   release-check release-status long-samples
 
@@ -215,6 +215,12 @@ chaos: build ## Run every scenario of tests/chaos on real processes
 	@for file in tests/chaos/*.toml; do \
 	  build/bin/mall chaos run "$$file"; \
 	done
+
+sick: build ## Run the lasting faults of tests/chaos/sick, simulated and then for 20 minutes on real processes; REAL=no
+	@failed=; for file in tests/chaos/sick/*.toml; do \
+	  build/bin/troupe sim --scenario "$$file" || failed="$$failed sim:$$file"; \
+	  [ "$(REAL)" = no ] || build/bin/troupe chaos run "$$file" || failed="$$failed chaos:$$file"; \
+	done; [ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 no_stock_check := $(filter no,$(STOCK_CHECK))
 drill: ## A flash sale with Tomcats and MariaDB while parts fail; SEED, RUNS, STOCK_CHECK=no; needs root or user namespaces

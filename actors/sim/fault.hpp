@@ -5,6 +5,7 @@
 
 #include "actors/base/time.hpp"
 
+#include <cstddef>
 #include <string>
 #include <variant>
 
@@ -22,7 +23,7 @@ struct heal {
   std::string from, to;
 };
 
-struct heal_all {}; ///< Ends every `cut`, `stall` and `delay`.
+struct heal_all {}; ///< Ends every `cut`, `stall`, `delay` and `narrow`.
 
 /// A `cut` that ends after `length`.
 struct stall {
@@ -34,6 +35,14 @@ struct stall {
 struct delay {
   std::string from, to;
   duration extra;
+  duration length;
+};
+
+/// For `length`, no segment with more than `bytes_max` arrives, as with a wrong MTU. The rest of
+/// its connection waits behind it.
+struct narrow {
+  std::string from, to;
+  std::size_t bytes_max;
   duration length;
 };
 
@@ -60,6 +69,6 @@ struct resume {
 };
 
 using fault
-  = std::variant<cut, heal, heal_all, stall, delay, reset, crash, pause, resume>;
+  = std::variant<cut, heal, heal_all, stall, delay, reset, crash, pause, resume, narrow>;
 
 } // namespace troupe::sim

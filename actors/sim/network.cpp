@@ -171,6 +171,14 @@ void network::run_flight(end_id from) {
           {alarm::kind::arrival, from});
       return;
     }
+    if (!fits(way, head)) {
+      if (!std::exchange(head.stalled, true)) {
+        ++counters_.segments_stalled;
+        trace(way, "stalled", head.bytes);
+      }
+      set_alarm(routes_[way].narrow_until, {alarm::kind::arrival, from});
+      return;
+    }
     auto arrived = std::move(head);
     x->flight.pop_front();
     trace(way, "arrived", arrived.bytes);
@@ -407,6 +415,12 @@ bool network::passes(const pair& way) const {
          || (!found->second.cut && now_ >= found->second.stalled_until);
 }
 
+bool network::fits(const pair& way, const packet& x) const {
+  auto found = routes_.find(way);
+  return found == routes_.end() || now_ >= found->second.narrow_until
+         || x.bytes.size() <= found->second.narrow_bytes_max;
+}
+
 void network::emit(const std::string& name, event x) {
   auto& to = hosts_[name];
   if (!to.up)
@@ -491,7 +505,8 @@ void network::apply(const heal& x) {
 void network::apply(const heal_all& /*x*/) {
   for (auto& [way, route] : routes_) {
     route.delayed_until = std::min(route.delayed_until, now_);
-    if (route.cut || route.stalled_until > now_)
+    const auto was_narrow = std::exchange(route.narrow_until, {}) > now_;
+    if (route.cut || route.stalled_until > now_ || was_narrow)
       apply(heal{way.first, way.second});
   }
 }
@@ -507,6 +522,13 @@ void network::apply(const delay& x) {
   auto& route = routes_[{x.from, x.to}];
   route.extra = x.extra;
   route.delayed_until = now_ + x.length;
+}
+
+void network::apply(const narrow& x) {
+  trace({x.from, x.to}, "narrow");
+  auto& route = routes_[{x.from, x.to}];
+  route.narrow_bytes_max = x.bytes_max;
+  route.narrow_until = std::max(route.narrow_until, now_ + x.length);
 }
 
 void network::apply(const reset& x) {

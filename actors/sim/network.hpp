@@ -197,6 +197,8 @@ private:
     time_point stalled_until;
     time_point delayed_until;
     duration extra{};
+    time_point narrow_until;
+    std::size_t narrow_bytes_max = 0;
     time_point free_at; // When all earlier segments have been transmitted.
   };
 
@@ -243,6 +245,7 @@ private:
   void emit(const std::string& host, event x);
   void set_alarm(time_point when, alarm x);
   [[nodiscard]] bool passes(const pair& way) const;
+  [[nodiscard]] bool fits(const pair& way, const packet& x) const;
   void trace(const pair& way, const char* what, byte_view bytes = {});
   output flush() { return std::exchange(out_, {}); }
 
@@ -255,6 +258,7 @@ private:
   void apply(const crash& x);
   void apply(const pause& x);
   void apply(const resume& x);
+  void apply(const narrow& x);
 
   network_config config_;
   random_source random_;

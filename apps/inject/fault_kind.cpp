@@ -41,7 +41,8 @@ constexpr auto faults = [] {
     {kill_all, "kill_all", "", "The processes of all nodes are killed at once."},
     {restart, "restart", "", "The process is killed, and started immediately."},
     {restart_loop, "restart_loop", "", "The process is killed and started repeatedly."},
-    {starve, "starve", "", "The process gets a tenth of its CPU time."},
+    {starve, "starve", "TIME",
+     "The process is stopped for a part of each 100 ms, as by a CPU quota."},
     {power_loss, "power_loss", "",
      "The machine loses power, and data that is not synced."},
     {blackout, "blackout", "", "All machines lose power at once."},
@@ -81,6 +82,8 @@ constexpr auto faults = [] {
     {buggify, "buggify", "",
      "Some places in the code delay, refuse or evict without need, and receivers of messages are "
      "slow or fail. Only runs with a focus have it."},
+    {wrong_mtu, "wrong_mtu", "",
+     "Large packets vanish: a connection stalls at its first large write."},
   });
 }();
 

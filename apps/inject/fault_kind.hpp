@@ -37,7 +37,7 @@ enum class fault_kind : std::uint8_t {
   kill_all,        ///< All nodes are killed at once.
   restart,         ///< The process is killed, and started immediately.
   restart_loop,    ///< The process is killed and started repeatedly.
-  starve,          ///< The process gets a tenth of its CPU time.
+  starve,          ///< The process is stopped for a part of each 100 ms.
   power_loss,      ///< The machine loses power, and its unsynced data.
   blackout,        ///< All machines lose power at once.
   write_crash,     ///< The process dies during a disk write.
@@ -68,6 +68,7 @@ enum class fault_kind : std::uint8_t {
   shard_outage,    ///< An `outage` of a majority of one shard's replicas.
   set_back,        ///< The cluster's metadata (shard 0) is reset to a backup.
   buggify,         ///< Some places in the code take a legal but unusual path.
+  wrong_mtu,       ///< Large packets vanish.
 };
 
 using fault_kinds = std::vector<fault_kind>;

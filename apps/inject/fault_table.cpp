@@ -47,6 +47,7 @@ link_conditions fault_table::over(const node_name& peer) const {
     const auto parts = kind == fault_kind::partition;
     result.cut_out = result.cut_out || parts || kind == fault_kind::one_way;
     result.cut_in = result.cut_in || parts;
+    result.narrow = result.narrow || kind == fault_kind::wrong_mtu;
     auto& ratio = kind == fault_kind::loss ? result.loss_ratio : result.reset_ratio;
     ratio = std::max(ratio, x.what.ratio);
     result.delay = std::max(result.delay, x.what.delay);
@@ -61,8 +62,17 @@ disk_conditions fault_table::disk() const {
     result.stalled = result.stalled || x.what.kind == fault_kind::stall_disk;
     result.full = result.full || x.what.kind == fault_kind::full_disk;
     result.filled = result.filled || x.what.kind == fault_kind::disk_fills;
-    result.each_sync = std::max(result.each_sync, x.what.stall);
+    if (x.what.kind == fault_kind::slow_disk)
+      result.each_sync = std::max(result.each_sync, x.what.stall);
   }
+  return result;
+}
+
+duration fault_table::starved_for() const {
+  auto result = duration{};
+  for (const auto& x : faults_)
+    if (x.what.kind == fault_kind::starve)
+      result = std::max(result, x.what.stall);
   return result;
 }
 

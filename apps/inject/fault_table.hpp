@@ -21,6 +21,7 @@ struct link_conditions {
   double loss_ratio = 0;  ///< The probability that a chunk must be sent again.
   duration delay{};       ///< Added in each direction.
   duration jitter{};      ///< The maximum of a further, random delay.
+  bool narrow = false;    ///< Large chunks wait.
 
   [[nodiscard]] bool calm() const { return *this == link_conditions{}; } ///< No fault.
   friend bool operator==(const link_conditions&, const link_conditions&) = default;
@@ -60,6 +61,9 @@ public:
 
   /// Returns the offset of the wall clock: the sum of all active `wall_jump` faults.
   [[nodiscard]] duration wall_error() const;
+
+  /// Returns for how long the process is stopped in each `starve_period`.
+  [[nodiscard]] duration starved_for() const;
 
   /// Returns the active faults, oldest first.
   [[nodiscard]] std::vector<standing_fault> standing(time_point now) const;

@@ -28,7 +28,7 @@ std::string json_parameters(const injected_fault& x) {
     return parts::json_object(
       {{"delay_seconds", json_seconds(x.delay)},
        {"jitter_seconds", json_seconds(x.jitter)}});
-  if (x.kind == fault_kind::slow_disk)
+  if (x.kind == fault_kind::slow_disk || x.kind == fault_kind::starve)
     return parts::json_object({{"stall_seconds", json_seconds(x.stall)}});
   if (x.kind == fault_kind::wall_jump)
     return parts::json_object({{"jump_seconds", json_seconds(x.jump)}});
@@ -205,6 +205,7 @@ std::string inject_help() {
            "  inject delay n1:n2 50ms --jitter 10ms   on one link, in each direction\n"
            "  inject reset n1:n2 0.01        the probability for each portion of bytes\n"
            "  inject wall_jump n1 24h        a day ahead; the clock jumps only ahead\n"
+           "  inject starve n1 80ms          stopped for 80 of each 100 ms\n"
            "  inject disk_fills n1           n1 only sees a nearly full disk\n"
            "  inject end_actor n1 jobs       an actor of 'tree'; one of the core ends the node\n"
            "  inject pause n1 --for 5s       'heal' cannot end it early.";

@@ -92,7 +92,7 @@ error read_value_of(const std::string& text, injected_fault& fault) {
   }
   if (fault.kind == fault_kind::delay)
     return take_time(text, fault.delay);
-  if (fault.kind == fault_kind::slow_disk)
+  if (fault.kind == fault_kind::slow_disk || fault.kind == fault_kind::starve)
     return take_time(text, fault.stall);
   if (fault.kind == fault_kind::wall_jump)
     return take_time(text, fault.jump);

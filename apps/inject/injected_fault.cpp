@@ -47,6 +47,11 @@ error check_values(const injected_fault& x) {
     return x.stall == none
              ? refused("slow_disk needs a time, as 200ms")
              : as_argument(check_range("slow_disk", x.stall, none, injected_delay_max));
+  if (x.kind == fault_kind::starve)
+    return x.stall == none ? refused(
+             "starve needs the time for which it stops the process in each 100 ms, as 80ms")
+                           : as_argument(
+                             check_range("starve", x.stall, none, starve_stop_max));
   if (x.kind == fault_kind::wall_jump)
     return x.jump == none ? refused("wall_jump needs a time, as 24h")
            : x.jump < -injected_jump_max || x.jump > injected_jump_max
@@ -67,7 +72,7 @@ error check_values(const injected_fault& x) {
 
 bool disturbs_links(fault_kind x) {
   return has_ratio(x) || x == fault_kind::delay || x == fault_kind::one_way
-         || x == fault_kind::partition;
+         || x == fault_kind::partition || x == fault_kind::wrong_mtu;
 }
 
 error check(const injected_fault& x, duration longest) {
@@ -83,6 +88,8 @@ std::string parameters_of(const injected_fault& x) {
            + (x.jitter > none ? ", up to " + to_text(x.jitter) + " more" : "");
   if (x.kind == fault_kind::wall_jump)
     return x.jump < none ? to_text(-x.jump) + " behind" : to_text(x.jump) + " ahead";
+  if (x.kind == fault_kind::starve)
+    return to_text(x.stall) + " of each " + to_text(starve_period);
   return x.kind == fault_kind::slow_disk ? to_text(x.stall) + " each sync" : x.actor;
 }
 

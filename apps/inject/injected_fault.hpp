@@ -10,6 +10,7 @@
 
 #include <array>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -24,11 +25,14 @@ namespace troupe::apps {
 ///   packet. All later bytes of the connection wait for them.
 /// - `one_way` and `partition` are silence: connections stay open, dials hang, and data
 ///   that waited arrives when the fault ends.
+/// - `wrong_mtu`: more than `wrong_mtu_bytes` at once wait until the fault ends, and so do
+///   all later bytes in that direction of the connection.
 inline constexpr auto injectable_faults
   = std::array{fault_kind::partition,  fault_kind::one_way,   fault_kind::delay,
                fault_kind::loss,       fault_kind::reset,     fault_kind::slow_disk,
                fault_kind::stall_disk, fault_kind::full_disk, fault_kind::pause,
-               fault_kind::disk_fills, fault_kind::wall_jump, fault_kind::end_actor};
+               fault_kind::disk_fills, fault_kind::wall_jump, fault_kind::end_actor,
+               fault_kind::wrong_mtu,  fault_kind::starve};
 
 /// Identifies a fault. Unique until the node restarts.
 using injection_id = strong<struct injection_id_tag, std::uint64_t>;
@@ -40,7 +44,7 @@ struct injected_fault {
   double ratio = 0;             ///< The probability of `reset` or `loss`, in (0, 1].
   duration delay{};             ///< `delay` adds it in each direction.
   duration jitter{};            ///< `delay` adds a random time up to this.
-  duration stall{};             ///< `slow_disk` adds it to each sync.
+  duration stall{};             ///< Of each sync (`slow_disk`), or period (`starve`).
   duration length{};            ///< Until it ends; 0: as long as the node allows.
   duration jump{};              ///< `wall_jump` adds it to the time of day.
   std::string actor{};          ///< `end_actor` ends the actor with this name.
@@ -59,6 +63,14 @@ struct standing_fault {
 
 /// The longest `delay` and `stall`. For a longer delay, use a partition.
 inline constexpr auto injected_delay_max = std::chrono::minutes{1};
+
+/// The largest packet that passes a `wrong_mtu`.
+inline constexpr auto wrong_mtu_bytes = std::size_t{1'400};
+
+/// `starve` stops a process once in each period, for at most `starve_stop_max`.
+inline constexpr auto starve_period = duration{std::chrono::milliseconds{100}};
+inline constexpr auto starve_stop_max = duration{std::chrono::milliseconds{95}};
+inline constexpr auto starve_stop_default = duration{std::chrono::milliseconds{90}};
 
 /// The farthest `jump`, in each direction.
 inline constexpr auto injected_jump_max = std::chrono::hours{365 * 24};

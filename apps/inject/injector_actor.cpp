@@ -80,6 +80,19 @@ void injector_state::tick(std::uint64_t plan) {
     wake_at(*end);
   }
   move_all();
+  starve();
+}
+
+void injector_state::starve() {
+  const auto length = faults_->starved_for();
+  if (length == duration::zero())
+    return;
+  if (now() >= starves_at_) {
+    if (auto failure = config_.pause(length))
+      context_->log.error("the process cannot be paused", "why", render(failure));
+    starves_at_ = now() + starve_period - length;
+  }
+  wake_at(starves_at_);
 }
 
 // -- orders
@@ -94,6 +107,10 @@ caf::result<inject_reply> injector_state::on(const inject_command& x) {
     listed(x.what.peers), "values", parameters_of(x.what));
   if (x.what.kind == fault_kind::pause)
     context_->clock->after(self_, pause_begins_after, x.what.length);
+  if (x.what.kind == fault_kind::starve) {
+    starves_at_ = now() + pause_begins_after;
+    wake_at(starves_at_);
+  }
   conditions_changed();
   move_all();
   return inject_reply{*id};
@@ -359,17 +376,20 @@ void injector_state::move_bytes(actors::connection_id id) {
 void injector_state::write_below(stream& s, const link_conditions& conditions) {
   if (s.ended || conditions.cut_out)
     return;
-  while (auto bytes = s.out.pop(now())) {
+  while (!s.out.empty() && !s.out.is_stuck(conditions)) {
+    auto bytes = s.out.pop(now());
+    if (!bytes)
+      return wake_at(*s.out.due());
     s.backlog->bytes -= bytes->size();
     s.below->write(std::move(*bytes));
   }
-  if (auto next = s.out.due())
-    wake_at(*next);
 }
 
 void injector_state::deliver(
   actors::connection_id id, stream& s, const link_conditions& conditions) {
-  if (!s.reader || conditions.cut_in || (!s.known && !faults_->empty()))
+  if (
+    !s.reader || conditions.cut_in || s.in.is_stuck(conditions)
+    || (!s.known && !faults_->empty()))
     return;
   if (auto bytes = s.in.pop(now()))
     caf::anon_send(std::exchange(s.reader, {}), actors::received{id, std::move(*bytes)});

@@ -65,6 +65,12 @@ public:
     return parts_.front().due;
   }
 
+  /// Whether the next portion is too large for the link.
+  [[nodiscard]] bool is_stuck(const link_conditions& link) const {
+    return link.narrow && !parts_.empty()
+           && parts_.front().bytes.size() > wrong_mtu_bytes;
+  }
+
   [[nodiscard]] bool empty() const { return parts_.empty(); }
   [[nodiscard]] std::size_t size() const { return size_; }
 
@@ -231,6 +237,7 @@ private:
   void deliver(actors::connection_id id, stream& s, const link_conditions& conditions);
   void move_dials();
   void move_all();
+  void starve();
   void conditions_changed();
   [[nodiscard]] link_conditions over(const stream& s) const;
   [[nodiscard]] link_conditions over(const actors::address& where) const;
@@ -250,6 +257,7 @@ private:
   std::map<actors::dial_id, dial> dials_;
   std::map<std::string, node_name> names_; ///< Nodes by their link addresses.
   std::optional<time_point> wakes_at_;
+  time_point starves_at_;  ///< The process runs until then, at least.
   std::uint64_t plan_ = 0; ///< The number of the last `wakes_at_`.
 };
 

@@ -25,7 +25,11 @@ namespace {
   if (getppid() == parent) {
     while (nanosleep(&length, &length) != 0 && errno == EINTR) {
     }
-    kill(parent, SIGCONT);
+    // After a short pause on a busy machine, the parent may not have stopped yet. It kills
+    // this child when it continues.
+    constexpr auto again_after = timespec{0, 10'000'000};
+    while (kill(parent, SIGCONT) == 0)
+      nanosleep(&again_after, nullptr);
   }
   _exit(0);
 }

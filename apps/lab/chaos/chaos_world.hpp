@@ -38,8 +38,8 @@ public:
   [[nodiscard]] virtual error pause(std::size_t node) = 0;
   [[nodiscard]] virtual error resume(std::size_t node) = 0;
 
-  /// Leaves the process a tenth of its CPU time until `feed`.
-  virtual void starve(std::size_t node) = 0;
+  /// Stops the process for `stopped` of each `apps::starve_period`, until `feed`.
+  virtual void starve(std::size_t node, duration stopped) = 0;
   virtual void feed(std::size_t node) = 0;
 
   /// Truncates the node's write-ahead log. @pre the node does not run.

@@ -265,13 +265,17 @@ public:
         readonly_{readonly} {}
 
   void run() {
+    const auto home = node_;
     while (!pool_.stopping_ && !failure_) {
+      if (pool_.what_.stay)
+        node_ = home;
       const auto call = draw_call(pool_.what_.clients.mix, random_);
       const auto kind = kind_used_by(call, random_);
       if (!connect())
         continue;
       const auto place = random_.below(pool_.keys_.place_count());
       execute(call, pool_.keys_.take(kind, place));
+      std::this_thread::sleep_for(pool_.what_.clients.pause);
     }
     connection_.close();
   }
@@ -324,6 +328,11 @@ private:
     result.node = node().name;
     result.readonly = readonly_;
     result.argument = argument_of(result);
+    if (call == operation_call::write || call == operation_call::swap)
+      result.argument.resize(
+        std::max<std::size_t>(
+          result.argument.size(), pool_.what_.clients.value_size.bytes),
+        '_');
     result.invoked = pool_.what_.clock.now();
     note(file_.invoked(result));
     const auto reply = connection_.command(words_of(result), pool_.what_.clients.timeout);

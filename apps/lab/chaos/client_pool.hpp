@@ -88,6 +88,7 @@ struct client_setting {
   std::uint64_t seed = 0;
   std::string directory; ///< The folder for the histories.
   run_clock clock;
+  bool stay = false; ///< A client that loses its connection returns to the same node.
 };
 
 /// Owns the client threads. Call `start`, `stop`, then `read_all_keys`.

@@ -20,23 +20,31 @@ constexpr auto injected_kinds
                fault_kind::loss,       fault_kind::delay,       fault_kind::reset,
                fault_kind::slow_disk,  fault_kind::stall_disk,  fault_kind::full_disk,
                fault_kind::disk_fills, fault_kind::wall_jump,   fault_kind::duplicate,
-               fault_kind::reorder};
+               fault_kind::reorder,    fault_kind::wrong_mtu,   fault_kind::power_loss};
 
 class request_maker {
 public:
   request_maker(
     fault_kind kind, std::size_t target, const std::vector<std::string>& names,
-    random_source& random)
-      : kind_{kind}, target_{target}, names_{names}, random_{random} {}
+    random_source& random, std::optional<duration> value)
+      : kind_{kind}, target_{target}, names_{names}, random_{random}, value_{value} {}
 
   fault_requests make() {
     result_.targets = {target_};
+    if (value_) {
+      auto what = apps::injected_fault{};
+      what.kind = kind_;
+      (kind_ == fault_kind::delay ? what.delay : what.stall) = *value_;
+      result_.requests.push_back({target_, std::move(what)});
+      return std::move(result_);
+    }
     switch (kind_) {
       case fault_kind::partition:
         return cut_off(random_side());
       case fault_kind::halves:
         return cut_off(side_of(std::max<std::size_t>((count() - 1) / 2, 1)));
       case fault_kind::isolate:
+      case fault_kind::power_loss:
         return cut_off(side_of(1));
       case fault_kind::single_link:
         return cut_one();
@@ -157,6 +165,7 @@ private:
   std::size_t target_;
   const std::vector<std::string>& names_;
   random_source& random_;
+  std::optional<duration> value_;
   fault_requests result_;
 };
 
@@ -166,9 +175,9 @@ std::span<const fault_kind> injected_faults() { return injected_kinds; }
 
 fault_requests make_requests(
   fault_kind kind, std::size_t target, const std::vector<std::string>& names,
-  random_source& random) {
+  random_source& random, std::optional<duration> value) {
   TROUPE_ASSERT(has_element(injected_kinds, kind));
-  return request_maker{kind, target, names, random}.make();
+  return request_maker{kind, target, names, random, value}.make();
 }
 
 } // namespace troupe::lab

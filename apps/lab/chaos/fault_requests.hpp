@@ -7,6 +7,7 @@
 #include "apps/lab/plan/words.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -28,10 +29,11 @@ struct fault_requests {
 };
 
 /// Returns the requests that cause the fault `kind` at the node `target`. All node numbers are
-/// indexes into `names`. `random` chooses further nodes and the fault's strength.
+/// indexes into `names`. `random` chooses further nodes and the fault's strength,
+/// unless `value` gives that: see `planned_fault`. A `power_loss` only gets its cut links here.
 /// @pre `kind` is one of `injected_faults()`.
 [[nodiscard]] fault_requests make_requests(
   fault_kind kind, std::size_t target, const std::vector<std::string>& names,
-  random_source& random);
+  random_source& random, std::optional<duration> value = {});
 
 } // namespace troupe::lab

@@ -112,16 +112,16 @@ error nemesis::begin(const planned_fault& fault) {
   auto targets = prepare(fault, random, held);
   const auto begun = clock_.now(); // To find a master takes time.
   held.end = begun + length;
+  // Links are cut first, so that no other node sees the sockets of a `power_loss` close.
+  auto count = 0;
+  for (const auto& x : held.requests)
+    count += request(held, x) ? 1 : 0;
   if (is_of_process(fault.kind)) {
     for (const auto node : held.taken)
-      if (auto failure = take(fault.kind, node, random))
+      if (auto failure = take(fault, node, random))
         return failure;
-  } else {
-    auto count = 0;
-    for (const auto& x : held.requests)
-      count += request(held, x) ? 1 : 0;
-    if (count == 0)
-      targets.clear();
+  } else if (count == 0) {
+    targets.clear();
   }
   strikes_.push_back({fault, begun, std::nullopt, {}});
   for (const auto node : targets)
@@ -140,14 +140,14 @@ std::vector<std::size_t> nemesis::prepare(
   const auto target = target_of(fault, random);
   if (!target)
     return {};
-  if (is_of_process(fault.kind))
-    return held.taken = {*target};
-  if (fault.kind == fault_kind::full_disk)
-    held.taken = {*target}; // It may end.
+  if (is_of_process(fault.kind) || fault.kind == fault_kind::full_disk) // It may end.
+    held.taken = {*target};
+  if (!has_element(injected_faults(), fault.kind))
+    return held.taken;
   auto names = std::vector<std::string>{};
   for (const auto& node : world_.nodes())
     names.push_back(node.name);
-  auto made = make_requests(fault.kind, *target, names, random);
+  auto made = make_requests(fault.kind, *target, names, random, fault.value);
   held.requests = std::move(made.requests);
   return std::move(made.targets);
 }
@@ -162,7 +162,8 @@ error nemesis::end(const active_fault& held) {
   return {};
 }
 
-error nemesis::take(fault_kind kind, std::size_t node, random_source& random) {
+error nemesis::take(const planned_fault& fault, std::size_t node, random_source& random) {
+  const auto kind = fault.kind;
   if (loses_data(kind))
     damaged_ = node;
   if (kind == fault_kind::rollback)
@@ -175,7 +176,7 @@ error nemesis::take(fault_kind kind, std::size_t node, random_source& random) {
     return world_.kill(node);
   if (kind == fault_kind::pause)
     return world_.pause(node);
-  world_.starve(node);
+  world_.starve(node, fault.value.value_or(apps::starve_stop_default));
   return {};
 }
 

@@ -59,7 +59,8 @@ private:
   [[nodiscard]] std::vector<std::size_t>
   prepare(const planned_fault& fault, random_source& random, active_fault& held) const;
   [[nodiscard]] error end(const active_fault& held);
-  [[nodiscard]] error take(fault_kind kind, std::size_t node, random_source& random);
+  [[nodiscard]] error
+  take(const planned_fault& fault, std::size_t node, random_source& random);
   [[nodiscard]] error release(fault_kind kind, std::size_t node);
 
   bool request(const active_fault& held, const fault_request& x);

@@ -57,6 +57,10 @@ expected<std::vector<seen_shard>> node_client::shards() {
   return result;
 }
 
+expected<troupe::alerts::v1::AlertsQuery::Reply> node_client::alerts() {
+  return client_->ask(troupe::alerts::v1::AlertsQuery{}, node_deadline);
+}
+
 error node_client::inject(const apps::injected_fault& x) {
   const auto reply = client_->ask(apps::inject_command_of(x), inject_deadline);
   return reply ? error{} : reply.error();

@@ -7,6 +7,7 @@
 #include "apps/lab/plan/workload.hpp"
 #include "apps/local/layout.hpp"
 #include "cluster/membership/admin.pb.h"
+#include "monitor/alerts/alerts.pb.h"
 #include "storage/model/record.hpp"
 
 #include <cstdint>
@@ -40,6 +41,7 @@ public:
 
   [[nodiscard]] expected<cluster::v1::MembersQuery::Reply> members();
   [[nodiscard]] expected<std::vector<seen_shard>> shards();
+  [[nodiscard]] expected<troupe::alerts::v1::AlertsQuery::Reply> alerts();
 
   [[nodiscard]] error inject(const apps::injected_fault& x);
 

@@ -22,9 +22,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto stopped = 90ms;
-constexpr auto running = 10ms;
-
 constexpr auto look_again = 5ms;
 constexpr auto start_deadline = 5s; // Until then, a new process need not answer.
 constexpr auto election_time = 3s;
@@ -76,9 +73,9 @@ void starvation::run(const std::stop_token& stop) {
   // Signals to a process that has ended have no effect.
   while (!stop.stop_requested()) {
     static_cast<void>(whom_.signal(SIGSTOP));
-    std::this_thread::sleep_for(stopped);
+    std::this_thread::sleep_for(stopped_);
     static_cast<void>(whom_.signal(SIGCONT));
-    std::this_thread::sleep_for(running);
+    std::this_thread::sleep_for(apps::starve_period - stopped_);
   }
 }
 
@@ -175,9 +172,9 @@ error node_processes::resume(std::size_t node) {
   return running ? running->signal(SIGCONT) : error{};
 }
 
-void node_processes::starve(std::size_t node) {
+void node_processes::starve(std::size_t node, duration stopped) {
   if (auto running = process_of(node))
-    starving_[node] = std::make_unique<starvation>(std::move(*running));
+    starving_[node] = std::make_unique<starvation>(std::move(*running), stopped);
 }
 
 error node_processes::cut_log(std::size_t node, random_source& random) {

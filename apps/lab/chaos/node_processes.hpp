@@ -18,20 +18,23 @@
 
 namespace troupe::lab {
 
-/// Leaves a process a tenth of its CPU time, as on an overloaded machine: it is stopped
-/// for 90 of each 100 ms.
+/// Leaves a process little CPU time, as a quota does: it is stopped for a part of each 100 ms.
 class starvation : public noncopyable {
 public:
   /// Starts throttling `whom`. The destructor lets the process run freely again.
-  explicit starvation(actors::process whom)
-      : whom_{std::move(whom)}, thread_{[this](const std::stop_token& x) { run(x); }} {}
+  starvation(actors::process whom, duration stopped)
+      : whom_{std::move(whom)}, stopped_{stopped}, thread_{
+                                                     [this](const std::stop_token& x) {
+                                                       run(x);
+                                                     }} {}
   ~starvation();
 
 private:
   void run(const std::stop_token& stop);
 
   actors::process whom_;
-  std::jthread thread_; // Last: it uses the other.
+  duration stopped_;
+  std::jthread thread_; // Last: it uses the others.
 };
 
 /// Used by the thread that started the nodes. The nodes die when that thread ends, for any reason.
@@ -62,7 +65,7 @@ public:
   [[nodiscard]] error kill(std::size_t node) override;
   [[nodiscard]] error pause(std::size_t node) override;
   [[nodiscard]] error resume(std::size_t node) override;
-  void starve(std::size_t node) override; ///< Throttles the process until `feed`.
+  void starve(std::size_t node, duration stopped) override;
   void feed(std::size_t node) override { starving_.erase(node); }
   /// Data loss: truncate the write-ahead log, copy the data directory, go back to that copy.
   [[nodiscard]] error cut_log(std::size_t node, random_source& random) override;

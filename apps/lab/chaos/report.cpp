@@ -174,6 +174,8 @@ json list_violations(const run_record& x) {
 void print_report(const run_record& x, std::ostream& out) {
   out << summary_text(x) << "\nwithout acknowledged writes: " << pauses_text(x) << '\n';
   print_pauses(x, out);
+  if (!x.progress.empty())
+    out << "progress: " << x.progress << '\n';
   for (const auto& row : x.usages)
     out << "  " << usage_text(row) << '\n';
   print_violations(x, out);
@@ -213,7 +215,7 @@ std::string report_json(const run_record& x) {
     {"scenario", x.scenario},
     {"seed", std::to_string(x.seed)},
     {"cluster", x.cluster},
-    {"summary", summary_text(x)},
+    {"summary", summary_text(x) + (x.progress.empty() ? "" : "; " + x.progress)},
     {"pauses", pauses_text(x)},
     {"nodes", x.nodes},
     {"shards", std::move(shards)},

@@ -107,6 +107,7 @@ private:
   void note_usages();
   void check_growth();
   void check_effect();
+  void check_progress();
   void add(violation x);
   void add(const std::string& property, const std::string& what) {
     add({property, what, {}, {}});
@@ -120,6 +121,7 @@ private:
   listener tell_;
   apps::process_signals& signals_;
   run_record record_;
+  std::vector<alert_sighting> alerts_;
   violations own_; // Found by this class and by the app, not by `run_checks`.
   std::uint64_t seed_;
   run_clock clock_; // Restarted when the cluster is ready.
@@ -184,9 +186,10 @@ expected<run_record> chaos_run::run() {
     return failure;
   clock_ = {};
   auto faults = nemesis{world_, clock_, plan_, tell_};
-  auto clients
-    = client_pool{{world_.nodes(), what_.clients, seed_, folder_.histories(), clock_}};
-  auto observers = watcher{world_.nodes(), clock_};
+  auto clients = client_pool{
+    {world_.nodes(), what_.clients, seed_, folder_.histories(), clock_,
+     what_.progress.has_value()}};
+  auto observers = watcher{world_.nodes(), clock_, what_.progress.has_value()};
   auto app = std::optional<app_load>{};
   if (make_workload_)
     app.emplace(
@@ -197,6 +200,7 @@ expected<run_record> chaos_run::run() {
   note_usages();
   record_.strikes = faults.strikes();
   record_.members = observers.stop();
+  alerts_ = observers.alerts();
   record_.ended = clock_.now();
   if (!failure)
     failure = finish();
@@ -357,6 +361,7 @@ error chaos_run::finish() {
   record_.checks = run_checks(record_.operations, record_.masterships, config);
   check_effect();
   check_growth();
+  check_progress();
   if (auto failure = check_records())
     return failure;
   std::ranges::move(own_, std::back_inserter(record_.checks.found));
@@ -420,6 +425,23 @@ void chaos_run::check_growth() {
   for (const auto& row : record_.usages)
     if (const auto grown = growth_of(row, what_.growth); !grown.empty())
       add(bounded, grown);
+}
+
+void chaos_run::check_progress() {
+  if (!what_.progress || record_.strikes.empty() || !record_.strikes.front().struck())
+    return; // `check_effect` reports a fault that has not struck.
+  const auto& fault = record_.strikes.front();
+  auto requests = std::vector<timed_request>{};
+  for (const auto& x : record_.operations)
+    requests.push_back({x.node, x.invoked, x.returned.value_or(x.invoked), !x.done()});
+  const auto ended
+    = std::min(fault.begun + fault.fault.length.value_or(what_.length), what_.length);
+  const auto found = judge_progress(
+    *what_.progress, {fault.fault.kind, fault.nodes, fault.begun, ended}, record_.nodes,
+    requests, alerts_);
+  record_.progress = found.figures;
+  for (const auto& x : found.failures)
+    add("progress", x);
 }
 
 void chaos_run::check_effect() {

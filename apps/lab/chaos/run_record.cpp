@@ -4,7 +4,6 @@
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 namespace troupe::lab {
 
@@ -60,7 +59,7 @@ write_pause longest(std::size_t place, const strike& after, const first_acks& ac
 
 bool kills(fault_kind x) {
   return x == fault_kind::kill || x == fault_kind::kill_all || x == fault_kind::restart
-         || x == fault_kind::lost_end;
+         || x == fault_kind::lost_end || x == fault_kind::power_loss;
 }
 
 std::string to_string(const strike& x) {
@@ -90,14 +89,6 @@ std::vector<write_pause> write_pauses(const run_record& x) {
       result.push_back(
         longest(i, x.strikes[i], acks_after(x, shards, x.strikes[i].begun)));
   return result;
-}
-
-duration quantile(std::vector<duration> values, double share) {
-  if (values.empty())
-    return {};
-  std::ranges::sort(values);
-  const auto place = std::ceil(share * static_cast<double>(values.size()));
-  return values[static_cast<std::size_t>(std::max(place, 1.0)) - 1];
 }
 
 } // namespace troupe::lab

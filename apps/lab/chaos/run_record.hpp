@@ -4,6 +4,7 @@
 #include "actors/base/time.hpp"
 #include "apps/lab/chaos/watcher.hpp"
 #include "apps/lab/check/history.hpp"
+#include "apps/lab/check/progress.hpp"
 #include "apps/lab/check/run_checks.hpp"
 #include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/plan/node_usage.hpp"
@@ -49,6 +50,7 @@ struct run_record {
   history operations;
   std::optional<std::uint64_t> app_operations{}; ///< Completed by the app's test clients.
   checks_result checks;                          ///< All violations, and counts.
+  std::string progress{}; ///< The figures of a lasting fault, for people. May be empty.
 };
 
 /// The shard that holds `key`; none when no shard does.
@@ -70,8 +72,5 @@ struct write_pause {
 /// For each fault that had a target, the pause of the shard with the longest one. Cost:
 /// O(operations * strikes).
 [[nodiscard]] std::vector<write_pause> write_pauses(const run_record& x);
-
-/// The quantile `share` of `values`, 0.5 being the median; zero when there are none.
-[[nodiscard]] duration quantile(std::vector<duration> values, double share);
 
 } // namespace troupe::lab

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <iterator>
 #include <map>
+#include <set>
 #include <utility>
 
 namespace troupe::lab {
@@ -21,8 +22,10 @@ constexpr auto silent = "silent";
 
 class watcher::observer {
 public:
-  observer(apps::local_node node, const run_clock& clock, const std::atomic<bool>& end)
-      : node_{std::move(node)}, clock_{clock}, end_{end} {}
+  observer(
+    apps::local_node node, const run_clock& clock, const std::atomic<bool>& end,
+    bool reads_alerts)
+      : node_{std::move(node)}, clock_{clock}, end_{end}, reads_alerts_{reads_alerts} {}
 
   void run() {
     while (!end_) {
@@ -32,6 +35,7 @@ public:
   }
 
   std::vector<member_sample> take() { return std::move(samples_); }
+  [[nodiscard]] const std::vector<alert_sighting>& alerts() const { return alerts_; }
 
 private:
   void look() {
@@ -46,6 +50,18 @@ private:
     for (const auto& x : members->members())
       if (x.name() != node_.name)
         note(x.name(), x.state());
+    if (reads_alerts_)
+      look_at_alerts();
+  }
+
+  void look_at_alerts() {
+    const auto reply = client_.alerts();
+    if (!reply)
+      return;
+    for (const auto& x : reply->alerts())
+      if (seen_alerts_.insert(x.id() + " " + x.text()).second)
+        alerts_.push_back(
+          {clock_.now(), node_.name, x.condition(), x.subject(), x.text()});
   }
 
   void note(const std::string& subject, const std::string& state) {
@@ -56,19 +72,31 @@ private:
   apps::local_node node_;
   const run_clock& clock_;
   const std::atomic<bool>& end_;
+  bool reads_alerts_;
+  std::set<std::string> seen_alerts_;
+  std::vector<alert_sighting> alerts_;
   node_client client_;
   std::map<std::string, std::string> last_;
   std::vector<member_sample> samples_;
 };
 
-watcher::watcher(const std::vector<apps::local_node>& nodes, const run_clock& clock) {
+watcher::watcher(
+  const std::vector<apps::local_node>& nodes, const run_clock& clock, bool reads_alerts) {
   for (const auto& node : nodes)
-    observers_.push_back(std::make_unique<observer>(node, clock, stopping_));
+    observers_.push_back(
+      std::make_unique<observer>(node, clock, stopping_, reads_alerts));
   for (auto& x : observers_)
     threads_.emplace_back([one = x.get()] { one->run(); });
 }
 
 watcher::~watcher() { static_cast<void>(stop()); }
+
+std::vector<alert_sighting> watcher::alerts() const {
+  auto result = std::vector<alert_sighting>{};
+  for (const auto& x : observers_)
+    result.insert(result.end(), x->alerts().begin(), x->alerts().end());
+  return result;
+}
 
 std::vector<member_sample> watcher::stop() {
   stopping_ = true;

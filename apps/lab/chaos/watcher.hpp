@@ -4,6 +4,7 @@
 #include "actors/base/noncopyable.hpp"
 #include "actors/base/time.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
+#include "apps/lab/check/progress.hpp"
 #include "apps/local/layout.hpp"
 
 #include <atomic>
@@ -25,12 +26,17 @@ struct member_sample {
 
 class watcher : public noncopyable {
 public:
-  /// Starts a thread for each of `nodes`.
-  watcher(const std::vector<apps::local_node>& nodes, const run_clock& clock);
+  /// Starts a thread for each of `nodes`. With `reads_alerts`, they also ask for the alerts.
+  watcher(
+    const std::vector<apps::local_node>& nodes, const run_clock& clock,
+    bool reads_alerts);
   ~watcher();
 
   /// Stops polling, and returns all changes, sorted by their time since the run's start.
   [[nodiscard]] std::vector<member_sample> stop();
+
+  /// When each node first listed each alert. @pre stopped.
+  [[nodiscard]] std::vector<alert_sighting> alerts() const;
 
 private:
   class observer;

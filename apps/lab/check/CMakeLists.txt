@@ -10,6 +10,7 @@ troupe_library(NAME apps_lab_check LEVEL 1
     lists.cpp
     lost_records.cpp
     moved_rows.cpp
+    progress.cpp
     queues.cpp
     registers.cpp
     replayed_writes.cpp

@@ -39,6 +39,8 @@ fault_plan keep(const fault_plan& plan, const std::set<std::size_t>& kept) {
 std::string to_string(const planned_fault& x) {
   auto result = "#" + std::to_string(x.number) + " at " + seconds_text(x.at) + ": ";
   result += to_string(x.kind);
+  if (x.value)
+    result += " by " + seconds_text(*x.value);
   if (x.target)
     result += " of " + *x.target;
   if (x.length)

@@ -28,6 +28,10 @@ struct planned_fault {
   std::optional<duration> length{};    ///< Until it is undone.
   bool awaits_mark
     = false; ///< It strikes the node that reaches a mark, at `at` or later.
+  /// The time that `slow_disk` adds to each sync, that `delay` adds to all links of the target in
+  /// each direction, or for which `starve` stops the process in each period.
+  std::optional<duration> value{};
+  bool is_silent = false; ///< A `power_loss` closes no connection while it lasts.
 
   bool operator==(const planned_fault&) const = default;
 };

@@ -16,6 +16,9 @@ using focus = std::vector<std::string>;
 
 inline constexpr auto no_focus_name = std::string_view{"none"};
 
+/// In a run with this focus, one node has one lasting fault, and the others must make progress.
+inline constexpr auto sick_focus_name = std::string_view{"sick"};
+
 /// Returns the focus of a seed. Consecutive seeds take the names of `rotation` in turn, and some
 /// of them add another one. @pre `rotation` is not empty. It may have `no_focus_name`.
 [[nodiscard]] focus

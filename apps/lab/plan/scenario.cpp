@@ -1,10 +1,12 @@
 #include "apps/lab/plan/scenario.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
+#include "apps/inject/injected_fault.hpp"
 #include "apps/lab/plan/words.hpp"
 #include "storage/shards/storage_config.hpp"
 
@@ -20,6 +22,7 @@ using namespace std::chrono_literals;
 constexpr auto descriptors_max = std::int64_t{1} << 20U;
 constexpr auto count_max = std::int64_t{1'000};
 constexpr auto length_max = duration{24h};
+constexpr auto value_bytes_max = std::uint64_t{32} << 10U;
 
 void allow_keys(const toml_entry& table, const toml_entry::names& known) {
   if (const auto x = table.find_unknown(known))
@@ -109,11 +112,15 @@ private:
   }
 
   static void take_clients(const toml_entry& x, scenario_clients& result) {
-    allow_keys(x, {"count", "readonly", "keys", "timeout", "mix"});
+    allow_keys(x, {"count", "readonly", "keys", "timeout", "mix", "pause", "value_size"});
     take_count(x, "count", 1, count_max, result.count);
     take_count(x, "readonly", 0, count_max, result.readonly_count);
     take_count(x, "keys", 1, count_max, result.key_count);
     take_time(x, "timeout", 10ms, 1min, result.timeout);
+    take_time(x, "pause", 0s, 1s, result.pause);
+    take_parsed(x, "value_size", parse_size, result.value_size);
+    x.check(
+      "value_size", result.value_size.bytes <= value_bytes_max, "must be at most 32 KiB");
     for (const auto& mix : x.tables("mix"))
       take_mix(mix, result.mix);
     x.check("mix", result.mix.sum() > 0, "must not be all zero");
@@ -142,8 +149,8 @@ private:
   }
 
   void take_fault(const toml_entry& x, scenario& result) const {
-    allow_keys(x, {"at", "kind", "target", "for"});
-    for (const auto* key : {"at", "kind", "for"})
+    allow_keys(x, {"at", "kind", "target", "for", "value"});
+    for (const auto* key : {"at", "kind", "for", "value"})
       x.check(
         key, !x.has(key) || !x.need(key).text().empty(), "is empty; give it a value");
     auto fault = planned_fault{};
@@ -172,7 +179,56 @@ private:
     take_time(x, "for", 0s, length_max, length);
     if (x.has("for"))
       fault.length = length;
+    take_value(x, fault);
+    fault.is_silent = fault.kind == fault_kind::power_loss;
     result.faults.push_back(std::move(fault));
+  }
+
+  static void take_value(const toml_entry& x, planned_fault& fault) {
+    using enum fault_kind;
+    if (!x.has("value"))
+      return;
+    x.check(
+      "value", has_element(fault_kinds{delay, slow_disk, starve}, fault.kind),
+      "is only for the kinds delay, slow_disk and starve");
+    const auto longest
+      = fault.kind == starve ? apps::starve_stop_max : duration{apps::injected_delay_max};
+    take_time(x, "value", 1ms, longest, fault.value.emplace());
+  }
+
+  static void take_progress(const toml_entry& x, progress_bounds& result) {
+    allow_keys(x, {"after", "slowdown", "alert_within"});
+    take_time(x, "after", 0s, length_max, result.after);
+    take_count(x, "slowdown", 1, count_max, result.slowdown_max);
+    take_time(x, "alert_within", 0s, length_max, result.alert_within);
+  }
+
+  /// Returns why progress cannot be judged in this scenario, or an empty text.
+  static std::string obstacle_to_progress(const scenario& x) {
+    using enum fault_kind;
+    const auto of_one_node
+      = fault_kinds{slow_disk, stall_disk, delay, single_link, wrong_mtu,
+                    starve,    power_loss, kill,  pause,       isolate};
+    if (x.faults.size() != 1 || x.nemesis)
+      return "needs exactly one [[fault]], and no [nemesis]";
+    const auto& fault = x.faults.front();
+    if (!has_element(of_one_node, fault.kind))
+      return "needs a fault of one node: " + join(names_of(of_one_node), ", ");
+    if (fault.kind == delay && !fault.value)
+      return "needs a delay with a value, which only slows the links of its target";
+    if (fault.at < 2s)
+      return "needs 2 s or more before the fault, to measure the usual latency";
+    if (
+      !fault.length || *fault.length <= x.progress->after
+      || *fault.length < x.progress->alert_within)
+      return "needs a fault whose 'for' is more than after, which is "
+             + to_text(x.progress->after) + ", and at least alert_within, which is "
+             + to_text(x.progress->alert_within);
+    if (fault.at + *fault.length > x.length)
+      return "needs a run that lasts until the fault ends; raise run.seconds";
+    if (x.clients.count < x.cluster.node_count)
+      return "needs a client for each node; raise clients.count";
+    return {};
   }
 
   [[nodiscard]] expected<fault_kind> known_fault(const std::string& name) const {
@@ -197,7 +253,7 @@ private:
   }
 
   void take_expect(const toml_entry& x, scenario& result) const {
-    allow_keys(x, {"properties", "lag", "more_descriptors", "more_memory"});
+    allow_keys(x, {"properties", "lag", "more_descriptors", "more_memory", "progress"});
     auto properties = std::vector<std::string>{};
     take_all_parsed(
       x, "properties", [this](const auto& name) { return known_property(name); },
@@ -207,6 +263,11 @@ private:
     take_time(x, "lag", 0s, length_max, result.lag_max);
     take_count(x, "more_descriptors", 0, descriptors_max, result.growth.descriptor_count);
     take_parsed(x, "more_memory", parse_size, result.growth.memory);
+    for (const auto& progress : x.tables("progress")) {
+      take_progress(progress, result.progress.emplace());
+      const auto obstacle = obstacle_to_progress(result);
+      x.check("progress", obstacle.empty(), obstacle);
+    }
   }
 
   [[nodiscard]] expected<std::string> known_property(const std::string& name) const {
@@ -265,6 +326,9 @@ sim_request request_of(const scenario& x, std::uint64_t seed) {
   result.client_count = x.clients.count;
   result.length = x.length;
   result.plan = plan_of(x, seed);
+  result.progress = x.progress;
+  if (x.progress)
+    result.focus = {std::string{sick_focus_name}};
   const auto kinds = switched_on(x);
   result.fault_kinds = {kinds.begin(), kinds.end()};
   return result;

@@ -13,6 +13,8 @@
 ///     keys = 6
 ///     mix = { read = 5, write = 3, swap = 1, append = 2, add = 1 }
 ///     timeout = "2 s"
+///     pause = "20 ms"
+///     value_size = "2 KiB"
 ///
 ///     [run]
 ///     seconds = 15
@@ -33,6 +35,7 @@
 ///     lag = "0 ms"
 ///     more_descriptors = 64
 ///     more_memory = "256 MiB"
+///     progress = { after = "15 s", slowdown = 3, alert_within = "60 s" }
 ///
 /// Every section and key may be left out.
 #pragma once
@@ -80,6 +83,8 @@ struct scenario_clients {
   operation_mix mix;
   /// After this time without an answer, the outcome of an operation is unknown.
   duration timeout = std::chrono::seconds{2};
+  duration pause{};       ///< Between two operations of a client.
+  byte_size value_size{}; ///< Shorter values of registers are padded.
 };
 
 /// Random faults, drawn from the seed, with a gap of `between_min` to `between_max`.
@@ -101,6 +106,7 @@ struct scenario {
   std::optional<std::vector<std::string>> properties{}; ///< What to check. None: all.
   growth_bounds growth; ///< How much a node's descriptors and memory may grow.
   duration lag_max{};   ///< How old a read of the readonly clients may be.
+  std::optional<progress_bounds> progress{}; ///< With it, there is exactly one fault.
 };
 
 /// The faults and properties that a scenario may name. They depend on the command that runs it.

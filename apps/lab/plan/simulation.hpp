@@ -7,6 +7,7 @@
 #include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/plan/focus.hpp"
 #include "apps/lab/plan/mark_tally.hpp"
+#include "apps/lab/plan/progress_bounds.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -39,7 +40,8 @@ struct sim_request {
   /// Stops at this time, and does not check the end. With zero, the result only has
   /// what was drawn from the seed.
   std::optional<duration> until{};
-  std::ostream* trace = nullptr; ///< Gets every event's line.
+  std::ostream* trace = nullptr;             ///< Gets every event's line.
+  std::optional<progress_bounds> progress{}; ///< For the only fault of `plan`.
 };
 
 struct sim_result {
@@ -59,13 +61,14 @@ struct sim_result {
   std::size_t client_count = 0;
   std::vector<std::string> last_events;          ///< The end of the trace.
   std::map<std::string, std::uint64_t> counters; ///< Other events, by name.
-  mark_counts marks;    ///< How often each was reached, if at all.
-  duration simulated{}; ///< The virtual time that has passed.
+  mark_counts marks;      ///< How often each was reached, if at all.
+  duration simulated{};   ///< The virtual time that has passed.
+  std::string progress{}; ///< The figures of a lasting fault, for people. May be empty.
 };
 
 struct simulator {
   std::string name;             ///< "nodes", "cores".
-  lab::fault_kinds fault_kinds; ///< All that it supports.
+  lab::fault_kinds fault_kinds; ///< Those that seeds draw from by default.
   /// Runs in the calling thread. A failed assertion ends the process.
   std::function<sim_result(const sim_request&)> run;
 
@@ -74,6 +77,16 @@ struct simulator {
 
   /// The features on which seeds focus in turn. Empty: it has no focus.
   std::vector<std::string> rotation{};
+
+  /// It has these, too, but only for a run that names them.
+  lab::fault_kinds further_faults{};
+  std::vector<std::string> further_features{};
+
+  [[nodiscard]] lab::fault_kinds supported_faults() const {
+    auto result = fault_kinds;
+    result.insert(result.end(), further_faults.begin(), further_faults.end());
+    return result;
+  }
 };
 
 } // namespace troupe::lab

@@ -26,7 +26,7 @@ void print_faults(std::ostream& out) {
   const auto tools = std::vector<std::pair<std::string, fault_kinds>>{
     {"chaos", chaos_faults()},
     {"inject", {apps::injectable_faults.begin(), apps::injectable_faults.end()}},
-    {"sim", make_nodes_simulator().fault_kinds},
+    {"sim", make_nodes_simulator().supported_faults()},
     {"cores", make_cores_simulator().fault_kinds}};
   for (const auto& fault : apps::all_faults()) {
     auto names = std::vector<std::string>{};

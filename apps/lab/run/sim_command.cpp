@@ -1,9 +1,12 @@
 #include "actors/base/config.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "apps/lab/chaos/run_chaos.hpp"
 #include "apps/lab/cores/cores.hpp"
 #include "apps/lab/plan/sim_options.hpp"
 #include "apps/lab/run/commands.hpp"
 #include "apps/lab/run/run_sim.hpp"
+#include "apps/lab/world/focus_plan.hpp"
 #include "apps/lab/world/node_world.hpp"
 
 #include <algorithm>
@@ -117,9 +120,10 @@ error take_seeds(const sim_flags& x, sim_options& into) {
   return {};
 }
 
-error take_faults(const sim_flags& x, const fault_kinds& supported, sim_options& into) {
+error take_faults(const sim_flags& x, const simulator& what, sim_options& into) {
   into.faults = x.faults.value_or("all");
-  auto wanted = parse_faults(into.faults, supported);
+  auto wanted = parse_faults(
+    into.faults, into.faults == "all" ? what.fault_kinds : what.supported_faults());
   if (!wanted)
     return refused("--faults: " + sentence_of(wanted.error()));
   if (!into.scenario)
@@ -143,11 +147,19 @@ error take_focus(const sim_flags& x, const simulator& what, sim_options& into) {
     return refused("the fault buggify needs a focus; omit --focus none");
   if (into.cores_only && *x.focus != no_focus_name)
     return refused("--focus needs whole nodes; omit --cores-only");
-  auto wanted = parse_focus(*x.focus, what.rotation);
+  auto known = what.rotation;
+  known.insert(known.end(), what.further_features.begin(), what.further_features.end());
+  auto wanted = parse_focus(*x.focus, known);
   if (!wanted)
     return refused(
       "--focus: " + sentence_of(wanted.error())
       + (into.without_workload ? "; --no-workload leaves out the app's features" : ""));
+  if (
+    has_element(*wanted, sick_focus_name) && !into.scenario
+    && lasting_faults_among(into.request.fault_kinds).empty())
+    return refused(
+      "the focus sick needs one of these --faults: "
+      + join(names_of(lasting_faults_among(what.fault_kinds)), ", "));
   into.request.focus = std::move(*wanted);
   return {};
 }
@@ -170,7 +182,7 @@ error check_together(const sim_options& x) {
 
 expected<sim_options> options_of(
   const sim_flags& x, const std::optional<duration>& length, const simulator& what) {
-  const auto& supported = what.fault_kinds;
+  const auto supported = what.supported_faults();
   auto result = x.options;
   result.job_count
     = x.job_count.value_or(std::max(1U, std::thread::hardware_concurrency()));
@@ -180,7 +192,7 @@ expected<sim_options> options_of(
     result.request.length = *length;
   if (
     auto failure = first_error(
-      {take_seeds(x, result), check_targets(result), take_faults(x, supported, result),
+      {take_seeds(x, result), check_targets(result), take_faults(x, what, result),
        take_focus(x, what, result), check_together(result)}))
     return failure;
   return result;

@@ -41,7 +41,7 @@ json by_name(const fault_counts& x) {
 }
 
 json line_of(const sim_result& x) {
-  return {
+  auto result = json{
     {"seed", x.seed},
     {"hash", x.hash},
     {"events", x.event_count},
@@ -52,6 +52,9 @@ json line_of(const sim_result& x) {
     {"violations", x.violations},
     {"marks", x.marks},
     {"options", x.options}};
+  if (!x.progress.empty())
+    result["progress"] = x.progress;
+  return result;
 }
 
 json to_json(const planned_fault& x) {
@@ -61,6 +64,9 @@ json to_json(const planned_fault& x) {
     result["target"] = *x.target;
   if (x.length)
     result["length"] = x.length->count();
+  if (x.value)
+    result["value"] = x.value->count();
+  result["is_silent"] = x.is_silent;
   result["awaits_mark"] = x.awaits_mark;
   return result;
 }
@@ -71,7 +77,10 @@ planned_fault fault_of(const json& x) {
     .at = duration{x.at("at").get<duration::rep>()},
     .kind = x.at("kind"),
     .seed = x.at("seed"),
-    .awaits_mark = x.at("awaits_mark")};
+    .awaits_mark = x.at("awaits_mark"),
+    .is_silent = x.at("is_silent")};
+  if (x.contains("value"))
+    result.value = duration{x.at("value").get<duration::rep>()};
   if (x.contains("target"))
     result.target = x.at("target").get<std::string>();
   if (x.contains("length"))
@@ -118,7 +127,9 @@ faults_that_never_struck(const sim_options& options, const sim_totals& totals) {
     if (run_count >= enough)
       due.insert(kind);
   const auto all_count = options.seeds.last - options.seeds.first;
-  if (!request.plan && all_count + 1 >= seeds_for_every_fault)
+  const auto are_all_sick
+    = options.rotation.empty() && has_element(request.focus, sick_focus_name);
+  if (!request.plan && !are_all_sick && all_count + 1 >= seeds_for_every_fault)
     due.insert(request.fault_kinds.begin(), request.fault_kinds.end());
   std::erase_if(due, [&](fault_kind kind) { return find_or(totals.faults, kind) > 0; });
   return {due.begin(), due.end()};
@@ -129,6 +140,8 @@ void print_short(std::ostream& out, const sim_result& x) {
       << x.hash << ", " << x.event_count << " events, " << x.acked_count
       << " acknowledged, " << x.election_count << " elections, " << x.crash_count
       << " crashes; " << join(x.options, ", ") << '\n';
+  if (!x.progress.empty())
+    out << "  progress: " << x.progress << '\n';
 }
 
 void print_failure(std::ostream& out, const sim_result& x, const std::string& replay) {
@@ -208,6 +221,7 @@ expected<sim_result> parse_result(std::string_view text) {
     from.at("last_events").get_to(result.last_events);
     from.at("marks").get_to(result.marks);
     from.at("counters").get_to(result.counters);
+    result.progress = from.value("progress", "");
     result.simulated = duration{from.at("simulated").get<duration::rep>()};
     for (const auto& fault : from.at("plan"))
       result.plan.push_back(fault_of(fault));

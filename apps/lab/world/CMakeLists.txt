@@ -18,6 +18,7 @@ troupe_library(NAME apps_lab_world LEVEL 1
     ordered_client.cpp
     ordered_maps.cpp
     pipeline_probe.cpp
+    progress_probe.cpp
     queue_probe.cpp
     receipt_checker.cpp
     receiver_faults.cpp

@@ -1,6 +1,7 @@
 #include "apps/lab/world/focus_plan.hpp"
 
 #include "actors/base/containers.hpp"
+#include "apps/lab/world/world_nemesis.hpp"
 
 #include <algorithm>
 #include <array>
@@ -177,6 +178,34 @@ focus areas_of(const focus& x) {
     result.insert(result.end(), {"entities", "messages", "timers", "jobs", "flows"});
   if (has_element(x, features::flows))
     result.emplace_back("messages");
+  return result;
+}
+
+fault_kinds lasting_faults_among(const fault_kinds& allowed) {
+  using enum fault_kind;
+  auto result = fault_kinds{slow_disk, stall_disk, delay,     single_link,
+                            wrong_mtu, starve,     power_loss};
+  if (allowed != world_nemesis::kinds())
+    std::erase_if(result, [&](fault_kind x) { return !has_element(allowed, x); });
+  return result;
+}
+
+planned_fault
+draw_lasting_fault(const fault_kinds& kinds, std::uint64_t seed, random_source& random) {
+  auto result = planned_fault{
+    .number = 1,
+    .at = random.between(duration{20s}, duration{22s}),
+    .kind = kinds[seed % kinds.size()],
+    .seed = random(),
+    .target = random.chance(0.3) ? "master:0" : "master:1",
+    .length = progress_bounds{}.alert_within + 5s};
+  if (result.kind == fault_kind::slow_disk)
+    result.value = random.between(duration{400ms}, duration{800ms});
+  if (result.kind == fault_kind::delay)
+    result.value = random.between(duration{250ms}, duration{400ms});
+  if (result.kind == fault_kind::starve)
+    result.value = 80ms;
+  result.is_silent = result.kind == fault_kind::power_loss;
   return result;
 }
 

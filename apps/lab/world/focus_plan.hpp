@@ -40,6 +40,14 @@ rotation_of_focus(bool has_workload, const std::vector<std::string>& further);
 /// The areas of the marks that a run with this focus aims at.
 [[nodiscard]] focus areas_of(const focus& x);
 
+/// Returns those of `allowed` that the focus `sick` draws from. The default kinds allow all.
+[[nodiscard]] fault_kinds lasting_faults_among(const fault_kinds& allowed);
+
+/// Draws the only fault of a run with the focus `sick`. Consecutive seeds take `kinds` in turn.
+/// @pre `kinds` is not empty.
+[[nodiscard]] planned_fault
+draw_lasting_fault(const fault_kinds& kinds, std::uint64_t seed, random_source& random);
+
 /// Draws the faults of a run with a focus, from those that the request allows.
 [[nodiscard]] fault_plan
 draw_focused_plan(const sim_request& request, random_source& random);

@@ -129,7 +129,8 @@ node_world::node_world(const sim_request& request, simulated_app app)
         random_source{request.seed}},
       renewals_{for_probes(), random_source{request.seed + 7}},
       pipelines_{for_probes(), random_source{request.seed}.fork()},
-      queues_{for_probes(), random_source{~request.seed}} {
+      queues_{for_probes(), random_source{~request.seed}},
+      progress_{for_probes(), random_source{request.seed + 8}} {
   apps::register_all_codecs(codecs_);
   network_.set_trace([this](
                        time_point, const std::string& from, const std::string& to,
@@ -152,6 +153,7 @@ node_world::~node_world() {
   renewals_.stop();
   pipelines_.stop();
   queues_.stop();
+  progress_.stop();
   calls_.stop();
   views_.stop();
   sights_.stop();
@@ -320,8 +322,28 @@ void node_world::start_clients() {
     sights_.start();
     references_.start();
   }
+  if (options_.progress)
+    progress_.start();
   if (workload_)
     workload_->start();
+}
+
+/// A fault whose progress is judged has its whole length, also in a shorter run.
+duration node_world::faults_end() const {
+  if (!options_.progress)
+    return request_.length;
+  const auto& fault = options_.plan.front();
+  return std::max(request_.length, fault.at + fault.length.value_or(duration{}));
+}
+
+void node_world::check_progress() {
+  progress_.stop();
+  if (!options_.progress || nemesis_.last_targets().empty())
+    return;
+  const auto& fault = options_.plan.front();
+  progress_found_ = progress_.judge(
+    *options_.progress, {fault.kind, nemesis_.last_targets(), fault.at,
+                         fault.at + fault.length.value_or(duration{})});
 }
 
 sim_result node_world::run() {
@@ -333,10 +355,10 @@ sim_result node_world::run() {
   if (!request_.focus.empty())
     compare_sessions();
   nemesis_.begin(options_.plan);
-  const auto end
-    = request_.until ? std::min(*request_.until, request_.length) : request_.length;
+  const auto end = std::min(request_.until.value_or(duration::max()), faults_end());
   run_until(end, [] { return false; });
   if (violations_.empty() && !request_.until) {
+    check_progress();
     nemesis_.heal();
     if (
       must_be_ready() && must_write() && must_complete_work()
@@ -347,6 +369,9 @@ sim_result node_world::run() {
       restore_backup();
     }
   }
+  // Last, because a violation ends the run, and a lost write matters more.
+  for (const auto& x : progress_found_.failures)
+    violated("progress: " + x);
   return summary();
 }
 
@@ -363,6 +388,7 @@ sim_result node_world::summary() {
   result.faults = nemesis_.counts();
   result.violations = violations_;
   result.plan = options_.plan;
+  result.progress = progress_found_.figures;
   result.client_count = options_.client_count;
   // The calls of an app say more about its failure than the last packets do.
   result.last_events = has_app_failed() ? stage_.last_notes() : trace_.last_lines();
@@ -617,7 +643,9 @@ simulator make_nodes_simulator(simulated_app app) {
         return node_world{request, app}.run();
       },
     .check = check_sizes,
-    .rotation = std::move(rotation)};
+    .rotation = std::move(rotation),
+    .further_faults = world_nemesis::further_kinds(),
+    .further_features = {std::string{sick_focus_name}}};
 }
 
 } // namespace troupe::lab

@@ -14,6 +14,7 @@
 #include "apps/lab/world/expiry_probe.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/pipeline_probe.hpp"
+#include "apps/lab/world/progress_probe.hpp"
 #include "apps/lab/world/queue_probe.hpp"
 #include "apps/lab/world/receiver_faults.hpp"
 #include "apps/lab/world/reference_probe.hpp"
@@ -67,6 +68,8 @@ private:
   void boot_all();
   void start_clients();
   void compare_sessions();
+  [[nodiscard]] duration faults_end() const;
+  void check_progress();
   void on_end(std::size_t index, const error& why);
   void violated(const std::string& what);
   [[nodiscard]] bool has_app_failed() const { return workload_ && workload_->failed(); }
@@ -126,6 +129,8 @@ private:
   renewal_probe renewals_;
   pipeline_probe pipelines_;
   queue_probe queues_;
+  progress_probe progress_;
+  progress_verdict progress_found_;
   std::unique_ptr<workload> workload_; // Null when the app has none.
   std::size_t service_count_ = 0;      // Each node has its own.
   std::set<cluster_id> founded_;       // The clusters of all charters so far.

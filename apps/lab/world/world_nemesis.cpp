@@ -1,6 +1,8 @@
 #include "apps/lab/world/world_nemesis.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
+#include "apps/inject/injected_fault.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/backup_probe.hpp"
 #include "cluster/founding/identity_store.hpp"
@@ -75,6 +77,8 @@ const std::vector<world_nemesis::known_kind>& world_nemesis::table() {
     {shard_outage, &self::outage},
     {set_back, &self::set_back},
     {buggify, &self::buggify},
+    {starve, &self::starve},
+    {wrong_mtu, &self::wrong_mtu},
   };
   return result;
 }
@@ -82,7 +86,8 @@ const std::vector<world_nemesis::known_kind>& world_nemesis::table() {
 fault_kinds world_nemesis::kinds() {
   auto result = fault_kinds{};
   for (const auto& x : table())
-    result.push_back(x.kind);
+    if (!has_element(further_kinds(), x.kind))
+      result.push_back(x.kind);
   return result;
 }
 
@@ -106,8 +111,10 @@ void world_nemesis::strike(const planned_fault& what) {
   in_.trace->add(in_.engine->now(), "nemesis", to_string(what.kind), to_string(what));
   const auto found = std::ranges::find(table(), what.kind, &known_kind::kind);
   TROUPE_ASSERT(found != table().end());
-  if ((this->*found->strike)(x))
-    ++counts_[what.kind];
+  if (!(this->*found->strike)(x))
+    return;
+  ++counts_[what.kind];
+  last_targets_ = std::move(x.targets);
 }
 
 void world_nemesis::heal() {
@@ -169,9 +176,15 @@ bool world_nemesis::buggify(new_fault& x) {
 
 // -- targets
 
+machine& world_nemesis::pick(new_fault& x) {
+  auto& result = find_target(x);
+  x.targets.push_back(result.name());
+  return result;
+}
+
 /// Returns the target of the plan. Without one, returns the master of most shards or a
 /// random machine, with equal probability.
-machine& world_nemesis::pick(new_fault& x) {
+machine& world_nemesis::find_target(new_fault& x) {
   const auto& machines = *in_.machines;
   const auto named = [&](const std::string& name) {
     const auto found
@@ -245,6 +258,9 @@ bool world_nemesis::restart(new_fault& x) {
 bool world_nemesis::power_loss(new_fault& x) {
   auto& one = pick(x);
   const auto up = one.up();
+  if (x.what->is_silent && up)
+    for_links_of(
+      one, [&](const machine& from, const machine& to) { cut(from, to, x.length); });
   end(one, crash_kind::power, x.length);
   return up;
 }
@@ -323,6 +339,28 @@ bool world_nemesis::pause(new_fault& x) {
   return true;
 }
 
+bool world_nemesis::starve(new_fault& x) {
+  auto& one = pick(x);
+  const auto until = in_.engine->now() + x.length;
+  calm_.disturb_node(index_of(one), until);
+  starve_until(one, x.what->value.value_or(apps::starve_stop_default), until);
+  return one.up();
+}
+
+void world_nemesis::starve_until(machine& x, duration stopped, duration until) {
+  if (healed_ || in_.engine->now() >= until)
+    return;
+  if (x.up() && !x.paused()) {
+    x.pause();
+    in_.engine->after(stopped, [&x, life = x.life_count()] {
+      if (x.life_count() == life)
+        x.resume();
+    });
+  }
+  in_.engine->after(
+    apps::starve_period, [this, &x, stopped, until] { starve_until(x, stopped, until); });
+}
+
 // -- the disk
 
 bool world_nemesis::slow_disk(new_fault& x) {
@@ -331,6 +369,11 @@ bool world_nemesis::slow_disk(new_fault& x) {
   one.pace().sync_max = x.random.between(duration{10ms}, duration{300ms});
   one.pace().hiccup_ratio = 0.1;
   one.pace().hiccup_max = 1s;
+  if (const auto& value = x.what->value) {
+    one.pace().sync_min = disk_pace{}.sync_min + *value;
+    one.pace().sync_max = disk_pace{}.sync_max + *value;
+    one.pace().hiccup_ratio = 0;
+  }
   calm_.disturb_node(index_of(one), in_.engine->now() + x.length);
   in_.engine->after(x.length, [&one] { one.pace() = {}; });
   return true;
@@ -507,6 +550,16 @@ void world_nemesis::cut_pairs(
         cut(*machines[from], *machines[to], length);
 }
 
+void world_nemesis::for_links_of(
+  const machine& x,
+  const std::function<void(const machine&, const machine&)>& strike_link) {
+  for (const auto& other : *in_.machines)
+    if (other.get() != &x) {
+      strike_link(x, *other);
+      strike_link(*other, x);
+    }
+}
+
 void world_nemesis::disturb(const machine& from, const machine& to, duration length) {
   calm_.disturb_link(index_of(from), index_of(to), in_.engine->now() + length);
 }
@@ -577,6 +630,7 @@ bool world_nemesis::one_way(new_fault& x) {
 bool world_nemesis::single_link(new_fault& x) {
   auto& one = pick(x);
   auto& other = other_than(one, x.random);
+  x.targets.push_back(other.name());
   cut(one, other, x.length);
   cut(other, one, x.length);
   return true;
@@ -614,10 +668,26 @@ bool world_nemesis::stall(new_fault& x) {
 
 bool world_nemesis::delay(new_fault& x) {
   auto& one = pick(x);
+  if (const auto& value = x.what->value) {
+    for_links_of(one, [&](const machine& from, const machine& to) {
+      disturb(from, to, x.length + *value);
+      in_.network->strike(sim::delay{from.name(), to.name(), *value, x.length});
+    });
+    return true;
+  }
   const auto extra = x.random.between(duration{2ms}, duration{700ms});
   const auto& other = other_than(one, x.random);
   disturb(one, other, x.length + extra);
   in_.network->strike(sim::delay{one.name(), other.name(), extra, x.length});
+  return true;
+}
+
+bool world_nemesis::wrong_mtu(new_fault& x) {
+  for_links_of(pick(x), [&](const machine& from, const machine& to) {
+    disturb(from, to, x.length);
+    in_.network->strike(
+      sim::narrow{from.name(), to.name(), apps::wrong_mtu_bytes, x.length});
+  });
   return true;
 }
 

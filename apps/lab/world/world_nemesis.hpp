@@ -41,10 +41,15 @@ public:
 
   explicit world_nemesis(environment in) : in_{in}, calm_{in.node_count} {}
 
-  /// The faults that it supports.
+  /// The faults that seeds draw from by default.
   [[nodiscard]] static fault_kinds kinds();
 
-  /// Schedules the faults of `plan`. @pre all are of `kinds()`.
+  /// The other faults that it supports. Among `kinds`, they would change the run of each seed.
+  [[nodiscard]] static fault_kinds further_kinds() {
+    return {fault_kind::starve, fault_kind::wrong_mtu};
+  }
+
+  /// Schedules the faults of `plan`. @pre it supports all of them.
   void begin(const fault_plan& plan);
 
   /// Causes the fault now, unless all have ended.
@@ -79,6 +84,10 @@ public:
 
   /// How often each kind of fault occurred.
   [[nodiscard]] const fault_counts& counts() const { return counts_; }
+  /// The target of the last fault that struck, or both ends of a `single_link`.
+  [[nodiscard]] const std::vector<std::string>& last_targets() const {
+    return last_targets_;
+  }
   [[nodiscard]] std::uint64_t crash_count() const { return crash_count_; }
 
   /// For each pair of nodes, the time since which it has had no faults except crashes and pauses.
@@ -90,6 +99,7 @@ private:
     const planned_fault* what;
     random_source random;
     duration length;
+    std::vector<std::string> targets{};
   };
   struct known_kind;
   static const std::vector<known_kind>& table();
@@ -130,8 +140,16 @@ private:
   bool outage(new_fault& x);
   bool set_back(new_fault& x);
   bool buggify(new_fault& x);
+  bool starve(new_fault& x);
+  bool wrong_mtu(new_fault& x);
 
   [[nodiscard]] machine& pick(new_fault& x);
+  [[nodiscard]] machine& find_target(new_fault& x);
+  /// Calls `strike_link(from, to)` for both directions of each link of `x`.
+  void for_links_of(
+    const machine& x,
+    const std::function<void(const machine&, const machine&)>& strike_link);
+  void starve_until(machine& x, duration stopped, duration until);
   [[nodiscard]] machine& other_than(const machine& x, random_source& random);
   [[nodiscard]] std::size_t index_of(const machine& x) const;
   void
@@ -167,6 +185,7 @@ private:
   bool were_all_ready_ = true;              // At each jump.
   bool were_clocks_unchecked_ = false;      // During an earlier jump.
   fault_counts counts_;
+  std::vector<std::string> last_targets_;
   std::uint64_t crash_count_ = 0;
 };
 

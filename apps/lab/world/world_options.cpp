@@ -252,7 +252,14 @@ void take_focus(const sim_request& request, random_source& random, world_options
   to.node_count = request.node_count.value_or(node_count_min + spare_count);
   if (!has(features::storage) && !has(features::moves))
     to.client_count = request.client_count.value_or(2);
-  to.plan = draw_focused_plan(request, random);
+  const auto lasting = lasting_faults_among(request.fault_kinds);
+  if (has(sick_focus_name) && !lasting.empty()) {
+    to.node_count = request.node_count.value_or(node_count_min);
+    to.plan = {draw_lasting_fault(lasting, request.seed, random)};
+    to.progress.emplace();
+  } else {
+    to.plan = draw_focused_plan(request, random);
+  }
   for (const auto& x : to.plan)
     if (!has_element(to.fault_kinds, x.kind))
       to.fault_kinds.push_back(x.kind);
@@ -315,9 +322,16 @@ world_options draw_options(const sim_request& request) {
   if (request.plan) {
     result.fault_kinds = request.fault_kinds;
     result.plan = *request.plan;
+    result.progress = request.progress;
+  }
+  if (result.progress) { // Its bounds are for default settings in one data centre.
+    result.knobs.clear();
+    result.latency_max = std::min<duration>(result.latency_max, 2ms);
   }
   if (request.kept)
     result.plan = keep(result.plan, *request.kept);
+  if (result.plan.empty())
+    result.progress.reset();
   return result;
 }
 

@@ -41,6 +41,7 @@ struct world_options {
   std::vector<std::string> knobs; ///< Set to an extreme: `draw_knobs`.
   lab::fault_kinds fault_kinds;   ///< The enabled kinds.
   fault_plan plan;                ///< Which fault strikes when.
+  std::optional<progress_bounds> progress{}; ///< For the only fault of `plan`.
 };
 
 /// Fails with ec::invalid_argument when the sizes of the request do not fit each other.

@@ -70,6 +70,29 @@ TEST_CASE("network: a segment takes between the least and the greatest latency")
   }
 }
 
+TEST_CASE("network: a narrow way stalls a connection at its first large segment") {
+  auto t = sim_network_fixture{};
+  const auto send = [&t](end_id from, std::size_t size) {
+    t.keep(t.net.write(from, byte_buffer(size), t.now));
+    t.run(100ms);
+  };
+  t.keep(t.net.strike(narrow{"a", "b", 1'400, 10s}, t.now));
+  send(t.near, 1'400);
+  send(t.near, 1'401);
+  send(t.near, 1);
+  const auto second = t.net.dial("a", {"b", 1}, 1s, t.now).first;
+  t.run(100ms);
+  send(second, 7);
+  t.keep(t.net.read(t.far, t.now));
+  t.keep(t.net.read(end_id{second.value() + 1}, t.now));
+  CHECK(t.received_bytes() == 1'407);
+  SUBCASE("its time is over") { t.run(10s); }
+  SUBCASE("all faults end") { t.keep(t.net.strike(heal_all{}, t.now)); }
+  t.run(1s);
+  t.keep(t.net.read(t.far, t.now));
+  CHECK(t.received_bytes() == 1'407 + 1'402);
+}
+
 TEST_CASE("network: bandwidth is shared by all connections of a directed pair") {
   auto t = sim_network_fixture{
     {.latency_min = 1ms, .latency_max = 1ms, .bytes_per_second = 1'000'000}};

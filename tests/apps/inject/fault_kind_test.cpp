@@ -38,7 +38,7 @@ TEST_CASE("fault_kind: every fault is supported by some tool") {
     missing.insert(x.kind);
   for (const auto& kinds :
        {lab::chaos_faults(), lab::make_cores_simulator().fault_kinds,
-        lab::make_nodes_simulator().fault_kinds})
+        lab::make_nodes_simulator().supported_faults()})
     for (const auto kind : kinds)
       missing.erase(kind);
   CHECK(missing.empty());

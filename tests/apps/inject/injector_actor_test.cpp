@@ -180,6 +180,42 @@ TEST_CASE("injector: a partition holds bytes back in both directions, until it h
   CHECK(t.inside->unsent_bytes() == 0);
 }
 
+TEST_CASE("injector: a wrong MTU stalls each direction at its first large write") {
+  auto t = met{"n2"};
+  const auto large = std::string(apps::wrong_mtu_bytes + 1, 'x');
+  t.inject(fault_of(apps::fault_kind::wrong_mtu));
+  t.inside->write(bytes_of("small"));
+  t.inside->write(bytes_of(large));
+  t.inside->write(bytes_of("later"));
+  t.outside->write(bytes_of(large));
+  CHECK(t.heard_outside() == "small");
+  CHECK(t.heard_inside().empty());
+  CHECK(t.inside->unsent_bytes() == large.size() + 5);
+  REQUIRE(t.world.ask<apps::heal_reply>(apps::heal_command{}));
+  t.world.system.settle();
+  CHECK(t.inside->unsent_bytes() == 0);
+  CHECK(t.log->text(t.inside->id()) == t.hello + large);
+}
+
+TEST_CASE("injector: a starved process is stopped again and again, until it heals") {
+  auto t = met{"n2"};
+  const auto run = [&t] {
+    for (auto i = 0; i < 50; ++i)
+      t.world.system.advance(10ms);
+    return t.world.pauses.size();
+  };
+  auto fault = fault_of(apps::fault_kind::starve);
+  fault.stall = 80ms;
+  t.inject(fault);
+  CHECK(t.world.pauses.empty()); // The answer leaves first.
+  const auto count = run();
+  REQUIRE(count > 10);
+  CHECK(t.world.pauses.back() == 80ms);
+  CHECK(t.world.gate.is_calm());
+  REQUIRE(t.world.ask<apps::heal_reply>(apps::heal_command{}));
+  CHECK(run() == count);
+}
+
 TEST_CASE("injector: a partition leaves other nodes and shells alone") {
   for (auto [name, role] :
        {std::pair{"n3", cluster::link_role::node}, {"n2", cluster::link_role::client}}) {

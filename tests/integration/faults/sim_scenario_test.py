@@ -10,7 +10,7 @@ from pathlib import Path
 from integration.lib import ROOT, main, troupe
 
 SCENARIOS = ROOT / "tests/chaos"
-NOT_SIMULATED = {"loss", "full_disk", "starve"}
+NOT_SIMULATED = {"loss", "full_disk"}
 
 
 def sim(scenario, *flags):
@@ -49,6 +49,22 @@ class SimScenarioTest(unittest.TestCase):
                 told = json.loads(run.stdout)
                 self.assertEqual(told["seed"], 7) # As the files say.
                 self.assertEqual(sum(told["faults"].values()), len(kinds_of(scenario)))
+
+    def test_the_lasting_faults_are_valid_scenarios(self):
+        scenarios = sorted(SCENARIOS.glob("sick/*.toml"))
+        self.assertEqual(len(scenarios), 7)
+        for scenario in scenarios:
+            run = sim(scenario, "--until", "0.1")
+            self.assertEqual(run.returncode, 0, run.stderr)
+
+    def test_progress_is_judged_and_printed(self):
+        text = ('[run]\nseconds = 14\n[[fault]]\nat = "8 s"\nkind = "power_loss"\n'
+                'target = "master:1"\nfor = "6 s"\n[expect.progress]\n')
+        run = sim(self.own(text + 'after = "0 s"\nalert_within = "1 s"\n'), "--json")
+        self.assertEqual(run.returncode, 1, run.stderr)
+        told = json.loads(run.stdout)
+        self.assertRegex(told["progress"], r"power_loss of n\d, .* requests at n\d, n\d failed")
+        self.assertRegex(told["violations"][-1], r"progress: no alert names n\d within")
 
     def test_flags_win_and_every_seed_has_its_run(self):
         run = sim(SCENARIOS / "kill_master.toml", "--seeds", "3..4", "--seconds", "4", "--json")

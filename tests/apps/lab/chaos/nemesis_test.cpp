@@ -51,7 +51,7 @@ public:
     paused.erase(node);
     return {};
   }
-  void starve(std::size_t node) override { starving.insert(node); }
+  void starve(std::size_t node, duration) override { starving.insert(node); }
   void feed(std::size_t node) override { starving.erase(node); }
   error cut_log(std::size_t node, random_source&) override {
     CHECK_FALSE(running.contains(node));
@@ -164,6 +164,28 @@ TEST_CASE_FIXTURE(fixture, "nemesis: a starved node gets its CPU time back") {
   CHECK(world.starving == set{1});
   CHECK_FALSE(x.heal());
   CHECK(world.starving.empty());
+}
+
+TEST_CASE_FIXTURE(fixture, "nemesis: a node without power is dead and silent") {
+  auto x = start({fault(fault_kind::power_loss, "n2", 1h)});
+  CHECK_FALSE(x.act());
+  CHECK(world.running == set{0, 2});
+  CHECK(world.having(fault_kind::partition) == set{0, 1, 2});
+  CHECK(x.deaths().empty());
+  CHECK_FALSE(x.heal());
+  CHECK(world.running == set{0, 1, 2});
+  CHECK(world.having(fault_kind::partition).empty());
+}
+
+TEST_CASE_FIXTURE(
+  fixture, "nemesis: a delay with a value slows only its target's links") {
+  auto slow = fault(fault_kind::delay, "n3", 1h);
+  slow.value = 250ms;
+  auto x = start({slow});
+  CHECK_FALSE(x.act());
+  REQUIRE(world.having(fault_kind::delay) == set{2});
+  CHECK(world.injected[2].front().delay == 250ms);
+  CHECK(world.injected[2].front().peers.empty());
 }
 
 TEST_CASE_FIXTURE(fixture, "nemesis: a node has one fault of its process at a time") {

@@ -10,6 +10,7 @@ troupe_test(RING unit
     lost_records_test.cpp
     masterships_test.cpp
     moved_rows_test.cpp
+    progress_test.cpp
     register_sessions_test.cpp
     registers_test.cpp
     replayed_writes_test.cpp

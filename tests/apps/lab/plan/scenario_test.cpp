@@ -30,6 +30,38 @@ bool starts_with_place(const std::string& text, int line) {
 
 } // namespace
 
+TEST_CASE("scenario: a lasting fault has a value, and bounds on progress") {
+  const auto parse = [](const std::string& fault, const std::string& progress = "") {
+    return parse_scenario(
+      "[run]\nseconds = 90\n[[fault]]\nat = '20 s'\n" + fault + "\n[expect.progress]\n"
+        + progress,
+      "sick.toml",
+      {{fault_kind::delay, fault_kind::starve, fault_kind::power_loss, fault_kind::ring},
+       {}});
+  };
+  const auto x = parse("kind = 'delay'\nvalue = '250 ms'\nfor = '70 s'", "slowdown = 5");
+  REQUIRE(x);
+  CHECK(x->faults.front().value == 250ms);
+  const auto request = request_of(*x, 1);
+  REQUIRE(request.progress);
+  CHECK(request.progress->after == 15s);
+  CHECK(request.progress->slowdown_max == 5);
+  CHECK(request.focus == focus{"sick"});
+  CHECK(parse("kind = 'power_loss'\nfor = '60 s'")->faults.front().is_silent);
+  for (const auto& [fault, part] :
+       {std::pair{"kind = 'delay'\nfor = '70 s'", "a delay with a value"},
+        {"kind = 'ring'\nfor = '70 s'", "a fault of one node"},
+        {"kind = 'ring'\nvalue = '1 s'", "only for the kinds"},
+        {"kind = 'starve'\nvalue = '100 ms'", "95"},
+        {"kind = 'starve'\nfor = '59 s'", "at least alert_within"},
+        {"kind = 'starve'\nfor = '71 s'", "raise run.seconds"}}) {
+    const auto wrong = parse(fault);
+    REQUIRE_FALSE(wrong);
+    CHECK(sentence_of(wrong.error()).find(part) != std::string::npos);
+  }
+  CHECK(complaint("[expect.progress]\n").find("exactly one") != std::string::npos);
+}
+
 TEST_CASE("scenario: an empty file is three nodes without faults") {
   const auto x = read("");
   REQUIRE(x);

@@ -2,6 +2,7 @@
 #include "apps/lab/world/focus_plan.hpp"
 #include "apps/lab/world/mark_faults.hpp"
 #include "apps/lab/world/world_nemesis.hpp"
+#include "apps/lab/world/world_options.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -56,6 +57,22 @@ TEST_CASE("focus_plan: a plan has only the allowed faults, and any of them can o
     CHECK_FALSE(plan.empty());
     CHECK(std::ranges::all_of(plan, [kind](const auto& x) { return x.kind == kind; }));
   }
+}
+
+TEST_CASE("focus_plan: the focus sick takes each lasting fault in turn") {
+  auto request = sim_request{.fault_kinds = world_nemesis::kinds(), .focus = {"sick"}};
+  auto kinds = std::set<fault_kind>{};
+  for (request.seed = 1; request.seed <= 7; ++request.seed) {
+    const auto x = draw_options(request);
+    REQUIRE(x.progress);
+    REQUIRE(x.plan.size() == 1);
+    CHECK(x.plan.front().length > x.progress->alert_within);
+    CHECK(x.knobs.empty());
+    kinds.insert(x.plan.front().kind);
+  }
+  CHECK(kinds.size() == 7);
+  request.fault_kinds = {fault_kind::kill, fault_kind::starve};
+  CHECK(draw_options(request).plan.front().kind == fault_kind::starve);
 }
 
 TEST_CASE("focus_plan: a shorter run has the same faults up to its end") {
