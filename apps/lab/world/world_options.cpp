@@ -255,6 +255,8 @@ void take_focus(const sim_request& request, random_source& random, world_options
   const auto lasting = lasting_faults_among(request.fault_kinds);
   if (has(sick_focus_name) && !lasting.empty()) {
     to.node_count = request.node_count.value_or(node_count_min);
+    // With fewer shards, the balancer has no reason to give one back to the sick node.
+    to.shard_count = request.shard_count.value_or(4);
     to.plan = {draw_lasting_fault(lasting, request.seed, random)};
     to.progress.emplace();
   } else {
