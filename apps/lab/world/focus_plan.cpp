@@ -198,7 +198,7 @@ draw_lasting_fault(const fault_kinds& kinds, std::uint64_t seed, random_source& 
     .kind = kinds[seed % kinds.size()],
     .seed = random(),
     .target = random.chance(0.3) ? "master:0" : "master:1",
-    .length = progress_bounds{}.alert_within + 5s};
+    .length = 120s}; // The balancer only tries to return a shard after a minute.
   if (result.kind == fault_kind::slow_disk)
     result.value = random.between(duration{400ms}, duration{800ms});
   if (result.kind == fault_kind::delay)
