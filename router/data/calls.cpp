@@ -637,6 +637,7 @@ time_point data_calls::wake_at() const {
 const data_node* data_calls::unreached_master(shard_id shard) const {
   const auto* state = find_or_null(shards_, shard);
   return state != nullptr && state->unreached
+             && state->unreached == map_->master_of(shard)
            ? find_or_null(map_->nodes(), *state->unreached)
            : nullptr;
 }

@@ -104,6 +104,17 @@ TEST_CASE("data_calls: a master that cannot be reached is named at the deadline"
   CHECK(a.ending().why == "this node cannot reach n, the master of shard 1");
 }
 
+TEST_CASE("data_calls: a former master is not named at the deadline") {
+  auto a = asker{};
+  CHECK(a.call(read_call()).value() > 0);
+  a.lose(n1, 4'998ms);
+  auto map = two_masters();
+  map.masters[s1].second = std::nullopt;
+  a.map(map, 4'999ms);
+  a.tick(5s);
+  CHECK(a.ending().why == "shard 1 has no master");
+}
+
 TEST_CASE("data_calls: a slot whose owner is unknown is said so at the deadline") {
   auto a = asker{};
   auto fresh = data_calls{{}, random_source{7}};
