@@ -21,7 +21,7 @@ INSERT INTO shop.items VALUES (1, 'lamp', 2490), (2, 'kettle', 1990), (3, 'chair
 CREATE USER shop@'127.0.0.1' IDENTIFIED BY '$password';
 GRANT SELECT, INSERT, UPDATE, DELETE ON shop.* TO shop@'127.0.0.1';
 CREATE USER troupe@'127.0.0.1' IDENTIFIED BY '$password';
-GRANT SLAVE MONITOR ON *.* TO troupe@'127.0.0.1';
+GRANT SLAVE MONITOR, PROCESS, CONNECTION ADMIN ON *.* TO troupe@'127.0.0.1';
 GRANT SELECT ON mysql.* TO troupe@'127.0.0.1';
 END
 

@@ -73,6 +73,7 @@ void checker::connect() {
       claims_.reconnected(connection_->greeting().connection);
       hidden_due_ = {};
       check();
+      test_process_right();
     });
 }
 
@@ -167,6 +168,23 @@ void checker::refuse(std::string why) {
 }
 
 // -- the sessions of this node, and of nodes that are gone
+
+// Without the privilege, SHOW PROCESSLIST omits other accounts, but this query fails. A connection
+// keeps the global privileges that it had at its login.
+void checker::test_process_right() {
+  ask(
+    "SELECT COUNT(*) FROM information_schema.INNODB_BUFFER_POOL_STATS",
+    [this](const auto& rows) {
+      if (rows)
+        lacks_process_ = has_told_lack_ = false;
+      else if (last_error_.find("PROCESS") != std::string::npos)
+        lacks_process_ = true;
+    });
+}
+
+bool checker::take_lack_of_process() {
+  return lacks_process_ && !std::exchange(has_told_lack_, true);
+}
 
 void checker::session_opened(server_thread x) {
   claims_.opened(x);

@@ -60,6 +60,9 @@ public:
   /// Whether this is a MySQL server on which troupe cannot see the variables and locks of sessions.
   [[nodiscard]] bool hides_sessions() const { return hides_sessions_; }
 
+  /// Returns true once after the checker has found that sql.user lacks the privilege PROCESS.
+  [[nodiscard]] bool take_lack_of_process();
+
   /// The error with which the server has answered the last query, if any.
   [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
@@ -73,6 +76,7 @@ private:
   void refuse(std::string why);
   void take_replication(const std::optional<std::vector<sql_row>>& rows);
   [[nodiscard]] bool admits_node(const sql_row& info);
+  void test_process_right();
   void update_claims();
   void search_orphans(time_point now);
   void end_search(const std::vector<orphan>& found);
@@ -97,6 +101,8 @@ private:
   orphan_search orphans_;
   time_point search_due_;
   bool is_claiming_ = false;
+  bool lacks_process_ = false;
+  bool has_told_lack_ = false;
   bool hides_sessions_ = false;
   bool busy_ = false; // The connection executes something.
   bool checking_ = false;

@@ -583,6 +583,11 @@ void servers::master_refuses(std::size_t server) {
 }
 
 void servers::checked(std::size_t server, server_info info) {
+  if (checkers_[server]->take_lack_of_process())
+    log_.warn(
+      "sql.user lacks the privilege PROCESS, so the sessions of a node that loses power keep their "
+      "locks; grant it PROCESS and CONNECTION ADMIN, and restart the nodes",
+      "server", metrics_[server].name);
   const auto before = group_.roles();
   const auto states_before = states();
   group_.checked(server, std::move(info), now());
