@@ -211,8 +211,9 @@ void checker::search_orphans(time_point now) {
     return;
   search_due_ = time_point::max();
   ask(orphan_search::list_query, [this](const auto& list) {
-    const auto query
-      = orphans_.listed(list.value_or(std::vector<sql_row>{}), all_.config().user);
+    const auto query = orphans_.listed(
+      list.value_or(std::vector<sql_row>{}), all_.config().user,
+      all_.config().check_deadline);
     if (query.empty())
       return end_search({});
     ask(query, [this](const auto& holders) {

@@ -19,9 +19,9 @@ constexpr auto former_connections_max = std::size_t{16};
 constexpr auto searched_sessions_max = std::size_t{20'000};
 constexpr auto claim_retry_pause = duration{std::chrono::seconds{1}};
 
-// Together, these are far longer than `sql.check_deadline`, after which a node that runs but cannot
-// reach the server gives up its sessions itself.
-constexpr auto claimant_silence_seconds = 7;
+// These come on top of `sql.check_deadline`, after which a node that runs but cannot reach the
+// server gives up its sessions itself.
+constexpr auto claimant_silence_margin = duration{std::chrono::seconds{5}};
 constexpr auto orphan_found_min = duration{std::chrono::seconds{3}};
 
 } // namespace
@@ -79,8 +79,10 @@ std::optional<server_thread> session_claims::answered(
   return result;
 }
 
-std::string
-orphan_search::listed(const std::vector<sql_row>& rows, std::string_view user) {
+std::string orphan_search::listed(
+  const std::vector<sql_row>& rows, std::string_view user, duration check_deadline) {
+  const auto silence_min
+    = std::chrono::ceil<std::chrono::seconds>(check_deadline + claimant_silence_margin);
   silent_.clear();
   asked_.clear();
   for (const auto& row : rows) {
@@ -92,7 +94,7 @@ orphan_search::listed(const std::vector<sql_row>& rows, std::string_view user) {
       asked_.push_back(*id);
     if (
       command == "Sleep" && value_of(row, "User") == user
-      && number_of<std::int64_t>(row, "Time").value_or(0) >= claimant_silence_seconds)
+      && number_of<std::int64_t>(row, "Time").value_or(0) >= silence_min.count())
       silent_.emplace(*id, value_of(row, "Host"));
   }
   if (silent_.empty()) {

@@ -70,9 +70,9 @@ public:
   static constexpr auto list_query = std::string_view{"SHOW PROCESSLIST"};
 
   /// Returns the query for the holders of all claims. Empty, if no connection of the account `user`
-  /// is silent: that ends the search.
-  [[nodiscard]] std::string
-  listed(const std::vector<sql_row>& rows, std::string_view user);
+  /// has been silent for clearly longer than `check_deadline`: that ends the search.
+  [[nodiscard]] std::string listed(
+    const std::vector<sql_row>& rows, std::string_view user, duration check_deadline);
 
   /// Returns the sessions to kill. The server measures silence with its wall clock, which may jump.
   /// So all searches of three seconds must have found a session.

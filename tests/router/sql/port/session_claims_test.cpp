@@ -57,7 +57,7 @@ TEST_CASE("session_claims: a failed query is repeated after a pause") {
 /// The connection 5 has claimed the session 12, and the live node at 6 the session 13.
 std::vector<orphan> search_orphans_at(
   orphan_search& search, duration at, const char* idle_seconds,
-  const char* user = "troupe") {
+  const char* user = "troupe", duration check_deadline = 2s) {
   const auto list = std::vector<sql_row>{
     {{"Id", "5"},
      {"User", user},
@@ -68,7 +68,7 @@ std::vector<orphan> search_orphans_at(
     {{"Id", "7"}, {"User", "troupe"}, {"Command", "Binlog Dump"}, {"Time", "900"}},
     {{"Id", "12"}, {"User", "app"}, {"Command", "Sleep"}, {"Time", "900"}},
     {{"Id", "13"}, {"User", "app"}, {"Command", "Sleep"}, {"Time", "900"}}};
-  if (search.listed(list, "troupe").empty())
+  if (search.listed(list, "troupe", check_deadline).empty())
     return {};
   return search.answered(one_claims_row({{"holders", "0,0,0,5,6"}}), claims_begin + at);
 }
@@ -84,6 +84,13 @@ TEST_CASE("orphan_search: a session is killed if all searches of three seconds f
     CHECK(search_orphans_at(search, 3s, "0").empty());
     CHECK(search_orphans_at(search, 10s, "7").empty());
   }
+}
+
+TEST_CASE("orphan_search: a node may be silent for as long as its checks may take") {
+  auto search = orphan_search{};
+  CHECK(search_orphans_at(search, 0s, "21", "troupe", 20s).empty());
+  CHECK(search_orphans_at(search, 4s, "25", "troupe", 20s).empty());
+  CHECK(search_orphans_at(search, 7s, "28", "troupe", 20s).size() == 1);
 }
 
 TEST_CASE("orphan_search: the claim of another account kills nothing") {
