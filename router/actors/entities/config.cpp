@@ -26,9 +26,9 @@ const std::vector<config_key>& entity_config::keys() {
       &c::bytes_max,
       key.bytes(
         "bytes_max", &c::bytes_max, {mib(1), gib(64)},
-        "Memory for the entities of all services on a node, about 3 KiB for each and four "
-        "times its state. Beyond it, those that were not called for the longest time leave "
-        "the memory. auto follows limits.memory.")),
+        "Memory for a service's entities on a node, about 3 KiB for each and four times "
+        "its state. Beyond it, those that were not called for the longest time leave the "
+        "memory. With auto, all services share one part of limits.memory.")),
     key(
       "waiting_max", &c::waiting_max, {1, 1'000'000},
       "Calls that may wait for one entity; further ones fail as busy. Larger survives longer "

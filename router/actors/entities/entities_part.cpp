@@ -140,10 +140,12 @@ struct dispatcher_tools {
   dispatcher_environment environment;
 };
 
+/// An explicit `entity.bytes_max` is for each service, so each then makes its own memory.
 void share_entity_memory(parts::environment& in) {
+  if (in.config_of<entity_config>().bytes_max != storage::automatic_bytes)
+    return;
   const auto plan = in.get<storage::shards_tools>().memory;
-  in.locator->put(
-    std::make_shared<entity_memory>(in.config_of<entity_config>().bytes_in(plan)));
+  in.locator->put(std::make_shared<entity_memory>(plan.entity_bytes));
 }
 
 std::vector<actors::child_spec> children(parts::environment& in) {

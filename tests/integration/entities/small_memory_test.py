@@ -19,7 +19,7 @@ VALUES = 3_000_000 if LONG else 16_000
 PIPELINE = 100
 # Setting all timers takes about so long, and then they are due together.
 TIMERS_DUE_SECONDS = 600 if LONG else 2
-# An entity counts as more than 2 KiB. The quick form has less room than `auto` gives.
+# An entity counts as more than 2 KiB. The quick form sets a small size, for each service.
 ENTITY_MIB = 32 if LONG else 1
 KEPT_MAX = ENTITY_MIB * 512
 
@@ -77,9 +77,10 @@ class SmallMemoryTest(LocalClusterTest):
         wait_until(lambda: not self.ask(self.nodes()[0], "outbox"), "an empty outbox")
         self.for_all(min(ENTITIES, 100_000), lambda client, i: self.call(client, "Account/Read", i))
         if not LONG:
-            wait_until(lambda: self.in_memory("Basket") + self.in_memory("Account") <= KEPT_MAX,
-                       "two types in one budget")
-            self.assertGreater(self.in_memory("Account"), 0)
+            for service in ("Basket", "Account"):
+                wait_until(lambda name=service: self.in_memory(name) <= KEPT_MAX,
+                           f"{service} within its size")
+                self.assertGreater(self.in_memory(service), KEPT_MAX // 16, service)
         self.check_peak()
 
     def test_a_load_on_one_core_fails_no_write(self):
