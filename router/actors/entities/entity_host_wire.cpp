@@ -33,6 +33,9 @@ constexpr auto clean_period = std::chrono::seconds{1};
 // One timer serves the evictions of many calls.
 constexpr auto eviction_delay = std::chrono::milliseconds{2};
 
+// So few entities wait for `clean_up`. Otherwise a large state would be read anew for each call.
+constexpr auto few_entities_max = std::size_t{4};
+
 bool is_version_of(const std::string& service, const std::string& caller) {
   const auto name = registry::parse_service_name(caller);
   return name && name->interface_name == service;
@@ -168,7 +171,7 @@ void entity_host::perform(active_entity& of, activation::output& out, time_point
   if (!out.answers.empty() && of.calls_count() == 0)
     code_.rest(of);
   entities_.changed(of);
-  if (!making_room_ && entities_.lacks_memory())
+  if (!making_room_ && entities_.size() > few_entities_max && entities_.lacks_memory())
     make_room_soon();
   if (out.run)
     run(of, *out.run);
