@@ -171,7 +171,7 @@ toml_entry::names toml_entry::texts() const {
   if (!result)
     reject_kind(*this, key_, key_kind::list);
   if (result->empty())
-    reject(fmt::format("{} must be a list of at least one text", key_));
+    reject(fmt::format("{} must be a list of at least one string", key_));
   return std::move(*result);
 }
 

@@ -162,6 +162,16 @@ void applier_state::pace(shard_id shard, entry& x, std::size_t bytes) {
   alarm_.plan(self_, *context_->clock, now() + overload_ends_after);
 }
 
+// Slower writes keep a flush from waiting for merges. The node's verdict must still see them.
+void applier_state::end_timed_flush(entry& x) {
+  if (x.flushing || !x.timed_flush)
+    return;
+  if (x.what->merge_debt() < debt_of_lowest_rate)
+    x.timed_flush.reset();
+  else
+    alarm_.plan(self_, *context_->clock, now() + std::chrono::seconds{1});
+}
+
 void applier_state::report_full_speed() {
   if (!last_pause_)
     return;
@@ -210,8 +220,9 @@ void applier_state::flush_largest_if_due() {
 
 void applier_state::flush(shard_id shard, entry& x) {
   x.flushing = true;
-  x.timed_flush
-    = std::make_unique<timed_work>(config_.room, *context_->clock, disk_work::flush);
+  if (!x.timed_flush)
+    x.timed_flush
+      = std::make_unique<timed_work>(config_.room, *context_->clock, disk_work::flush);
   x.flushes_deletes = std::exchange(x.has_deleted, false);
   x.applied_bytes = 0;
   dirty_bytes_ -= std::exchange(x.dirty_bytes, 0);
@@ -270,12 +281,12 @@ void applier_state::on(const flush_done& x) {
   if (found == stores_.end() || found->second.what != x.what)
     return; // The shard has another store now, or none.
   auto& from = found->second;
-  from.timed_flush.reset();
   if (x.why) {
     give_up(from, x.why);
     return; // It is not flushed again.
   }
   from.flushing = false;
+  end_timed_flush(from);
   if (config_.room != nullptr)
     config_.room->store_changed(x.shard, from.what, from.flushes_deletes);
   self_->send(from.owner, store_flushed{x.seq});
@@ -289,6 +300,7 @@ void applier_state::tick(std::uint64_t number) {
     return;
   for (auto& [shard, x] : stores_) {
     apply_if_due(x);
+    end_timed_flush(x);
     flush_if_due(shard, x);
     search_if_due(shard, x);
   }

@@ -117,6 +117,7 @@ private:
   void apply_if_due(entry& x);
   void apply(entry& to, apply_job x);
   void pace(shard_id shard, entry& x, std::size_t bytes);
+  void end_timed_flush(entry& x);
   void report_full_speed();
   void count_dirty(entry& x);
   void flush_if_due(shard_id shard, entry& x);

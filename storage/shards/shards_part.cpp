@@ -57,8 +57,9 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     environment.note_master = [locator = in.locator, node = self.name.value()](
                                 shard_id shard, epoch at, const std::string& why) {
       const auto name = "shard " + to_string(shard);
+      // The kind `master` has one event for each change, which scripts may count.
       parts::note(
-        *locator, {.kind = "master",
+        *locator, {.kind = "placement",
                    .text = node + " took over " + name + " in epoch " + to_string(at)
                            + ", because " + why,
                    .node = node,

@@ -18,7 +18,7 @@ struct entity_config {
   std::chrono::milliseconds retention = std::chrono::minutes{10};
   /// An entity without calls is evicted from memory after this time.
   std::chrono::milliseconds idle_after = std::chrono::minutes{2};
-  /// Memory for the entities of all services on a node.
+  /// Memory for the entities of each service on a node. If it is automatic, all share it.
   std::size_t bytes_max = storage::automatic_bytes;
   std::uint32_t waiting_max = 1'000; ///< Calls that may queue for one entity.
   std::uint32_t timers_max = 10'000; ///< Per entity.

@@ -67,7 +67,7 @@ TEST_CASE("toml: a wrong value is named with its line, its key and the right for
   for (const auto* value : {"'x'", "['x', 1]"})
     CHECK(
       value_complaint(value, texts).starts_with("f:2: a must be a list of strings: "));
-  CHECK(value_complaint("[]", texts) == "f:2: a must be a list of at least one text");
+  CHECK(value_complaint("[]", texts) == "f:2: a must be a list of at least one string");
   CHECK(value_complaint("1", table) == "f:2: a must be a table");
   CHECK(value_complaint("{}", list) == "f:2: a must be written as [[a]]");
 }

@@ -54,6 +54,7 @@ apply_listener::behavior_type make_feed(apply_listener::pointer, std::vector<lsn
 }
 
 struct applier_fixture {
+  disk_room room{disk_plan{}};
   troupe::test::deterministic_system system;
   troupe::test::test_context context{system};
   std::shared_ptr<failing_store> rows = std::make_shared<failing_store>();
@@ -145,6 +146,26 @@ TEST_CASE_FIXTURE(
   CHECK(!context.logged("no longer slowed down"));
   system.advance(30s);
   CHECK(context.logged("no longer slowed down"));
+}
+
+TEST_CASE_FIXTURE(applier_fixture, "applier: a flush lasts while merges are far behind") {
+  applier = system.spawn(
+    make_applier, &context, flusher, applier_config{.flush_bytes = 5'000, .room = &room});
+  serve();
+  const auto flush_time = [this] {
+    return room.times()
+      .take(system.clock()->now())
+      .at(static_cast<std::size_t>(disk_work::flush));
+  };
+  rows->debt = debt_of_lowest_rate;
+  apply(6'000);
+  REQUIRE(rows->flush_count == 1);
+  system.advance(10s);
+  CHECK(flush_time() >= 10s);
+  rows->debt = 0.1;
+  system.advance(2s);
+  CHECK(flush_time().has_value());
+  CHECK(!flush_time().has_value());
 }
 
 TEST_CASE_FIXTURE(applier_fixture, "applier: so many bytes are flushed at once") {
