@@ -152,11 +152,13 @@ void master_tick(turn& t) {
     master_is_known(t, m.since);
   if (t.now >= transfer_deadline(m))
     give_up_successor(t);
-  if (t.now >= m.beat_at) {
+  if (t.s.master && t.now >= m.beat_at) {
     watch_lag(t);
     raise_format(t);
     advance_members(t);
     leave_to_willing_slave(t);
+    if (!t.s.master)
+      return;
     if (
       is_settled && !m.is_handing_over()
       && buggify<"storage: a master is asked to hand over">())

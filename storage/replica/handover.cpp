@@ -54,6 +54,21 @@ bool is_close_behind(turn& t, catch_up& x) {
   return false;
 }
 
+std::string reason_of_reluctance(const turn& t) {
+  const auto& cause = t.s.reluctance_cause;
+  return "the master's node is unfit to lead" + (cause.empty() ? "" : ": " + cause);
+}
+
+/// Whether this master should be none, and its slaves can elect a willing one without its vote.
+bool is_replaceable(const turn& t) {
+  const auto& peers = t.s.master->peers;
+  const auto heard_count = std::ranges::count_if(peers, [&t](const auto& x) {
+    return best_slave(t, [&x](replica_id id) { return id == x.first; }).has_value();
+  });
+  return t.s.reluctant && std::cmp_greater_equal(heard_count, t.s.config().majority())
+         && !peers.at(*best_slave(t)).reluctant;
+}
+
 } // namespace
 
 std::optional<replica_id>
@@ -117,6 +132,11 @@ time_point transfer_deadline(const mastership& m) {
 void give_up_successor(turn& t) {
   auto& m = *t.s.master;
   mark<"storage: a handover fails">();
+  // With a wrong MTU, Beats arrive and records do not. No slave would ever catch up.
+  if (
+    m.catching_up && t.s.commit < m.catching_up->goal
+    && t.now >= m.catching_up->since + t.s.timing().election_timeout && is_replaceable(t))
+    return abandon_mastership(t, reason_of_reluctance(t));
   auto x = m.catching_up ? std::move(m.catching_up->what) : std::move(*m.handover);
   m.catching_up.reset();
   m.handover.reset();
@@ -136,14 +156,18 @@ void give_up_successor(turn& t) {
 
 void leave_to_willing_slave(turn& t) {
   const auto& m = *t.s.master;
-  if (!t.s.reluctant || !m.announced)
+  if (!t.s.reluctant)
     return;
+  if (!m.announced) {
+    const auto is_stuck
+      = t.now >= m.since + catch_up_timeouts * t.s.timing().election_timeout;
+    if (is_stuck && is_replaceable(t))
+      abandon_mastership(t, reason_of_reluctance(t));
+    return;
+  }
   const auto to = best_slave(t, [&t](replica_id x) { return may_try_handover(t, x); });
-  if (!to || m.peers.at(*to).reluctant)
-    return;
-  const auto& cause = t.s.reluctance_cause;
-  start_transfer(
-    t, to, "the master's node is unfit to lead" + (cause.empty() ? "" : ": " + cause));
+  if (to && !m.peers.at(*to).reluctant)
+    start_transfer(t, to, reason_of_reluctance(t));
 }
 
 void abandon_mastership(turn& t, const std::string& why) {

@@ -40,10 +40,12 @@ void advance_transfer(turn& t);
 /// Returns when `give_up_successor` is due; `time_point::max()` without a handover.
 [[nodiscard]] time_point transfer_deadline(const mastership& m);
 
-/// Ends the attempt of a successor that is late. @pre a handover is under way.
+/// Ends the attempt of a successor that is late. A reluctant master that cannot commit steps down.
+/// @pre a handover is under way.
 void give_up_successor(turn& t);
 
-/// Starts a handover if this master is reluctant and a slave is not.
+/// Starts a handover if this master is reluctant and a slave is not. Steps down instead if it cannot
+/// commit the start of its epoch.
 void leave_to_willing_slave(turn& t);
 
 /// Asks the best slave to stand without waiting for it, and steps down.

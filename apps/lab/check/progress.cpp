@@ -49,6 +49,12 @@ bool names_any_of(const alert_sighting& x, const std::vector<std::string>& nodes
   });
 }
 
+/// Other alerts may name the node, too, but tell only of a consequence.
+bool names_a_cause(const alert_sighting& x) {
+  return x.condition == "node_sick" || x.condition == "disk_hangs"
+         || x.condition == "node_dead";
+}
+
 const alert_sighting* first_alert_of(
   const lasting_fault& fault, const std::vector<std::string>& healthy,
   const std::vector<alert_sighting>& all) {
@@ -60,7 +66,8 @@ const alert_sighting* first_alert_of(
   for (const auto& x : all)
     if (
       !earlier.contains({x.condition, x.subject}) && has_element(healthy, x.observer)
-      && (result == nullptr || x.at < result->at) && names_any_of(x, fault.targets))
+      && (result == nullptr || x.at < result->at) && names_a_cause(x)
+      && names_any_of(x, fault.targets))
       result = &x;
   return result;
 }

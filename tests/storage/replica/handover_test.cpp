@@ -110,6 +110,19 @@ TEST_CASE_FIXTURE(
   CHECK(reason_in<became_slave>(out) == why);
 }
 
+TEST_CASE_FIXTURE(
+  handing_master, "handover: a reluctant master whose records get lost steps down") {
+  auto both_answer = true;
+  SUBCASE("if its slaves are a majority") {}
+  SUBCASE("but not if they need its vote") { both_answer = false; }
+  out = core.write(some_write(1), now);
+  sync();
+  out = core.set_reluctant(true, now);
+  for (auto i = 0; i < 25; ++i)
+    both_answer ? step() : step({2});
+  CHECK(core.state().master.has_value() == !both_answer);
+}
+
 TEST_CASE_FIXTURE(handing_master, "handover: failures back off until the slave returns") {
   unwilling = 2;
   step();

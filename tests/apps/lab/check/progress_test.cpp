@@ -59,6 +59,7 @@ TEST_CASE_FIXTURE(sick_run, "progress: the p99 may be three times the usual one"
 TEST_CASE_FIXTURE(sick_run, "progress: a new alert must name the node in time") {
   SUBCASE("late") { alerts.front().at += 1ms; }
   SUBCASE("another node") { alerts.front().text = "The disk of n31 hangs."; }
+  SUBCASE("no cause") { alerts.front().condition = "shard_without_master"; }
   SUBCASE("only the sick node has it") { alerts.front().observer = "n3"; }
   SUBCASE("older than the fault") {
     alerts.push_back({19s, "n2", "disk_hangs", "", "n3"});
