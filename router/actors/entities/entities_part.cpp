@@ -128,9 +128,12 @@ using parts::tone;
 struct dispatcher_tools {
   explicit dispatcher_tools(const parts::environment& in)
       : environment{
-        in.get<const service_client_environment*>(), in.get<data_client_actor>(),
-        in.get<storage::shards_actor>(), in.config_of<outbox_config>(),
-        parts::alerts_of(*in.locator)} {}
+        in.get<const service_client_environment*>(),
+        in.get<data_client_actor>(),
+        in.get<storage::shards_actor>(),
+        in.config_of<outbox_config>(),
+        parts::alerts_of(*in.locator),
+        in.get<storage::shards_tools>().memory} {}
 
   void release() {
     environment.data = nullptr;

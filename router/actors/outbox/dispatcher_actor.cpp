@@ -195,15 +195,18 @@ void dispatcher_state::on(const storage::outbox_owned& x) {
       ended != nullptr && ended->queue->size() > 0)
     mark<"messages: a mastership ends while messages wait">();
   shards_.erase(x.shard);
+  // A queue that now has too much evicts messages at its next event.
+  queue_config_ = environment_->config.following(
+    environment_->memory, shards_.size() + (x.owned ? 1 : 0));
   count_messages();
   if (!x.owned)
     return;
   const auto& clock = *environment_->calls->context->clock;
   const auto midnight = clock.now() - clock.wall_time().time_since_epoch();
   shards_.emplace(
-    x.shard, shard_outbox{
-               ++masterships_, x.reader,
-               std::make_unique<outbox_queue>(environment_->config, midnight)});
+    x.shard,
+    shard_outbox{
+      ++masterships_, x.reader, std::make_unique<outbox_queue>(queue_config_, midnight)});
   shards_.at(x.shard).queue->park_if(
     [data = environment_->calls->data] { return nodes_without_replies(data).empty(); });
   reporter(x.shard)([](auto& queue, auto at) { return queue.tick(at); });

@@ -119,6 +119,7 @@ struct dispatcher_environment {
   storage::shards_actor shards;
   outbox_config config;
   std::shared_ptr<parts::alerts> alerts;
+  storage::memory_plan memory;
 };
 
 class dispatcher_state {
@@ -189,6 +190,7 @@ private:
   const dispatcher_environment* environment_ = nullptr;
   std::optional<random_source> random_;
   std::optional<counters> metrics_;
+  outbox_config queue_config_; // Of all queues. It follows their number.
   std::map<shard_id, shard_outbox> shards_;
   std::map<std::string, sending_service> senders_;
   std::uint64_t masterships_ = 0;

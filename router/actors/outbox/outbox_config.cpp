@@ -71,8 +71,23 @@ const std::vector<config_key>& outbox_config::keys() {
     key(
       "messages_max", &c::messages_max, {10, 10'000'000},
       "Messages of one shard in the memory of its master. More of them wait on disk."),
-    key("bytes_max", &c::bytes_max, {mib(1), gib(16)}, "Memory for these messages."),
+    storage::or_automatic(
+      &c::wanted_bytes_max,
+      key.bytes(
+        "bytes_max", &c::wanted_bytes_max, {mib(1), gib(16)},
+        "Memory for these messages. With auto, the shards that a node leads share one part of "
+        "limits.memory, and each gets 256 KiB to 16 MiB.")),
   };
+  return result;
+}
+
+outbox_config outbox_config::following(
+  const storage::memory_plan& plan, std::size_t shard_count) const {
+  const auto share = std::clamp<std::size_t>(
+    plan.entity_bytes / 2 / std::max<std::size_t>(shard_count, 1), kib(256).bytes,
+    mib(16).bytes);
+  auto result = *this;
+  result.bytes_max = byte_size{storage::size_or(wanted_bytes_max, share)};
   return result;
 }
 

@@ -4,8 +4,10 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/time.hpp"
+#include "storage/store/store_config.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -27,8 +29,16 @@ struct outbox_config {
   std::chrono::milliseconds alert_after{std::chrono::minutes{5}};
   std::uint32_t under_way_max = 256;   ///< Concurrent deliveries per shard and service.
   std::uint32_t messages_max = 10'000; ///< In memory per shard; more wait on disk.
-  byte_size bytes_max = mib(16);       ///< Memory for these messages.
+  byte_size bytes_max = mib(16);       ///< Memory for these messages; see `following`.
   bool has_deadline = false;           ///< The settings name `deadline`.
+
+  /// The setting `outbox.bytes_max`.
+  std::size_t wanted_bytes_max = storage::automatic_bytes;
+
+  /// Returns a copy whose `bytes_max` is the wanted one. If that is automatic, the `shard_count`
+  /// shards that the node leads share half as much as `plan` has for entities.
+  [[nodiscard]] outbox_config
+  following(const storage::memory_plan& plan, std::size_t shard_count) const;
 
   /// Returns `deadline` if it is set. Otherwise messages to plain services get more time.
   [[nodiscard]] std::optional<duration> own_deadline() const;

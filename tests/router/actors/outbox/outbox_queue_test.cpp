@@ -488,6 +488,27 @@ TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: held deletions take little memo
   }
 }
 
+TEST_CASE("outbox_config: the shards of a node share memory, unless a size is set") {
+  const auto plan = storage::memory_plan{.entity_bytes = std::size_t{32} << 20};
+  auto config = outbox_config{};
+  CHECK(config.following(plan, 0).bytes_max.bytes == mib(16).bytes);
+  CHECK(config.following(plan, 4).bytes_max.bytes == mib(4).bytes);
+  CHECK(config.following(plan, 1'024).bytes_max.bytes == kib(256).bytes);
+  CHECK(config.following({}, 4).bytes_max.bytes == mib(16).bytes);
+  config.wanted_bytes_max = std::size_t{64} << 20;
+  CHECK(config.following(plan, 1'024).bytes_max.bytes == mib(64).bytes);
+}
+
+TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: evicts messages if its memory shrinks") {
+  for (auto i = 0; i < 1'000; ++i)
+    add(mail(std::to_string(i)));
+  REQUIRE(queue.size() == 1'000);
+  config.bytes_max = kib(512);
+  wait(1ms);
+  CHECK(queue.size() < 524); // Each counts as more than 1,000 bytes.
+  CHECK(out.removals.empty());
+}
+
 TEST_CASE("outbox_queue: the deletions of a slot share a write of limited size") {
   const auto a = message_place{slot{1}, "a"};
   const auto b = message_place{slot{2}, "b"};
