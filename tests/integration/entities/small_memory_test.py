@@ -73,8 +73,10 @@ class SmallMemoryTest(LocalClusterTest):
                 time.sleep(0.1)
             self.assertEqual(charged, 1, i)
 
-        self.for_all(ENTITIES, await_timer)
+        # A timer could fire again as long as its message is in the outbox.
+        self.for_all(ENTITIES // 100, lambda client, i: await_timer(client, 100 * i))
         wait_until(lambda: not self.ask(self.nodes()[0], "outbox"), "an empty outbox")
+        self.for_all(ENTITIES, await_timer)
         self.for_all(min(ENTITIES, 100_000), lambda client, i: self.call(client, "Account/Read", i))
         if not LONG:
             for service in ("Basket", "Account"):
