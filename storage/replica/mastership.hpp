@@ -267,6 +267,8 @@ struct mastership {
   std::deque<write_waiter> waiters; ///< In the order of their records.
   /// Requests that came before `start` was applied, or while their slot moves or the store is behind.
   std::deque<client_request> early;
+  std::size_t paced_bytes
+    = 0; ///< The size of the writes in `early` that wait for the store.
   /// After a slow event, the master yields its thread until this time; `max()` if it does not.
   time_point rests_until = time_point::max();
   std::deque<client_request> deferred; ///< Requests that wait for `rests_until`.

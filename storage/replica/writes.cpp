@@ -31,6 +31,10 @@ namespace {
 // that it was not executed.
 constexpr auto refusal_time = duration{std::chrono::milliseconds{250}};
 
+// The writes that wait for the store may be as large as its backlog, or as this. Their senders
+// repeat them each second, so the senders' own limits do not suffice.
+constexpr auto paced_bytes_least = std::size_t{4} << 20;
+
 /// Whether new writes wait until the store has applied more.
 bool is_store_behind(const replica_state& s) {
   return s.log.load_after(s.applied) > s.self.unapplied_bytes_max
@@ -339,10 +343,31 @@ bool waits_for_store(const turn& t, const client_request& request) {
          && t.now + refusal_time < deadline_of(request);
 }
 
+/// Returns 0 for a read.
+std::size_t paced_bytes_of(const client_request& request) {
+  const auto* write = std::get_if<write_request>(&request);
+  if (write == nullptr)
+    return 0;
+  if (const auto* what = std::get_if<command>(&write->what))
+    return what->bytes.size();
+  const auto& what = std::get<conditional_write>(write->what);
+  auto result = what.reply.size() + what.refusal.size();
+  for (const auto& x : what.when) {
+    const auto* compared = std::get_if<has_bytes>(&x.what);
+    result += x.key.size() + (compared != nullptr ? compared->bytes.size() : 0);
+  }
+  for (const auto& x : what.effects)
+    result += x.key.size() + (x.value ? x.value->bytes.size() : 0);
+  return result;
+}
+
 void wait_for_store(turn& t, client_request&& request) {
   auto& m = *t.s.master;
-  if (m.early.size() >= t.s.self.waiting_count_max)
+  if (
+    m.early.size() >= t.s.self.waiting_count_max
+    || m.paced_bytes >= std::max(t.s.self.unapplied_bytes_max, paced_bytes_least))
     return refuse(t, ticket_of(request), answer_status::busy);
+  m.paced_bytes += paced_bytes_of(request);
   m.deadline = std::min(m.deadline, deadline_of(request) - refusal_time);
   m.early.push_back(std::move(request));
 }
@@ -622,6 +647,7 @@ void early_requests_may_go(turn& t) {
   if (t.s.applied < m.start)
     return;
   auto waiting = std::exchange(m.early, {});
+  m.paced_bytes = 0;
   handle_older(t, waiting);
 }
 
@@ -651,8 +677,11 @@ void expire_clients(turn& t) {
   if (!is_store_behind(t.s))
     return;
   expire(t, m.early, refusal_time);
-  for (const auto& x : m.early)
+  m.paced_bytes = 0;
+  for (const auto& x : m.early) {
     m.deadline = std::min(m.deadline, deadline_of(x) - refusal_time);
+    m.paced_bytes += paced_bytes_of(x);
+  }
 }
 
 void fail_waiting_clients(turn& t) {

@@ -115,6 +115,39 @@ TEST_CASE(
   CHECK(write_in(*f.out.append[1])->request.number == 4);
 }
 
+TEST_CASE("replica: the writes that wait for a slow store are limited in bytes") {
+  auto self = replica_fixture::self();
+  self.unapplied_bytes_max = 1;
+  auto f = fixture{0, self};
+  f.rule();
+  f.out = f.core.write(f.some_write(1), f.now);
+  f.sync();
+  f.acked(2, 4);
+  REQUIRE(f.out.apply);
+  auto batch = *f.out.apply;
+  const auto may_wait = [&f](std::uint64_t number, duration time) {
+    auto request = f.some_write(number);
+    std::get<conditional_write>(request.what).effects.front().value->bytes
+      = std::string(std::size_t{2} << 20, 'v');
+    request.deadline = f.now + time;
+    f.out = f.core.write(request, f.now);
+    CHECK(f.out.append.empty());
+    return f.out.answers.empty();
+  };
+  CHECK(may_wait(2, 5s));
+  CHECK(may_wait(3, 300ms));
+  REQUIRE(!may_wait(4, 5s));
+  CHECK(f.out.answers[0].status == answer_status::busy);
+  f.now += 100ms;
+  f.tick(); // The write 3 gives up, which makes room for one.
+  CHECK(may_wait(5, 5s));
+  CHECK(!may_wait(6, 5s));
+  REQUIRE(!f.store.apply(batch));
+  f.out = f.core.applied_to(lsn{4}, f.now);
+  REQUIRE(!f.out.append.empty());
+  CHECK(write_in(*f.out.append[0])->request.number == 2);
+}
+
 TEST_CASE("replica: a retry whose reply was dropped is told so, and not executed again") {
   auto self = replica_fixture::self();
   self.dedup.replies = {.client_bytes_max = 100, .bytes_max = 100};
