@@ -53,4 +53,12 @@ duration silence_of_peer(int descriptor) {
      .probes = info.tcpi_probes});
 }
 
+bool silence_watch::is_gone(
+  int descriptor, duration limit, time_point now, duration (*measure)(int)) {
+  if (now < measured_at_ + limit / 8)
+    return false;
+  measured_at_ = now;
+  return measure(descriptor) >= limit;
+}
+
 } // namespace troupe::actors

@@ -24,6 +24,8 @@ struct tcp_probes {
   duration idle = std::chrono::seconds{30};
   duration interval = std::chrono::seconds{10};
   int count = 3;
+
+  [[nodiscard]] constexpr duration silence_max() const { return idle + count * interval; }
 };
 
 /// Enables keepalive probes, or changes their times. Returns false if the socket refuses.
@@ -43,5 +45,18 @@ struct tcp_activity {
 
 /// Applies `silence_in` to a socket, with one system call. Zero if it is no open TCP socket.
 [[nodiscard]] duration silence_of_peer(int descriptor);
+
+/// Applies the limit of a connection's `tcp_probes` also while it has bytes in flight.
+class silence_watch {
+public:
+  /// Whether the peer has been silent for `limit`. Call it as often as you like: it calls `measure`
+  /// at most eight times in that time, and returns false otherwise.
+  [[nodiscard]] bool is_gone(
+    int descriptor, duration limit, time_point now,
+    duration (*measure)(int) = silence_of_peer);
+
+private:
+  time_point measured_at_ = time_point::min();
+};
 
 } // namespace troupe::actors

@@ -738,7 +738,7 @@ void http_connections::sweep() {
   auto late = http_connection_list{};
   for (const auto* list : {&waiting_, &serving_, &idle_http2_, &busy_http2_})
     for (const auto& x : *list)
-      if (x->late(at))
+      if (x->late(at) || x->is_machine_gone(at))
         late.push_back(x);
       else
         x->tick();

@@ -10,6 +10,7 @@
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/port_server_io.hpp"
+#include "actors/net/silent_peer_io.hpp"
 #include "actors/net/socket_stream_io.hpp"
 #include "router/http/body.hpp"
 #include "router/http/date.hpp"
@@ -55,6 +56,12 @@ public:
   /// Whether the client has missed the read or the write deadline.
   [[nodiscard]] bool late(time_point now) const {
     return now >= input_deadline_ || now >= output_deadline_;
+  }
+
+  /// Whether the client's machine has stopped to acknowledge what it is sent.
+  [[nodiscard]] bool is_machine_gone(time_point now) {
+    return silence_.is_gone(
+      stream_.descriptor(), actors::tcp_probes{}.silence_max(), now);
   }
 
   /// Ends the connection if it has been idle for `drain_idle_min`. HTTP/2 sends GOAWAY.
@@ -129,6 +136,7 @@ private:
 
   http_connections& all_;
   actors::socket_stream stream_;
+  actors::silence_watch silence_;
   std::string address_;
   std::string input_;    // Has arrived, but has to wait.
   std::size_t seen_ = 0; // Bytes of `input_` that are known to be no whole head.

@@ -67,6 +67,18 @@ void resp_clients::close() {
   pause_timer_.cancel();
 }
 
+duration resp_clients::sweep_interval() const { return std::chrono::seconds{5}; }
+
+void resp_clients::sweep() {
+  const auto at = now();
+  auto gone = std::vector<std::shared_ptr<resp_connection>>{};
+  for (const auto& [key, x] : connections_)
+    if (x->is_machine_gone(at))
+      gone.push_back(x);
+  for (const auto& x : gone)
+    x->close();
+}
+
 void resp_clients::leave() {
   for (const auto& x : open_connections())
     x->leave();

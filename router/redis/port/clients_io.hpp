@@ -104,6 +104,9 @@ public:
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
   void refuse(boost::asio::ip::tcp::socket socket) override; ///< Sends an error; closes.
 
+  [[nodiscard]] duration sweep_interval() const override;
+  void sweep() override; ///< Closes the connections to machines that are gone.
+
   [[nodiscard]] bool has_connections() const override { return !connections_.empty(); }
 
   /// Closes each connection when its commands are answered.

@@ -3,7 +3,6 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/sure_reply.hpp"
 #include "actors/base/text.hpp"
-#include "actors/net/silent_peer_io.hpp"
 #include "router/redis/port/clients_io.hpp"
 #include "router/redis/port/joined_writes.hpp"
 #include "router/redis/port/reply_queue.hpp"
@@ -30,11 +29,14 @@ constexpr auto input_bytes_min = std::size_t{2} << 10;
 // A blocked client whose machine is gone would swallow the next element.
 constexpr auto blocked_probes_factor = 20;
 
+actors::tcp_probes client_probes_after(duration silence) {
+  return {.idle = silence, .interval = silence, .count = 3};
+}
+
 /// Lets the kernel probe a silent client, and close the connection after three probes without
 /// an answer. Returns false if the connection is broken.
 bool probe_after(const actors::socket_stream& stream, duration silence) {
-  return actors::probe_idle_peer(
-    stream.descriptor(), {.idle = silence, .interval = silence, .count = 3});
+  return actors::probe_idle_peer(stream.descriptor(), client_probes_after(silence));
 }
 
 /// The number of slaves that hold the write, from a master's reply.
@@ -327,6 +329,14 @@ void resp_connection::count_as_blocked(bool x) {
   if (x && !is_probed_often_)
     is_probed_often_ = probe_after(
       stream_, clients_.shared().settings.port.keepalive / blocked_probes_factor);
+}
+
+bool resp_connection::is_machine_gone(time_point now) {
+  const auto period = clients_.shared().settings.port.keepalive
+                      / (is_probed_often_ ? blocked_probes_factor : 1);
+  const auto limit
+    = std::max(client_probes_after(period).silence_max(), actors::peer_silence_max);
+  return !is_closed() && silence_.is_gone(stream_.descriptor(), limit, now);
 }
 
 void resp_connection::called(std::uint64_t ticket, std::string reply) {

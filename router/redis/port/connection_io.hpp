@@ -7,6 +7,7 @@
 /// have ended, because they belong to its write session (the numbering that deduplicates writes).
 #pragma once
 
+#include "actors/net/silent_peer_io.hpp"
 #include "actors/net/socket_stream_io.hpp"
 #include "router/data/call_order.hpp"
 #include "router/redis/port/command_watch.hpp"
@@ -54,6 +55,9 @@ public:
   void flush();
 
   void close(); ///< Closes at once, and drops pending replies.
+
+  /// Whether the client's machine has stopped to acknowledge what it is sent.
+  [[nodiscard]] bool is_machine_gone(time_point now);
 
   /// Closes the connection when its commands are answered, including one that has arrived in part.
   void leave();
@@ -134,6 +138,7 @@ private:
 
   resp_clients& clients_;
   actors::socket_stream stream_;
+  actors::silence_watch silence_;
   resp_pipeline pipeline_;
   call_order order_;
   std::map<std::uint64_t, replication_wait> waits_; // By ticket.

@@ -25,6 +25,18 @@ TEST_CASE("silent_peer: a peer that answers each retransmission is not silent") 
   CHECK(silence_in({.since_heard = 25s, .since_sent = 1ms, .retransmits = 7}) == 0s);
 }
 
+TEST_CASE("silent_peer: a watch applies the limit of the probes, and measures seldom") {
+  const auto limit = tcp_probes{}.silence_max();
+  REQUIRE(limit == 60s);
+  const auto begin = time_point{1h};
+  const auto as_seconds = [](int x) { return duration{std::chrono::seconds{x}}; };
+  auto watch = silence_watch{};
+  CHECK_FALSE(watch.is_gone(59, limit, begin, as_seconds));
+  CHECK_FALSE(watch.is_gone(66, limit, begin + 7s, as_seconds));
+  CHECK(watch.is_gone(67, limit, begin + 8s, as_seconds));
+  CHECK_FALSE(watch.is_gone(0, limit, begin + 1h, as_seconds));
+}
+
 TEST_CASE("silent_peer: times beyond the range of the kernel are accepted") {
   const auto descriptor = ::socket(AF_INET, SOCK_STREAM, 0);
   CHECK(probe_idle_peer(descriptor, {.idle = 24h, .interval = 50ms}));

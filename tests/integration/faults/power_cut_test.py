@@ -163,6 +163,9 @@ class PowerCut(LocalClusterTest):
         wait_until(lambda: self.has_shards(redis), "the shards")
         with on_the_machine():
             self.lock_row(3, HERE)
+            subscriber = self.redis()
+            subscriber.command("BLPOP", "nothing", "0.2")  # From now on, its limit is 12 s.
+            subscriber.command("SUBSCRIBE", "news")
             self.redis().socket.sendall(request_of("BLPOP", "jobs", "0"))
         wait_until(lambda: "blocked_clients:1" in redis.command("INFO", "clients"), "the BLPOP")
         held = [self.ask("/held"), self.ask("/held", b"order"), self.ask("/slow", UPLOAD)]
@@ -181,6 +184,7 @@ class PowerCut(LocalClusterTest):
             return future.result(max(end - time.monotonic(), 0))
 
         unacknowledged = self.ask("/")
+        self.assertEqual(redis.command("PUBLISH", "news", "never acknowledged"), 1)
         for write in [self.threads.submit(run, client, f"update t set v = v + 1 where id = {row}")
                       for row, client in writers.items()]:
             result_of(write)
@@ -200,6 +204,7 @@ class PowerCut(LocalClusterTest):
         self.assertEqual(value(writers[1], "select group_concat(v order by id) from t"),
                          "1,1,1,100,100")
         self.assertIn(f"node={THERE}:", (self.folder / f"{HERE}.log").read_text("utf-8"))
+        wait_until(lambda: redis.command("PUBSUB", "NUMSUB", "news")[1] == 0, "no subscriber")
 
     @staticmethod
     def has_shards(redis):
