@@ -279,8 +279,10 @@ void checker::fail(const std::string& why, bool is_lost) {
       x->close();
   for (const auto& [_, done] : std::exchange(waiting_, {}))
     done({});
-  if (!closed_)
-    all_.failed(server_, why, is_lost);
+  if (closed_)
+    return;
+  next_ = std::min(next_, claims_.reconnect_by(all_.now()));
+  all_.failed(server_, why, is_lost);
 }
 
 void checker::close() {

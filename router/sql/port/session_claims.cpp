@@ -38,6 +38,10 @@ void session_claims::reconnected(server_thread own) {
   retry_at_ = {};
 }
 
+time_point session_claims::reconnect_by(time_point now) const {
+  return open_.empty() ? time_point::max() : now + claim_retry_pause;
+}
+
 // A column is named "+ID" or "-ID". The value of the former is the claim's holder.
 std::string session_claims::query(time_point now) const {
   if (now < retry_at_ || open_ == held_)

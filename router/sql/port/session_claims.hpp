@@ -39,6 +39,10 @@ public:
   /// The checks have a new connection, which holds no claims yet.
   void reconnected(server_thread own);
 
+  /// Returns when the checks must connect again at the latest, if they have failed `now`. The
+  /// server may have missed the end of their connection. Its silence would orphan live sessions.
+  [[nodiscard]] time_point reconnect_by(time_point now) const;
+
   /// Returns the query that takes and releases claims, or empty if none is due.
   [[nodiscard]] std::string query(time_point now) const;
 

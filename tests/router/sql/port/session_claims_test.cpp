@@ -40,6 +40,13 @@ TEST_CASE("session_claims: a new connection takes the claims from its predecesso
   CHECK_FALSE(claims.query(claims_begin + 1s).empty());
 }
 
+TEST_CASE("session_claims: failed checks connect again soon while sessions are open") {
+  auto claims = claims_of_one_session();
+  CHECK(claims.reconnect_by(claims_begin) == claims_begin + 1s);
+  claims.closed(12);
+  CHECK(claims.reconnect_by(claims_begin) == time_point::max());
+}
+
 TEST_CASE("session_claims: a stranger that holds the name is not killed") {
   auto claims = claims_of_one_session();
   claims.opened(13);
