@@ -32,7 +32,7 @@ void begin_attempt(turn& t, transfer x) {
   x.deadline = t.now + catch_up_timeouts * t.s.timing().election_timeout;
   x.asked = false;
   m.handover.reset();
-  m.catching_up = catch_up{std::move(x), t.s.log.end().seq, t.now};
+  m.catching_up = catch_up{std::move(x), t.s.log.end().seq, t.now, t.s.commit};
   advance_transfer(t);
 }
 
@@ -59,7 +59,14 @@ std::string reason_of_reluctance(const turn& t) {
   return "the master's node is unfit to lead" + (cause.empty() ? "" : ": " + cause);
 }
 
-/// Whether this master should be none, and its slaves can elect a willing one without its vote.
+/// Whether records have waited during the whole attempt, and none was committed. A master that
+/// commits slowly must stay: its slaves may lack writes that it has acknowledged with `async`.
+bool commits_nothing(const turn& t, const catch_up& x) {
+  return t.s.commit < x.goal && t.s.commit == x.first_commit
+         && t.now >= x.since + t.s.timing().election_timeout;
+}
+
+/// Whether this master is reluctant, and its slaves can elect a willing one without its vote.
 bool is_replaceable(const turn& t) {
   const auto& peers = t.s.master->peers;
   const auto heard_count = std::ranges::count_if(peers, [&t](const auto& x) {
@@ -133,9 +140,7 @@ void give_up_successor(turn& t) {
   auto& m = *t.s.master;
   mark<"storage: a handover fails">();
   // With a wrong MTU, Beats arrive and records do not. No slave would ever catch up.
-  if (
-    m.catching_up && t.s.commit < m.catching_up->goal
-    && t.now >= m.catching_up->since + t.s.timing().election_timeout && is_replaceable(t))
+  if (m.catching_up && commits_nothing(t, *m.catching_up) && is_replaceable(t))
     return abandon_mastership(t, reason_of_reluctance(t));
   auto x = m.catching_up ? std::move(m.catching_up->what) : std::move(*m.handover);
   m.catching_up.reset();

@@ -155,6 +155,7 @@ struct catch_up {
   transfer what;
   lsn goal; ///< The end of the log at `since`.
   time_point since;
+  lsn first_commit; ///< The master's commit when the attempt began.
 };
 
 /// The period in which a slave must answer and get the log up to `commit`, or else it lags.

@@ -123,6 +123,23 @@ TEST_CASE_FIXTURE(
   CHECK(core.state().master.has_value() == !both_answer);
 }
 
+TEST_CASE_FIXTURE(
+  handing_master, "handover: a reluctant master that commits slowly stays") {
+  out = core.write(some_write(1), now);
+  sync();
+  out = core.set_reluctant(true, now);
+  step();
+  out = core.write(some_write(2), now);
+  out = core.transfer_to(replica_id{3}, now);
+  step();
+  REQUIRE(end_of(*this).seq == lsn{5});
+  acked(2, 4);
+  REQUIRE(core.state().commit == lsn{4});
+  for (auto i = 0; i < 25; ++i)
+    step();
+  CHECK(core.state().master);
+}
+
 TEST_CASE_FIXTURE(handing_master, "handover: failures back off until the slave returns") {
   unwilling = 2;
   step();
