@@ -42,11 +42,17 @@ time_point quorum_deadline(const replica_state& s, time_point now) {
   return std::max(majority_heard(s, now), s.master->since) + s.timing().election_timeout;
 }
 
-/// Loads share their threads with other shards, so they get at least an `election_timeout`.
+/// The verdict on the node (`storage/sickness`) compares its loads with those of its peers, and
+/// comes first. This limit is for loads that it does not see, such as those behind a hanging scan.
 bool are_loads_stuck(const turn& t) {
   const auto& m = *t.s.master;
-  const auto limit = std::max(t.s.self.disk_stall, t.s.timing().election_timeout);
+  const auto limit = 5 * std::max(t.s.self.disk_stall, t.s.timing().election_timeout);
   return !m.lane_of_load.empty() && t.now >= m.loads_moved_at + limit;
+}
+
+bool has_willing_slave(const turn& t) {
+  const auto best = best_slave(t);
+  return best && !t.s.master->peers.at(*best).reluctant;
 }
 
 } // namespace
@@ -144,7 +150,7 @@ void master_tick(turn& t) {
     return;
   }
   // Without a successor, it still serves the rows that are in memory.
-  if (are_loads_stuck(t) && best_slave(t)) {
+  if (are_loads_stuck(t) && has_willing_slave(t)) {
     abandon_mastership(t, "the master's disk does not finish a read");
     return;
   }

@@ -43,8 +43,8 @@ struct replica_config {
   /// Shared by the replicas of a node. Null: this replica never waits for a turn.
   std::shared_ptr<election_turns> turns;
 
-  /// A master hands over when a sync of its log or a load of rows takes longer. Shorter detects a
-  /// failing disk sooner; longer tolerates a busy one.
+  /// A master hands over when a sync of its log takes longer, or a load of rows five times as long.
+  /// Shorter detects a failing disk sooner; longer tolerates a busy one.
   duration disk_stall = std::chrono::seconds{2};
 
   /// Maximum bytes of records in one Ship (AppendEntries) message. Larger needs fewer messages;

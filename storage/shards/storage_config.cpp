@@ -63,8 +63,8 @@ std::vector<config_key> shard_group_keys() {
     key(
       "disk_stall", &c::disk_stall, {10ms, 10min},
       "A master whose disk has not completed a sync for this long hands over to a slave. "
-      "So does one that waits for rows from its disk for this long, and at least for "
-      "storage.election_timeout."),
+      "So does one that waits for rows from its disk for five times as long, and at least "
+      "for 5 * storage.election_timeout."),
     key(
       "format_after", &c::format_after, {0ms, 24h * 30},
       "After an update of all nodes, a shard begins to use the new formats of its log when "

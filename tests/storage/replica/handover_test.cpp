@@ -178,10 +178,18 @@ TEST_CASE_FIXTURE(handing_master, "handover: a master whose loads are stuck step
   out = core.read(some_read(read_level::lease), now);
   REQUIRE(out.loads.size() == 1);
   const auto load = out.loads.at(0);
-  for (auto i = 0; i < 19; ++i)
+  for (auto i = 0; i < 99; ++i)
     step();
   REQUIRE(core.state().master);
-  SUBCASE("after disk_stall") {
+  SUBCASE("unless its slaves are reluctant") {
+    unwilling = 2;
+    hear(2, 2, beat_ack{core.state().master->round, lsn{3}, lsn{3}, false, true});
+    hear(3, 2, beat_ack{core.state().master->round, lsn{3}, lsn{3}, false, true});
+    for (auto i = 0; i < 30; ++i)
+      step({2});
+    CHECK(core.state().master);
+  }
+  SUBCASE("after five times disk_stall") {
     out = step();
     CHECK(sent<transfer_now>().size() == 1);
     CHECK(reason_in<became_slave>(out) == "the master's disk does not finish a read");
