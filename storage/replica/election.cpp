@@ -49,7 +49,8 @@ bool take_turn(turn& t) {
   if (x.asking_count < free_asking_count || !t.s.self.turns)
     return true;
   x.has_turn = t.s.self.turns->take(
-    t.s.self.who.shard, t.now, settling_timeouts * t.s.timing().election_timeout);
+    t.s.self.who.shard, t.now, settling_timeouts * t.s.timing().election_timeout,
+    x.unanswered_count >= unanswered_count_max);
   return x.has_turn;
 }
 

@@ -84,5 +84,18 @@ TEST_CASE("elections: after some failures, the shards of a node take turns") {
   }
 }
 
+TEST_CASE("elections: shards that hear no peer leave half of the turns to others") {
+  auto config = replica_fixture::self();
+  config.turns = std::make_shared<election_turns>();
+  auto x = failing_candidate{config};
+  for (auto i = std::uint32_t{0}; i < election_turns::count_max / 2; ++i)
+    REQUIRE(config.turns->take(shard_id{100 + i}, x.now, 1h, true));
+  for (auto i = 0; i < 3; ++i)
+    CHECK(x.asks());
+  CHECK(!x.asks());
+  x.hear(2, 1, stale{});
+  CHECK(x.asks());
+}
+
 } // namespace
 } // namespace troupe::storage::test
