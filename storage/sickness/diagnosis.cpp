@@ -56,7 +56,8 @@ struct time_rule {
 constexpr auto time_rules = std::array<time_rule, own_time_count>{{
   {cause::little_cpu, 20ms, 10},
   {cause::slow_syncs, 100ms, 5, cause::sync_hangs},
-  {cause::slow_loads, 200ms, 5, cause::load_hangs},
+  // With a cold cache, a good disk takes some hundred milliseconds for a load of many rows.
+  {cause::slow_loads, 1s, 5, cause::load_hangs},
   {cause::merges_behind, 5s, 4, std::nullopt, true},
   {cause::applier_stalls, 2s, 4, std::nullopt, true},
 }};

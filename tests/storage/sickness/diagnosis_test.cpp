@@ -110,7 +110,7 @@ TEST_CASE_FIXTURE(ward, "diagnosis: names the work in which a node is far behind
     text = "The disk of n2 hangs on writes.";
   }
   SUBCASE("a load") {
-    stalls(2, disk_work::load, 7s);
+    stalls(2, disk_work::load, 8s);
     text = "The disk of n2 hangs on reads.";
   }
   SUBCASE("a flush") {
@@ -132,7 +132,7 @@ TEST_CASE_FIXTURE(ward, "diagnosis: names the work in which a node is far behind
 
 TEST_CASE_FIXTURE(ward, "diagnosis: nobody is sick if all are equally slow") {
   for (auto i = std::size_t{0}; i < nodes.size(); ++i) {
-    nodes[i].work = {400ms, 400ms, 20s, 5s};
+    nodes[i].work = {400ms, 3s, 20s, 5s};
     nodes[i].has_quota = true;
   }
   round_trip = [](auto, auto) { return 500ms; };
@@ -153,6 +153,15 @@ TEST_CASE_FIXTURE(ward, "diagnosis: times below the floors and hiccups do not co
   stalls(1, disk_work::sync, 4s);
   run(10s);
   CHECK(ever_sick.empty());
+}
+
+TEST_CASE_FIXTURE(ward, "diagnosis: a cold cache is no slow disk") {
+  takes(2, disk_work::load, 600ms);
+  run(30s);
+  CHECK(ever_sick.empty());
+  takes(2, disk_work::load, 2s);
+  run(8s);
+  CHECK(text_of(2).starts_with("The disk of n2 is slow: reading rows"));
 }
 
 TEST_CASE_FIXTURE(ward, "diagnosis: merges that fall behind by turns do not count") {
