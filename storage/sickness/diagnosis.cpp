@@ -34,6 +34,9 @@ constexpr auto last_break_window = duration{10s};
 constexpr auto breaks_of_unsteady_link = std::size_t{2};
 constexpr auto unsteady_window = duration{2min};
 
+// As long as `recent_times` counts the delays of a busy period.
+constexpr auto busy_for = duration{8s};
+
 constexpr auto slow_link_ratio = 5;
 constexpr auto hangs_after = duration{5s};
 
@@ -136,7 +139,9 @@ health_answer diagnosis::answer_to(const health_question& x) const {
   return result;
 }
 
-std::vector<node_id> diagnosis::tick(const storage::work_figures& work, time_point now) {
+std::vector<node_id>
+diagnosis::tick(const storage::work_figures& work, time_point now, duration cpu_time) {
+  note_cpu_time(cpu_time, now);
   times_.front().add(std::max(now - wake_at_, duration{}), now);
   for (auto i = std::size_t{0}; i < work.size(); ++i)
     if (const auto took = work.at(i))
@@ -215,6 +220,13 @@ diagnosis::witnesses_of(const node_id& id, time_point now) const {
 
 // -- the verdict
 
+void diagnosis::note_cpu_time(duration x, time_point now) {
+  if (ticked_at_ && 2 * (x - cpu_time_) > now - *ticked_at_)
+    busy_until_ = now + busy_for;
+  ticked_at_ = now;
+  cpu_time_ = x;
+}
+
 void diagnosis::note_cuts(time_point now) {
   for (auto& [id, x] : peers_) {
     const auto is_cut = x.is_asked && !x.answered_within(silent_after, now)
@@ -226,7 +238,7 @@ void diagnosis::note_cuts(time_point now) {
 std::optional<symptom> diagnosis::own_symptom(std::size_t index, time_point now) const {
   const auto& rule = time_rules.at(index);
   const auto own = times_.at(index).lasting(rule.floor, now);
-  if (!own)
+  if (!own || (rule.slow == cause::little_cpu && now < busy_until_))
     return std::nullopt;
   if (rule.hangs && times_.at(index).latest() >= hangs_after)
     return symptom{*rule.hangs};

@@ -2,7 +2,8 @@
 /// master of nothing. Each node judges only itself, from its own times and its peers' reports.
 ///
 /// - A time of the node itself is a symptom if it stays above a floor, and is several times that
-///   of most peers. A disk that hangs needs no comparison.
+///   of most peers. A disk that hangs needs no comparison. Late timers do not count while the
+///   process uses half a core or more: it is busy, and its load would move with its masters.
 /// - A cut, breaking or slow link is a symptom if most *witnesses*, the other peers, have a good
 ///   link to its far end. So one bad link makes both ends sick, a bad network card only its own
 ///   node, and a dead peer or a network that is bad everywhere nobody.
@@ -78,9 +79,10 @@ public:
   [[nodiscard]] health_answer answer_to(const health_question& x) const;
 
   /// Takes the times since the last tick, and judges. Returns the peers to ask.
-  /// Call it at `wake_at()`: the delay is a measurement.
+  /// Call it at `wake_at()`: the delay is a measurement. `cpu_time` is what the process has used
+  /// since its start, or 0 if that is unknown.
   [[nodiscard]] std::vector<node_id>
-  tick(const storage::work_figures& work, time_point now);
+  tick(const storage::work_figures& work, time_point now, duration cpu_time = {});
   [[nodiscard]] time_point wake_at() const { return wake_at_; }
 
   /// The latest symptom while the node is sick, or else none.
@@ -108,6 +110,7 @@ private:
   };
 
   [[nodiscard]] std::vector<node_id> choose_peers();
+  void note_cpu_time(duration x, time_point now);
   void update_report(time_point now);
   void note_cuts(time_point now);
   void judge(time_point now);
@@ -125,6 +128,11 @@ private:
   std::map<node_id, peer> peers_;
   std::array<recent_times, own_time_count> times_;
   health_answer report_; // As of the last tick.
+
+  std::optional<time_point> ticked_at_;
+  duration cpu_time_{}; // As of `ticked_at_`.
+  time_point busy_until_
+    = time_point::min(); // Until then, its own work explains late timers.
 
   std::optional<symptom> verdict_;
   time_point changed_at_; // When the node last became sick or well.

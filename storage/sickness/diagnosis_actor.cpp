@@ -90,7 +90,8 @@ void diagnosis_state::tick(std::uint64_t number) {
   if (!alarm_.rings(number))
     return;
   const auto at = now();
-  for (const auto& to : core_->tick(take_figures(*in_.room, at), at))
+  const auto cpu_time = in_.cpu_time != nullptr ? in_.cpu_time() : duration{};
+  for (const auto& to : core_->tick(take_figures(*in_.room, at), at, cpu_time))
     self_->send(
       in_.links,
       cluster::post{to, diagnosis_name, caf::make_message(health_question{at})});

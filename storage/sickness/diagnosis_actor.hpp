@@ -49,6 +49,7 @@ struct diagnosis_environment {
   std::shared_ptr<storage::reluctance> replicas;
   std::shared_ptr<probe_advice> probe;
   diagnosis::settings settings;
+  duration (*cpu_time)() = nullptr; ///< Of the process. Null in simulations.
 };
 
 class diagnosis_state : public noncopyable {

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -41,6 +42,10 @@ const std::vector<config_key>& sickness_config::keys() {
   return result;
 }
 
+duration process_cpu_time() {
+  return std::chrono::duration<std::clock_t, std::ratio<1, CLOCKS_PER_SEC>>{std::clock()};
+}
+
 void prepare_sickness(parts::environment& in) {
   in.locator->put(std::make_shared<probe_advice>());
 }
@@ -57,7 +62,8 @@ std::vector<actors::child_spec> sickness_children(parts::environment& in) {
       .alerts = parts::alerts_of(*in.locator),
       .replicas = storage::reluctance_of(*in.locator),
       .probe = in.get<std::shared_ptr<probe_advice>>(),
-      .settings = {config.enabled, config.round_trip_max}};
+      .settings = {config.enabled, config.round_trip_max},
+      .cpu_time = in.loops != nullptr ? &process_cpu_time : nullptr};
     return in.engine->spawn(make_diagnosis, std::move(environment), in.random.fork());
   };
   return {in.child("sickness", spawn, diagnosis_name)};

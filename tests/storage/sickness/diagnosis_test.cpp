@@ -23,6 +23,8 @@ struct ward {
     storage::work_figures work{1ms, 1ms, 100ms, 1ms};
     bool is_dead = false;
     bool has_quota = false; // It runs for 20 of each 100 ms.
+    int cpu_percent = 0;    // The share of one core that it uses.
+    duration cpu_time{};
   };
 
   explicit ward(std::size_t count = 3, const diagnosis::settings& config = {}) {
@@ -46,10 +48,11 @@ struct ward {
 
   void step(std::size_t i) {
     auto& x = nodes[i];
+    x.cpu_time += x.cpu_percent * 10us;
     const auto is_stopped = x.has_quota && now.time_since_epoch() % 100ms >= 20ms;
     if (x.is_dead || is_stopped || now < x.core.wake_at())
       return;
-    for (const auto& id : x.core.tick(x.work, now)) {
+    for (const auto& id : x.core.tick(x.work, now, x.cpu_time)) {
       const auto j = static_cast<std::size_t>(id.value().value().back() - 1);
       if (const auto took = round_trip(i, j); took && !nodes[j].is_dead)
         under_way.emplace(
@@ -153,6 +156,16 @@ TEST_CASE_FIXTURE(ward, "diagnosis: times below the floors and hiccups do not co
   stalls(1, disk_work::sync, 4s);
   run(10s);
   CHECK(ever_sick.empty());
+}
+
+TEST_CASE_FIXTURE(ward, "diagnosis: late timers of a busy node do not count") {
+  nodes[2].has_quota = true; // Delays its timers, as long turns of its loop would.
+  nodes[2].cpu_percent = 90;
+  run(30s);
+  CHECK(ever_sick.empty());
+  nodes[2].cpu_percent = 20;
+  run(40s);
+  CHECK(ever_sick == numbers{2});
 }
 
 TEST_CASE_FIXTURE(ward, "diagnosis: a cold cache is no slow disk") {
