@@ -120,6 +120,17 @@ duration target_group::slow_from(std::uint64_t kind) const {
 
 // -- ejection
 
+void target_group::set_suspended(target_load& target, bool suspends, time_point now) {
+  if (is_suspended(target) == suspends)
+    return;
+  const auto guard = std::scoped_lock{mutex_};
+  target.next_trial_ = (suspends ? time_point::max() : now).time_since_epoch().count();
+  if (!suspends)
+    return recover(target, now);
+  target.ejected_ = ejection_reason::slow;
+  ejected_ = count_ejected(present());
+}
+
 void target_group::failed_in_row(target_load& target, time_point now) {
   const auto guard = std::scoped_lock{mutex_};
   target.failed_in_row_ = 0; // If it cannot be ejected now, ask again after as many more.
@@ -130,10 +141,12 @@ void target_group::eject(
   target_load& target, ejection_reason why, const members& all, time_point now) {
   const auto is_target = [&](const auto& x) { return x.get() == &target; };
   const auto ejected = count_ejected(all);
+  const auto suspended = static_cast<std::size_t>(
+    std::ranges::count_if(all, [](const auto& x) { return is_suspended(*x); }));
   const auto allowed = health_.ejected_max * static_cast<double>(all.size());
   if (
     target.ejected() != ejection_reason::none
-    || static_cast<double>(ejected + 1) > allowed
+    || static_cast<double>(ejected - suspended + 1) > allowed
     || std::none_of(all.begin(), all.end(), is_target))
     return;
   target.trials_passed_ = 0;
@@ -147,6 +160,8 @@ void target_group::trial_ended(
   target_load& target, request_result result, duration took, time_point now,
   std::uint64_t kind) {
   const auto guard = std::scoped_lock{mutex_};
+  if (is_suspended(target)) // The trial began before that.
+    return;
   const auto slow = target.ejected() == ejection_reason::slow && took > slow_from(kind);
   if (result == request_result::answered && !slow) {
     target.next_trial_ = now.time_since_epoch().count();

@@ -26,6 +26,11 @@
 
 namespace troupe::router {
 
+/// Whether `target_group::set_suspended` has ejected `x`.
+[[nodiscard]] inline bool is_suspended(const target_load& x) {
+  return x.next_trial() == time_point::max();
+}
+
 class target_group {
 public:
   /// @pre Both configs are valid.
@@ -36,6 +41,10 @@ public:
 
   /// Replaces the members of the group. Others are no longer compared with them.
   void members_are(std::vector<std::weak_ptr<target_load>> all);
+
+  /// Ejects the member `target` without trials, or ends that. It is for an owner that knows that
+  /// the target is slow, and does not count towards `ejected_max`. Repeating it changes nothing.
+  void set_suspended(target_load& target, bool suspends, time_point now);
 
   /// The median of the healthy targets' averages; 0 if none is known.
   [[nodiscard]] duration typical_response_time() const {

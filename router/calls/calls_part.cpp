@@ -19,9 +19,12 @@
 #include "router/calls/parts.hpp"
 #include "router/calls/stream_admin.pb.h"
 #include "router/calls/stream_relay_actor.hpp"
+#include "storage/sickness/avoided_nodes.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -41,6 +44,11 @@ call_side side_of(const parts::environment& in) {
     in.config_of<routing_config>().tag_map()};
 }
 
+std::set<node_id> nodes_avoided_by(const parts::environment& in) {
+  const auto avoided = in.locator->get<std::shared_ptr<sickness::avoided_nodes>>();
+  return avoided ? avoided->all() : std::set<node_id>{};
+}
+
 /// What the actors of this part share.
 struct call_tools {
   explicit call_tools(const parts::environment& in)
@@ -54,7 +62,8 @@ struct call_tools {
         .balancing = in.config_of<balance_config>(),
         .health = in.config_of<health_config>(),
         .retries = in.config_of<retry_budget_config>(),
-        .awaits_policy = true},
+        .awaits_policy = true,
+        .sick_nodes = [&in] { return nodes_avoided_by(in); }},
         for_clients{
           .context = &in.context,
           .router = {},

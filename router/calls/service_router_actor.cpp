@@ -290,7 +290,12 @@ void service_router_state::on(const cluster::link_news& x) {
 // so the pauses grow. To look up those of this node costs no request, so theirs do not grow.
 void service_router_state::tick() {
   const auto now = environment_->context->clock->now();
+  auto sick = environment_->sick_nodes ? environment_->sick_nodes() : std::set<node_id>{};
+  const auto has_sickness_changed = sick != sick_nodes_;
+  sick_nodes_ = std::move(sick);
   for (auto& [called, service] : services_) {
+    if (has_sickness_changed)
+      avoid_sick_nodes(service, called);
     auto missing = std::vector<provider_key>{};
     for (auto& [key, provider] : service.providers)
       if (!provider.reference && now >= provider.look_up_at) {
@@ -333,6 +338,33 @@ void service_router_state::on(const caf::down_msg& x) {
       service.used.erase(key);
     }
   }
+}
+
+// Ejection by response times needs many calls, and its trials are the calls of clients. Keyed calls
+// ignore ejections, so they stay with their provider.
+void service_router_state::avoid_sick_nodes(
+  const watched_service& service, const std::string& called) {
+  // A sick node's own providers are the nearest for it. But all callers must agree on an entity's.
+  const auto is_sick = [this](const provider_key& key, const known_provider& x) {
+    return sick_nodes_.contains(key.node)
+           && (key.node != environment_->self || x.entry.entity_field != 0);
+  };
+  // A provider on a sick node is better than one that leaves.
+  const auto is_substitute = [&](const auto& each) {
+    const auto& x = each.second;
+    const auto control = policy_->providers.of(controlled_as(x.entry), called);
+    return !is_sick(each.first, x) && x.reference && !x.cut_off && !x.entry.draining
+           && !x.unconfirmed && control.mode == registry::admin_mode::ready
+           && control.weight.value_or(x.entry.weight) > 0;
+  };
+  const auto avoids
+    = !sick_nodes_.empty() && std::ranges::any_of(service.providers, is_substitute);
+  const auto now = environment_->context->clock->now();
+  for (const auto& [key, x] : service.providers)
+    if (const auto found = service.used.find(key); found != service.used.end()) {
+      auto& load = *found->second;
+      load.group().set_suspended(load, avoids && is_sick(key, x), now);
+    }
 }
 
 // -- who is told
@@ -397,6 +429,7 @@ void service_router_state::publish(const std::string& called, watched_service& s
     next->references.push_back(x.reference);
     service.used[key] = its_load;
   }
+  avoid_sick_nodes(service, called);
   info.statistics = service.statistics;
   next->choices = std::make_shared<const choice_table>(std::move(info));
   service.published = std::move(next);

@@ -16,6 +16,7 @@
 #include "router/calls/messages.hpp"
 
 #include <compare>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -60,6 +61,8 @@ struct service_router_environment {
   health_config health{};
   retry_budget_config retries{};
   bool awaits_policy = false; ///< Publish nothing before the first `policy_changed`.
+  /// Returns the nodes whose providers to avoid. Called twice a second. May be empty.
+  std::function<std::set<node_id>()> sick_nodes{};
 };
 
 class service_router_state {
@@ -107,6 +110,7 @@ private:
   void
   found(const std::string& service, const provider_key& key, caf::strong_actor_ptr what);
   void publish(const std::string& called, watched_service& service);
+  void avoid_sick_nodes(const watched_service& service, const std::string& called);
   void tell_lost(const std::string& service, const provider_key& key, const error& why);
   [[nodiscard]] bool is_monitored(const caf::actor_addr& x) const;
   void forget(const std::string& service, const caf::actor_addr& listener);
@@ -116,6 +120,7 @@ private:
   const service_router_environment* environment_ = nullptr;
   std::shared_ptr<const call_policy> policy_ = std::make_shared<const call_policy>();
   bool has_policy_ = false;
+  std::set<node_id> sick_nodes_;
   std::map<std::string, watched_service> services_;
   /// By reference. A provider that has restarted has one for each incarnation, and these may
   /// be the same reference when no link was up before.

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/config.hpp"
+#include "router/balance/target_group.hpp"
 #include "router/rules/message_terms.hpp"
 
 #include <algorithm>
@@ -40,7 +41,9 @@ void explain_health(explanation& steps, const target_list& list, time_point now)
     for (auto i = std::size_t{0}; i < std::min(set->size(), shown_max); ++i) {
       const auto& x = (*set)[i];
       const auto share = x.load->ramped(now);
-      if (const auto why = x.load->ejected(); why != ejection_reason::none)
+      if (is_suspended(*x.load))
+        steps.add("health", x.name + " is ejected: its node is sick");
+      else if (const auto why = x.load->ejected(); why != ejection_reason::none)
         steps.add(
           "health",
           x.name + " is ejected: it " + std::string{to_string(why)} + "; next trial "

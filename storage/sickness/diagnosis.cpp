@@ -160,10 +160,25 @@ diagnosis::tick(const storage::work_figures& work, time_point now, duration cpu_
 }
 
 bool diagnosis::should_shed_clients(time_point now) const {
-  if (!verdict_ || now - changed_at_ < shed_after)
-    return false;
+  return verdict_ && now - changed_at_ >= shed_after && is_majority_well(now);
+}
+
+// Old reports count, because a sick node may answer rarely.
+std::set<node_id> diagnosis::nodes_to_avoid(time_point now) const {
+  auto result = std::set<node_id>{};
+  if (!is_majority_well(now))
+    return result;
+  if (verdict_)
+    result.insert(self_);
+  for (const auto& [id, x] : peers_)
+    if (x.report.is_sick && x.answered_within(answer_age_max, now))
+      result.insert(id);
+  return result;
+}
+
+bool diagnosis::is_majority_well(time_point now) const {
   auto count = 1;
-  auto well_count = 0;
+  auto well_count = verdict_ ? 0 : 1;
   for (const auto& [id, x] : peers_) {
     if (x.kind == peer_kind::reports && !x.is_asked)
       continue;

@@ -26,6 +26,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -91,6 +92,10 @@ public:
   /// Whether the node is sick while a majority of the nodes is known to be well.
   [[nodiscard]] bool should_shed_clients(time_point now) const;
 
+  /// Returns the nodes that are known to be sick, which may include this one. Returns none unless a
+  /// majority of the nodes is known to be well.
+  [[nodiscard]] std::set<node_id> nodes_to_avoid(time_point now) const;
+
 private:
   struct peer {
     std::string name;
@@ -110,6 +115,7 @@ private:
   };
 
   [[nodiscard]] std::vector<node_id> choose_peers();
+  [[nodiscard]] bool is_majority_well(time_point now) const;
   void note_cpu_time(duration x, time_point now);
   void update_report(time_point now);
   void note_cuts(time_point now);

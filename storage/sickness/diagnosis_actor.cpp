@@ -38,6 +38,8 @@ storage::work_figures take_figures(storage::disk_room& room, time_point now) {
 diagnosis_state::~diagnosis_state() {
   if (told_)
     withdraw_verdict();
+  if (in_.avoided)
+    in_.avoided->set({});
 }
 
 void diagnosis_state::start(diagnosis_environment environment, random_source random) {
@@ -97,6 +99,7 @@ void diagnosis_state::tick(std::uint64_t number) {
       cluster::post{to, diagnosis_name, caf::make_message(health_question{at})});
   tell_verdict();
   in_.probe->fails = core_->should_shed_clients(at);
+  in_.avoided->set(core_->nodes_to_avoid(at));
   alarm_.plan(self_, *in_.context->clock, core_->wake_at());
 }
 

@@ -11,6 +11,7 @@
 #include "cluster/membership/messages.hpp"
 #include "storage/model/disk_room.hpp"
 #include "storage/shards/reluctance.hpp"
+#include "storage/sickness/avoided_nodes.hpp"
 #include "storage/sickness/diagnosis.hpp"
 #include "storage/sickness/probe_advice.hpp"
 
@@ -48,6 +49,7 @@ struct diagnosis_environment {
   std::shared_ptr<parts::alerts> alerts;
   std::shared_ptr<storage::reluctance> replicas;
   std::shared_ptr<probe_advice> probe;
+  std::shared_ptr<avoided_nodes> avoided;
   diagnosis::settings settings;
   duration (*cpu_time)() = nullptr; ///< Of the process. Null in simulations.
 };

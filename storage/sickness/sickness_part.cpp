@@ -48,6 +48,7 @@ duration process_cpu_time() {
 
 void prepare_sickness(parts::environment& in) {
   in.locator->put(std::make_shared<probe_advice>());
+  in.locator->put(std::make_shared<avoided_nodes>());
 }
 
 std::vector<actors::child_spec> sickness_children(parts::environment& in) {
@@ -62,6 +63,7 @@ std::vector<actors::child_spec> sickness_children(parts::environment& in) {
       .alerts = parts::alerts_of(*in.locator),
       .replicas = storage::reluctance_of(*in.locator),
       .probe = in.get<std::shared_ptr<probe_advice>>(),
+      .avoided = in.get<std::shared_ptr<avoided_nodes>>(),
       .settings = {config.enabled, config.round_trip_max},
       .cpu_time = in.loops != nullptr ? &process_cpu_time : nullptr};
     return in.engine->spawn(make_diagnosis, std::move(environment), in.random.fork());

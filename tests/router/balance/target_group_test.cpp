@@ -49,6 +49,16 @@ TEST_CASE("target_group: a target that fails 5 times in a row is ejected") {
     CHECK(x.picks(how, 5) == "bbbbb");
 }
 
+TEST_CASE("target_group: a suspended target gets no trials, and takes no ejection") {
+  auto x = balance_fixture{{100, 100, 100}};
+  x.group->set_suspended(*x.loads[0], true, start);
+  CHECK(trials(x, request_result::answered, start + 1h) == 0);
+  report(x, 1, request_result::failed, 1ms, 5);
+  CHECK(x.picks("random", 5) == "ccccc");
+  x.group->set_suspended(*x.loads[0], false, start);
+  CHECK(x.loads[0]->ejected() == ejection_reason::none);
+}
+
 TEST_CASE("target_group: refusals and dropped requests eject nobody") {
   auto x = balance_fixture{{100, 100}};
   report(x, 0, request_result::refused, 1ms, 100);

@@ -4,6 +4,7 @@
 #include "tests/support/test_context.hpp"
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -163,6 +164,29 @@ TEST_CASE_FIXTURE(
   CHECK(wanted.empty());
   push({provider_of(incarnation{4})}, true); // It was on its way.
   CHECK(routes.empty());
+}
+
+TEST_CASE_FIXTURE(
+  router_fixture, "service_router: providers on sick nodes are ejected if others serve") {
+  const auto third_node = node_id{uuid{0, 3}};
+  const auto sick = std::make_shared<std::set<node_id>>();
+  environment.sick_nodes = [sick] { return *sick; };
+  watch();
+  push({provider_of(incarnation{4}), provider_of(incarnation{4}, third_node)}, true);
+  REQUIRE(routes.back()->references.size() == 2);
+  const auto is_ejected = [this](std::size_t i) {
+    return routes.back()->choices->providers()[i].load->ejected()
+           != ejection_reason::none;
+  };
+  sick->insert(far_node);
+  system.advance(1s);
+  CHECK(is_ejected(0));
+  CHECK(!is_ejected(1));
+  SUBCASE("until the node is well") { sick->clear(); }
+  SUBCASE("until all are sick") { sick->insert(third_node); }
+  SUBCASE("until no other is left") { push({provider_of(incarnation{4})}, true); }
+  system.advance(1s);
+  CHECK(!is_ejected(0));
 }
 
 // Until a link is up, a reference is bound to no incarnation: all get the same one.

@@ -277,6 +277,16 @@ TEST_CASE_FIXTURE(ward, "diagnosis: a sick node keeps its clients if a peer is d
   CHECK(!sheds(2));
 }
 
+TEST_CASE_FIXTURE(ward, "diagnosis: all avoid a sick node while most nodes are well") {
+  takes(2, disk_work::sync, 400ms);
+  run(12s);
+  for (const auto& x : nodes)
+    CHECK(x.core.nodes_to_avoid(now) == std::set{id_of_node(2)});
+  nodes[1].is_dead = true;
+  run(5s);
+  CHECK(nodes[0].core.nodes_to_avoid(now).empty());
+}
+
 TEST_CASE_FIXTURE(ward, "diagnosis: among old releases, only a hang counts") {
   for (const auto i : {0U, 1U}) {
     nodes[i].is_dead = true;
