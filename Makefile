@@ -219,6 +219,7 @@ chaos: build ## Run every scenario of tests/chaos on real processes
 sick: build ## Run the lasting faults of tests/chaos/sick, simulated and then for 20 minutes on real processes; REAL=no
 	@failed=; for file in tests/chaos/sick/*.toml; do \
 	  build/bin/troupe sim --scenario "$$file" || failed="$$failed sim:$$file"; \
+	  build/bin/mall sim --scenario "$$file" || failed="$$failed mall:$$file"; \
 	  [ "$(REAL)" = no ] || build/bin/troupe chaos run "$$file" || failed="$$failed chaos:$$file"; \
 	done; [ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
