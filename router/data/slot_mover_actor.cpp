@@ -94,14 +94,14 @@ void slot_mover_state::perform(storage::slot_mover::output out) {
     read();
   if (out.write)
     write(*out.write);
-  if (out.ask) {
+  for (auto& question : out.asks) {
     const auto delay = buggify_delay<"moves: a mover is slow">(step_delay_max);
     if (delay == duration{})
-      ask(std::move(*out.ask));
+      ask(std::move(question));
     else
       in_.data->context->clock->schedule(
         self_->ctrl(), delay,
-        caf::make_message(actors::continuation{[this, x = std::move(*out.ask)] {
+        caf::make_message(actors::continuation{[this, x = std::move(question)] {
           ask(x);
           perform({});
         }}));
@@ -142,13 +142,14 @@ void slot_mover_state::write(const storage::slot_mover::plan_write& x) {
 
 void slot_mover_state::ask(storage::slot_mover::question x) {
   client_->move_slots(
-    x.to, std::move(x.what), in_.config.step_max, [this](const data_outcome& y) {
+    x.to, std::move(x.what), in_.config.step_max,
+    [this, index = x.index](const data_outcome& y) {
       auto reply = y.status == data_status::done ? storage::decode_slot_reply(y.reply)
                                                  : error_of(y);
       if (reply && buggify<"moves: the answer of a shard is lost">())
         reply = fail(ec::deadline_exceeded, "the shard did not answer in time");
       if (reply)
-        perform(core_->answered(std::move(*reply), y.at, now()));
+        perform(core_->answered(index, std::move(*reply), y.at, now()));
       else
         failed(reply.error());
     });

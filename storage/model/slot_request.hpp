@@ -62,6 +62,9 @@ struct slot_census {
   friend bool operator==(const slot_census&, const slot_census&) = default;
 };
 
+/// The most `receive` steps that a master has appended and not applied yet.
+inline constexpr auto move_pages_max = std::size_t{32};
+
 /// A `slot_move_record` is a step of the move, which the master logs, applies and then answers.
 using slot_request
   = std::variant<prepare_move, slot_export, slot_move_record, slot_census>;
@@ -90,7 +93,8 @@ struct slot_reply {
     return static_cast<std::uint32_t>(version_max);
   }
 
-  /// After the step `receive`: whether the master can read a `slot_census`. Release 0.4 cannot.
+  /// After the step `receive`: whether the master can read a `slot_census`, and takes a page before
+  /// it has applied the previous one. Release 0.4 does neither.
   [[nodiscard]] bool offers_census() const { return more; }
 
   /// After a `slot_census`: its `row_census::digest`.

@@ -286,6 +286,7 @@ struct mastership {
   std::size_t read_bytes = 0;    ///< Bytes of their replies.
 
   std::optional<pending_step> moving;
+  std::list<pending_step> later_pages; ///< The `receive` steps that follow `moving`.
   awaited_export exporting;
 
   /// A lower bound of the deadlines of all waiting clients.

@@ -246,8 +246,38 @@ void confirm_step(turn& t, ticket to, const slot_range& slots) {
      .version_max = t.s.slots.version_max(slots, t.s.applied)});
 }
 
+/// Returns `slots` as it will be when the pending steps are applied.
+slot_ownership slots_of_log(const replica_state& s) {
+  auto result = s.slots;
+  if (s.master->moving)
+    result.apply(*s.master->moving->what);
+  for (const auto& x : s.master->later_pages)
+    result.apply(*x.what);
+  return result;
+}
+
+/// Whether `x` is the page that follows the pending ones, and there is room for it.
+bool is_next_page(const replica_state& s, const slot_request& x) {
+  const auto* page = std::get_if<slot_move_record>(&x);
+  return page != nullptr && page->step == move_step::receive
+         && s.master->moving->step().step == move_step::receive
+         && s.master->later_pages.size() + 1 < move_pages_max
+         && slots_of_log(s).judge(*page) == slot_ownership::verdict::next;
+}
+
+void append_step(turn& t, ticket from, slot_move_record&& x) {
+  auto& m = *t.s.master;
+  auto appended = pending_step{from, append_own(t, std::move(x))};
+  if (m.moving) {
+    mark<"moves: a page follows one that is not applied">();
+    m.later_pages.push_back(std::move(appended));
+  } else {
+    m.moving = std::move(appended);
+  }
+}
+
 void take_step(turn& t, ticket from, slot_move_record&& x) {
-  switch (t.s.slots.judge(x)) {
+  switch (slots_of_log(t.s).judge(x)) {
     case slot_ownership::verdict::refused:
       mark<"moves: a step of a former mover is refused">();
       return reply_to(t, from, {.status = slot_status::refused});
@@ -265,26 +295,27 @@ void take_step(turn& t, ticket from, slot_move_record&& x) {
         mark<"moves: slots are frozen">();
       forget_locks(*t.s.master, x.slots);
       forget_loads(*t.s.master, x.slots);
-      t.s.master->moving = pending_step{from, append_own(t, std::move(x))};
+      append_step(t, from, std::move(x));
   }
 }
 
 /// Returns why the master cannot handle a request of the mover now; `ok` when it can.
-answer_status obstacle_to_move(const turn& t) {
+answer_status obstacle_to_move(const turn& t, const slot_request& x) {
   if (!t.s.master)
     return answer_status::not_master;
   if (!is_fresh(t.s, t.now))
     return answer_status::no_quorum;
-  // `slots` must have all steps of the log.
+  // `slots` must have all steps of the log, except for earlier pages.
   const auto& m = *t.s.master;
-  return t.s.applied < m.start || m.moving || m.handover ? answer_status::busy
-                                                         : answer_status::ok;
+  const auto must_wait = m.moving && !is_next_page(t.s, x);
+  return t.s.applied < m.start || must_wait || m.handover ? answer_status::busy
+                                                          : answer_status::ok;
 }
 
 } // namespace
 
 void on_move_request(turn& t, move_request&& request) {
-  if (const auto why = obstacle_to_move(t); why != answer_status::ok)
+  if (const auto why = obstacle_to_move(t, request.what); why != answer_status::ok)
     return refuse(t, request.from, why);
   const auto* prepare = std::get_if<prepare_move>(&request.what);
   const auto format
@@ -317,12 +348,16 @@ bool owns(const replica_state& s, slot x) {
 
 void step_may_end(turn& t) {
   auto& m = *t.s.master;
-  if (!m.moving || t.s.applied < m.moving->what->at.seq)
-    return;
-  if (const auto* dropped = dropped_by(*m.moving->what))
-    m.rows.forget(*dropped);
-  confirm_step(t, m.moving->from, m.moving->step().slots);
-  m.moving.reset();
+  while (m.moving && m.moving->what->at.seq <= t.s.applied) {
+    if (const auto* dropped = dropped_by(*m.moving->what))
+      m.rows.forget(*dropped);
+    confirm_step(t, m.moving->from, m.moving->step().slots);
+    m.moving.reset();
+    if (!m.later_pages.empty()) {
+      m.moving = std::move(m.later_pages.front());
+      m.later_pages.pop_front();
+    }
+  }
 }
 
 void evict_records(turn& t) {

@@ -3,7 +3,7 @@
 /// A shard stops serving slots when the step `freeze` is appended, and begins when `own` (commit)
 /// or `thaw` (abort) is applied. In between, their requests wait at the master, because retries
 /// would reorder them. A `turn` has the replica's state and one event's output. This file owns
-/// `moving` and `exporting` of `mastership`, the leader-only state.
+/// `moving`, `later_pages` and `exporting` of `mastership`, the leader-only state.
 #pragma once
 
 #include "storage/model/requests.hpp"
@@ -20,7 +20,7 @@ void on_move_request(turn& t, move_request&& request);
 /// Whether the shard serves the slot.
 [[nodiscard]] bool owns(const replica_state& s, slot x);
 
-/// Answers the coordinator if the step that it waits for is applied now. Call it after each batch.
+/// Answers the coordinator for each step that is applied now. Call it after each batch.
 /// @pre this replica is the master.
 void step_may_end(turn& t);
 

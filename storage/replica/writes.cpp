@@ -709,6 +709,8 @@ void fail_waiting_clients(turn& t) {
     mark<"moves: a master steps down during a step">();
     t.out.answers.push_back({m.moving->from, answer_status::not_master, {}, {}, hint});
   }
+  for (const auto& x : m.later_pages)
+    t.out.answers.push_back({x.from, answer_status::not_master, {}, {}, hint});
 }
 
 } // namespace troupe::storage

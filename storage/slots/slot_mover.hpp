@@ -4,10 +4,12 @@
 /// One move takes a few slots through these steps:
 ///
 /// 1. The catalog gets the move, with a new number.
-/// 2. Their rows are copied page by page. After each page, the changes that clients have made
-///    meanwhile are copied from the source's log. Changes are whole rows, so applying one to
-///    a row that already has it does no harm. If the source has a higher format level than the
-///    target, the target raises its own first. A census of each shard confirms each page of rows.
+/// 2. Their rows are copied in *rounds*. A round reads a window of pages at once, each from other
+///    slots, and sends them to the target. A census of each shard confirms each page. Then the
+///    changes that clients have made meanwhile are copied from the source's log. Changes are whole
+///    rows, so applying one to a row that already has it does no harm. No rows are under way
+///    meanwhile, because they could overwrite a newer change. If the source has a higher format
+///    level than the target, the target raises its own first.
 /// 3. The source freezes the slots. The last changes and the kept replies are copied.
 /// 4. One write to the catalog commits the move and changes the map.
 /// 5. The target takes the slots, the source drops them, and the catalog forgets the move.
@@ -16,17 +18,20 @@
 /// move there, or whose step fails, aborts the move. Each write to the catalog names the
 /// version that it replaces, so a move is decided once, however many movers there are.
 ///
-/// Does no I/O and is not thread-safe. It has one request under way at most, and the caller
-/// reports the outcome of each exactly once. Source: docs/internals/decisions/0017.
+/// Does no I/O and is not thread-safe. The caller reports the outcome of each request exactly once,
+/// in any order. The mover makes no further request until it has all outcomes.
+/// Source: docs/internals/decisions/0017.
 #pragma once
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/time.hpp"
 #include "storage/catalog/slot_plan.hpp"
+#include "storage/checkpoint/transfer_window.hpp"
 #include "storage/model/slot_request.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -39,6 +44,7 @@ namespace troupe::storage {
 struct mover_config {
   std::uint32_t slots_at_once = 128;          ///< Slots in one move.
   byte_size page_bytes = kib(256);            ///< Rows copied with one request.
+  byte_size window_bytes = mib(2);            ///< Rows under way at once.
   byte_size rate = mib(32);                   ///< Most bytes copied per second.
   std::chrono::milliseconds step_max{3'000};  ///< A longer silence aborts the move.
   std::chrono::milliseconds retry_after{500}; ///< Pause after a failed move.
@@ -65,14 +71,15 @@ public:
   struct question {
     shard_id to;
     slot_request what;
+    std::size_t index = 0; ///< In `output::asks`.
   };
 
-  /// The caller's next action: at most one of `read`, `write` and `ask`. If it fails, call
+  /// The caller's next action: at most one of `read`, `write` and `asks`. If it fails, call
   /// `failed`.
   struct output {
     bool read = false;                 ///< Read the catalog. Report with `entries_read`.
     std::optional<plan_write> write{}; ///< Report with `written`.
-    std::optional<question> ask{};     ///< Send to a shard's leader; then `answered`.
+    std::vector<question> asks{};      ///< Send to a shard's leader; then `answered`.
     std::string done{};                ///< A message, once all wanted slots have moved.
     time_point wake_at = time_point::max(); ///< Call `tick` then.
   };
@@ -89,10 +96,11 @@ public:
   /// Reports that `output::write` has succeeded. `version` is the catalog entry's new version.
   [[nodiscard]] output written(std::uint64_t version, time_point now);
 
-  /// Reports the reply to `output::ask`. `at` is the log position in the shard's answer.
-  [[nodiscard]] output answered(slot_reply x, const position& at, time_point now);
+  /// Reports the reply to the question with `index`. `at` is the log position in the shard's answer.
+  [[nodiscard]] output
+  answered(std::size_t index, slot_reply x, const position& at, time_point now);
 
-  /// The request was refused, or it is unknown whether it was executed.
+  /// A request was refused, or it is unknown whether it was executed.
   [[nodiscard]] output failed(const std::string& why, time_point now);
 
   [[nodiscard]] output tick(time_point now);
@@ -110,39 +118,68 @@ private:
     throttled,
     exporting,
     receiving,
-    counting, // The rows of the last page, at the target.
+    counting, // The rows of the last round, at the target.
     freezing,
     releasing, // The shard that keeps or gets the slots serves them.
     dropping,
   };
 
+  /// Slots whose rows from `from` on are not read yet.
+  struct unread_range {
+    slot_range slots;
+    row_place from{};
+  };
+
+  /// What the target must have after a page of rows.
+  struct planned_census {
+    row_span rows;
+    std::uint64_t digest = 0;
+  };
+
   /// How far the data of the move is copied.
   struct progress {
     export_kind kind = export_kind::rows; // Kind of the last export.
-    export_cursor cursor{};
-    bool more = false; // More pages of that kind follow.
-    bool has_all_rows = false;
-    time_point rows_at = time_point::min(); // When the rate allows the next page of rows.
+    export_cursor cursor{};               // For changes and clients.
+    bool more = false;                    // More pages of that kind follow.
+    std::vector<unread_range> unread{}; // A round reads a page of each of the first ones.
+    transfer_window window{1};
+    time_point round_began_at{};
+    duration round_time{};            // Of the last round, without the wait for the rate.
+    std::uint64_t page_bytes_max = 0; // Of the largest page of the last round.
+    time_point rows_at = time_point::min();      // When the rate allows the next round.
+    std::vector<slot_move_record> unconfirmed{}; // Pages that the target may not have.
     std::uint64_t page_count = 0;
     position received_at{}; // Position of the last page, in the target's log.
     std::optional<lsn> frozen_at{};
     std::uint64_t version_max = 0;
     std::uint32_t target_format = 0; // The level that the target was asked for.
     std::map<slot, std::uint64_t> changed_from{}; // The least version among its changes.
-    row_span counted{}; // Of the last page of rows, like `digest`.
-    std::uint64_t digest = 0;
+    std::vector<planned_census> censuses{};       // For the pages of this round.
   };
 
   output read();
   output rest(time_point now);
   output write(slot_plan next, stage then);
   output ask(stage next, shard_id to, slot_request what);
+  output ask_all(stage next, shard_id to, std::vector<slot_request> what);
   output ask_step(stage next, shard_id to, move_step step);
+  output question_ended(time_point now);
+  output advance(std::vector<slot_reply> replies, time_point now);
   output begin();
+  [[nodiscard]] std::size_t round_page_count() const;
+  void split_unread(std::size_t count);
+  output ask_rows(time_point now);
   output ask_page(export_kind what);
   output raise_target(std::uint32_t format, time_point now);
+  output rows_exported(std::vector<slot_reply> replies, time_point now);
   output exported(slot_reply x, time_point now);
-  void plan_census(const slot_reply& x);
+  void plan_census(const slot_reply& x, const unread_range& of);
+  void note_versions(const slot_data& changes);
+  void add_page(slot_data x);
+  output send_pages(time_point now);
+  void page_stored(std::size_t index, const slot_reply& x, time_point now);
+  output received(const std::vector<slot_reply>& replies, time_point now);
+  output counted(const std::vector<slot_reply>& replies, time_point now);
   output copy_more(time_point now);
   output commit();
   output release();
@@ -159,6 +196,9 @@ private:
   // While it is set, `stage_` is the stage after the write.
   std::optional<slot_plan> writing_;
   shard_id asked_;
+  std::vector<slot_reply> replies_;       // One for each question of the last output.
+  std::size_t open_count_ = 0;            // Of these questions, those without an outcome.
+  std::optional<std::string> unanswered_; // Why one of them has failed.
   std::size_t failure_count_ = 0;
   std::uint32_t target_format_max_ = 0; // The latest level that its master supports.
   slot_transfer moving_;

@@ -1,6 +1,7 @@
 #include "apps/lab/cores/slot_movers.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>
@@ -127,11 +128,11 @@ void slot_movers::perform(mover& x, slot_mover::output out) {
     soon([this, &x, found = catalog_] { perform(x, x.core.entries_read(found)); });
   if (out.write)
     soon([this, &x, what = std::move(*out.write)] { write(x, what); });
-  if (out.ask) {
-    x.asking = std::move(out.ask);
-    attempt(x, ++x.request_number);
+  for (auto& question : out.asks) {
+    x.asking.emplace(++x.request_number, std::move(question));
+    attempt(x, x.request_number);
     in_.events->after(mover_timeout, [this, &x, request_number = x.request_number] {
-      if (x.request_number == request_number && std::exchange(x.asking, std::nullopt))
+      if (x.asking.erase(request_number) > 0)
         perform(x, x.core.failed("no answer", now()));
     });
   }
@@ -154,12 +155,13 @@ void slot_movers::write(mover& x, const slot_mover::plan_write& what) {
 }
 
 void slot_movers::attempt(mover& x, std::uint64_t request_number) {
-  if (x.request_number != request_number || !x.asking)
+  const auto* question = find_or_null(x.asking, request_number);
+  if (question == nullptr)
     return;
   const auto send = [&](std::size_t replica, duration delay) {
     const auto from = ticket{++last_ticket_};
     tickets_[from] = {&x, request_number};
-    in_.events->after(delay, [this, replica, from, asked = *x.asking] {
+    in_.events->after(delay, [this, replica, from, asked = *question] {
       in_.ask(asked.to, replica, {from, asked.what});
     });
   };
@@ -173,7 +175,8 @@ void slot_movers::attempt(mover& x, std::uint64_t request_number) {
   }
   in_.events->after(
     in_.random->between(duration{30ms}, duration{200ms}), [this, &x, request_number] {
-      if (x.request_number == request_number && x.asking && x.asking->to == in_.own)
+      if (const auto* open = find_or_null(x.asking, request_number);
+          open != nullptr && open->to == in_.own)
         x.replica = in_.random->below(in_.replica_count());
       attempt(x, request_number);
     });
@@ -184,17 +187,19 @@ bool slot_movers::answered(const answer& reply) {
     return false;
   const auto [of, request_number] = tickets_.extract(reply.to).mapped();
   auto& x = *of;
-  if (x.request_number != request_number || !x.asking)
+  const auto* question = find_or_null(x.asking, request_number);
+  if (question == nullptr)
     return true;
   if (reply.status == answer_status::ok) {
     auto decoded = decode_slot_reply(reply.reply);
     TROUPE_ASSERT(decoded);
-    x.asking.reset();
-    perform(x, x.core.answered(std::move(*decoded), reply.at, now()));
+    const auto index = question->index;
+    x.asking.erase(request_number);
+    perform(x, x.core.answered(index, std::move(*decoded), reply.at, now()));
   } else if (
-    reply.status == answer_status::not_master && reply.hint && x.asking->to == in_.own) {
+    reply.status == answer_status::not_master && reply.hint && question->to == in_.own) {
     x.replica = static_cast<std::size_t>(reply.hint->value() - 1);
-    in_.ask(in_.own, x.replica, {ticket{++last_ticket_}, x.asking->what});
+    in_.ask(in_.own, x.replica, {ticket{++last_ticket_}, question->what});
     tickets_[ticket{last_ticket_}] = {&x, request_number};
   }
   return true;

@@ -88,9 +88,9 @@ public:
 private:
   struct mover {
     storage::slot_mover core;
-    std::optional<storage::slot_mover::question> asking{};
-    std::uint64_t request_number = 0; // Counts them.
-    std::size_t replica = 0;          // Believed to be the master of `own`.
+    std::map<std::uint64_t, storage::slot_mover::question> asking{}; // By request number.
+    std::uint64_t request_number = 0;                                // Counts them.
+    std::size_t replica = 0; // Believed to be the master of `own`.
   };
 
   void perform(mover& x, storage::slot_mover::output out);

@@ -3,6 +3,8 @@
 #include "storage/store/short_scans.hpp"
 #include "tests/storage/replica/replica_fixture.hpp"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -77,6 +79,28 @@ struct moving_master : replica_fixture {
     REQUIRE(!answers.empty());
     REQUIRE(answers.front().status == answer_status::ok);
     return *decode_slot_reply(answers.front().reply);
+  }
+};
+
+/// A master that has given the slots away, and has appended the first page of their return.
+struct receiving_master : moving_master {
+  receiving_master() {
+    reply_to(slot_move_record{1, move_step::freeze, moving_slots});
+    reply_to(slot_move_record{1, move_step::drop, moving_slots});
+    ask(page(0));
+  }
+
+  static slot_move_record page(std::uint64_t number) {
+    return {2, move_step::receive, moving_slots, number};
+  }
+
+  bool is_busy_for(slot_request x) {
+    ask(std::move(x));
+    return answers.size() == 1 && answers[0].status == answer_status::busy;
+  }
+
+  [[nodiscard]] std::size_t count_of(answer_status x) const {
+    return static_cast<std::size_t>(std::ranges::count(answers, x, &answer::status));
   }
 };
 
@@ -284,6 +308,44 @@ TEST_CASE_FIXTURE(moving_master, "slot moves: a target counts what it has receiv
   auto old = row_census{};
   old.add(slot{3}, "a", row{1, 5, 0, "old"});
   CHECK(reply_to(wanted).digest() == old.digest);
+}
+
+TEST_CASE_FIXTURE(
+  receiving_master, "slot moves: only the next page may follow a pending one") {
+  CHECK(is_busy_for(page(0)));
+  CHECK(is_busy_for(page(2)));
+  CHECK(is_busy_for(slot_move_record{3, move_step::receive, moving_slots, 1}));
+  CHECK(is_busy_for(slot_move_record{2, move_step::own, moving_slots}));
+  for (std::uint64_t i = 1; i < move_pages_max; ++i)
+    CHECK(!is_busy_for(page(i)));
+  CHECK(is_busy_for(page(move_pages_max)));
+  settle();
+  CHECK(count_of(answer_status::ok) == move_pages_max);
+  CHECK(core.state().slots.last.page == move_pages_max - 1);
+}
+
+TEST_CASE_FIXTURE(
+  receiving_master, "slot moves: a page is confirmed when it is applied") {
+  const auto first = end_of(*this).seq;
+  ask(page(1));
+  sync();
+  acked(2, first.value());
+  REQUIRE(out.apply);
+  REQUIRE(!store.apply(*out.apply));
+  out = core.applied_to(first, now);
+  note();
+  CHECK(count_of(answer_status::ok) == 1);
+  settle();
+  CHECK(count_of(answer_status::ok) == 2);
+}
+
+TEST_CASE_FIXTURE(
+  receiving_master, "slot moves: a master that steps down returns all pages") {
+  ask(page(1));
+  ask(page(2));
+  hear(2, 3, vote_reply{false}); // Of a later epoch.
+  note();
+  CHECK(count_of(answer_status::not_master) == 3);
 }
 
 } // namespace troupe::storage::test

@@ -1,3 +1,3 @@
 troupe_test(RING unit
-  SOURCES slot_mover_test.cpp
+  SOURCES move_window_test.cpp slot_mover_test.cpp
   DEPS troupe::storage_slots)

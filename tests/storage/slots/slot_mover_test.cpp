@@ -52,16 +52,17 @@ struct mover_fixture {
     reply.more = target_digest && std::holds_alternative<slot_move_record>(x.what);
     if (std::holds_alternative<slot_census>(x.what))
       reply.version_max = target_digest.value();
-    return core.answered(reply, {epoch{1}, lsn{++answer_count}}, now);
+    return core.answered(x.index, reply, {epoch{1}, lsn{++answer_count}}, now);
   }
 
   /// Goes on until the mover is idle or rests.
   void run(slot_mover::output out) {
-    while (out.read || out.write || out.ask) {
+    while (out.read || out.write || !out.asks.empty()) {
       if (out.read) {
         out = core.entries_read(catalog);
-      } else if (out.ask) {
-        out = answer(*out.ask);
+      } else if (!out.asks.empty()) {
+        for (const auto& x : std::exchange(out.asks, {}))
+          out = answer(x);
       } else {
         REQUIRE(out.write->replaces == catalog.version);
         catalog.plan = out.write->what;
