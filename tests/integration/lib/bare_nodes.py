@@ -8,8 +8,9 @@ from .resp_client import Connection, RespError
 class BareNodes:
     """The founders n1 to n<count>, with their data directories in `folder`."""
 
-    def __init__(self, folder, count):
+    def __init__(self, folder, count, shards=2):
         self.folder = folder
+        self.shards = shards
         self.numbers = range(1, count + 1)
         self.base = free_base_port()
         self.processes = {}
@@ -40,8 +41,8 @@ class BareNodes:
         self.processes[number] = Process(
             program, "node", "--name", f"n{number}", "--data-dir", self.data(number),
             "--listen", self.link(number), "--resp", self.resp(number), "--http", self.http(number),
-            "--founders", founders, "--shards", "2", "--storage.segment_bytes", "4MiB", *flags,
-            log=self.folder / f"n{number}.log")
+            "--founders", founders, "--shards", self.shards, "--storage.segment_bytes", "4MiB",
+            *flags, log=self.folder / f"n{number}.log")
 
     def wait_until_served(self, number):
         """Until both shards answer through the node."""

@@ -11,6 +11,7 @@ troupe_script_test(lost_data_test 1 110 LONG
 troupe_script_test(lost_records_test 1 6 FOLDERS storage router/data)
 troupe_script_test(safe_replay_test 1 70 FOLDERS storage router/data router/actors/entities)
 troupe_script_test(resync_test 2 18 FOLDERS storage)
+troupe_script_test(many_shards_test 3 15 LONG FOLDERS storage/replica)
 
 troupe_script_case(slot_moves_test test_status_shows_a_move_until_it_ends 8)
 
@@ -18,5 +19,6 @@ troupe_script_form(damaged_replicas_test 1 65)
 troupe_script_form(flipped_bits_test 1 400)
 troupe_script_form(kill_all_test ALONE 35)
 troupe_script_form(lost_data_test 1 160)
+troupe_script_form(many_shards_test 4 90)
 troupe_script_form(resync_test 4 90)
 troupe_script_form(shard_failover_test ALONE 45)
