@@ -139,7 +139,7 @@ class Cluster:
         print(f"{self.name}: {replies.pop('answered', 0) / SECONDS:,.0f} requests a second, "
               f"fastest write {1000 * fastest:.1f} ms, refused: {dict(replies)}", flush=True)
         if self.findings:
-            for event in self.ask("journal --kind master"):
+            for event in self.ask("journal --kind placement"):
                 print(f"  {event['time']} {event['subject']}: {event['text']}", flush=True)
 
 
