@@ -364,6 +364,7 @@ void slot_mover::note_versions(const slot_data& changes) {
 
 slot_mover::output
 slot_mover::rows_exported(std::vector<slot_reply> replies, time_point now) {
+  const auto is_forced = replies.size() > round_page_count(); // See `forces_window`.
   copied_.rows_at = now;
   copied_.page_bytes_max = 0;
   copied_.censuses.clear();
@@ -372,7 +373,7 @@ slot_mover::rows_exported(std::vector<slot_reply> replies, time_point now) {
     const auto bytes = row_bytes_of(x.page.data);
     copied_.rows_at += time_to_copy(bytes, config_.rate);
     copied_.page_bytes_max = std::max(copied_.page_bytes_max, bytes);
-    if (!x.page.data.rows.empty() || forces_window()) {
+    if (!x.page.data.rows.empty() || is_forced) {
       plan_census(x, *range);
       add_page(std::move(x.page.data));
     }
@@ -413,8 +414,12 @@ slot_mover::output slot_mover::send_pages(time_point now) {
       break;
     pages.emplace_back(x);
   }
-  return pages.empty() ? copy_more(now)
-                       : ask_all(stage::receiving, moving_.to, std::move(pages));
+  if (pages.empty())
+    return copy_more(now);
+  auto out = ask_all(stage::receiving, moving_.to, std::move(pages));
+  if (out.asks.size() > 1 && forces_window()) // Later pages overtake the first.
+    std::ranges::reverse(out.asks);
+  return out;
 }
 
 // The time includes the export, so that a slow source shrinks the window too.
