@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -34,7 +35,9 @@ struct distant_move {
   slot_entries catalog{{initial_slots(2)}, 1};
   bool target_is_old = false;   ///< It runs release 0.4.
   duration first_page_delay{};  ///< Lets the other pages of a round overtake the first.
-  bool loses_an_answer = false; ///< That to the second question of a round, once.
+  bool loses_an_answer = false; ///< That to the first of several questions, once.
+  std::optional<std::uint64_t> lost_page; ///< Confirmed but not stored in the first move.
+  bool has_writer = false; ///< Rows change before each request, until the freeze.
 
   std::size_t refusal_count = 0;
   std::map<std::uint64_t, std::size_t>
@@ -94,7 +97,8 @@ private:
         now_ + (is_step ? 3 : 1) * one_way,
         [this, &core, index = x.index, reply = execute(x)] {
           --open_count_;
-          const auto is_lost = index == 1 && std::exchange(loses_an_answer, false);
+          const auto is_lost
+            = index == 0 && open_count_ > 0 && std::exchange(loses_an_answer, false);
           perform(
             core, is_lost ? core.failed("no answer", now_)
                           : core.answered(index, reply, {}, now_));
@@ -102,17 +106,45 @@ private:
     });
   }
 
+  void change_a_row() {
+    const auto number = changes_.rows.size();
+    const auto in = slot{static_cast<std::uint16_t>(number * 37 % 128)};
+    auto change = effect{std::to_string(number % 5), std::nullopt};
+    if (number % 3 != 0)
+      change.value = row{1, 6 + number, 0, std::string(100, 'w')};
+    store(source, in, change);
+    changes_.rows.push_back({in, {std::move(change)}});
+  }
+
+  static void store(rows_by_place& rows, slot in, const effect& x) {
+    if (x.value)
+      rows[{in, x.key}] = *x.value;
+    else
+      rows.erase({in, x.key});
+  }
+
   slot_reply execute(const slot_mover::question& x) {
+    for (auto i = 0; has_writer && i < 16; ++i)
+      change_a_row();
     if (const auto* wanted = std::get_if<slot_export>(&x.what))
       return export_page(*wanted);
     if (const auto* census = std::get_if<slot_census>(&x.what))
       return count(census->rows);
     const auto* step = std::get_if<slot_move_record>(&x.what);
-    return step != nullptr && x.to == target_id ? take(*step) : slot_reply{};
+    if (step != nullptr && x.to == target_id)
+      return take(*step);
+    if (step != nullptr && step->step == move_step::freeze)
+      has_writer = false;
+    return {.next = {.after = lsn{changes_.rows.size()}}};
   }
 
   [[nodiscard]] slot_reply export_page(const slot_export& x) const {
     auto result = slot_reply{.next = x.from};
+    if (x.what == export_kind::changes) {
+      for (auto i = x.from.after.value(); i < changes_.rows.size(); ++i)
+        result.page.data.rows.push_back(changes_.rows[i]);
+      result.next.after = lsn{changes_.rows.size()};
+    }
     if (x.what != export_kind::rows)
       return result;
     auto bytes = std::size_t{0};
@@ -133,7 +165,8 @@ private:
   [[nodiscard]] slot_reply count(const row_span& x) const {
     auto census = row_census{};
     for (auto i = target.lower_bound(x.from); i != target.lower_bound(x.end); ++i)
-      census.add(i->first.in, i->first.key, i->second);
+      if (i->second.version < x.version_end)
+        census.add(i->first.in, i->first.key, i->second);
     return {.version_max = census.digest};
   }
 
@@ -145,12 +178,14 @@ private:
     target_slots.last = {x.move, x.step, x.slots, x.page};
     if (x.step == move_step::drop)
       target.clear();
-    for (const auto& each : x.data.rows)
-      for (const auto& change : each.effects)
-        target[{each.in, change.key}] = change.value.value();
+    if (x.move > 1 || x.page != lost_page)
+      for (const auto& each : x.data.rows)
+        for (const auto& change : each.effects)
+          store(target, each.in, change);
     return {.more = x.step == move_step::receive && !target_is_old};
   }
 
+  slot_data changes_; // The source's log, with one row in each record.
   time_point now_{};
   std::multimap<time_point, std::function<void()>> events_;
   std::size_t open_count_ = 0;
@@ -192,6 +227,23 @@ TEST_CASE_FIXTURE(distant_move, "slot_mover: pages that overtake others are sent
   run();
   CHECK(refusal_count > 0);
   CHECK(catalog.plan.move_count == 1);
+}
+
+TEST_CASE_FIXTURE(distant_move, "slot_mover: rows change between the pages of a round") {
+  fill(8, 100);
+  config.page_bytes = kib(1);
+  has_writer = true;
+  SUBCASE("that arrive in order") {}
+  SUBCASE("that are sent again") { first_page_delay = 1ms; }
+  run();
+  CHECK(catalog.plan.move_count == 1);
+  CHECK(questions_max.at(1) > 1);
+}
+
+TEST_CASE_FIXTURE(distant_move, "slot_mover: each page of a round has a census") {
+  lost_page = 2; // The second page of the second round.
+  run();
+  CHECK(catalog.plan.move_count == 2);
 }
 
 TEST_CASE_FIXTURE(
