@@ -93,6 +93,14 @@ service_traits traits_of(const Providers& all) {
   return result;
 }
 
+/// If so, the other providers may have no room for the nodes that call a provider on a sick node.
+bool limits_consumers(const service_settings& x) {
+  return x.all.consumer_nodes_max > 0
+         || std::ranges::any_of(x.methods, [](const auto& each) {
+              return each.second.consumer_nodes_max > 0;
+            });
+}
+
 } // namespace
 
 void service_router_state::start(const service_router_environment* environment) {
@@ -294,7 +302,7 @@ void service_router_state::tick() {
   const auto has_sickness_changed = sick != sick_nodes_;
   sick_nodes_ = std::move(sick);
   for (auto& [called, service] : services_) {
-    if (has_sickness_changed)
+    if (has_sickness_changed || !sick_nodes_.empty()) // Substitutes may get ejected.
       avoid_sick_nodes(service, called);
     auto missing = std::vector<provider_key>{};
     for (auto& [key, provider] : service.providers)
@@ -349,16 +357,22 @@ void service_router_state::avoid_sick_nodes(
     return sick_nodes_.contains(key.node)
            && (key.node != environment_->self || x.entry.entity_field != 0);
   };
-  // A provider on a sick node is better than one that leaves.
+  const auto is_failing = [&](const provider_key& key) {
+    const auto* load = find_or_null(service.used, key);
+    return load != nullptr && (*load)->ejected() != ejection_reason::none
+           && !is_suspended(**load);
+  };
+  // A provider on a sick node is better than one that leaves or fails.
   const auto is_substitute = [&](const auto& each) {
     const auto& x = each.second;
     const auto control = policy_->providers.of(controlled_as(x.entry), called);
     return !is_sick(each.first, x) && x.reference && !x.cut_off && !x.entry.draining
            && !x.unconfirmed && control.mode == registry::admin_mode::ready
-           && control.weight.value_or(x.entry.weight) > 0;
+           && control.weight.value_or(x.entry.weight) > 0 && !is_failing(each.first);
   };
   const auto avoids
-    = !sick_nodes_.empty() && std::ranges::any_of(service.providers, is_substitute);
+    = !sick_nodes_.empty() && std::ranges::any_of(service.providers, is_substitute)
+      && !limits_consumers(policy_->settings.of(called, environment_->calls));
   const auto now = environment_->context->clock->now();
   for (const auto& [key, x] : service.providers)
     if (const auto found = service.used.find(key); found != service.used.end()) {

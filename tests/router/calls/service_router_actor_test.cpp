@@ -185,6 +185,18 @@ TEST_CASE_FIXTURE(
   SUBCASE("until the node is well") { sick->clear(); }
   SUBCASE("until all are sick") { sick->insert(third_node); }
   SUBCASE("until no other is left") { push({provider_of(incarnation{4})}, true); }
+  SUBCASE("until the other one fails") {
+    const auto other = routes.back()->choices->providers()[1].load;
+    const auto now = environment.context->clock->now();
+    for (auto i = 0U; i < environment.health.failures_in_row; ++i)
+      active_request{other, now, false}.end(request_result::failed, now);
+    REQUIRE(is_ejected(1));
+  }
+  SUBCASE("unless each provider serves only some nodes") {
+    auto policy = std::make_shared<call_policy>();
+    REQUIRE_FALSE(policy->settings.set(service + ".Get", "consumer_nodes_max=1"));
+    caf::anon_send(subject, policy_changed{policy});
+  }
   system.advance(1s);
   CHECK(!is_ejected(0));
 }
