@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <variant>
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -75,6 +76,26 @@ message_of(const std::string& name, const job_run& run, const job_spec& spec) {
     storage::row{0, 0, 0, encode(what)}, storage::space::outbox};
 }
 
+bool fires_timers(const router::data_write_request& x) {
+  const auto* what = std::get_if<storage::conditional_write>(&x.what);
+  return what != nullptr && !what->effects.empty()
+         && what->effects.front().key.starts_with(router::timer_mark);
+}
+
+/// Holds an answer back until the dispatcher has handled what is in its mailbox now. Timers fire
+/// faster than the dispatcher takes their messages, so a million due ones would collect there.
+router::rows_answered after_dispatcher(
+  jobs_state::pointer self, const router::dispatcher_actor& dispatcher,
+  router::rows_answered done) {
+  return [self, dispatcher, done = std::move(done)](expected<router::data_reply> x) {
+    const auto answer = [done, reply = std::move(x)] { done(reply); };
+    self->request(dispatcher, timeout, router::list_outbox{0})
+      .then(
+        [answer](const router::outbox_list&) { answer(); },
+        [answer](const error&) { answer(); });
+  };
+}
+
 request_result result_of(const error& why) {
   if (!why)
     return request_result::done;
@@ -110,6 +131,8 @@ void jobs_state::start(const jobs_environment* environment, random_source random
     ask_data(self_, environment_->data, std::move(x), maybe_late(std::move(done)));
   };
   rows_.write = [this](router::data_write_request x, router::rows_answered done) {
+    if (fires_timers(x))
+      done = after_dispatcher(self_, environment_->dispatcher, std::move(done));
     ask_data(self_, environment_->data, std::move(x), maybe_late(std::move(done)));
   };
   self_->send(

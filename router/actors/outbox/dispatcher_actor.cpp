@@ -538,6 +538,8 @@ outbox_list dispatcher_state::on(const list_outbox& x) const {
   auto result = outbox_list{};
   for (const auto& [shard, each] : shards_) {
     result.count += each.queue->size();
+    if (result.messages.size() == x.count_max)
+      continue; // Each firing of timers asks for an empty list, so that must be cheap.
     std::ranges::move(
       each.queue->list(x.count_max - result.messages.size(), now()),
       std::back_inserter(result.messages));

@@ -1,6 +1,8 @@
 /// The actor that runs jobs, with a disk that does not answer at first.
 #include "router/actors/jobs/jobs_actor.hpp"
 #include "router/actors/outbox/outbox_keys.hpp"
+#include "router/actors/timers/timer_rows.hpp"
+#include "storage/model/row_scan.hpp"
 #include "tests/support/deterministic_system.hpp"
 #include "tests/support/test_context.hpp"
 
@@ -12,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include <caf/actor_cast.hpp>
 #include <caf/event_based_actor.hpp>
 #include <doctest/doctest.h>
 
@@ -143,6 +146,48 @@ TEST_CASE("jobs_actor: a node that is no longer the master does not read on") {
   x.become_master(false);
   x.system.advance(10s);
   CHECK(x.rows.asked == asked);
+}
+
+TEST_CASE("jobs_actor: timers fire no faster than the dispatcher answers") {
+  auto x = jobs_world{};
+  const auto due = storage::scan_place{slot{1}, router::first_timer_key(0)};
+  auto firing_count = 0;
+  x.environment.data = caf::actor_cast<router::data_client_actor>(
+    x.system.spawn([&](caf::event_based_actor*) -> caf::behavior {
+      return {
+        [&](const router::data_read_request&) {
+          auto page = storage::row_page{};
+          if (firing_count < 3)
+            page = {{{due, storage::row{}}}, due, true};
+          return router::data_reply{shard_id{1}, encode(page), {}};
+        },
+        [&](const router::data_write_request&) {
+          ++firing_count;
+          return router::data_reply{shard_id{1}, std::string{router::write_done}, {}};
+        }};
+    }));
+  auto asked = std::vector<caf::response_promise>{};
+  x.environment.dispatcher = caf::actor_cast<router::dispatcher_actor>(
+    x.system.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+      return {
+        [](const router::subscribe_jobs&) {},
+        [&asked, self](const router::list_outbox&) {
+          return asked.emplace_back(self->make_response_promise());
+        }};
+    }));
+  x.become_master();
+  x.system.self()->send(
+    x.actor, storage::outbox_grew{shard_id{1}, {{due.in, due.key, {}, 1}}});
+  x.system.advance(5s);
+  CHECK(firing_count == 1);
+  REQUIRE(asked.size() == 1);
+  asked.back().deliver(router::outbox_list{});
+  x.system.advance(5s);
+  CHECK(firing_count == 2);
+  asked.back().deliver(fail(ec::stopping, "the dispatcher restarts"));
+  x.system.advance(5s);
+  CHECK(firing_count == 3);
+  x.system.end_actors();
 }
 
 } // namespace troupe::test
