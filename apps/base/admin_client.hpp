@@ -71,7 +71,7 @@ private:
 
   virtual void exchange_later(
     const std::string& method, const std::string& body, duration deadline,
-    parts::receiver<std::string> done) {
+    const parts::receiver<std::string>& done) {
     done(exchange(method, body, deadline));
   }
 };

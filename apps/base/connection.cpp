@@ -183,9 +183,8 @@ expected<std::string> connection::exchange(
 
 void connection::exchange_later(
   const std::string& method, const std::string& body, duration deadline,
-  parts::receiver<std::string> done) {
-  caf::anon_send(
-    engine_->later, later_request{{method, body, deadline}, std::move(done)});
+  const parts::receiver<std::string>& done) {
+  caf::anon_send(engine_->later, later_request{{method, body, deadline}, done});
 }
 
 } // namespace troupe::apps

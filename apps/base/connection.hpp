@@ -43,7 +43,7 @@ private:
     const std::string& method, const std::string& body, duration deadline) override;
   void exchange_later(
     const std::string& method, const std::string& body, duration deadline,
-    parts::receiver<std::string> done) override;
+    const parts::receiver<std::string>& done) override;
 
   error no_keys_; // Why the keys of this process cannot be used.
   std::shared_ptr<const cluster::tls_keys> keys_;

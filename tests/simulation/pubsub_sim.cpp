@@ -178,9 +178,12 @@ struct waiting_world {
         .hub = to.find<router::redis::pubsub_hub*>()},
       router::redis::resp_pipeline_config{}, random_source{pipes.size()}));
     auto result = std::make_shared<std::string>();
-    for (const auto& x : commands)
+    for (const auto& x : commands) {
       pipes.back()->send(
         x, [result](const auto& y) { *result += y ? y->reply : "failed"; });
+      // Unlike a port, this pipe gives each request an actor, and these run in any order.
+      nodes.run_for(duration{});
+    }
     nodes.run_for(500ms);
     return result;
   }

@@ -270,7 +270,7 @@ set_tests_properties(a b PROPERTIES RESOURCE_GROUPS cores:1 LABELS "long;seconds
         build = self.root / "build"
         subprocess.run(["cmake", "-S", self.root, "-B", build], check=True, capture_output=True)
         tests = long_tests.long_tests(build)
-        self.assertEqual([test.work for test in tests], [15, 15])
+        self.assertEqual([test.work for test in tests], [20, 20])
         self.assertTrue(long_tests.run(tests, build, 1))
 
 

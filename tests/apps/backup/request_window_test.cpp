@@ -30,8 +30,8 @@ private:
   }
   void exchange_later(
     const std::string&, const std::string&, duration,
-    parts::receiver<std::string> done) override {
-    unanswered.push_back(std::move(done));
+    const parts::receiver<std::string>& done) override {
+    unanswered.push_back(done);
   }
 };
 

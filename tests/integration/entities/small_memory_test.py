@@ -54,7 +54,7 @@ class SmallMemoryTest(LocalClusterTest):
 
     def in_memory(self, service):
         """Counts up to 1,000."""
-        return len(self.ask(self.nodes()[0], f"entities till.{service}"))
+        return len(self.ask(f"entities till.{service}"))
 
     def test_entities_and_their_timers_stay_within_the_memory(self):
         self.first_up(1, "--program", TILL)
@@ -75,7 +75,7 @@ class SmallMemoryTest(LocalClusterTest):
 
         # A timer could fire again as long as its message is in the outbox.
         self.for_all(ENTITIES // 100, lambda client, i: await_timer(client, 100 * i))
-        wait_until(lambda: not self.ask(self.nodes()[0], "outbox"), "an empty outbox")
+        wait_until(lambda: not self.ask("outbox"), "an empty outbox")
         self.for_all(ENTITIES, await_timer)
         self.for_all(min(ENTITIES, 100_000), lambda client, i: self.call(client, "Account/Read", i))
         if not LONG:

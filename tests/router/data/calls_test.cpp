@@ -109,6 +109,7 @@ TEST_CASE("data_calls: a former master is not named at the deadline") {
   CHECK(a.call(read_call()).value() > 0);
   a.lose(n1, 4'998ms);
   auto map = two_masters();
+  map.version = 2;
   map.masters[s1].second = std::nullopt;
   a.map(map, 4'999ms);
   a.tick(5s);

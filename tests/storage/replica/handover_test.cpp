@@ -130,6 +130,7 @@ TEST_CASE_FIXTURE(
   out = core.set_reluctant(true, now);
   step();
   out = core.write(some_write(2), now);
+  sync();
   out = core.transfer_to(replica_id{3}, now);
   step();
   REQUIRE(end_of(*this).seq == lsn{5});

@@ -16,6 +16,7 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
 #include <doctest/doctest.h>
 
 namespace troupe::test {
@@ -161,8 +162,8 @@ TEST_CASE("jobs_actor: timers fire no faster than the dispatcher answers") {
             page = {{{due, storage::row{}}}, due, true};
           return router::data_reply{shard_id{1}, encode(page), {}};
         },
-        [&](const router::data_write_request&) {
-          ++firing_count;
+        [&](const router::data_write_request& asked) {
+          firing_count += asked.in == due.in ? 1 : 0; // The others are those of the jobs.
           return router::data_reply{shard_id{1}, std::string{router::write_done}, {}};
         }};
     }));
@@ -173,19 +174,27 @@ TEST_CASE("jobs_actor: timers fire no faster than the dispatcher answers") {
         [](const router::subscribe_jobs&) {},
         [&asked, self](const router::list_outbox&) {
           return asked.emplace_back(self->make_response_promise());
+        },
+        [&asked](bool succeeds) {
+          if (succeeds)
+            asked.back().deliver(router::outbox_list{});
+          else
+            asked.back().deliver(error{fail(ec::stopping, "the dispatcher restarts")});
         }};
     }));
+  const auto let_answer = [&x](bool succeeds) {
+    caf::anon_send(caf::actor_cast<caf::actor>(x.environment.dispatcher), succeeds);
+    x.system.advance(5s);
+  };
   x.become_master();
   x.system.self()->send(
     x.actor, storage::outbox_grew{shard_id{1}, {{due.in, due.key, {}, 1}}});
   x.system.advance(5s);
   CHECK(firing_count == 1);
   REQUIRE(asked.size() == 1);
-  asked.back().deliver(router::outbox_list{});
-  x.system.advance(5s);
+  let_answer(true);
   CHECK(firing_count == 2);
-  asked.back().deliver(fail(ec::stopping, "the dispatcher restarts"));
-  x.system.advance(5s);
+  let_answer(false);
   CHECK(firing_count == 3);
   x.system.end_actors();
 }
