@@ -105,8 +105,13 @@ void on(turn& t, replica_id from, const beat_ack& m) {
   p.durable = m.durable;
   p.applied = m.applied;
   p.disk = m.disk;
-  if (std::exchange(p.reluctant, m.reluctant) != m.reluctant)
+  if (std::exchange(p.reluctant, m.reluctant) != m.reluctant) {
     ++t.s.fitness_changes;
+    // A new master may be asked to hand over before it has heard from a slow node.
+    auto& attempt = t.s.master->catching_up;
+    if (p.reluctant && attempt && !attempt->what.to_any && attempt->what.to == from)
+      attempt.reset();
+  }
   resend_if_stuck(t, from);
   rounds_advanced(t);
 }

@@ -185,7 +185,8 @@ void resend_if_stuck(turn& t, replica_id to) {
 }
 
 void on_released(turn& t, lsn base) {
-  if (base <= t.s.log.base().seq)
+  // While a copy is installed, `base` may be that of the copy, which replaces the log anyway.
+  if (base <= t.s.log.base().seq || (t.s.copying && t.s.copying->installing))
     return;
   t.s.log.release_to(base);
   if (!t.s.master)

@@ -62,6 +62,8 @@ enum class peer_kind : std::uint8_t {
 
 class diagnosis {
 public:
+  static constexpr auto recovering_after = duration{std::chrono::seconds{5}};
+
   struct settings {
     bool enabled = true; ///< Otherwise the node still reports, but is never sick.
     duration round_trip_max = std::chrono::milliseconds{200}; ///< Faster is never slow.
@@ -88,6 +90,11 @@ public:
 
   /// The latest symptom while the node is sick, or else none.
   [[nodiscard]] const std::optional<symptom>& verdict() const { return verdict_; }
+
+  /// Whether the node is still sick, but has had no symptom for `recovering_after`.
+  [[nodiscard]] bool is_recovering(time_point now) const {
+    return verdict_ && now - symptom_at_ >= recovering_after;
+  }
 
   /// Whether the node is sick while a majority of the nodes is known to be well.
   [[nodiscard]] bool should_shed_clients(time_point now) const;

@@ -112,13 +112,19 @@ void diagnosis_state::tell_verdict() {
     }
     return;
   }
-  const auto is_known
-    = told_ && told_->what == verdict->what && told_->peers == verdict->peers;
+  const auto& node = in_.self.name.value();
+  if (told_ && core_->is_recovering(now())) {
+    if (!std::exchange(told_recovery_, true))
+      in_.alerts->raise({node_sick, node, describe_recovery(*told_, node)});
+    return;
+  }
+  const auto is_known = told_ && !told_recovery_ && told_->what == verdict->what
+                        && told_->peers == verdict->peers;
   if (is_known || (told_ && now() - told_at_ < retell_after))
     return;
   told_ = verdict;
   told_at_ = now();
-  const auto& node = in_.self.name.value();
+  told_recovery_ = false;
   const auto text = describe(*verdict, node);
   in_.replicas->set(node_sick, true);
   in_.alerts->raise({node_sick, node, text});

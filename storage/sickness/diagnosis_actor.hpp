@@ -82,6 +82,7 @@ private:
   gauge* is_sick_ = nullptr;
   std::optional<symptom> told_;
   time_point told_at_;
+  bool told_recovery_ = false;
   line_limit broken_link_lines_{20, std::chrono::minutes{1}};
   actors::wake_timer alarm_;
 };

@@ -43,16 +43,26 @@ const char* pattern_of(cause x) {
   return "{node} is sick.";
 }
 
+std::string cause_and_remedy(const symptom& x, const std::string& node) {
+  return fmt::format(
+    fmt::runtime(pattern_of(x.what)), fmt::arg("node", node),
+    fmt::arg("own", parts::readable_seconds(to_seconds(x.own))),
+    fmt::arg("usual", parts::readable_seconds(to_seconds(x.usual))),
+    fmt::arg("peers", join(x.peers, ", ")), fmt::arg("why", x.why));
+}
+
 } // namespace
 
 std::string describe(const symptom& x, const std::string& node) {
   return fmt::format(
-           fmt::runtime(pattern_of(x.what)), fmt::arg("node", node),
-           fmt::arg("own", parts::readable_seconds(to_seconds(x.own))),
-           fmt::arg("usual", parts::readable_seconds(to_seconds(x.usual))),
-           fmt::arg("peers", join(x.peers, ", ")), fmt::arg("why", x.why))
-         + " The node leaves its masterships to healthy nodes until it has been well for a "
-           "while.";
+    "{} {} leaves its masterships to healthy nodes until it has been well for a while.",
+    cause_and_remedy(x, node), node);
+}
+
+std::string describe_recovery(const symptom& last, const std::string& node) {
+  return fmt::format(
+    "{} has no symptom any more, and leads again if that lasts. It had reported: {}",
+    node, cause_and_remedy(last, node));
 }
 
 } // namespace troupe::sickness

@@ -34,4 +34,7 @@ struct symptom {
 /// Returns the text of the alert about the node with the name `node`.
 [[nodiscard]] std::string describe(const symptom& x, const std::string& node);
 
+/// The text of the alert once the symptoms have ended.
+[[nodiscard]] std::string describe_recovery(const symptom& last, const std::string& node);
+
 } // namespace troupe::sickness

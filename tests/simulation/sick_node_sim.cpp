@@ -46,7 +46,10 @@ struct sick_cluster {
   void check_masters_return() {
     nodes.network().strike(sim::heal_all{});
     nodes.at(2).pace() = {};
-    CHECK(nodes.run_until(60s, [this] { return leads(2); }));
+    CHECK(nodes.run_until(
+      20s, [this] { return alert_of(2).starts_with("n3 has no symptom any more"); }));
+    CHECK(!leads(2));
+    CHECK(nodes.run_until(40s, [this] { return leads(2); }));
     CHECK(alert_of(2).empty());
     CHECK(!sheds(2));
   }

@@ -141,6 +141,20 @@ TEST_CASE_FIXTURE(
   CHECK(core.state().master);
 }
 
+TEST_CASE_FIXTURE(
+  handing_master, "handover: it ends if the successor turns out to be reluctant") {
+  REQUIRE(writes_with(2));
+  out = core.transfer_to(replica_id{3}, now);
+  unwilling = 2;
+  step();
+  CHECK(is_handing_over());
+  unwilling = 3;
+  step();
+  CHECK(!is_handing_over());
+  acked(3, end_of(*this).seq.value());
+  CHECK(sent<transfer_now>().empty());
+}
+
 TEST_CASE_FIXTURE(handing_master, "handover: failures back off until the slave returns") {
   unwilling = 2;
   step();

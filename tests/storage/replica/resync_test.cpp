@@ -66,6 +66,15 @@ TEST_CASE_FIXTURE(behind_fixture, "replica: a copy replaces log and store") {
   CHECK(sent<subscribe>().at(0).history == std::vector<epoch_start>{{epoch{2}, lsn{50}}});
 }
 
+TEST_CASE_FIXTURE(
+  behind_fixture, "replica: the base of a copy may be reported before the copy") {
+  out = core.checkpoint_arrived({record_at(2, 100), epoch{2}}, now);
+  REQUIRE(out.install);
+  out = core.released_to(lsn{100}, now);
+  out = core.checkpoint_installed(copy_at(*this, record_at(2, 100)), now);
+  CHECK(core.state().log.base() == record_at(2, 100));
+}
+
 TEST_CASE("replica: a slave gets its copy although the master has an old stream") {
   auto f = replica_fixture{10};
   f.now += 5s;
