@@ -4,6 +4,7 @@
 #include "storage/checkpoint/copy_source_actor.hpp"
 #include "storage/store/directory.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -35,6 +36,18 @@ void copy_fetcher_state::on(fetch_copy& x) {
   on(forget_replica{x.shard}); // It may ask for a copy of another source.
   waiting_.push_back(std::move(x));
   begin_next();
+}
+
+void copy_fetcher_state::on(const source_deposed& x) {
+  if (under_way_ && under_way_->wanted.shard == x.shard) {
+    under_way_->is_source_deposed = true;
+    return perform(under_way_->core.source_deposed(now()));
+  }
+  const auto found = std::ranges::find(waiting_, x.shard, &fetch_copy::shard);
+  if (found == waiting_.end())
+    return;
+  self_->send(found->to, copy_failed{});
+  waiting_.erase(found);
 }
 
 void copy_fetcher_state::on(const forget_replica& x) {
@@ -102,7 +115,7 @@ error copy_fetcher_state::check_room(std::uint64_t bytes) const {
 
 /// Stores what has arrived. Fails if the disk does.
 error copy_fetcher_state::take(const copy_answer& x) {
-  auto& [wanted, core, files, told_at] = *under_way_;
+  auto& [wanted, core, files, told_at, is_source_deposed] = *under_way_;
   if (const auto* list = std::get_if<copy_list>(&x.what)) {
     auto missing = files.begin(*list);
     if (!missing)
@@ -153,7 +166,7 @@ void copy_fetcher_state::finish() {
 }
 
 expected<copy_arrived> copy_fetcher_state::open_copy() {
-  auto& [wanted, core, files, told_at] = *under_way_;
+  auto& [wanted, core, files, told_at, is_source_deposed] = *under_way_;
   const auto& listed = core.list();
   const auto at = in_.check_copy(files.path());
   if (!at)
@@ -196,7 +209,8 @@ void copy_fetcher_state::give_up(const std::string& why, bool keeps_files) {
     if (auto failure = ended.files.remove())
       in_.context->log.warn("a copy cannot be removed", "why", render(failure));
   in_.context->clock->schedule(
-    caf::actor_cast<caf::strong_actor_ptr>(ended.wanted.to), failure_pause,
+    caf::actor_cast<caf::strong_actor_ptr>(ended.wanted.to),
+    ended.is_source_deposed ? duration{} : failure_pause,
     caf::make_message(copy_failed{}));
   begin_next();
 }
@@ -237,6 +251,7 @@ copy_fetcher_actor::behavior_type make_copy_fetcher(
   state->start(std::move(environment), random);
   return {
     [state](fetch_copy& x) { state->on(x); },
+    [state](const source_deposed& x) { state->on(x); },
     [state](const forget_replica& x) { state->on(x); },
     [state](retire_store& x) { state->on(x); },
     [state](const cluster::peer_identity& from, const copy_answer& x) {

@@ -43,6 +43,11 @@ struct fetch_copy {
   replica_actor to;
 };
 
+/// The source of the shard's `fetch_copy` is no longer its master.
+struct source_deposed {
+  shard_id shard;
+};
+
 /// Asks to delete `path`, the directory of a replaced store, once nobody refers to `what`.
 struct retire_store {
   std::shared_ptr<const store> what;
@@ -51,7 +56,8 @@ struct retire_store {
 
 using copy_fetcher_actor = caf::typed_actor<
   // From the replicas of this node.
-  caf::reacts_to<fetch_copy>, caf::reacts_to<retire_store>,
+  caf::reacts_to<fetch_copy>, caf::reacts_to<source_deposed>,
+  caf::reacts_to<retire_store>,
   // From the shards actor: a replica has ended.
   caf::reacts_to<forget_replica>,
   // From the sources of other nodes.
@@ -81,6 +87,7 @@ public:
   void start(copy_fetcher_environment environment, random_source random);
 
   void on(fetch_copy& x);
+  void on(const source_deposed& x);
   void on(const forget_replica& x);
   void on(retire_store& x);
   void on(const cluster::peer_identity& from, const copy_answer& x);
@@ -93,6 +100,7 @@ private:
     copy_transfer core;
     incoming_copy files;
     time_point told_at = time_point::min(); // When the replica was told how far it is.
+    bool is_source_deposed = false;
   };
 
   /// A store that was replaced.
@@ -133,4 +141,5 @@ copy_fetcher_actor::behavior_type make_copy_fetcher(
 } // namespace troupe::storage
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::fetch_copy)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::source_deposed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::retire_store)

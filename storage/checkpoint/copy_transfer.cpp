@@ -33,7 +33,13 @@ copy_transfer::output copy_transfer::tick(time_point now) {
   } else {
     ask_for_list(out, now);
   }
+  out.wake_at = std::min(out.wake_at, progress_at_ + config_.timeout);
   return out;
+}
+
+copy_transfer::output copy_transfer::source_deposed(time_point now) {
+  config_.timeout = std::min(config_.timeout, config_.deposed_timeout);
+  return tick(now);
 }
 
 void copy_transfer::ask_for_list(output& out, time_point now) {

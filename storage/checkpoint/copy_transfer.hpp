@@ -42,6 +42,10 @@ struct copy_transfer_config {
   /// A transfer fails when nothing has arrived for so long.
   duration timeout = std::chrono::seconds{30};
 
+  /// Replaces `timeout` once the source is no longer the master. It may be dead, and then the new
+  /// master may need this replica for a majority.
+  duration deposed_timeout = std::chrono::seconds{3};
+
   /// A copy that took longer is renewed, at most `renewal_count_max` times.
   duration renew_after = std::chrono::seconds{10};
   int renewal_count_max = 4;
@@ -79,6 +83,9 @@ public:
   [[nodiscard]] output stored(time_point now);
   /// Reports that the source no longer has the copy, and asks for a new one.
   [[nodiscard]] output gone(time_point now);
+
+  /// Reports that another replica is the master now. The copy goes on while the source answers.
+  [[nodiscard]] output source_deposed(time_point now);
 
   /// Returns the latest file list.
   [[nodiscard]] const copy_list& list() const { return list_; }

@@ -391,6 +391,7 @@ void replica_shell::on(actors::room_came) {
 void replica_shell::finish() {
   follow_disk();
   follow_reluctance();
+  follow_copy_source();
   follow_cut();
   follow_gate();
   answer_waits();

@@ -193,6 +193,7 @@ private:
   void pump();
   void change_log(replica_output& out);
   void fetch(const checkpoint_fetch& x);
+  void follow_copy_source();
   void retire(std::shared_ptr<const store> rows, store_number number);
   void hold_at(lsn last);
   void begin_digest();
@@ -225,8 +226,9 @@ private:
   logger log_;
   std::shared_ptr<store> rows_;
   store_number store_;
-  std::optional<copy_arrived> arrived_; // Replaces the store when the log is replaced.
-  std::optional<copy_progress> resync_; // While a copy is fetched.
+  std::optional<copy_arrived> arrived_;   // Replaces the store when the log is replaced.
+  std::optional<copy_progress> resync_;   // While a copy is fetched.
+  std::optional<replica_id> copy_source_; // Its source, as long as that is the master.
 
   /// Somebody waits for a digest of the rows as of `at`.
   struct awaited_digest {

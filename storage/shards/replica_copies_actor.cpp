@@ -42,6 +42,7 @@ void replica_shell::retire(std::shared_ptr<const store> rows, store_number numbe
 
 void replica_shell::fetch(const checkpoint_fetch& x) {
   resync_ = copy_progress{};
+  copy_source_ = x.from;
   const auto source = node_of(x.from);
   if (source && environment_.fetcher)
     self_->send(
@@ -50,6 +51,15 @@ void replica_shell::fetch(const checkpoint_fetch& x) {
                               caf::actor_cast<replica_actor>(self_)});
   else
     environment_.context->clock->after(self_, no_copy_pause, copy_failed{});
+}
+
+void replica_shell::follow_copy_source() {
+  const auto& master = core_->state().known_master;
+  if (!resync_ || !copy_source_ || !master || master == copy_source_)
+    return;
+  copy_source_.reset();
+  if (environment_.fetcher)
+    self_->send(environment_.fetcher, source_deposed{who_.shard});
 }
 
 void replica_shell::on(copy_failed) {

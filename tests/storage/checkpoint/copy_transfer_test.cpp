@@ -300,4 +300,17 @@ TEST_CASE("copy_transfer: pieces are stored once and in order, however they arri
   }
 }
 
+TEST_CASE_FIXTURE(receiver, "copy_transfer: a deposed source must answer soon") {
+  REQUIRE(core.tick(now).ask.size() == 1);
+  now += 2s;
+  const auto out = core.source_deposed(now);
+  CHECK(!out.failed);
+  CHECK(out.wake_at == now + 1s);
+  SUBCASE("a silent one is given up") { CHECK(tick_after(1s).failed); }
+  SUBCASE("one that answers is kept") {
+    REQUIRE(receive_list().ask.size() == 1);
+    CHECK(!tick_after(2s).failed);
+  }
+}
+
 } // namespace troupe::storage
