@@ -16,6 +16,8 @@ def check(tree):
     for mutant in tree.having(".mutant"):
         try:
             mutation = Mutation.parse(tree.text(mutant))
+            if mutation.source.endswith(".hpp"):
+                raise InvalidMutation("only a source file can be broken, not a header")
             mutation.applied_to(tree.text(mutation.source))
         except (InvalidMutation, FileNotFoundError) as why:
             found.append(Violation(mutant, 1, f"does not apply: {why}"))

@@ -426,6 +426,8 @@ class MutantsTest(RuleTest):
         self.assert_fails(mutants_apply.check, {"a.txt": "one\n"} | mutant, "0 times")
         self.assert_fails(mutants_apply.check, {"a.txt": "two\ntwo\n"} | mutant, "2 times")
         self.assert_fails(mutants_apply.check, {"m.mutant": "Source: a.txt\n\n+b\n"}, "expected")
+        self.assert_fails(mutants_apply.check,
+                          {"a.hpp": "a\n", "m.mutant": "Source: a.hpp\n\n-a\n"}, "not a header")
 
     def test_a_mutant_replaces_and_removes_whole_lines(self):
         mutation = mutants_apply.Mutation.parse("Source: a\n\n-b\n-\n+x\n\n-c\n")

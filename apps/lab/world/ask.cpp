@@ -33,8 +33,11 @@ void call_service(
   ask<router::external_answer>(
     system, through.find<router::external_calls_actor>(), limit,
     router::external_call{service, std::move(what), std::move(key)},
-    [done](router::external_answer& x) {
-      if (x.why)
+    [done, &through, life = through.life_count()](router::external_answer& x) {
+      // A simulated kill destroys handlers, which then fail their calls. A real one is silent.
+      if (x.why == ec::internal && (!through.up() || through.life_count() != life))
+        done(fail(ec::link_lost, "the node was killed"));
+      else if (x.why)
         done(std::move(x.why));
       else
         done(router::call_answer{std::move(x.content), x.attempts, x.took, x.trace});

@@ -160,7 +160,7 @@ TEST_CASE_FIXTURE(handing_master, "handover: failures back off until the slave r
   step();
   out = core.set_reluctant(true, now);
   const auto next_attempt = [this] {
-    while (is_handing_over())
+    for (const auto end = now + 1min; is_handing_over() && now < end;)
       step();
     const auto failed_at = now;
     while (!is_handing_over() && now < failed_at + 1min)
