@@ -79,6 +79,7 @@ class Nodes:
         def write(first: int) -> None:
             count = MIB // VALUE_BYTES
             with Connection("127.0.0.1:7501", TIMEOUT) as client:
+                client.command("AUTH", self.key[1].read_text(encoding="utf-8").strip())
                 for batch in range(first, mib, WRITERS):
                     client.socket.sendall(b"".join(
                         request_of("SET", f"{{{batch}}}{i}", random.randbytes(VALUE_BYTES))
