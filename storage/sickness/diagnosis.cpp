@@ -199,7 +199,7 @@ std::vector<node_id> diagnosis::choose_peers() {
   for (const auto& [id, x] : peers_)
     if (x.kind == peer_kind::reports)
       result.push_back(id);
-  std::ranges::rotate(result, std::ranges::upper_bound(result, self_));
+  std::rotate(result.begin(), std::ranges::upper_bound(result, self_), result.end());
   if (result.size() > 2 * neighbours_per_side)
     result.erase(
       result.begin() + neighbours_per_side, result.end() - neighbours_per_side);

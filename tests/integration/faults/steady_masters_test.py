@@ -28,7 +28,7 @@ CHECK_SECONDS = 5
 
 def pipelines():
     """They write all keys, and read every second one."""
-    return [b"".join([*(request_of("SET", i, random.randbytes(VALUE_BYTES)) for i in keys),
+    return [b"".join([*(request_of("SET", i, os.urandom(VALUE_BYTES // 2).hex()) for i in keys),
                       *(request_of("GET", i) for i in keys[::2])])
             for keys in (range(x, x + PIPELINE) for x in range(0, KEYS, PIPELINE))]
 
