@@ -178,6 +178,14 @@ class LostDataTest(LocalClusterTest):
             # A table counts only when the manifest names it.
             manifests = folder.glob("shard-1-*/db-*/MANIFEST-*")
             return any(x.stat().st_mtime > since for x in manifests)
+
+        def has_applied():
+            replicas = [x for shard in self.ask("shards") or [] if shard["shard"] == 1
+                        for x in shard["replicas"] if x["node"] == node["name"]]
+            return replicas and replicas[0]["applied"] >= replicas[0]["commit"] > 0
+        # A store that lags flushes older keys first.
+        self.write(i, i + 1)
+        self.eventually(has_applied, "the store has all keys")
         for _ in range(3):  # The first flush may have begun earlier, and a merge may follow it.
             (self.folder / "now").touch()
             since = (self.folder / "now").stat().st_mtime
