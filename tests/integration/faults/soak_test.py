@@ -102,6 +102,9 @@ class Soak(LocalClusterTest):
         self.variables = {
             **self.servers.settings(), "TROUPE_FRONT_ROUTES": str(routes),
             "TROUPE_ALERTS_WEBHOOK": self.url + "/alert", "TROUPE_STORAGE_SEGMENT_BYTES": "16MiB",
+            # RocksDB keeps the blocks of replaced files until the cache is full. A cache that
+            # follows the machine's memory would go on filling for hours, and look like a leak.
+            "TROUPE_STORAGE_BLOCK_CACHE_BYTES": "8MiB",
             "TROUPE_CLUSTER_FOUNDERS": ",".join(
                 f"{x.name}=127.0.0.1:{x.link}" for x in self.members)}
         if not MINUTES:
