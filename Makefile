@@ -8,6 +8,7 @@ export JOBS ?= $(shell nproc)
 SEEDS ?= 1..50
 MINUTES ?= 60
 RUNS ?= 1
+PART := 1/1
 FUZZ_SECONDS ?= 300
 STOCK_CHECK ?= yes
 SQL ?= no
@@ -271,8 +272,8 @@ drill: ## A flash sale with Tomcats and MariaDB while parts fail; SEED, RUNS, ST
 soak: setup-tests build ## Run nodes with every part under light load and random faults, for MINUTES
 	cd build && MINUTES=$(MINUTES) ../tests/integration/run soak_test
 
-mutants: setup-tests build/build.ninja ## Break the code in known ways; the simulation must notice each
-	python3 tests/mutants/run.py build --jobs $(JOBS)
+mutants: setup-tests build/build.ninja ## Break the code in known ways; the simulation must notice each; PART=1/4: a quarter
+	python3 tests/mutants/run.py build --jobs $(JOBS) --part $(PART)
 
 model: setup-tests ## Search the model of the replication protocol; each broken rule must show
 	python3 tests/model/run.py --jobs $(JOBS)

@@ -23,22 +23,23 @@ GIT_SECONDS_MAX = 120
 CHECK_SECONDS_MAX = 8 * 3600
 
 CTEST = "make everything && tools/ctest.sh build"
-FORM_PARTS = 4  # The long forms take hours, which an interruption shall not cost again.
+PARTS = 4  # Mutants and long forms take hours, which an interruption shall not cost again.
 
 CHECKS = {
     "test": "make test",
     "long-tests": f"{CTEST} -L '^long$'",
     **{target: f"make {target}" for target in (
         "test-upgrade", "test-mysql", "test-packages", "asan", "tsan", "gcc", "tidy", "model",
-        "sim", "marks", "chaos", "sick", "mutants", "fuzz", "soak", "test-builds")},
+        "sim", "marks", "chaos", "sick", "fuzz", "soak", "test-builds")},
+    **{f"mutants-{part}": f"make mutants PART={part}/{PARTS}" for part in range(1, PARTS + 1)},
     "test-debian13": "make test-debian13",
     "newest-sdks": "make everything && cd build && "
                    "{ /usr/bin/python3 -B ../tests/packages/newest_python_test.py; python=$?; "
                    "/usr/bin/python3 -B ../tests/packages/newest_npm_test.py && exit $python; }",
     "test-arm64": "make test-arm64",
     "drill": "make drill RUNS=10",
-    **{f"long-forms-{part}": f"{CTEST} -L '^full$' -LE '^rebuild$' -I {part},,{FORM_PARTS}"
-       for part in range(1, FORM_PARTS + 1)},
+    **{f"long-forms-{part}": f"{CTEST} -L '^full$' -LE '^rebuild$' -I {part},,{PARTS}"
+       for part in range(1, PARTS + 1)},
 }
 
 # These variables would let a smaller check, or that of another program, count as a pass.

@@ -6,7 +6,7 @@ link; the rest of that source's batch is compiled once for all its mutants. Then
 seeds until one fails, or a suite of tests runs. The unbroken program must pass the same, or
 nothing is proved. A mutant that survives, or that no longer applies, fails.
 
-    run.py BUILD [--jobs N] [--seeds N] [--sample] [--name-checks] [NUMBER ...]
+    run.py BUILD [--jobs N] [--seeds N] [--sample | --part K/N] [--name-checks] [NUMBER ...]
 
 A mutant begins with what it breaks, and a line "Run: FLAGS" with the flags of `troupe sim`,
 "Run: mall FLAGS" for `mall sim`, or "Run: NAME" with the name of a suite. A line "File: NAME"
@@ -17,7 +17,8 @@ do not count, so the mutant survives when that check is switched off, even if an
 notices it. --name-checks writes these lines anew, from the first violation of each mutant.
 
 --sample takes a bounded number: mutants of the checks and of the sources that have changed most
-recently, and one mutant for each of the checks whose turn it is.
+recently, and one mutant for each of the checks whose turn it is. --part takes every Nth mutant,
+beginning with the Kth.
 """
 
 import argparse
@@ -313,19 +314,32 @@ def sample(mutants, root=ROOT):
     return chosen
 
 
+def part(text):
+    """The slice of the mutants that "K/N" stands for."""
+    found = re.fullmatch(r"(\d+)/(\d+)", text)
+    if not found or not 1 <= int(found[1]) <= int(found[2]):
+        raise argparse.ArgumentTypeError(f"expected K/N with K from 1 to N, not '{text}'")
+    return slice(int(found[1]) - 1, None, int(found[2]))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("build")
     parser.add_argument("numbers", nargs="*", type=int)
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--seeds", type=int, default=500)
-    parser.add_argument("--sample", action="store_true")
+    fewer = parser.add_mutually_exclusive_group()
+    fewer.add_argument("--sample", action="store_true")
+    fewer.add_argument("--part", type=part, default="1/1")
     parser.add_argument("--name-checks", action="store_true")
     options = parser.parse_intermixed_args()
     mutants = [Mutant(path) for path in sorted(HERE.glob("*.mutant"))]
     if unknown := set(options.numbers) - {int(x.number) for x in mutants}:
         parser.error(f"no such mutant: {', '.join(map(str, sorted(unknown)))}")
     chosen = [x for x in mutants if not options.numbers or int(x.number) in options.numbers]
+    chosen = chosen[options.part]
+    if not chosen:
+        parser.error("that part has no mutant")
     if options.sample:
         count = len(by_check(chosen))
         chosen = sample(chosen)

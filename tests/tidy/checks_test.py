@@ -356,6 +356,14 @@ for seed in range(int(low), int(high) + 1):
                              self.simulator("unbroken", unbroken or {}),
                              SimpleNamespace(seeds=5, name_checks=name_checks))
 
+    def test_the_parts_together_have_each_mutant_once(self):
+        numbers = list(range(10))
+        parts = [numbers[mutants.part(f"{k}/4")] for k in (1, 2, 3, 4)]
+        self.assertEqual(parts, [[0, 4, 8], [1, 5, 9], [2, 6], [3, 7]])
+        for text in ("0/4", "5/4", "2", "1/0"):
+            with self.assertRaisesRegex(mutants.argparse.ArgumentTypeError, "expected K/N"):
+                mutants.part(text)
+
     def test_only_the_named_check_catches_a_mutant(self):
         mutant = self.mutant(1, "I9: replica * votes")
         others = {1: ["I1: two masters"], 2: ["I9: replica 2 acknowledges"]}
