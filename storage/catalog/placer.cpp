@@ -86,8 +86,8 @@ placer::output placer::written(
     else if (versions[i])
       info_.slot_map_written();
     // Only a written repair starts the pause between repairs; a failed one is retried.
-    if (versions[i] && put.is_repair)
-      note_repair(put.what->shard, now);
+    if (versions[i] && put.repaired)
+      note_repair(put.what->shard, *put.repaired, now);
     if (versions[i] && !put.move.empty())
       begun.push_back(std::move(put.move));
   }
@@ -188,15 +188,23 @@ plan_input placer::present_input(time_point now) {
   auto result = info_.input(now);
   for (const auto& [shard, x] : repairs_)
     if (const auto found = result.shards.find(shard); found != result.shards.end())
-      found->second.repairs_pause = now < x.at + x.pause;
+      // A replica is wanted again if the node that was to replace it has failed. That is the
+      // same damage, so its repair goes on at once.
+      found->second.repairs_pause
+        = now < x.at + x.pause
+          && std::ranges::count(
+               found->second.wanted.members, x.replica, &storage::member::replica)
+               == 0;
   for (const auto& [node, x] : failed_handovers_)
     if (const auto found = result.nodes.find(node); found != result.nodes.end())
       found->second.handovers_pause = now < x.at + x.pause;
   return result;
 }
 
-void placer::note_repair(shard_id shard, time_point now) {
+void placer::note_repair(shard_id shard, replica_id damaged, time_point now) {
   auto& x = repairs_[shard];
+  if (std::exchange(x.replica, damaged) == damaged)
+    return;
   const auto is_again = x.pause > duration{0} && now < x.at + config_.repair_pause_max;
   x.pause = is_again ? std::min<duration>(2 * x.pause, config_.repair_pause_max)
                      : duration{config_.repair_pause_min};
@@ -211,8 +219,9 @@ void placer::improve(output& out, time_point now) {
     auto next = with_move(shard.wanted, move);
     out.puts.push_back(
       {placement_key(move.shard), encode(next), has_version{shard.version}});
-    const auto is_repair = move.leaving && shard.damaged.contains(move.leaving->replica);
-    writing_.push_back({std::move(next), describe(move, in), is_repair});
+    writing_.push_back({std::move(next), describe(move, in)});
+    if (move.leaving && shard.damaged.contains(move.leaving->replica))
+      writing_.back().repaired = move.leaving->replica;
   }
   if (!plan.masterships.empty() && !is_handing_over_ && now >= handover_at_) {
     is_handing_over_ = true;

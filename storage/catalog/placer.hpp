@@ -92,7 +92,7 @@ private:
   output act(time_point now);
   void place_new(output& out, time_point now);
   [[nodiscard]] plan_input present_input(time_point now);
-  void note_repair(shard_id shard, time_point now);
+  void note_repair(shard_id shard, replica_id damaged, time_point now);
   void improve(output& out, time_point now);
   void store_names(output& out);
   void tell(output& out, std::string failure);
@@ -108,9 +108,9 @@ private:
   placement_info info_;
   bool is_master_ = false;
   struct pending_put {
-    std::optional<placement> what; ///< None: the names, or else the slot map.
-    std::string move{};            ///< For people; or empty.
-    bool is_repair = false;
+    std::optional<placement> what;        ///< None: the names, or else the slot map.
+    std::string move{};                   ///< For people; or empty.
+    std::optional<replica_id> repaired{}; ///< The damaged replica that it replaces.
     std::optional<node_names> names{};
   };
   std::vector<pending_put> writing_; ///< The puts under way, in their order.
@@ -127,7 +127,10 @@ private:
     time_point at;
     duration pause{};
   };
-  std::map<shard_id, backoff> repairs_; ///< The latest replacement of a damaged replica.
+  struct repair : backoff {
+    replica_id replica; ///< Numbers begin at 1.
+  };
+  std::map<shard_id, repair> repairs_; ///< The latest replacement of a damaged replica.
   std::map<node_id, backoff> failed_handovers_; ///< The latest one to each node.
   std::chrono::milliseconds retry_after_{0};
   std::string failure_;

@@ -298,6 +298,46 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  placer_fixture, "placer: a repair whose new node fails goes on without a pause") {
+  place(4);
+  (void)push(test::master_push(placed.at(shard_id{1}), 2));
+  const auto damaged = placed.at(shard_id{1}).members.back();
+  // No master obeys, so the damaged replica stays among those that the shard has.
+  const auto next_members = [&](placer::output out) {
+    for (const auto end = now + 5s; now < end;) {
+      const auto put
+        = std::ranges::find(out.puts, placement_key(shard_id{1}), &catalog_put::key);
+      if (put != out.puts.end()) {
+        auto result = placement_in(*put).members;
+        (void)core.written(std::vector(out.puts.size(), std::optional{++version}), now);
+        return result;
+      }
+      out = out.puts.empty() ? wait(50ms) : accept(out);
+    }
+    return std::vector<member>{};
+  };
+  auto entry = registry::view_entry{};
+  entry.key.name = damage_prefix + std::string{"1"};
+  entry.owner = registry::owner_id{damaged.node};
+  entry.value = encode(damage_entry{shard_id{1}, damaged.replica, "a bit has changed"});
+  const auto moved = next_members(
+    push(test::push_of(registry::entry_kind::shard_role, std::move(entry))));
+  REQUIRE(moved.size() == 3);
+  REQUIRE(moved.back().node != damaged.node);
+
+  auto death = test::died(1);
+  for (auto n = std::uint64_t{1}; death.about.node.id != moved.back().node; ++n)
+    death = test::died(n);
+  const auto taken_back = next_members(core.member(death, now));
+  REQUIRE(std::ranges::count(taken_back, damaged) == 1);
+
+  const auto repaired = next_members({});
+  REQUIRE(repaired.size() == 3);
+  CHECK(repaired.back().node == damaged.node);
+  CHECK(repaired.back().replica != damaged.replica);
+}
+
+TEST_CASE_FIXTURE(
   placer_fixture, "placer: a repair that was not written is tried again") {
   place(4);
   const auto replica = placed.at(shard_id{1}).members.back().replica;
