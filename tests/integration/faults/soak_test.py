@@ -104,7 +104,7 @@ class Soak(LocalClusterTest):
             "TROUPE_ALERTS_WEBHOOK": self.url + "/alert", "TROUPE_STORAGE_SEGMENT_BYTES": "16MiB",
             # RocksDB keeps the blocks of replaced files until the cache is full. A cache that
             # follows the machine's memory would go on filling for hours, and look like a leak.
-            "TROUPE_STORAGE_BLOCK_CACHE_BYTES": "8MiB",
+            "TROUPE_STORAGE_BLOCK_CACHE_BYTES": "1MiB",
             "TROUPE_CLUSTER_FOUNDERS": ",".join(
                 f"{x.name}=127.0.0.1:{x.link}" for x in self.members)}
         if not MINUTES:
