@@ -226,8 +226,7 @@ bool store_scored_piece(live_rows& rows, std::string_view key, std::string_view 
 bool store_group_item(stream_groups& groups, const value_item& x) {
   const auto group = groups.find(x.name);
   if (x.kind == item_kind::group && !group) {
-    groups.add(
-      x.name, x.id, std::max<std::int64_t>(static_cast<std::int64_t>(x.count), -1));
+    groups.add(x.name, x.id, static_cast<std::int64_t>(x.count));
     return true;
   }
   if (!group)

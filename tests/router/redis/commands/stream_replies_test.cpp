@@ -138,6 +138,19 @@ xinfo groups x => *[*[name first consumers :0 pending :0 last-delivered-id 0-0 e
 )");
 }
 
+TEST_CASE_FIXTURE(
+  shown_reply_fixture, "streams: RESTORE keeps a count that has wrapped") {
+  check_dialogue(R"(
+xadd {k}x 1 n 1 => 1-0
+xgroup create {k}x g 0 entriesread 9223372036854775807 => +OK
+xreadgroup group g ann noack streams {k}x > => *[*[{k}x *[*[1-0 *[n 1]]]]]
+)");
+  REQUIRE(reply_to_words({"RESTORE", "{k}y", "0", ask("dump {k}x")}) == "+OK\r\n");
+  check_dialogue(R"(
+xinfo groups {k}y => *[*[name g consumers :1 pending :0 last-delivered-id 1-0 entries-read :-9223372036854775808 lag :-9223372036854775807]]
+)");
+}
+
 TEST_CASE_FIXTURE(shown_reply_fixture, "streams: RESP3 has maps") {
   speak_resp3();
   check_dialogue(R"(
