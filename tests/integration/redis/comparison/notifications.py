@@ -19,11 +19,17 @@ def key_and_event(channel, message):
 def without_new_of_replaced(found):
     """See `differences`. Each event is there twice, for the key and for its name."""
     def replaces(event):
-        return event.endswith(b"store") and event != b"restore" or event in (b"rename_from",
+        return event.endswith(b"store") and event != b"restore" or event in (b"rename_to",
                                                                              b"copy_to")
 
-    following = [x[1] for x in found[2:]] + [b"", b""]
-    return [x for x, event in zip(found, following) if x[1] != b"new" or not replaces(event)]
+    # By key, because a BITFIELD without effect may have just made `new` for another one.
+    result, replaced = [], None
+    for channel, event, key in reversed(found):
+        if event not in (b"new", b"rename_from"):
+            replaced = key if replaces(event) else None
+        if event != b"new" or key != replaced:
+            result.append((channel, event, key))
+    return result[::-1]
 
 
 class Notifications:
