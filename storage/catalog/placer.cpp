@@ -188,8 +188,8 @@ plan_input placer::present_input(time_point now) {
   auto result = info_.input(now);
   for (const auto& [shard, x] : repairs_)
     if (const auto found = result.shards.find(shard); found != result.shards.end())
-      // A replica is wanted again if the node that was to replace it has failed. That is the
-      // same damage, so its repair goes on at once.
+      // If the new node of a repair fails, the plan may fall back to the damaged replica.
+      // That is no new damage, so the next attempt does not wait.
       found->second.repairs_pause
         = now < x.at + x.pause
           && std::ranges::count(

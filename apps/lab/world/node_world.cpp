@@ -214,7 +214,7 @@ config_set node_world::config_of(std::size_t index) const {
   // Simulated clients use few slots. Move half of all at once, so that moves hit theirs.
   result.of<storage::mover_config>().slots_at_once = storage::slot_count / 2;
   result.of<storage::mover_config>().page_bytes = kib(1);
-  // A shard that is damaged twice must be repaired before the run gives up on it.
+  // The usual pause between two repairs of a shard is longer than a run waits at its end.
   if (!request_.focus.empty())
     result.of<storage::placer_config>().repair_pause_min = 5s;
   turn_knobs(options_.knobs, result);

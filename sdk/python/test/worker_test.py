@@ -220,17 +220,21 @@ class WorkerTest(unittest.TestCase):
         self.assertEqual([code_of(x) for x in waiting], [None] * 3)
 
     def test_a_stopping_worker_does_not_wait_beyond_a_deadline(self):
-        begin, ended = time.monotonic(), []
+        begin, close = time.monotonic(), self.worker._server.stop
         call = self.call(CHARGE, "wait", "m", timeout=2)
-        call.add_done_callback(lambda _: ended.append(time.monotonic()))
         until(lambda: self.runs)
-        with contextlib.redirect_stderr(io.StringIO()) as log:
+
+        def close_after_the_call(grace):
+            """Otherwise the close would race with the client's timer."""
+            self.assertGreater(time.monotonic() - begin, 1.9)
+            until(call.done)
+            return close(grace)
+
+        with contextlib.redirect_stderr(io.StringIO()) as log, \
+                mock.patch.object(self.worker._server, "stop", close_after_the_call):
             self.assertFalse(self.worker.stop())
         self.assertIn('after its deadline" service=lab.Bank method=Charge', log.getvalue())
-        # At the deadline, the worker's close races with the client's timer.
-        self.assertIn(call.code().name, ("DEADLINE_EXCEEDED", "UNAVAILABLE"))
-        until(lambda: ended)
-        self.assertGreater(ended[0] - begin, 1.9)
+        self.assertEqual(call.code().name, "DEADLINE_EXCEEDED")
 
     def test_a_blocked_loop_fails_the_health_check(self):
         blocking = self.call(WIRE, "block")

@@ -302,7 +302,7 @@ TEST_CASE_FIXTURE(
   place(4);
   (void)push(test::master_push(placed.at(shard_id{1}), 2));
   const auto damaged = placed.at(shard_id{1}).members.back();
-  // No master obeys, so the damaged replica stays among those that the shard has.
+  // The master never carries out these moves, so it keeps the damaged replica.
   const auto next_members = [&](placer::output out) {
     for (const auto end = now + 5s; now < end;) {
       const auto put
