@@ -38,6 +38,7 @@ void note_outage(std::optional<time_point>& since, bool is_out, time_point now) 
 void observed_group::forget_servers(time_point now) {
   admitted.reset();
   masterless_since.reset();
+  has_taken_charge = false;
   had_slave_at = phase_since = leads_since = now;
   for (auto& [_, x] : servers) {
     auto fresh = observed_server{};
@@ -67,6 +68,7 @@ void observed_group::note_record_read(sql::record x, time_point now) {
     for (auto& [_, each] : servers)
       each.is_controlled |= each.is_connected && each.connected_in < catalog_operations;
   }
+  begin_waiting(now);
 }
 
 void observed_group::note_record_written(time_point now) {
@@ -94,6 +96,20 @@ void observed_group::note_record_written(time_point now) {
     if (before->domain != record->domain)
       x.cuts_log.reset(); // So its options are written again.
   }
+  begin_waiting(now);
+}
+
+/// Starts each server's deadline when this supervisor takes charge, because it does not connect
+/// before that. Otherwise it would replace a healthy master whose slaves have answered sooner.
+void observed_group::begin_waiting(time_point now) {
+  if (!is_in_charge())
+    return;
+  const auto is_first = !std::exchange(has_taken_charge, true);
+  if (is_first)
+    had_slave_at = leads_since = now;
+  for (const auto& each : record->members)
+    if (auto& x = servers[each.id]; is_first || x.answered_at == time_point{})
+      x.answered_at = x.confirmed_at = now;
 }
 
 void observed_group::note_connected(member_id id, time_point now) {

@@ -125,6 +125,10 @@ public:
   time_point had_slave_at{}; ///< When a slave confirmed writes last.
   std::optional<time_point> masterless_since{};
 
+  /// Set when this supervisor takes charge, and cleared by `forget_servers`. Unlike `is_in_charge`,
+  /// it stays true while the supervisor reads the record again after a failed request.
+  bool has_taken_charge = false;
+
   // -- events: each `note_` function updates the fields above
 
   /// Resets the observations of all servers, which another supervisor may have outdated.
@@ -180,6 +184,7 @@ public:
   [[nodiscard]] bool may_follow(member_id id) const;
 
 private:
+  void begin_waiting(time_point now);
   void pass_on_globals(member_id id, const member_info& info);
   void note_positions();
   void compare_positions(const member_info& master);

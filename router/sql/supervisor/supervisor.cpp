@@ -71,11 +71,9 @@ supervisor::output supervisor::seen(std::optional<stored_record> x, time_point n
     catalog_at_ = now + catalog_pause;
     return out;
   }
-  const auto was_in_charge
-    = observed_.record && observed_.record->supervisor == observed_.self;
   version_ = x->version;
   observed_.note_record_read(std::move(x->record), now);
-  if (was_in_charge && observed_.record->supervisor != observed_.self) {
+  if (observed_.has_taken_charge && observed_.record->supervisor != observed_.self) {
     observed_.forget_servers(now);
     catalog_at_ = now + displaced_pause;
   }
@@ -243,7 +241,6 @@ void supervisor::decide_record(output& out, time_point now) {
     next.cluster = observed_.rules.cluster;
     if (next.is_outdated)
       next.what = sql::record::state::switching;
-    observed_.leads_since = now;
     return put(out, std::move(next));
   }
   if (!observed_.record->is_outdated && is_contradicted(observed_)) {

@@ -112,6 +112,13 @@ void group_world::lead(std::size_t i) {
   });
 }
 
+void group_world::displace_supervisor() {
+  stored_.record.supervisor = "passing";
+  ++stored_.record.term;
+  ++stored_.version;
+  tell(leader_, [this](sql::supervisor& x) { return x.not_written(now_); });
+}
+
 void group_world::tell(
   std::size_t i, const std::function<output(sql::supervisor&)>& event) {
   auto& node = nodes_[i];
@@ -138,6 +145,7 @@ void group_world::step_node(std::size_t i) {
         x.controller = 0;
       if (channel.number != 0)
         lose(i, x.id(), false);
+      channel.login_since.reset();
       continue;
     }
     if (channel.number != 0 && (!x.is_up || x.controller != channel.number))
@@ -150,6 +158,10 @@ void group_world::step_node(std::size_t i) {
     }
     if (channel.number != 0 || now_ < channel.again_at)
       continue;
+    channel.login_since = channel.login_since.value_or(now_);
+    if (now_ - *channel.login_since < login_times[x.id()])
+      continue;
+    channel.login_since.reset();
     channel.again_at = now_ + 200ms;
     if (x.answers() && !x.is_isolated && x.has_account) {
       x.controller = channel.number = ++last_connection_;
@@ -169,7 +181,7 @@ void group_world::perform(std::size_t i, output out) {
   if (out.put)
     write(i, *out.put);
   if (out.read)
-    after(some(1ms, 30ms), [this, i] {
+    after(catalog_delay + some(1ms, 30ms), [this, i] {
       tell(i, [this, now = stored_](sql::supervisor& x) { return x.seen(now, now_); });
     });
   for (const auto& x : out.commands)

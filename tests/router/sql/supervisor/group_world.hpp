@@ -47,6 +47,12 @@ public:
   /// show that it is from another cluster.
   void set_back(sql::record to, bool is_marked);
 
+  /// Hands the supervision to the other one of the two nodes.
+  void change_supervisor() { lead(1 - leader_); }
+
+  /// A request of the supervisor to the catalog fails, and another one takes the record meanwhile.
+  void displace_supervisor();
+
   /// The server that was opened last.
   [[nodiscard]] member_id last_master() const { return last_master_; }
 
@@ -67,6 +73,9 @@ public:
 
   bool has_clients = true;
   server_ids stopped; ///< By an operator, so their nodes do not start them.
+  std::map<member_id, duration>
+    login_times;            ///< Until they end, a supervisor hears nothing.
+  duration catalog_delay{}; ///< Of each read.
 
   /// What must never happen, and has.
   std::vector<std::string> violations;
@@ -85,6 +94,7 @@ private:
     std::uint64_t number = 0; // 0: not connected.
     time_point again_at{};
     time_point audit_at{};
+    std::optional<time_point> login_since{};
   };
 
   struct supervising_node {

@@ -123,6 +123,7 @@ void modelled_server::prepare_for(const server_command& x, const sql::record& gr
     has_given_up_ = false;
 }
 
+// NOLINTNEXTLINE(readability-function-size): the body is one switch over all commands.
 bool modelled_server::execute(const server_command& x, const sql::record& group) {
   using enum command_kind;
   prepare_for(x, group);

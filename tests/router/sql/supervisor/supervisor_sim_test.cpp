@@ -48,6 +48,72 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: a dead master is replaced at o
   check(world);
 }
 
+TEST_CASE("sql supervisor: a new one waits for the server that it reaches last") {
+  const auto dialect = each_dialect();
+  for (const auto slow : {member_id{1}, member_id{2}})
+    for (const auto catalog_delay : {0s, 3s}) {
+      CAPTURE(slow);
+      CAPTURE(catalog_delay.count());
+      auto world = group_world{1, 3, dialect};
+      world.run(10s);
+      const auto before = world.record();
+      world.login_times[slow] = 1s;
+      world.catalog_delay = catalog_delay;
+      for (auto change = 0; change < 3; ++change) {
+        world.change_supervisor();
+        for (auto step = 0; step < 2'000; ++step) {
+          world.run(10ms);
+          REQUIRE(world.record().epoch == before.epoch);
+          // Checks wait for the catalog, and a slave that is not checked is dropped.
+          if (catalog_delay == 0s)
+            REQUIRE(world.record().holders == before.holders);
+        }
+      }
+      CHECK(world.record().term > before.term + 2);
+      check(world);
+    }
+}
+
+TEST_CASE_FIXTURE(
+  three_servers, "sql supervisor: one that returns waits for the master") {
+  const auto before = world.record();
+  world.login_times[1] = 1s;
+  world.catalog_delay = 3s;
+  world.displace_supervisor();
+  world.run(2s);
+  world.catalog_delay = 0s;
+  world.run(15s);
+  CHECK(world.record().supervisor == before.supervisor);
+  CHECK(world.record().epoch == before.epoch);
+  check(world);
+}
+
+TEST_CASE("sql supervisor: a new one admits a holder that was locked out") {
+  auto world = group_world{1, 2, each_dialect()};
+  world.run(10s);
+  REQUIRE(world.record().holders == server_ids{2});
+  REQUIRE(
+    world.server(1).execute({.to = 1, .what = command_kind::admit}, world.record()));
+  world.change_supervisor();
+  world.run(3s);
+  const auto before = world.acknowledged_count();
+  world.run(1s);
+  CHECK(world.acknowledged_count() > before);
+  CHECK_FALSE(world.record().is_alone);
+  world.check_writes();
+  check(world);
+}
+
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: a new one replaces a silent master") {
+  world.server(1).is_isolated = true;
+  world.login_times[1] = 1h;
+  world.change_supervisor();
+  world.run(4s);
+  CHECK(world.record().what == state::serving);
+  CHECK(world.record().master != 1);
+  world.check_writes();
+}
+
 TEST_CASE_FIXTURE(
   three_servers, "sql supervisor: without an operator, no older server is chosen") {
   world.server(2).is_isolated = true;
