@@ -161,10 +161,14 @@ class SqlTablesComparison(LocalClusterTest):
 
     def end_at_conflicting_locks(self, port):
         """After a locking read, the port refuses what no order of commits would protect."""
-        transaction = itertools.takewhile(
+        transaction = list(itertools.takewhile(
             lambda x: not re.match("begin|start transaction|commit|rollback(?!.* to )", x.text),
-            reversed(self.history))
-        if (is_refusal(port[-1]) and "which was read under them" in port[-1][2]
+            reversed(self.history)))
+        reasons = ["which was read under them"]
+        if any(part.writes in TABLES and TABLES[part.writes].layout == "global"
+               for x in transaction for part in x.parts or [x]):
+            reasons.append("would end before the write to a global table")
+        if (is_refusal(port[-1]) and any(x in port[-1][2] for x in reasons)
                 and any(re.search("for update|lock in share mode", x.text) for x in transaction)):
             self.refused["statement that no order of commits protects"] += 1
             raise Diverged
@@ -203,6 +207,10 @@ class SqlTablesComparison(LocalClusterTest):
         """Reads the slots without the port: each has exactly the committed rows of its keys."""
         single = self.connect(self.single_server)
         masters = [self.connect(x) for x in self.masters]
+        for master in masters:
+            self.assertEqual(list(map(list, master.values("select @@read_only + 0"))), [[b"0"]],
+                             f"a group has another master in round {self.round}:\n"
+                             + self.cluster.log()[-6000:])
         slots = {int(name[6:]): (master, name.decode()) for master in masters
                  for name, in master.values("show databases like 'shop\\_\\_0%'")}
         self.assertEqual(sorted(slots), list(range(SLOTS)))
