@@ -305,6 +305,29 @@ class CompilersTest(InRepository):
         self.notices(lambda tree: clang_tidy.check_all(tree, self.build, "changed"),
                      {"actors/a.hpp": "#pragma once\nint BadName();\n"}, "BadName")
 
+    @unittest.skipUnless(IS_REFERENCE_SYSTEM, "clang-tidy runs only on Debian 12")
+    def test_clang_tidy_names_the_source_and_line_of_a_finding_in_a_batch(self):
+        self.commit({self.build / "Unity/unity_0_cxx.cxx": "".join(
+            f'#include "actors/{name}.cpp"\n' for name in "abc"),
+            "actors/b.cpp": '#include "a.hpp"', "actors/c.cpp": "int other();\n"})
+        # clang-tidy makes this check only in the file that it was given.
+        unused = "namespace n {\nint f();\n}\nusing n::f;\n"
+        self.notices(lambda tree: clang_tidy.check_all(tree, self.build, "all"),
+                     {"actors/b.cpp": "int one();", "actors/c.cpp": unused},
+                     f"{self.root}/actors/c.cpp:4:10: error: using decl 'f' is unused")
+        self.commit({"actors/c.cpp": "int mended();\n"})
+        before = len(self.printed.getvalue())
+        self.assertTrue(clang_tidy.check_all(Tree(self.root), self.build, "all"))
+        self.assertEqual(self.printed.getvalue()[before:], "clang-tidy: actors/c.cpp is clean\n")
+
+    @unittest.skipUnless(IS_REFERENCE_SYSTEM, "clang-tidy runs only on Debian 12")
+    def test_a_pass_of_clang_tidy_in_a_batch_does_not_count_for_a_source_alone(self):
+        self.commit({self.build / "Unity/unity_0_cxx.cxx":
+                     '#include "actors/a.cpp"\n#include "actors/b.cpp"\n',
+                     "actors/b.cpp": "int twice() { return 2 * answer(); }\n"})
+        self.assertTrue(clang_tidy.check_all(Tree(self.root), self.build, "all"))
+        self.assertFalse(clang_tidy.check_all(Tree(self.root), self.build, "changed"))
+
     def test_a_header_that_does_not_compile_alone_fails(self):
         self.notices(lambda tree: headers_alone.check_all(tree, self.build, "changed"),
                      {"actors/a.hpp": "#pragma once\nstd::string f();\n"}, "not compile alone")

@@ -6,27 +6,35 @@
 `changed` takes the sources that differ from the main branch. If there are none, and always with
 CI=true, it takes a bounded number: those changed most recently, then others in rotation.
 
+`all` checks the sources of each of the build's batches together, because most of the time for
+one source goes to its headers. There, a source may profit from another one's includes or hide
+an unused using-declaration in it, so such a pass does not count for `changed`.
+
 A changed header is checked through the source of its name, or through the first source that
 includes it. What passed is remembered in the build directory until it, a header of ours that
 it includes, or .clang-tidy changes; so an unfinished run goes on where it stopped.
 """
 
 import os
+import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from joined_sources import JoinedSources
 from tree import Tree, built_sources
 
-from build_commands import commands_by_source, portable_flags
+from build_commands import batches_by_source, commands_by_source, portable_flags
 from proof import Passed
 from sample import History, announce, choose
 
 TOOL = "clang-tidy-14"
 SOURCES_MAX = 12  # One takes 10 to 30 s.
 SECONDS_MAX = 1_800  # In CI, a step gets only the time that the tests leave.
+FINDING = re.compile(r"^(.+?):\d+:\d+: error: ", re.MULTILINE)
 
 
 def sources_for(tree, built, changed):
@@ -51,19 +59,46 @@ def changed_sources(tree, built):
     return choose(history, built, lambda paths: sources_for(tree, built, paths), SOURCES_MAX)
 
 
-def check(tree, build, command, source):
-    """Checks one source; returns whether it is clean, and what there is to say."""
-    passed = Passed(build / "passed" / "clang-tidy")
+def check(tree: Tree, build: Path, passed: Passed, command: list[str],
+          sources: list[str]) -> tuple[bool, str]:
+    """Checks sources that compile together; returns whether they are clean, and what to say."""
     flags = portable_flags(command)
-    digest = tree.digest(source, (tree.root / ".clang-tidy").read_text(), *flags)
-    if digest in passed:
+    rules = tree.root / ".clang-tidy"
+    digests = {source: digest for source in sources
+               if (digest := tree.digest(source, rules.read_text(), *flags)) not in passed}
+    if not digests:
         return True, ""
-    run = subprocess.run([TOOL, "--quiet", str(tree.root / source), "--", *flags], cwd=build,
-                         capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
+    joined = JoinedSources({tree.root / source: tree.text(source) for source in digests})
+    with tempfile.TemporaryDirectory() as folder:
+        file = joined.write(Path(folder, "joined.cpp"))
+        run = subprocess.run(
+            [TOOL, "--quiet", f"--config-file={rules}", file, "--", *flags, *joined.flags()],
+            cwd=build, capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
+    said = joined.with_own_places(run.stdout, file)
+    clean = list(digests) if run.returncode == 0 else [
+        source for source in digests if is_clean(tree.root / source, joined, said)]
+    for source in clean:
+        passed.add(digests[source])
     if run.returncode != 0:
-        return False, run.stdout + run.stderr
-    passed.add(digest)
-    return True, f"clang-tidy: {source} is clean"
+        return False, said + run.stderr
+    return True, "\n".join(f"clang-tidy: {source} is clean" for source in clean)
+
+
+def is_clean(source: Path, joined: JoinedSources, said: str) -> bool:
+    """Whether the run, which has failed, was complete and found fault only with other sources."""
+    blamed = {Path(path) for path in FINDING.findall(said)}
+    return (bool(blamed) and blamed <= set(joined.texts) - {source}
+            and "[clang-diagnostic-error]" not in said)
+
+
+def in_batches(tree: Tree, build: Path, sources: list[str]) -> list[list[str]]:
+    """Each is in the build's order, because a source's private names hide others from later ones."""
+    batches = batches_by_source(build)
+    members: dict[str, list[str]] = {}
+    for source in sources:
+        members.setdefault(batches[str(tree.root / source)], []).append(source)
+    return [sorted(group, key=lambda x: (build / batch).read_text().find(f'"{x}"'))
+            for batch, group in members.items()]
 
 
 def check_all(tree, build, what):
@@ -76,10 +111,13 @@ def check_all(tree, build, what):
         announce("clang-tidy", chosen, len(sources))
         sources = list(chosen)
     commands = commands_by_source(build)
+    groups = in_batches(tree, build, sources) if what == "all" else [[x] for x in sources]
+    passed = Passed(build / "passed" / ("clang-tidy-batches" if what == "all" else "clang-tidy"))
     failures = 0
     with ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count()))) as pool:
         for clean, text in pool.map(
-                lambda path: check(tree, build, commands[str(tree.root / path)], path), sources):
+                lambda xs: check(tree, build, passed, commands[str(tree.root / xs[0])], xs),
+                groups):
             failures += not clean
             if text:
                 print(text, flush=True)
