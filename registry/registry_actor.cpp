@@ -201,6 +201,7 @@ void registry_state::tick(std::uint64_t number) {
   perform(core_->tick(now()));
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the loop moves messages out of `out`.
 void registry_state::perform(registry_core::output out) {
   for (auto& [to, what] : out.sends)
     self_->send(

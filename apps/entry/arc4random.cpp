@@ -8,6 +8,7 @@
 #include <sys/random.h>
 
 extern "C" [[gnu::visibility("hidden")]] void
+// NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming): the linker's name.
 __wrap_arc4random_buf(void* to, std::size_t size) {
   for (auto* rest = static_cast<char*>(to); size > 0;) {
     const auto count = ::getrandom(rest, size, 0);

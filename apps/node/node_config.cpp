@@ -223,6 +223,7 @@ error check_name(std::string_view key, std::string_view text) {
         "or digit");
 }
 
+// NOLINTNEXTLINE(readability-function-size): the body is one list of settings.
 const std::vector<config_key>& node_config::keys() {
   using c = node_config;
   constexpr auto node = config_section<c>{"node"};

@@ -51,6 +51,7 @@ std::vector<router::front::action> front_actions() {
 } // namespace
 #endif
 
+// NOLINTNEXTLINE(readability-function-size): the body is one list of parts.
 const std::vector<parts::part>& node_parts() {
   static const auto result = parts::in_start_order({
     node_part(),

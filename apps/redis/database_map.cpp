@@ -79,10 +79,9 @@ expected<database_map> database_map::parse(
 expected<std::optional<database_name>>
 database_map::target_of(std::uint32_t source) const {
   const auto named = named_.find(source);
-  const auto result
-    = named != named_.end()
-        ? named->second
-        : database_name{named_.at(0).value_or(database_name{set_}).set, source};
+  auto result = named != named_.end()
+                  ? named->second
+                  : database_name{named_.at(0).value_or(database_name{set_}).set, source};
   if (!result)
     return result;
   if (result->number >= router::redis::databases_per_set)

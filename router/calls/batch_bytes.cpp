@@ -209,7 +209,7 @@ bool get_call(batch_reader& in, const std::vector<call_route>& routes, invocatio
   x.stream = in.get<stream_kind>();
   const auto flags = in.count();
   if (
-    !has_id || route >= routes.size() || flags >= 2 * upload_flag
+    !has_id || route >= routes.size() || flags >= std::uint64_t{2} * upload_flag
     || x.stream > stream_kind::unlimited || x.form < content_form::protobuf
     || x.form > content_form::json)
     return false;

@@ -29,7 +29,7 @@ constexpr auto state_characters = [] {
                   ? begins_key | fits_key | fits_value
                   : fits_value;
   for (const auto x : {'_', '-', '*', '/', '@'})
-    result[static_cast<std::size_t>(x)] = fits_key | fits_value;
+    result[static_cast<unsigned char>(x)] = fits_key | fits_value;
   result[','] = result['='] = 0;
   return result;
 }();

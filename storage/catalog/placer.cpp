@@ -189,7 +189,7 @@ plan_input placer::present_input(time_point now) {
   for (const auto& [shard, x] : repairs_)
     if (const auto found = result.shards.find(shard); found != result.shards.end())
       // If the new node of a repair fails, the plan may fall back to the damaged replica.
-      // That is no new damage, so the next attempt does not wait.
+      // Its repair is then tried again at once. Only damage to another replica waits.
       found->second.repairs_pause
         = now < x.at + x.pause
           && std::ranges::count(

@@ -286,6 +286,7 @@ std::shared_ptr<change_buffer> change_buffer::without_old_versions() const {
   auto drops = std::vector<const dropping*>{};
   for (const auto* x = last_drop_.load(); x != nullptr; x = x->older)
     drops.push_back(x);
+  // NOLINTNEXTLINE(modernize-loop-convert): clang-tidy 14 cannot parse views::reverse.
   for (auto i = drops.rbegin(); i != drops.rend(); ++i) {
     result->last_change_ = (*i)->number - 1;
     result->drop((*i)->slots);

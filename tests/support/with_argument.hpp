@@ -15,9 +15,10 @@ namespace troupe::test {
 template <class Function, class Result, class... Self>
 auto with_argument(
   Function function, std::type_identity<std::function<Result(Self...)>>) {
-  return [function = std::move(function)](Self... self, caf::unit_t) mutable -> Result {
-    return function(self...);
-  };
+  return
+    [function = std::move(function)](Self... self, const caf::unit_t&) mutable -> Result {
+      return function(self...);
+    };
 }
 
 /// Returns `function` with a further parameter, `caf::unit_t`, which it ignores.

@@ -27,6 +27,7 @@ std::optional<std::string> cut_log_end(
   const auto segments = storage::list_segments(files, log_directory);
   if (!segments)
     return std::nullopt;
+  // NOLINTNEXTLINE(modernize-loop-convert): clang-tidy 14 cannot parse views::reverse.
   for (auto segment = segments->rbegin(); segment != segments->rend(); ++segment) {
     const auto path = log_directory + "/" + storage::segment_name(*segment);
     const auto bytes = read_file(files, path, std::numeric_limits<std::size_t>::max());

@@ -34,6 +34,7 @@ write_fate fate_of(const expected<router::data_reply>& x) {
 
 bool may_be_text(
   const std::vector<ledger_entry>& sets, const std::vector<std::string>& shown) {
+  // NOLINTNEXTLINE(modernize-loop-convert): clang-tidy 14 cannot parse views::reverse.
   for (auto i = sets.rbegin(); i != sets.rend(); ++i) {
     if (i->fate != write_fate::refused && shown == std::vector{i->text})
       return true;

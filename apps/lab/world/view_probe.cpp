@@ -111,7 +111,7 @@ void view_probe::subscribe(std::size_t index, registry::entry_kind kind) {
 
 void view_probe::make_listener(const subscriber_ptr& of) {
   const auto made = in_.engine->system().spawn(
-    [this, of](listener::pointer self, caf::unit_t) -> listener::behavior_type {
+    [this, of](listener::pointer self, const caf::unit_t&) -> listener::behavior_type {
       self->set_down_handler([self](const caf::down_msg&) { self->quit(); });
       self->monitor(of->registry);
       self

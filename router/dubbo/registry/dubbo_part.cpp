@@ -59,7 +59,7 @@ std::vector<actors::child_spec> dubbo_children(parts::environment& in) {
     parts::start_on_demand(*in.locator, "dubbo");
   in.locator->put(registry::outside_rows{add_registered});
   const auto start = [&in, has_port] {
-    const auto actor = spawn_bridge(in, !in.config_of<dubbo_config>().adopt.empty());
+    auto actor = spawn_bridge(in, !in.config_of<dubbo_config>().adopt.empty());
     if (has_port)
       caf::anon_send(
         in.get<registry::registry_actor>(),

@@ -107,6 +107,7 @@ readings_of(std::string_view sent, const std::string& normal, bool is_decoded) {
       = {std::string{normal_path(without_parameters(sent, space), other_space).text}};
     add(normal);
   }
+  // NOLINTNEXTLINE(modernize-loop-convert): the list grows meanwhile.
   for (std::size_t i = 0; i < result.size(); ++i) {
     auto x = result[i];
     if (x.empty())

@@ -155,6 +155,7 @@ void lcs(const data_command& x, live_rows& rows, const bounds&, std::string& out
   rows.add_work(first.bytes.size() * second.bytes.size() / 64);
   auto runs = longest_common_subsequence(first.bytes, second.bytes);
   auto common = std::string{};
+  // NOLINTNEXTLINE(modernize-loop-convert): clang-tidy 14 cannot parse views::reverse.
   for (auto run = runs.rbegin(); run != runs.rend(); ++run)
     common += first.bytes.substr(run->in_first, run->size);
   if (!options.wants_length && !options.wants_runs)

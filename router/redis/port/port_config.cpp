@@ -8,6 +8,7 @@ namespace troupe::router::redis {
 
 using namespace std::chrono_literals;
 
+// NOLINTNEXTLINE(readability-function-size): the body is one list of settings.
 const std::vector<config_key>& resp_port_config::keys() {
   using c = resp_port_config;
   using storage::read_level;

@@ -139,6 +139,7 @@ bool rdb_file_reader::read_other(rdb_code code) {
     key_.expire_at_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(ms, 1));
   };
   switch (code) {
+    // NOLINTNEXTLINE(bugprone-branch-clone): they skip three, two and one number.
     case rdb_code::slot_sizes:
       in_.length();
       [[fallthrough]];

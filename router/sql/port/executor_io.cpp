@@ -136,15 +136,8 @@ bool executor::answers_without_server() {
       conclude();
       return true;
     }
-    if (request_.executes() && request_.what.verb == sql::verb::kill && !pending_) {
-      const auto target = read_kill(
-        session_.text_of(request_, payload_), session_.syntax(), client_->number());
-      // Lower numbers are those of the master's own connections.
-      if (target && (target->number == 0 || target->number >= first_number)) {
-        kill(*target);
-        return true;
-      }
-    }
+    if (kills_client())
+      return true;
   }
   if (pending_ && request_.answer != answer_kind::none) {
     refuse(*std::exchange(pending_, std::nullopt));
@@ -180,6 +173,19 @@ bool executor::answers_without_server() {
       self->request_.clients = std::move(x);
       self->work();
     });
+  return true;
+}
+
+/// Executes a `KILL` whose target is a client of a SQL port. Returns false for any other command.
+bool executor::kills_client() {
+  if (!request_.executes() || request_.what.verb != sql::verb::kill || pending_)
+    return false;
+  const auto target = read_kill(
+    session_.text_of(request_, payload_), session_.syntax(), client_->number());
+  // A number below `first_number` names a connection at the database server, which handles that.
+  if (!target || (target->number != 0 && target->number < first_number))
+    return false;
+  kill(*target);
   return true;
 }
 

@@ -171,6 +171,7 @@ private:
   }
 
   void begin();
+  [[nodiscard]] bool kills_client();
   void kill(const kill_request& x);
   [[nodiscard]] bool answers_without_server();
   [[nodiscard]] bool is_unfit() const;

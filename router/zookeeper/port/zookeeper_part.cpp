@@ -228,7 +228,7 @@ expected<std::unique_ptr<parts::port>> open_zookeeper_port(parts::environment& i
 
 std::vector<actors::child_spec> hub_children(parts::environment& in) {
   const auto start = [&in] {
-    const auto actor = spawn_hub(
+    auto actor = spawn_hub(
       *in.engine, {.context = &in.context,
                    .cores = in.get<hub*>(),
                    .reports = in.get<port_reports*>(),

@@ -133,7 +133,7 @@ public:
          .without_bytes = true,
          .with_expired = true});
       request.time_left = 20s;
-      const auto found = storage::decode_page(ask_shard(std::move(request)).reply);
+      const auto found = storage::decode_page(ask_shard(request).reply);
       REQUIRE(found);
       for (const auto& x : found->rows)
         result.push_back(x.at.key);

@@ -127,7 +127,7 @@ private:
 };
 
 /// Field 1 is a number here, and a text in `Item`.
-using Retyped = shop::Count;
+using retyped_item = shop::Count;
 
 /// A cluster whose nodes each have a program of their own. The first three store the data.
 class mixed_cluster {
@@ -343,7 +343,7 @@ TEST_CASE(
   cluster.replace(
     1, troupe::app{"shop"}.serve<counting<Item>>()); // It has one more field.
   CHECK(cluster.problems.empty());
-  cluster.replace(1, troupe::app{"shop"}.serve<counting<Retyped>>());
+  cluster.replace(1, troupe::app{"shop"}.serve<counting<retyped_item>>());
   cluster.nodes.run_for(30s);
   CHECK_FALSE(cluster.nodes.at(1).up());
   REQUIRE_FALSE(cluster.problems.empty());
@@ -371,7 +371,7 @@ TEST_CASE("stored types: a service is provided after a restart without the catal
 
 TEST_CASE("stored types: a program that is refused has not written to its table") {
   auto cluster = mixed_cluster{3, troupe::app{"shop"}.serve<eager<Item>>()};
-  cluster.replace(1, troupe::app{"shop"}.serve<eager<Retyped>>());
+  cluster.replace(1, troupe::app{"shop"}.serve<eager<retyped_item>>());
   cluster.nodes.run_for(30s);
   CHECK_FALSE(cluster.nodes.at(1).up());
   CHECK(cluster.ask("shop.Till", "Reserve", named("Item")) == "found 0");

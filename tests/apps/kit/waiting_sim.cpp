@@ -149,7 +149,7 @@ TEST_CASE_FIXTURE(
   auto longer = stock.Take(order_of("", 20'000), {.deadline = 1min});
   auto others = std::vector<troupe::result<Item>>{};
   for (auto i = 1; i <= 5; ++i)
-    others.push_back(stock.Take(order_of("", i * 100)));
+    others.push_back(stock.Take(order_of("", std::int64_t{100} * i)));
   for (auto i = 1; i <= 5; ++i)
     CHECK(cluster.wait(std::move(others[i - 1]))->count() == i * 100);
   CHECK(cluster.wait(std::move(longer))->count() == 20'000);

@@ -36,7 +36,7 @@ TEST_CASE("common_version: the highest version that both support, or none") {
     std::uint32_t high;
     std::optional<std::uint32_t> result;
   };
-  for (const auto& [low, high, result] : std::vector<row>{
+  for (const auto& x : std::vector<row>{
          {1, 1, 1},
          {0, 1, 1},
          {1, 9, 3},
@@ -45,9 +45,9 @@ TEST_CASE("common_version: the highest version that both support, or none") {
          {3, 9, 3},
          {4, 9, std::nullopt},
          {1, 0, std::nullopt}}) {
-    CAPTURE(low);
-    CAPTURE(high);
-    CHECK(common_version(low, high) == result);
+    CAPTURE(x.low);
+    CAPTURE(x.high);
+    CHECK(common_version(x.low, x.high) == x.result);
   }
 }
 

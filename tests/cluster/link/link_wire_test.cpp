@@ -124,8 +124,11 @@ TEST_CASE("link_wire: flipped bits decode or are malformed, and then encode agai
     for (auto run = 0; run < 500 && !whole.empty(); ++run) {
       auto bytes = whole;
       for (auto flips = random.between(std::uint64_t{1}, std::uint64_t{4}); flips > 0;
-           --flips)
-        bytes[random.below(bytes.size())] ^= static_cast<char>(1U << random.below(8));
+           --flips) {
+        const auto bit = 1 << random.below(8);
+        auto& byte = bytes[random.below(bytes.size())];
+        byte = static_cast<char>(byte ^ bit);
+      }
       decoded += malformed_or_whole(bytes).empty() ? 0 : 1;
     }
   }

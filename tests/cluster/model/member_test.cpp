@@ -10,7 +10,6 @@
 using namespace troupe;
 using namespace troupe::cluster;
 using troupe::test::claim;
-using troupe::test::numbered;
 
 namespace {
 

@@ -59,7 +59,7 @@ public:
   provider(std::string name, std::int64_t started_s = 0) const {
     return {
       .name = name,
-      .who = {.node = std::move(name)},
+      .who = {.node = std::move(name), .host = {}, .service = {}, .tags = {}},
       .load = std::make_shared<target_load>(
         std::make_shared<target_group>(balance_config{}, health_config{}), ramp{}),
       .entry

@@ -268,7 +268,7 @@ TEST_CASE_FIXTURE(
   for (const auto percent : {5U, 24U}) {
     providers.back().weight = 4 * 95 * percent / (100 - percent);
     const auto after = place(10'000, "n1");
-    CHECK(std::abs(std::ranges::count(after, '4') - 100 * int(percent)) <= 150);
+    CHECK(std::abs(std::ranges::count(after, '4') - 100 * long(percent)) <= 150);
     auto moved_elsewhere = 0;
     for (auto i = std::size_t{0}; i < after.size(); ++i)
       moved_elsewhere += after[i] != before[i] && after[i] != '4' ? 1 : 0;

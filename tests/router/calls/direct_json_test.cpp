@@ -105,7 +105,7 @@ TEST_CASE_FIXTURE(
     CHECK(json_from_protobuf(common, message).has_value() == (depth <= 24));
     CHECK(samples.reads_alike(common, text));
     CHECK(samples.writes_alike(common, message));
-    text = R"({"inner":)" + text + '}';
+    text.insert(0, R"({"inner":)").push_back('}');
   }
 }
 

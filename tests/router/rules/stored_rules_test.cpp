@@ -47,9 +47,9 @@ TEST_CASE("stored_rules: a text of a release keeps its meaning, and is outdated"
 }
 
 TEST_CASE("stored_rules: a release sees only the rules that it understands") {
-  for (const auto& text :
-       {network_rule + closed_rule,
-        "#2|x\n" + closed_rule + "\n" + network_rule + "# end"}) {
+  const auto texts = std::vector<std::string>{
+    network_rule + closed_rule, "#2|x\n" + closed_rule + "\n" + network_rule + "# end"};
+  for (const auto& text : texts) {
     const auto stored = stored_form(text);
     const auto seen = router::parse_rule_file(stored, "line", router::rule_syntax::first);
     REQUIRE(seen);

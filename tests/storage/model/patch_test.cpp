@@ -61,8 +61,10 @@ TEST_CASE("patch: the store has the row that the evaluation has made") {
   for (auto i = 0; i < 1'000; ++i) {
     const auto front = two_letter_text(random, 100);
     const auto back = two_letter_text(random, 100);
-    auto shard = patched_store{front + two_letter_text(random, 50) + back};
-    const auto next = row{9, 2, 77, front + two_letter_text(random, 50) + back};
+    const auto text
+      = [&] { return two_letter_text(random, 50).insert(0, front).append(back); };
+    auto shard = patched_store{text()};
+    const auto next = row{9, 2, 77, text()};
     const auto change = shard.logged(next);
     patch_count += change.patch ? 1 : 0;
     CHECK(new_size_of(change) == next.bytes.size());

@@ -22,8 +22,9 @@ TEST_CASE("backup_key: a mistyped key is refused, and not repeated") {
   auto line = file_text_of({secret{std::string(32, '\x11')}});
   line.pop_back();
   const auto shorter = line.substr(0, line.size() - 1);
-  for (const auto& text :
-       {shorter, shorter + "2", line + "\n" + line, line.substr(27), std::string{}}) {
+  const auto texts = std::vector<std::string>{
+    shorter, shorter + "2", line + "\n" + line, line.substr(27), std::string{}};
+  for (const auto& text : texts) {
     const auto key = parse_backup_key(text);
     REQUIRE(!key);
     CHECK(sentence_of(key.error()).find("1111") == std::string::npos);

@@ -175,6 +175,7 @@ public:
 
 private:
   template <class T>
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved below.
   [[nodiscard]] flow_step<T> begin(detail::step_plan plan) {
     auto to = std::make_shared<detail::delivery<T>>();
     const auto id

@@ -17,7 +17,6 @@ using namespace troupe::jobs;
 using namespace std::chrono_literals;
 using std::chrono::local_days;
 using std::chrono::sys_days;
-using std::chrono::year;
 
 namespace {
 

@@ -156,7 +156,7 @@ TEST_CASE("cache policy: conditions and ranges are answered from the page") {
   const auto text = std::string{"0123456789"};
   page.body = body_in(store, text);
   const auto table = std::vector<std::tuple<std::string, unsigned, std::string>>{
-    {"If-None-Match: \"b\", W/\"a\"", 304, ""},
+    {R"(If-None-Match: "b", W/"a")", 304, ""},
     {"If-Modified-Since: Mon, 01 Jan 1990 00:00:00 GMT", 304, ""},
     {"If-Modified-Since: Mon, 01 Jan 1990 00:00:00 GMT\r\nIf-None-Match: \"b\"", 200,
      text},

@@ -188,6 +188,7 @@ struct counted_tree_fixture {
         const auto drawn = draw_ranks(model.size());
         const auto ranks = std::vector<std::uint64_t>{drawn.begin(), drawn.end()};
         with_tree([&](counted_tree& tree) { tree.erase_ranks(ranks); });
+        // NOLINTNEXTLINE(modernize-loop-convert): clang-tidy 14 cannot parse views::reverse.
         for (auto i = ranks.rbegin(); i != ranks.rend(); ++i)
           model.erase(model.begin() + std::ptrdiff_t(*i));
       }

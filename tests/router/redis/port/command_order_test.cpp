@@ -27,8 +27,9 @@ bool overlaps(
   const std::string& first, const std::string& second,
   overlap_mode mode = overlap_mode::loads) {
   auto counts = std::vector<std::size_t>{};
-  for (const auto& input :
-       {first + "\r\n" + second + "\r\n", as_array(first) + as_array(second)}) {
+  const auto inputs = std::vector<std::string>{
+    first + "\r\n" + second + "\r\n", as_array(first) + as_array(second)};
+  for (const auto& input : inputs) {
     auto f = pipeline_fixture{};
     f.config.overlap = mode;
     f.restart();

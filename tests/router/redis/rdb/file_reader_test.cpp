@@ -171,16 +171,18 @@ TEST_CASE("rdb file: other kinds of files are named") {
     {file_with("") + "x", "bytes follow after the end at offset 18"},
     {"REDIS0000\xff", "it is no RDB file"},
     {"VALKEY0", "the data ends too early"},
-    {"<html>\x1b[0m", "it is no RDB file: it begins with \"<html>\\x1b[0\""}};
+    {"<html>\x1b[0m", R"(it is no RDB file: it begins with "<html>\x1b[0")"}};
   for (const auto& x : cases)
     CHECK(content_of(x[0]).failure.substr(0, x[1].size()) == x[1]);
 }
 
 TEST_CASE("rdb file: lengths that the input only claims cost neither memory nor time") {
   const auto huge = "\x81\x7f\xff\xff\xff\xff\xff\xff\xff"s;
-  for (const auto& entry :
-       {"\0\1k"s + huge, "\0\1k\xc3"s + huge + huge, "\1\1k" + huge, "\4\1k" + huge,
-        "\x0f\1k" + huge, "\x12\1k" + huge, "\x0f\1k\0\0\0\0"s + huge})
+  const auto entries = std::vector<std::string>{
+    "\0\1k"s + huge,          "\0\1k\xc3"s + huge + huge, "\1\1k" + huge,
+    "\4\1k" + huge,           "\x0f\1k" + huge,           "\x12\1k" + huge,
+    "\x0f\1k\0\0\0\0"s + huge};
+  for (const auto& entry : entries)
     CHECK(content_of("REDIS0009" + entry).failure.find("at offset") != std::string::npos);
 }
 
