@@ -3,6 +3,7 @@
 #include "actors/net/port_server_io.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 namespace troupe::actors {
@@ -31,6 +32,33 @@ bool port_roster::are_ready() const {
   return std::ranges::all_of(entries_, [](const entry& x) {
     return !x.server->is_held() && (!x.terms.is_ready || x.terms.is_ready());
   });
+}
+
+void port_roster::watch_arrivals(const std::string& host, std::function<void()> wake) {
+  auto failure = boost::system::error_code{};
+  const auto parsed = boost::asio::ip::make_address(host, failure);
+  const auto lock = std::lock_guard{arrivals_mutex_};
+  watched_host_ = parsed.to_string(); // An IPv6 address has several spellings.
+  wake_ = std::move(wake);
+  arrivals_.clear();
+  is_watched_ = !failure;
+}
+
+void port_roster::note_arrival(const address& local, address client) {
+  constexpr auto arrivals_max = std::size_t{1'024};
+  const auto lock = std::lock_guard{arrivals_mutex_};
+  if (local.host != watched_host_)
+    return;
+  arrivals_.push_back({local.port, std::move(client)});
+  if (arrivals_.size() == 1)
+    wake_();
+  if (arrivals_.size() > arrivals_max)
+    arrivals_.pop_front();
+}
+
+std::deque<port_roster::arrival> port_roster::take_arrivals() {
+  const auto lock = std::lock_guard{arrivals_mutex_};
+  return std::exchange(arrivals_, {});
 }
 
 void port_roster::expect_leave(port_kind x) const {

@@ -66,15 +66,19 @@ bool drop_syn_segments(int listener) {
   return ::setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &all, sizeof(all)) == 0;
 }
 
+/// A listener for both versions of IP has the addresses of version 4 in another form.
+boost::asio::ip::address plain_host_of(const tcp::endpoint& x) {
+  auto host = x.address();
+  if (host.is_v6() && host.to_v6().is_v4_mapped())
+    return make_address_v4(boost::asio::ip::v4_mapped, host.to_v6());
+  return host;
+}
+
 bool has_local_address(int socket, const boost::asio::ip::address& wanted) {
   auto local = tcp::endpoint{};
   auto size = static_cast<socklen_t>(local.capacity());
-  if (::getsockname(socket, local.data(), &size) != 0)
-    return false;
-  const auto own = local.address();
-  if (own.is_v6() && own.to_v6().is_v4_mapped()) // At a listener for both versions of IP.
-    return wanted == make_address_v4(boost::asio::ip::v4_mapped, own.to_v6());
-  return wanted == own;
+  return ::getsockname(socket, local.data(), &size) == 0
+         && wanted == plain_host_of(local);
 }
 
 } // namespace
@@ -100,9 +104,10 @@ public:
   [[nodiscard]] std::unique_ptr<port_listener> make_listener(const std::string& host) {
     const auto index = server_.listener_count_;
     auto tell = port_listener::callbacks{};
-    tell.accepted = [this, index](tcp::socket socket, const tcp::endpoint&) {
+    tell.accepted = [this, index](tcp::socket socket, const tcp::endpoint& peer) {
       if (server_.is_held_)
         return;
+      server_.tell_roster(socket, peer);
       if (server_.each_accepts_)
         take(std::move(socket), index);
       else
@@ -360,8 +365,8 @@ port_server::port_server(event_loop& loop, port_protocol& protocol, logger log)
 }
 
 port_server::~port_server() {
-  if (roster_ != nullptr)
-    roster_->remove(*this);
+  if (auto* roster = roster_.load())
+    roster->remove(*this);
   loop_.run_and_settle([this] {
     for (const auto& x : shares_)
       if (&x->loop() == &loop_)
@@ -480,6 +485,18 @@ void port_server::drain(duration within, std::function<void()> done) {
   loop_.post([this, within, one_less = std::move(one_less)] {
     on_each_loop([within, one_less](share& x) { x.drain(within, one_less); });
   });
+}
+
+void port_server::tell_roster(const tcp::socket& socket, const tcp::endpoint& peer) {
+  auto* roster = roster_.load();
+  if (roster == nullptr || !roster->is_watched_)
+    return;
+  auto failure = boost::system::error_code{};
+  const auto local = socket.local_endpoint(failure);
+  if (!failure)
+    roster->note_arrival(
+      {plain_host_of(local).to_string(), local.port()},
+      {plain_host_of(peer).to_string(), peer.port()});
 }
 
 // The functions below run on the accepting loop.

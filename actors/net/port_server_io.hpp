@@ -189,6 +189,9 @@ public:
 private:
   class share;
 
+  void tell_roster(
+    const boost::asio::ip::tcp::socket& socket,
+    const boost::asio::ip::tcp::endpoint& peer);
   void assign(boost::asio::ip::tcp::socket socket, std::size_t listener);
   void on_each_loop(const std::function<void(share&)>& what);
   [[nodiscard]] boost::system::error_code
@@ -198,7 +201,7 @@ private:
   logger log_;
   address where_;
   std::vector<address> addresses_;
-  port_roster* roster_ = nullptr;
+  std::atomic<port_roster*> roster_ = nullptr;
   port_account* account_ = nullptr;
   std::vector<std::unique_ptr<share>> shares_; // The first is that of `loop_`.
   std::size_t listener_count_ = 0;

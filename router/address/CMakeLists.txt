@@ -8,4 +8,6 @@ troupe_library(NAME router_address
     departure.cpp
     posix_connections.cpp
     posix_prerequisites.cpp
+    recent_actor.cpp
+    recent_connections.cpp
   DEPS troupe::actors_net troupe::router_data)

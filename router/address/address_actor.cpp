@@ -12,6 +12,8 @@
 #include <tuple>
 #include <utility>
 
+#include <caf/send.hpp>
+
 namespace troupe::router {
 
 namespace {
@@ -26,14 +28,13 @@ constexpr auto census_interval = 10ms;
 // name, and the key in the catalog, so they compete for the same lease.
 constexpr auto renewals_name = std::string_view{"front.address"};
 constexpr auto connections_name = std::string_view{"address.connections"};
+constexpr auto recent_name = std::string_view{"address.recent"};
 
 // About 5,000 connections of a few application servers.
 constexpr auto connections_bytes_max = std::size_t{32} << 10U;
 
-// A request in progress is often on a new connection, so the others must learn of that soon. A long
-// list is sent less often.
+// Only this list has the connections of the node's link, and those that no port has accepted yet.
 constexpr auto share_interval_min = 20ms;
-constexpr auto shared_bytes_per_ms = std::size_t{64};
 
 // One with each renewal, because a client may not know the new holder yet.
 constexpr auto tickle_count = 4;
@@ -66,16 +67,33 @@ std::map<std::uint16_t, port_stage> stages_by_port(const address_environment& in
   return result;
 }
 
+registry::put_entry
+entry_for(std::string_view name, const std::string& address, const std::string& value) {
+  const auto bytes = as_bytes(value);
+  return {
+    {registry::entry_kind::config, std::string{name}, address},
+    {bytes.begin(), bytes.end()}};
+}
+
 } // namespace
 
 void address_actor_state::start(address_environment environment) {
   environment_ = std::move(environment);
   key_ = "front/address/" + environment_.config.public_address;
   core_.emplace(environment_.config, environment_.self, environment_.random);
-  for (const auto name : {renewals_name, connections_name})
+  for (const auto name : {renewals_name, connections_name, recent_name})
     registry::subscribe_or_quit(
       self_, environment_.registry, announcement_deadline,
       {registry::entry_kind::config, std::string{name}});
+  const auto publish_recent
+    = [registry = environment_.registry,
+       address = environment_.config.public_address](const std::string& text) {
+        caf::anon_send(registry, entry_for(recent_name, address, text));
+      };
+  recent_ = self_->spawn<caf::linked>(
+    make_recent_sharer, recent_environment{
+                          environment_.context, environment_.ports,
+                          environment_.config.host(), publish_recent});
   tick_lease();
 }
 
@@ -85,11 +103,11 @@ std::uint64_t address_actor_state::on(const registry::push& x) {
     if (entry.key.instance != environment_.config.public_address || removed)
       continue;
     const auto value = std::string{as_text(entry.value)};
-    if (entry.key.name == connections_name) {
-      if (value.empty() || value == shared_)
-        shared_by_others_.erase(entry.owner);
+    if (entry.key.name != renewals_name) {
+      if (value.empty() || entry.owner == environment_.owner)
+        shared_by_others_.erase({entry.owner, entry.key.name});
       else
-        shared_by_others_[entry.owner] = value;
+        shared_by_others_[{entry.owner, entry.key.name}] = value;
       continue;
     }
     core_->announced(value, now());
@@ -101,14 +119,10 @@ std::uint64_t address_actor_state::on(const registry::push& x) {
 
 // A lost renewal makes the others wait longer, and lost connections are not woken.
 void address_actor_state::publish(std::string_view name, const std::string& value) {
-  const auto bytes = as_bytes(value);
   self_
     ->request(
       environment_.registry, announcement_deadline,
-      registry::put_entry{
-        {registry::entry_kind::config, std::string{name},
-         environment_.config.public_address},
-        {bytes.begin(), bytes.end()}})
+      entry_for(name, environment_.config.public_address, value))
     .then([](caf::ok_atom) {}, [](const error&) {});
 }
 
@@ -248,10 +262,10 @@ void address_actor_state::share_connections() {
   constexpr auto rest_ratio = 20; // A machine with many sockets needs long to list them.
   const auto began = now();
   const auto all = own_connections();
-  const auto bytes_time = 1ms * static_cast<int>(shared_.size() / shared_bytes_per_ms);
-  share_due_ = now()
-               + std::max<duration>(
-                 {share_interval_min, bytes_time, rest_ratio * (now() - began)});
+  share_due_
+    = now()
+      + std::max<duration>(
+        {share_interval_min, pause_after(shared_), rest_ratio * (now() - began)});
   share_due_ = std::min(share_due_, now() + environment_.config.renew_interval);
   if (!all)
     return;
@@ -259,6 +273,7 @@ void address_actor_state::share_connections() {
     shared_ = std::move(text);
     publish(connections_name, shared_);
   }
+  self_->send(recent_, connections_listed{began});
 }
 
 void address_actor_state::wake_former_clients() {

@@ -10,6 +10,7 @@
 #include "router/address/address_lease.hpp"
 #include "router/address/connections.hpp"
 #include "router/address/departure.hpp"
+#include "router/address/recent_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 
 #include <cstdint>
@@ -18,16 +19,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
-
-namespace troupe::actors {
-class port_roster;
-} // namespace troupe::actors
 
 namespace troupe::router {
 
@@ -49,9 +47,10 @@ struct address_environment {
   data_client_actor data; ///< Reads and writes the stored lease.
   registry::registry_actor registry;
   address_config config;
-  std::string self; ///< The name of this node.
+  std::string self;         ///< The name of this node.
+  registry::owner_id owner; ///< This node in the registry.
   random_source random{0};
-  const actors::port_roster* ports = nullptr; ///< Outlives the actor.
+  actors::port_roster* ports = nullptr; ///< Outlives the actor.
   std::function<bool()> is_node_ready;
   std::uint16_t link_port = 0;
 };
@@ -100,8 +99,10 @@ private:
   std::optional<departure> departure_;
   caf::typed_response_promise<caf::ok_atom> released_;
 
-  std::map<registry::owner_id, std::string> shared_by_others_; // Their last connections.
-  std::vector<client_connection> former_clients_;              // Of the former holder.
+  recent_actor recent_;
+  // The last connections of other nodes, by the node and the name of its entry.
+  std::map<std::pair<registry::owner_id, std::string>, std::string> shared_by_others_;
+  std::vector<client_connection> former_clients_; // Of the former holder.
   int tickles_left_ = 0;
   std::string shared_; // What this node has published last.
   time_point share_due_{};

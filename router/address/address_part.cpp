@@ -41,7 +41,7 @@ std::vector<actors::child_spec> address_children(parts::environment& in) {
   const auto& config = in.config_of<address_config>();
   if (in.loops == nullptr || !config.is_on())
     return {};
-  const auto* ports = in.get<actors::port_roster*>();
+  auto* ports = in.get<actors::port_roster*>();
   const auto has_front = std::ranges::any_of(
     ports->listeners(), [](const auto& x) { return x.kind == actors::port_kind::front; });
   if (config.needs_front && !has_front) {
@@ -52,11 +52,12 @@ std::vector<actors::child_spec> address_children(parts::environment& in) {
   }
   tell_of_unreachable_ports(in);
   return {in.child("public-address", [&in, &config, ports] {
+    const auto self = in.get<cluster::stored_identity>();
     return in.spawn_blocking(
       make_address_holder,
       address_environment{
         &in.context, in.get<data_client_actor>(), in.get<registry::registry_actor>(),
-        config, in.get<cluster::stored_identity>().name.value(), in.random.fork(), ports,
+        config, self.name.value(), registry::owner_id{self.id}, in.random.fork(), ports,
         [&in] { return in.get<parts::health>().ready; },
         in.config_of<cluster::link_config>().listen.port});
   })};

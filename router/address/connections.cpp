@@ -2,6 +2,8 @@
 
 #include "actors/base/text.hpp"
 
+#include <chrono>
+
 namespace troupe::router {
 
 namespace {
@@ -37,6 +39,11 @@ print_connections(const std::vector<client_connection>& all, std::size_t bytes_m
     last = &x;
   }
   return result;
+}
+
+duration pause_after(std::string_view text) {
+  constexpr auto bytes_per_ms = std::size_t{64};
+  return std::chrono::milliseconds{text.size() / bytes_per_ms};
 }
 
 std::vector<client_connection> read_connections(std::string_view text) {

@@ -7,6 +7,8 @@
 /// the same.
 #pragma once
 
+#include "actors/base/time.hpp"
+
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -29,6 +31,9 @@ struct client_connection {
 /// the last connections if the text would be longer than `bytes_max`.
 [[nodiscard]] std::string
 print_connections(const std::vector<client_connection>& all, std::size_t bytes_max);
+
+/// How long to wait after such a text was shared, so that a long one is sent less often.
+[[nodiscard]] duration pause_after(std::string_view text);
 
 /// Reads such a text, and skips what it does not understand.
 [[nodiscard]] std::vector<client_connection> read_connections(std::string_view text);

@@ -1,4 +1,5 @@
 #include "actors/engine/asio_loop.hpp"
+#include "actors/net/port_roster_io.hpp"
 #include "actors/net/port_server_io.hpp"
 #include "tests/support/tcp_peer.hpp"
 
@@ -120,6 +121,7 @@ struct port_server_fixture {
     return condition();
   }
 
+  port_roster roster;
   event_loops loops{3, 2};
   greeting_protocol first{loops.of_data(0), 'a'};
   greeting_protocol second{loops.of_data(1), 'b'};
@@ -137,6 +139,27 @@ TEST_CASE_FIXTURE(port_server_fixture, "port_server: loops get connections in tu
   CHECK(first.calls() == "start serve serve close ");
   CHECK(second.calls() == "start serve close ");
   CHECK(two.receive_all().empty());
+}
+
+TEST_CASE_FIXTURE(port_server_fixture, "port_server: the roster hears of new clients") {
+  start();
+  server->enlist(&roster, {});
+  auto wake_count = std::atomic<int>{0};
+  roster.watch_arrivals("127.0.0.2", [&] { ++wake_count; });
+  const auto elsewhere = greeted("a0");
+  CHECK(roster.take_arrivals().empty());
+
+  roster.watch_arrivals("127.0.0.1", [&] { ++wake_count; });
+  const auto one = greeted("a0");
+  const auto two = greeted("a0");
+  CHECK(wake_count.load() == 1);
+  const auto all = roster.take_arrivals();
+  REQUIRE(all.size() == 2);
+  CHECK(all[0].port == server->where().port);
+  CHECK(all[0].client.host == "127.0.0.1");
+  CHECK(all[0].client.port != all[1].client.port);
+  const auto three = greeted("a0");
+  CHECK(wake_count.load() == 2);
 }
 
 TEST_CASE_FIXTURE(port_server_fixture, "port_server: a connection tells its listener") {

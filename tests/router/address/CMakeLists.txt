@@ -4,6 +4,7 @@ troupe_test(RING unit
     address_lease_test.cpp
     connections_test.cpp
     departure_test.cpp
+    recent_connections_test.cpp
   DEPS troupe::router_address)
 
 troupe_test(RING integration NAME router_address_actor

@@ -66,7 +66,7 @@ TEST_CASE("address_actor: a program that hangs is killed, and the actor goes on"
   const auto programs = scripts_as_path{};
   programs.add("ip", "[ \"$2\" = del ] || exec /bin/sleep 60");
   programs.add("arping", "exit 0");
-  const auto ports = actors::port_roster{};
+  auto ports = actors::port_roster{};
   auto system = test::deterministic_system{};
   auto context = test::test_context{system};
   const auto others = system.spawn(make_agreeable_cluster);
