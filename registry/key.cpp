@@ -4,7 +4,8 @@
 
 namespace troupe::registry {
 
-// Earlier versions had the kinds 6 and 7. Do not use these values again.
+// Earlier versions had the kinds 6 and 7. Do not use these values again. The kind 8 belongs to
+// router/address.
 std::string to_string(entry_kind kind) {
   switch (kind) {
     case entry_kind::provider:

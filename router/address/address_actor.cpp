@@ -24,16 +24,25 @@ using actors::port_kind;
 constexpr auto announcement_deadline = 10s;
 constexpr auto census_interval = 10ms;
 
-// The names of the registry's entries. The instance is the address. Nodes of 0.4 know the first
-// name, and the key in the catalog, so they compete for the same lease.
-constexpr auto renewals_name = std::string_view{"front.address"};
-constexpr auto connections_name = std::string_view{"address.connections"};
-constexpr auto recent_name = std::string_view{"address.recent"};
+/// A kind and a name in the registry. The instance is the address.
+struct entry_name {
+  registry::entry_kind kind;
+  std::string_view name;
+};
+
+// Connections have a kind of their own, because many actors hear of each change of `config`.
+constexpr auto clients_kind = registry::entry_kind{8};
+
+// Nodes of 0.4 know the first name, and the key in the catalog, so they compete for the same lease.
+constexpr auto renewals_name = entry_name{registry::entry_kind::config, "front.address"};
+constexpr auto connections_name = entry_name{clients_kind, "all"};
+constexpr auto recent_name = entry_name{clients_kind, "recent"};
 
 // About 5,000 connections of a few application servers.
 constexpr auto connections_bytes_max = std::size_t{32} << 10U;
 
-// Only this list has the connections of the node's link, and those that no port has accepted yet.
+// The ports report their new connections at once. Those of shells and workers, and those that no
+// port has accepted yet, must wait for the next list of all connections.
 constexpr auto share_interval_min = 20ms;
 
 // One with each renewal, because a client may not know the new holder yet.
@@ -67,12 +76,13 @@ std::map<std::uint16_t, port_stage> stages_by_port(const address_environment& in
   return result;
 }
 
-registry::put_entry
-entry_for(std::string_view name, const std::string& address, const std::string& value) {
+// A lost renewal makes the others wait longer, and the clients of a lost list are not woken.
+void publish(const address_environment& in, entry_name x, const std::string& value) {
   const auto bytes = as_bytes(value);
-  return {
-    {registry::entry_kind::config, std::string{name}, address},
-    {bytes.begin(), bytes.end()}};
+  caf::anon_send(
+    in.registry, registry::put_entry{
+                   {x.kind, std::string{x.name}, in.config.public_address},
+                   {bytes.begin(), bytes.end()}});
 }
 
 } // namespace
@@ -81,15 +91,11 @@ void address_actor_state::start(address_environment environment) {
   environment_ = std::move(environment);
   key_ = "front/address/" + environment_.config.public_address;
   core_.emplace(environment_.config, environment_.self, environment_.random);
-  for (const auto name : {renewals_name, connections_name, recent_name})
+  for (const auto& x : {renewals_name, connections_name, recent_name})
     registry::subscribe_or_quit(
-      self_, environment_.registry, announcement_deadline,
-      {registry::entry_kind::config, std::string{name}});
+      self_, environment_.registry, announcement_deadline, {x.kind, std::string{x.name}});
   const auto publish_recent
-    = [registry = environment_.registry,
-       address = environment_.config.public_address](const std::string& text) {
-        caf::anon_send(registry, entry_for(recent_name, address, text));
-      };
+    = [in = environment_](const std::string& text) { publish(in, recent_name, text); };
   recent_ = self_->spawn<caf::linked>(
     make_recent_sharer, recent_environment{
                           environment_.context, environment_.ports,
@@ -103,7 +109,7 @@ std::uint64_t address_actor_state::on(const registry::push& x) {
     if (entry.key.instance != environment_.config.public_address || removed)
       continue;
     const auto value = std::string{as_text(entry.value)};
-    if (entry.key.name != renewals_name) {
+    if (entry.key.kind == clients_kind) {
       if (value.empty() || entry.owner == environment_.owner)
         shared_by_others_.erase({entry.owner, entry.key.name});
       else
@@ -115,15 +121,6 @@ std::uint64_t address_actor_state::on(const registry::push& x) {
       tick_lease();
   }
   return x.number;
-}
-
-// A lost renewal makes the others wait longer, and lost connections are not woken.
-void address_actor_state::publish(std::string_view name, const std::string& value) {
-  self_
-    ->request(
-      environment_.registry, announcement_deadline,
-      entry_for(name, environment_.config.public_address, value))
-    .then([](caf::ok_atom) {}, [](const error&) {});
 }
 
 void address_actor_state::tick(std::uint64_t number) {
@@ -162,7 +159,7 @@ void address_actor_state::perform(const output& out) {
   lease_due_ = std::min(lease_due_, out.wake_at);
   alarm_.plan(self_, *environment_.context->clock, lease_due_);
   if (out.put) {
-    publish(renewals_name, out.put->value);
+    publish(environment_, renewals_name, out.put->value);
     write(*out.put);
   }
   if (out.read)
@@ -271,26 +268,25 @@ void address_actor_state::share_connections() {
     return;
   if (auto text = print_connections(*all, connections_bytes_max); text != shared_) {
     shared_ = std::move(text);
-    publish(connections_name, shared_);
+    publish(environment_, connections_name, shared_);
   }
   self_->send(recent_, connections_listed{began});
 }
 
 void address_actor_state::wake_former_clients() {
-  if (!shared_by_others_.empty()) {
-    former_clients_.clear();
-    tickles_left_ = tickle_count;
-  }
   for (const auto& [_, text] : std::exchange(shared_by_others_, {}))
     for (auto& x : read_connections(text))
-      former_clients_.push_back(std::move(x));
-  if (tickles_left_ == 0)
+      tickles_left_[std::move(x)] = tickle_count;
+  if (tickles_left_.empty())
     return;
-  const auto why = send_tickle_acks(environment_.config.host(), former_clients_);
-  if (--tickles_left_ > 0)
-    return;
-  former_clients_ = {};
-  if (why)
+  auto clients = std::vector<client_connection>{};
+  for (auto& [client, count] : tickles_left_) {
+    clients.push_back(client);
+    --count;
+  }
+  std::erase_if(tickles_left_, [](const auto& x) { return x.second == 0; });
+  const auto why = send_tickle_acks(environment_.config.host(), clients);
+  if (why && tickles_left_.empty())
     environment_.context->log.warn(
       "clients of the former holder may still wait; the node needs CAP_NET_RAW", "why",
       sentence_of(why));

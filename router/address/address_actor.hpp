@@ -18,7 +18,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -72,7 +71,6 @@ private:
 
   void tick_lease();
   void perform(const output& out);
-  void publish(std::string_view name, const std::string& value);
   void write(const address_lease::write& x);
   void read();
   void set_address(bool has_moved);
@@ -102,9 +100,8 @@ private:
   recent_actor recent_;
   // The last connections of other nodes, by the node and the name of its entry.
   std::map<std::pair<registry::owner_id, std::string>, std::string> shared_by_others_;
-  std::vector<client_connection> former_clients_; // Of the former holder.
-  int tickles_left_ = 0;
-  std::string shared_; // What this node has published last.
+  std::map<client_connection, int> tickles_left_; // For the clients of the former holder.
+  std::string shared_;                            // What this node has published last.
   time_point share_due_{};
   bool has_listing_failed_ = false;
 };

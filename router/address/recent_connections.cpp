@@ -36,7 +36,7 @@ void recent_connections::listed(time_point began) {
 }
 
 time_point recent_connections::due() const {
-  return has_news_ ? paid_at_ - recent_burst : time_point::max();
+  return has_news_ ? budget_full_at_ - recent_burst : time_point::max();
 }
 
 std::optional<std::string> recent_connections::share(time_point now) {
@@ -47,8 +47,8 @@ std::optional<std::string> recent_connections::share(time_point now) {
   for (const auto& x : entries_)
     all.push_back(x.what);
   auto result = print_connections(all, recent_bytes_max);
-  paid_at_ = std::max(paid_at_, now)
-             + std::max<duration>(recent_interval_min, pause_after(result));
+  budget_full_at_ = std::max(budget_full_at_, now)
+                    + std::max<duration>(recent_interval_min, pause_after(result));
   return result;
 }
 

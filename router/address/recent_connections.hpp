@@ -37,8 +37,7 @@ private:
 
   std::deque<entry> entries_; // The newest first.
   bool has_news_ = false;
-  time_point
-    paid_at_{}; // When the texts so far would have been sent at the lasting rate.
+  time_point budget_full_at_{}; // Of the rate limit.
 };
 
 } // namespace troupe::router

@@ -4,7 +4,9 @@ Three nodes run in network namespaces, and the clients and MariaDB in a fourth. 
 a transaction. LONG=1 uses the default time limits, and checks how long clients wait."""
 
 import http.client
+import os
 import re
+import shutil
 import signal
 import socket
 import threading
@@ -33,6 +35,12 @@ FLOATING = {"TROUPE_CLUSTER_PUBLIC_ADDRESS": f"{ADDRESS}/24",
 # Only a stop may move the address or cut a transaction, and no pause of the machine.
 PATIENT = {"TROUPE_CLUSTER_ADDRESS_LEASE": "30s",
            **({} if LONG else {"TROUPE_NODE_FINISH_CALLS": "30s", "TROUPE_NODE_LEAVE_MAX": "60s"})}
+SLOW_IP = """#!/bin/sh
+[ "$2" = replace ] || exec {ip} "$@"
+{ip} "$@" || exit
+mv "{folder}/wanted" "{folder}/begun" 2> /dev/null || exit 0
+while kill -0 $PPID 2> /dev/null; do sleep 0.1; done
+"""
 
 
 class AllPortsTest(BridgedNodesTest):
@@ -276,7 +284,7 @@ class PowerCut(AllPortsTest):
         self.wait_until_caught_up()
         self.holder()
         silent = self.wait_in_silence("select sleep(1000)")  # These have no timeout.
-        # The next holder does not know a connection that has just been opened.
+        # The power may fail between a client's request and the report of its connection.
         self.clients.timeout = self.clients.read_timeout = 8
         with silent, Workers(*self.works()):
             for _ in range(3):  # Meanwhile the holder tells the others of its connections.
@@ -299,6 +307,32 @@ class PowerCut(AllPortsTest):
         self.assertEqual(len(stored), len(set(stored)))
         if LONG:
             self.assertLess(took, 15)
+
+
+class NewConnections(AllPortsTest):
+    """The holder waits for a slow `ip`, so it lists no connections before it loses power."""
+    lease = 8
+
+    def settings(self) -> dict[str, str]:
+        return {**super().settings(), "TROUPE_CLUSTER_ADDRESS_LEASE": f"{self.lease}s",
+                "PATH": f"{self.folder}/programs:{os.environ['PATH']}"}
+
+    def prepare_hub(self) -> None:
+        super().prepare_hub()
+        script = SLOW_IP.format(ip=shutil.which("ip"), folder=self.folder)
+        self.write_file("programs/ip", script).chmod(0o755)
+
+    def test_clients_that_are_in_no_list_are_reset_too(self) -> None:
+        self.wait_until_caught_up()
+        holder = self.holder()
+        self.write_file("wanted", "")
+        wait_until((self.folder / "begun").exists, "a renewal that hangs")
+        with self.wait_in_silence("select sleep(1000)") as silent:
+            time.sleep(0.5)  # For the report, on a busy machine.
+            self.inside(self.hub, "ip", "link", "set", f"port{holder}", "down")
+            self.nodes_running[holder].send_signal(signal.SIGKILL)
+            silent.results()
+        self.assertNotIn("taken too long", (self.folder / f"n{holder}.log").read_text("utf-8"))
 
 
 class FormerName(BridgedNodesTest):
