@@ -98,16 +98,6 @@ command_for_stalled(const observed_group& in, const record& x, time_point now) {
   return std::nullopt;
 }
 
-/// Whether the master may still refuse this slave. That can be so for a holder, too, if its
-/// account was locked just before it became one. It then tries to connect, and fails.
-bool awaits_admission(const observed_group& in, member_id id) {
-  if (contains(in.admitted, id))
-    return false;
-  const auto is_kept_out
-    = in.is_attached(*in.record, id) && !in.info_of(id)->is_connected;
-  return is_kept_out || !in.record->holders.contains(id);
-}
-
 std::optional<server_command>
 command_for_master(const observed_group& in, const member& x, time_point now) {
   const auto& r = *in.record;
@@ -120,8 +110,9 @@ command_for_master(const observed_group& in, const member& x, time_point now) {
     return server_command{.to = x.id, .what = go_alone};
   const auto wanted = admissible(in, r, now);
   const auto kept = kept_holders(in, r, now);
-  const auto has_newcomer
-    = std::ranges::any_of(wanted, [&](member_id id) { return awaits_admission(in, id); });
+  const auto has_newcomer = std::ranges::any_of(wanted, [&](member_id id) {
+    return !r.holders.contains(id) && !contains(in.admitted, id);
+  });
   // They could confirm writes, and are about to lose their part in the choice of masters.
   const auto has_intruder
     = kept != r.holders

@@ -333,11 +333,13 @@ bool modelled_server::connect_to(const modelled_server& master) {
 }
 
 void modelled_server::receive(modelled_server& master, random_source& random) {
-  if (!receives_ || !reach(*this, master) || !master.slaves_.contains(id_)) {
+  if (!receives_ || !reach(*this, master)) {
     is_connected_ = false;
     return;
   }
-  is_denied_ = !is_connected_ && !master.has_slave_accounts;
+  const auto is_locked = !master.slaves_.contains(id_);
+  is_connected_ = is_connected_ && !is_locked;
+  is_denied_ = !is_connected_ && (is_locked || !master.has_slave_accounts);
   if (is_denied_ || (!is_connected_ && !connect_to(master)))
     return;
   const auto count = read_;
