@@ -172,7 +172,7 @@ caf::result<work_state> agent_state::on(const work_request& x) {
     return work_state{last.has_ended};
   }
   if (x.term < last.term)
-    return fail(ec::wrong_state, "another node supervises the server now");
+    return fail(ec::stale_incarnation, "another node supervises the server now");
   if (!last.has_ended)
     return fail(ec::busy, "its node still works on something else for it");
   const auto worker = worker_of(std::to_string(x.on.own_port));

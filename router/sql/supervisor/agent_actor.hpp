@@ -78,7 +78,8 @@ using worker_actor = caf::typed_actor<
   caf::replies_to<disk_query>::with<free_disk>, caf::reacts_to<run_script>>;
 
 using agent_actor = caf::typed_actor<
-  // Begins the work, or says whether it is done. Fails if it has failed.
+  // Begins the work, or says whether it is done. Fails if it has failed, and with
+  // ec::stale_incarnation if a supervisor of a later term has given work for the server.
   caf::replies_to<work_request>::with<work_state>,
   caf::replies_to<copy_read>::with<copy_part>,
   caf::replies_to<inspect_port>::with<instance>,

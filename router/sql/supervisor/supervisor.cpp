@@ -156,6 +156,9 @@ supervisor::heartbeat_ended(member_id id, const error& failure, time_point now) 
 supervisor::output
 supervisor::finished(const sql::job& job, const error& failure, time_point now) {
   observed_.note_job_end(job, failure, now);
+  // Only the catalog tells of another supervisor, and one that reaches no server has no other
+  // reason to look there. The write of the next term fails if the record has changed.
+  needs_new_term_ = needs_new_term_ || failure == ec::stale_incarnation;
   return tick(now);
 }
 
@@ -233,7 +236,9 @@ void supervisor::decide_record(output& out, time_point now) {
     ++observed_.catalog_operations;
     return;
   }
-  if (observed_.record->supervisor != observed_.self) {
+  if (
+    std::exchange(needs_new_term_, false)
+    || observed_.record->supervisor != observed_.self) {
     auto next = *observed_.record;
     next.supervisor = observed_.self;
     ++next.term;

@@ -142,7 +142,8 @@ private:
   observed_group observed_;
   std::uint64_t version_ = 0; // The version of the record in the catalog.
   bool is_catalog_busy_ = false;
-  time_point catalog_at_{}; // The earliest time for the next operation.
+  bool needs_new_term_ = false; // A node has refused work, because it knows a later term.
+  time_point catalog_at_{};     // The earliest time for the next operation.
 
   std::vector<group_change> requests_;   // These have not begun.
   std::optional<group_change> applying_; // This one is in the pending record.

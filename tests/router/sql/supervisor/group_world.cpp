@@ -119,6 +119,12 @@ void group_world::displace_supervisor() {
   tell(leader_, [this](sql::supervisor& x) { return x.not_written(now_); });
 }
 
+void group_world::overtake_supervisor() {
+  visit_of_release();
+  for (auto& x : servers_)
+    x.newest_term = stored_.record.term;
+}
+
 void group_world::tell(
   std::size_t i, const std::function<output(sql::supervisor&)>& event) {
   auto& node = nodes_[i];
@@ -304,7 +310,7 @@ error group_world::begin_job(const sql::job& x, const sql::record& group) {
   if (to.is_isolated)
     return fail(ec::unreachable, "its node does not answer");
   if (group.term < to.newest_term)
-    return fail(ec::wrong_state, "another node supervises the server");
+    return fail(ec::stale_incarnation, "another node supervises the server");
   to.newest_term = group.term;
   return {};
 }

@@ -53,6 +53,9 @@ public:
   /// A request of the supervisor to the catalog fails, and another one takes the record meanwhile.
   void displace_supervisor();
 
+  /// Another supervisor takes the record and gives work to all nodes, unnoticed by the present one.
+  void overtake_supervisor();
+
   /// The server that was opened last.
   [[nodiscard]] member_id last_master() const { return last_master_; }
 

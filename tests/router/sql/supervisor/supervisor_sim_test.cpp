@@ -88,6 +88,20 @@ TEST_CASE_FIXTURE(
   check(world);
 }
 
+TEST_CASE_FIXTURE(
+  three_servers, "sql supervisor: one that reaches no server learns of a later term") {
+  world.overtake_supervisor();
+  for (const auto id : {member_id{1}, member_id{2}, member_id{3}})
+    world.server(id).lose_accounts();
+  world.run(30s);
+  const auto before = world.acknowledged_count();
+  world.run(1s);
+  CHECK(world.acknowledged_count() > before);
+  CHECK(world.record().supervisor != "release");
+  world.check_writes();
+  check(world);
+}
+
 TEST_CASE("sql supervisor: a new one admits a holder that was locked out") {
   auto world = group_world{1, 2, each_dialect()};
   world.run(10s);
