@@ -463,11 +463,12 @@ bool group_world::recover(duration at_most) {
     const auto& r = stored_.record;
     return r.what == sql::record::state::serving && r.former == 0
            && !server(r.master).is_read_only() && nodes_[0].core->is_in_charge()
-           && std::ranges::all_of(servers_, [&](const modelled_server& x) {
-                return x.log().size() + 20 >= server(r.master).log().size()
-                       && (x.id() == r.master || x.master() == r.master)
-                       && r.find(x.id())->task == member_task::none;
-              });
+           && std::ranges::all_of(
+             servers_, [&](const modelled_server& x) {
+               return x.log().size() + 20 >= server(r.master).log().size()
+                      && (x.id() == r.master || (x.master() == r.master && x.is_connected()))
+                      && r.find(x.id())->task == member_task::none;
+             });
   };
   for (const auto end = now_ + at_most; now_ < end && !is_done();) {
     run(1s);

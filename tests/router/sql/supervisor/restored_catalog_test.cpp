@@ -34,6 +34,8 @@ TEST_CASE("sql supervisor: no acknowledged write is lost when the catalog is set
     for (const auto& x : backup.members)
       world.start(x.id);
     world.run(3s);
+    if (world.record().is_outdated) // The world delays some checks by up to 3 s.
+      world.run(4s);
     if (world.record().is_outdated) { // Several servers may have been the last master.
       CHECK(
         std::ranges::count_if(

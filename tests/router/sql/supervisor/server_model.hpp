@@ -96,6 +96,7 @@ public:
 
   /// Commits stop waiting for slaves, until waiting is switched off and on.
   void time_out();
+  [[nodiscard]] bool is_connected() const { return is_up && is_connected_; }
   [[nodiscard]] bool is_confirming() const { return is_up && is_connected_ && confirms_; }
 
   /// Writes that have been acknowledged since the last call.
