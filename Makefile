@@ -192,6 +192,7 @@ test-upgrade: setup-tests build/build.ninja ## Run clusters that are upgraded fr
 
 test-packages: build dist image ## Test archive, packages, image, workflow, Kubernetes manifests and backups to S3; needs root and micromamba
 	@tools/setup.sh test packages
+	cmake --build build -j $(JOBS) --target traced_app
 	@failed=""; \
 	for script in tests/packages/*_test.py; do \
 	  (cd build && /usr/bin/python3 -B "../$$script") || failed="$$failed $$script"; \

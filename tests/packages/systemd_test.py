@@ -91,6 +91,8 @@ class Systemd(unittest.TestCase):
         def is_whole() -> bool:
             said = self.shell("sql status")
             rows = json.loads(said) if said.startswith("[") else []
+            if not all(x["server"] for x in rows):  # Such a row tells of the group's trouble.
+                return False
             states = {int(x["server"].split(":")[-1]): x["state"] for x in rows}
             return ("master" in states.values() and all(states.get(x) == "slave" for x in slaves)
                     and self.sql(3306, "UPDATE counter SET n = n + 1") == "")
