@@ -5,7 +5,7 @@
 namespace troupe::registry {
 
 // Earlier versions had the kinds 6 and 7. Do not use these values again. The kind 8 belongs to
-// router/address.
+// router/address. A kind's text is on the wire in subscriptions, so that one must stay "kind_8".
 std::string to_string(entry_kind kind) {
   switch (kind) {
     case entry_kind::provider:

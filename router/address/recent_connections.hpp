@@ -37,7 +37,7 @@ private:
 
   std::deque<entry> entries_; // The newest first.
   bool has_news_ = false;
-  time_point budget_full_at_{}; // Of the rate limit.
+  time_point budget_full_at_{}; // When the rate limit allows a whole burst again.
 };
 
 } // namespace troupe::router

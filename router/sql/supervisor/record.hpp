@@ -90,7 +90,7 @@ struct record {
   server_ids holders{};
 
   std::string supervisor{};  ///< The name of the supervisor in charge.
-  std::uint64_t term = 0;    ///< Increases with each new supervisor.
+  std::uint64_t term = 0;    ///< Increases with each new supervisor, or refused job.
   member_id wanted = 0;      ///< The next master, if an operator has chosen it.
   member_id former = 0;      ///< The old master during a switch, else 0.
   bool is_alone = false;     ///< The master does not wait for slaves.

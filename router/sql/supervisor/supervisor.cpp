@@ -156,8 +156,8 @@ supervisor::heartbeat_ended(member_id id, const error& failure, time_point now) 
 supervisor::output
 supervisor::finished(const sql::job& job, const error& failure, time_point now) {
   observed_.note_job_end(job, failure, now);
-  // Only the catalog tells of another supervisor, and one that reaches no server has no other
-  // reason to look there. The write of the next term fails if the record has changed.
+  // While it reaches no server, a supervisor does not read the record, and would not notice that it
+  // was replaced. In that case the write of a new term fails, and it reads the record.
   needs_new_term_ = needs_new_term_ || failure == ec::stale_incarnation;
   return tick(now);
 }
@@ -244,7 +244,7 @@ void supervisor::decide_record(output& out, time_point now) {
     ++next.term;
     next.is_outdated |= !next.cluster.empty() && next.cluster != observed_.rules.cluster;
     next.cluster = observed_.rules.cluster;
-    if (next.is_outdated)
+    if (next.is_outdated && observed_.record->supervisor != observed_.self)
       next.what = sql::record::state::switching;
     return put(out, std::move(next));
   }

@@ -63,7 +63,7 @@ TEST_CASE("sql agent: the next one knows the term and the work of one that has e
   caf::anon_send_exit(agent, caf::exit_reason::kill);
   system.settle();
   agent = system.spawn(sql::make_agent, &environment);
-  CHECK(failure_of("b", 1) == ec::wrong_state);
+  CHECK(failure_of("b", 1) == ec::stale_incarnation);
   CHECK(failure_of("a", 2) == ec::stopping);
   CHECK_FALSE(failure_of("c", 2));
   caf::anon_send_exit(agent, caf::exit_reason::kill);

@@ -89,7 +89,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  three_servers, "sql supervisor: one that reaches no server learns of a later term") {
+  three_servers, "sql supervisor: a replaced supervisor that reaches no server returns") {
   world.overtake_supervisor();
   for (const auto id : {member_id{1}, member_id{2}, member_id{3}})
     world.server(id).lose_accounts();
@@ -99,6 +99,19 @@ TEST_CASE_FIXTURE(
   CHECK(world.acknowledged_count() > before);
   CHECK(world.record().supervisor != "release");
   world.check_writes();
+  check(world);
+}
+
+TEST_CASE_FIXTURE(
+  three_servers,
+  "sql supervisor: its term catches up with that of a server's former group") {
+  const auto before = world.record();
+  world.server(2).newest_term = before.term + 3;
+  world.crash(2);
+  world.run(40s);
+  CHECK(world.server(2).is_connected());
+  CHECK(world.record().term == before.term + 3);
+  CHECK(world.record().epoch == before.epoch);
   check(world);
 }
 
