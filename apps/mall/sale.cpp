@@ -335,7 +335,8 @@ void print(const verdict& x, std::ostream& out) {
 /// Reads back what the journal names, with many requests under way.
 class reader {
 public:
-  explicit reader(const journal& book) : journal_{book} {
+  reader(const journal& book, std::size_t under_way_max)
+      : journal_{book}, under_way_max_{under_way_max} {
     found_.orders.resize(book.attempts.size());
   }
 
@@ -367,13 +368,15 @@ public:
   }
 
 private:
-  /// Begins `request` when there is room for it. Each ends by the client's deadline.
+  /// Begins `question` when there is room for it, unless one has failed. Each ends by the client's
+  /// deadline.
   template <class Question>
   void ask(Question question) {
-    constexpr auto under_way_max = std::size_t{256};
     {
       auto lock = std::unique_lock{mutex_};
-      ended_.wait(lock, [this] { return under_way_ < under_way_max; });
+      ended_.wait(lock, [this] { return under_way_ < under_way_max_; });
+      if (failure_)
+        return;
       ++under_way_;
     }
     // Called with the mutex held.
@@ -386,6 +389,7 @@ private:
   }
 
   const journal& journal_;
+  std::size_t under_way_max_;
   findings found_;
   std::mutex mutex_;
   std::condition_variable ended_;
@@ -437,7 +441,14 @@ expected<int> run_check(const check_options& options) {
   auto client = mall_client{};
   if (auto why = client.connect(to_string(options.connect)))
     return why;
-  auto found = read_at_rest(*book, [&] { return reader{*book}.read(client); });
+  auto under_way_max = std::size_t{256};
+  auto found = read_at_rest(*book, [&] {
+    auto reading = reader{*book, under_way_max}.read(client);
+    // On slow machines, requests miss their deadline behind each other.
+    if (!reading && reading.error() == ec::deadline_exceeded)
+      under_way_max = std::max<std::size_t>(under_way_max / 4, 1);
+    return reading;
+  });
   if (!found)
     return found.error();
   std::cout << "checked by a fresh process through " << client.node_name() << ":\n";

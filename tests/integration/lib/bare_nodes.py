@@ -46,16 +46,23 @@ class BareNodes:
 
     def wait_until_served(self, number):
         """Until both shards answer through the node."""
+        failures = []
+
         def serves():
             if self.processes[number].poll() is not None:
                 raise RuntimeError(f"n{number} has ended:\n{self.log(number)}")
             try:
                 with Connection(self.resp(number)) as client:
                     return [client.command("GET", key) for key in "ab"]
-            except (OSError, RespError):
+            except (OSError, RespError) as why:
+                failures[:] = [why]
                 return False
 
-        wait_until(serves, f"n{number} serves")
+        try:
+            wait_until(serves, f"n{number} serves")
+        except TimeoutError as timeout:
+            timeout.add_note(f"{failures}\n{self.log(number)[-6000:]}")
+            raise
 
     def kill(self, *numbers):
         ended = [self.processes.pop(x) for x in numbers]

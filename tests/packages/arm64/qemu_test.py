@@ -27,6 +27,7 @@ from integration.releases.data_samples import SAMPLES, SampleTest  # noqa: E402
 PAGE_SIZES = (4096, 16384, 65536)
 FOLDER = Path(unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="troupe arm64 ")))
 ARCHIVE = FOLDER / "archive"
+FOR_SCRIPTS = FOLDER / "for scripts"
 
 
 def emulated(name, page_bytes=65536):
@@ -35,7 +36,6 @@ def emulated(name, page_bytes=65536):
 
 
 def setUpModule():
-    os.environ["TROUPE_CALL_DEADLINE"] = "1min"  # Emulation is about ten times slower.
     ARCHIVE.mkdir()
     output_of("tar", "--extract", "--strip-components=1", "--directory", ARCHIVE, "--file",
               newest("troupe-*-linux-*.tar.gz", ROOT / "build-arm64/packages"))
@@ -48,6 +48,13 @@ def setUpModule():
             script.parent.mkdir(exist_ok=True)
             script.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n', "utf-8")
             script.chmod(0o755)
+    # A sale starts its program again, so integration scripts get the buyers of this machine.
+    FOR_SCRIPTS.mkdir()
+    (FOR_SCRIPTS / "troupe").symlink_to(emulated("troupe"))
+    (FOR_SCRIPTS / "mall").write_text(
+        f'#!/bin/sh\n[ "$1" != sale ] || exec {shlex.quote(str(MALL))} "$@"\n'
+        f'exec {shlex.quote(str(emulated("mall")))} "$@"\n', "utf-8")
+    (FOR_SCRIPTS / "mall").chmod(0o755)
 
 
 class FilesTest(unittest.TestCase):
@@ -83,9 +90,10 @@ class SaleTest(SampleTest):
                 self.ask(self.cluster.link(number), "services")), "the mall")
 
     def sell(self, mall):
+        seconds = 2 if mall == MALL else 10  # An emulated program must read all orders back.
         self.journals.append(self.folder / f"sale {len(self.journals)}")
         sale = run_program(mall, "sale", "--connect", self.cluster.link(1), "--buyers", 8,
-                           "--items", 4, "--stock", 20, "--seconds", 10,
+                           "--items", 4, "--stock", 20, "--seconds", seconds,
                            "--journal", self.journals[-1])
         print(sale.stdout, flush=True)
         # 127 says that an emulated sale could not start its check.
@@ -145,7 +153,7 @@ class DataTest(SampleTest):
         """Lets cases of an integration script run the emulated programs."""
         run = subprocess.run(
             [ROOT / "tests/integration/run", name, *(x for case in cases for x in ("-k", case))],
-            env=os.environ | {"TROUPE_PROGRAM": str(emulated("troupe")), "CI": "true"},
+            env=os.environ | {"TROUPE_PROGRAM": str(FOR_SCRIPTS / "troupe"), "CI": "true"},
             timeout=3600, check=False)
         self.assertEqual(run.returncode, 0)
 
