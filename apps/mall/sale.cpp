@@ -368,8 +368,8 @@ public:
   }
 
 private:
-  /// Begins `question` when there is room for it, unless one has failed. Each ends by the client's
-  /// deadline.
+  /// Waits until fewer than `under_way_max_` requests are open, then starts `question`, unless a
+  /// request has failed. The wait ends, because each request has a deadline.
   template <class Question>
   void ask(Question question) {
     {
@@ -444,7 +444,7 @@ expected<int> run_check(const check_options& options) {
   auto under_way_max = std::size_t{256};
   auto found = read_at_rest(*book, [&] {
     auto reading = reader{*book, under_way_max}.read(client);
-    // On slow machines, requests miss their deadline behind each other.
+    // On slow machines, concurrent requests queue for longer than their deadline.
     if (!reading && reading.error() == ec::deadline_exceeded)
       under_way_max = std::max<std::size_t>(under_way_max / 4, 1);
     return reading;

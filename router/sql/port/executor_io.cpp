@@ -182,7 +182,7 @@ bool executor::kills_client() {
     return false;
   const auto target = read_kill(
     session_.text_of(request_, payload_), session_.syntax(), client_->number());
-  // A number below `first_number` names a connection at the database server, which handles that.
+  // Numbers below `first_number` are the database server's own, so it executes such a KILL itself.
   if (!target || (target->number != 0 && target->number < first_number))
     return false;
   kill(*target);

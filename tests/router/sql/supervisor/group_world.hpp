@@ -50,7 +50,7 @@ public:
   /// Hands the supervision to the other one of the two nodes.
   void change_supervisor() { lead(1 - leader_); }
 
-  /// A request of the supervisor to the catalog fails, and another one takes the record meanwhile.
+  /// Lets another supervisor take the record, and fails the present one's request to the catalog.
   void displace_supervisor();
 
   /// Another supervisor takes the record and gives work to all nodes, unnoticed by the present one.
