@@ -84,19 +84,6 @@ bool is_on_loopback(const std::string& url) {
          || (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
 }
 
-/// Older versions sign neither further headers nor a body with zero bytes correctly.
-error check_signing() {
-  constexpr auto oldest = 0x07'56'00U; // 7.86.0
-  const auto& loaded = *libcurl().version_info(CURLVERSION_NOW);
-  if (loaded.version_num >= oldest)
-    return {};
-  return fail(
-    ec::invalid_argument,
-    fmt::format(
-      "requests to S3 need libcurl 7.86 or later, and this machine has {}",
-      loaded.version));
-}
-
 ec code_of_curl(CURLcode x) {
   switch (x) {
     case CURLE_COULDNT_RESOLVE_PROXY:
@@ -134,8 +121,6 @@ public:
     for (const auto& x : request.headers)
       if (x.find_first_of("\r\n") != std::string::npos)
         return fail(ec::invalid_argument, "a header has a line break");
-    if (auto why = request.signer ? check_signing() : error{})
-      return why;
     const auto headers = make_curl_list(request.headers);
     auto* handle = handle_.get();
     auto transfer = curl_transfer{&request};
@@ -199,13 +184,6 @@ private:
       options.set(CURLOPT_CAINFO, x.ca_file.c_str());
       // Only a libcurl that reads no folder of certificates refuses this.
       options.try_set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-    }
-    if (x.signer) {
-      const auto scope
-        = fmt::format("aws:amz:{}:{}", x.signer->region, x.signer->service);
-      options.set(CURLOPT_AWS_SIGV4, scope.c_str());
-      options.set(CURLOPT_USERNAME, x.signer->key_id.c_str());
-      options.set(CURLOPT_PASSWORD, x.signer->key.reveal().c_str());
     }
   }
 

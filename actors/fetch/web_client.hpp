@@ -3,14 +3,12 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/noncopyable.hpp"
-#include "actors/base/secret.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,21 +18,12 @@ namespace troupe::actors {
 /// Returns true to cancel a request. `send` polls it at least once a second. May be empty.
 using cancellation = std::function<bool()>;
 
-/// The credentials and scope for signing a request with AWS Signature Version 4.
-struct aws_signer {
-  std::string region;
-  std::string service;
-  std::string key_id;
-  secret key;
-};
-
 struct web_request {
   std::string method = "GET";
   std::string url{}; ///< With http or https. It is sent as it is, so it must be escaped.
   std::vector<std::string> headers{}; ///< Each is "name: value".
   std::string_view body{};
   std::string ca_file{}; ///< Empty: the system's CA certificates.
-  std::optional<aws_signer> signer{};
 
   std::chrono::milliseconds deadline{30'000}; ///< For the whole request.
 

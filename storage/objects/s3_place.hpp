@@ -1,7 +1,6 @@
 /// The address of an S3 bucket for backups (`s3_place`), and the request URLs built from it.
-/// libcurl 7.88 signs path and query as they are written, but S3 signs their canonical form. So
-/// these URLs are canonical: each byte but A-Z a-z 0-9 - . _ ~ is escaped with capital hex digits,
-/// and parameters are sorted and have an equals sign.
+/// These URLs have the canonical form that a signature covers: each byte but A-Z a-z 0-9 - . _ ~
+/// is escaped with capital hex digits, and parameters are sorted and have an equals sign.
 #pragma once
 
 #include "storage/objects/object_store.hpp"

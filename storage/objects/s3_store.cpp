@@ -204,24 +204,19 @@ private:
     const auto credentials = access_.credentials();
     if (!credentials)
       return credentials.error();
-    // libcurl 7.88 does not send this header, which S3 demands. It also signs a header that is only
-    // there to suppress one of its own, so "Expect:" must not be among them.
     auto request = actors::web_request{
       .method = method,
       .url = url,
-      .headers = {"x-amz-content-sha256: " + checksum},
       .body = body,
       .ca_file = access_.ca_file,
-      .signer = actors::
-        aws_signer{access_.place.region, "s3", credentials->key_id, credentials->key},
       .deadline = 20 * access_.timeout,
       .silence_max = access_.timeout,
       .response_bytes_max = object_bytes_max,
       .is_cancelled = access_.is_cancelled};
-    if (const auto& token = credentials->session_token.reveal(); !token.empty())
-      request.headers.push_back("x-amz-security-token: " + token);
     if (request.method == "PUT")
-      complete_write(request, checksum);
+      complete_write(request);
+    sign_s3_request(
+      request, checksum, *credentials, access_.place.region, access_.wall_time());
     auto response = client_->send(request);
     if (!response && response.error() == ec::unauthorized)
       return fail(
@@ -237,7 +232,7 @@ private:
   }
 
   /// S3 refuses the headers of encryption in a read.
-  void complete_write(actors::web_request& x, const std::string& checksum) const {
+  void complete_write(actors::web_request& x) const {
     x.headers.emplace_back("content-type: application/octet-stream");
     // A bucket with Object Lock refuses a write without it.
     if (const auto md5 = content_md5_of(x.body); !md5.empty())
@@ -245,10 +240,9 @@ private:
     const auto& place = access_.place;
     if (!place.encryption.empty())
       x.headers.push_back("x-amz-server-side-encryption: " + place.encryption);
-    if (place.kms_key.empty())
-      return;
-    x.headers.push_back("x-amz-server-side-encryption-aws-kms-key-id: " + place.kms_key);
-    sign_s3_request(x, checksum, access_.wall_time());
+    if (!place.kms_key.empty())
+      x.headers.push_back(
+        "x-amz-server-side-encryption-aws-kms-key-id: " + place.kms_key);
   }
 
   s3_access access_;

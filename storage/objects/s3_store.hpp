@@ -33,12 +33,13 @@ struct s3_access {
   /// Waits between two attempts. It may return early if the store is cancelled.
   std::function<void(std::chrono::milliseconds)> pause{};
   std::function<time_point()> now{};
-  std::function<wall_point()> wall_time{}; ///< Needed only with a KMS key.
+  std::function<wall_point()> wall_time{}; ///< For the signatures.
   random_source jitter{0};                 ///< Randomizes the pauses.
 };
 
-/// Returns a store that sends its requests through `client`. `credentials`, `pause` and `now` (a
-/// monotonic clock) must be set. `open_object_store` builds `access` from the settings.
+/// Returns a store that sends its requests through `client`. `credentials`, `pause`, `now` (a
+/// monotonic clock) and `wall_time` must be set. `open_object_store` builds `access` from the
+/// settings.
 [[nodiscard]] std::unique_ptr<object_store>
 make_s3_store(s3_access access, std::unique_ptr<actors::web_client> client);
 

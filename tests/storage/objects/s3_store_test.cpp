@@ -49,7 +49,8 @@ struct scripted_s3 {
            pauses_ms.push_back(time.count());
            now += time;
          },
-       .now = [this] { return now; }},
+       .now = [this] { return now; },
+       .wall_time = [] { return wall_point{}; }},
       std::make_unique<client>(*this));
   }
 
