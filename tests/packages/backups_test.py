@@ -161,7 +161,9 @@ class BackupsTest(BackedUpTest):
         self.succeeds(self.down())
         self.relay.alarm = keys * VALUE_BYTES * 3 // 4, self.store.kill
         self.succeeds(self.up(env=self.settings(schedule="@every 15 s", keep="3")))
-        nodes = self.nodes()
+        # One node may have won all elections. The first in this list must survive a master's end.
+        masters = [x["master"] for x in self.ask(self.nodes()[0], "shards")]
+        nodes = sorted(self.nodes(), key=lambda x: masters.count(x["name"]))
         counter = self.enterContext(Counter(nodes[0]["resp"]))
         wait_until(lambda: self.relay.alarm is None, "the end of the store")
         masters = [x["master"] for x in self.ask(nodes[0], "shards")]
