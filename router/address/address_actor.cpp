@@ -77,7 +77,7 @@ std::map<std::uint16_t, port_stage> stages_by_port(const address_environment& in
 }
 
 // Failures are ignored. If a renewal is lost, the other nodes wait longer before they take over. If a
-// list of connections is lost, the next holder does not reset those clients.
+// list of connections is lost, the next holder does not reset those connections.
 void publish(const address_environment& in, entry_name x, const std::string& value) {
   const auto bytes = as_bytes(value);
   caf::anon_send(

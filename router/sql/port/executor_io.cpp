@@ -182,7 +182,7 @@ bool executor::kills_client() {
     return false;
   const auto target = read_kill(
     session_.text_of(request_, payload_), session_.syntax(), client_->number());
-  // Numbers below `first_number` are the database server's own, so it executes such a KILL itself.
+  // The database server owns the numbers below `first_number`, and executes such a KILL itself.
   if (!target || (target->number != 0 && target->number < first_number))
     return false;
   kill(*target);

@@ -64,7 +64,7 @@ TEST_CASE("sql supervisor: a new one waits for the server that it reaches last")
         for (auto step = 0; step < 2'000; ++step) {
           world.run(10ms);
           REQUIRE(world.record().epoch == before.epoch);
-          // A slow catalog delays the checks of a slave, so it may drop out of the holders.
+          // A slow catalog delays the checks of a slave, which may then drop out of the holders.
           if (catalog_delay == 0s)
             REQUIRE(world.record().holders == before.holders);
         }
