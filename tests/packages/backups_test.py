@@ -161,7 +161,7 @@ class BackupsTest(BackedUpTest):
         self.succeeds(self.down())
         self.relay.alarm = keys * VALUE_BYTES * 3 // 4, self.store.kill
         self.succeeds(self.up(env=self.settings(schedule="@every 15 s", keep="3")))
-        # One node may have won all elections. The first in this list must survive a master's end.
+        # The test kills a master other than nodes[0], so the node with the fewest comes first.
         masters = [x["master"] for x in self.ask(self.nodes()[0], "shards")]
         nodes = sorted(self.nodes(), key=lambda x: masters.count(x["name"]))
         counter = self.enterContext(Counter(nodes[0]["resp"]))
