@@ -1,6 +1,7 @@
 /// The address of an S3 bucket for backups (`s3_place`), and the request URLs built from it.
-/// These URLs have the canonical form that a signature covers: each byte but A-Z a-z 0-9 - . _ ~
-/// is escaped with capital hex digits, and parameters are sorted and have an equals sign.
+/// The URLs are already in the canonical form that S3 signs. Their parameters are sorted and always
+/// have an equals sign. In object names and values, special characters are percent-encoded with
+/// capital hex digits.
 #pragma once
 
 #include "storage/objects/object_store.hpp"
