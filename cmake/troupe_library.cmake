@@ -33,10 +33,10 @@ if(TROUPE_BATCHES)
   target_compile_options(troupe_warnings INTERFACE -Wno-shadow)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # The first two are no part of these groups in g++. And libstdc++ 12 calls a function that it
-  # has deprecated itself, in std::stable_sort.
+  # The first is no part of -Wconversion in g++. And libstdc++ 12 calls a function that it has
+  # deprecated itself, in std::stable_sort.
   target_compile_options(troupe_warnings INTERFACE
-    -Wno-sign-conversion -Wno-missing-designated-field-initializers -Wno-deprecated-declarations)
+    -Wno-sign-conversion -Wno-deprecated-declarations)
 else()
   # A batch includes sources, whose own types look to the compiler as if they were a header's.
   # And g++ 12 takes some variants for uninitialized when it inlines.

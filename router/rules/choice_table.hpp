@@ -68,7 +68,7 @@ struct service_traits {
 
 /// What a table is made of.
 struct route_info {
-  std::string service; ///< group/interface:version
+  std::string service{}; ///< group/interface:version
   std::vector<route_provider> providers{};
   std::vector<routing_rule> rules{}; ///< Rules for other services are left out.
   /// The number of the request field with the key of an entity (virtual actor). 0: no entities.

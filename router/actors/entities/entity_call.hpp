@@ -117,13 +117,13 @@ struct outbox_message {
 /// Changes of one or more calls, which are written together or not at all.
 struct entity_write {
   /// The version that the state must still have; none: there must be no state.
-  std::optional<std::uint64_t> version;
-  std::string state;
-  std::map<std::string, std::optional<std::string>> rows;
-  std::vector<outbox_message> messages;
+  std::optional<std::uint64_t> version{};
+  std::string state{};
+  std::map<std::string, std::optional<std::string>> rows{};
+  std::vector<outbox_message> messages{};
 
   /// Replies to calls that must not be executed twice. None of them may be stored yet.
-  std::vector<std::pair<call_id, std::string>> replies;
+  std::vector<std::pair<call_id, std::string>> replies{};
 
   /// None: the row of the state stays as it is, so that a reply creates no entity.
   std::optional<entity_life> life = entity_life::exists;

@@ -79,6 +79,7 @@ TEST_CASE("address_actor: a program that hangs is killed, and the actor goes on"
       .config
       = {.public_address = "127.0.0.9/8", .public_interface = "none", .lease = 2s},
       .self = "n1",
+      .owner = {},
       .ports = &ports,
       .is_node_ready = [] { return true; }});
 
