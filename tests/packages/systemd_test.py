@@ -179,16 +179,16 @@ class Systemd(unittest.TestCase):
             wait_for(lambda: self.unit("mariadb", "ActiveState") == "active", "the unit")
 
     def test_07_the_group_returns_after_a_loss_of_power(self) -> None:
-        for command in f"sql switchover main n1:{PLAIN}", f"sql remove main n1:{BARE}":
-            # A slave that has just returned confirms no commits yet, and so cannot take over.
-            wait_for(lambda: self.is_accepted(command), command)
-            self.await_group(INSTANCE)
+        """The boot deletes the pid files, and only the node starts the server without a unit."""
+        # A slave that has just returned confirms no commits yet, and so cannot take over.
+        wait_for(lambda: self.is_accepted(f"sql switchover main n1:{PLAIN}"), "the switch")
+        self.await_group(INSTANCE, BARE)
         before = int(self.sql(PLAIN, "SELECT n FROM counter"))
         self.machine.stop()
         Systemd.machine = BootedDebian(self.root)
         self.machine.await_boot()
         self.await_group()
-        for port in PLAIN, INSTANCE:
+        for port in PLAIN, INSTANCE, BARE:
             wait_for(lambda: self.sql(port, f"SELECT n > {before} FROM counter") == "1\n", "rows")
 
     def test_08_the_node_runs_without_the_drop_in_again(self) -> None:

@@ -252,6 +252,32 @@ bool is_sql_server(const std::vector<std::string>& command) {
          && (command.front().ends_with("mariadbd") || command.front().ends_with("mysqld"));
 }
 
+int process_in_pid_file(const process& x) {
+  const auto number = number_at_start<int>(read_file(x.pid_file));
+  if (number <= 0)
+    return 0;
+  const auto folder = fs::path{"/proc"} / std::to_string(number);
+  const auto about = read_file(folder / "stat");
+  const auto after_name = about.rfind(')');
+  const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
+                         || about[after_name + 2] == 'Z';
+  return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
+}
+
+int process_in_data_directory(const process& x) {
+  auto ignored = std::error_code{}; // It has ended, or belongs to somebody else.
+  for (auto at = fs::directory_iterator{"/proc", ignored}; at != fs::directory_iterator{};
+       at.increment(ignored)) {
+    const auto number = number_at_start<int>(at->path().filename().string());
+    // The directory comes last, because that of another program may be on a hung mount.
+    if (
+      number > 0 && is_sql_server(command_of(at->path()))
+      && fs::equivalent(at->path() / "cwd", x.data, ignored))
+      return number;
+  }
+  return 0;
+}
+
 constexpr auto inspection_query = std::string_view{
   "SELECT @@datadir, @@pid_file, @@server_id, @@version, IFNULL(@@report_host, ''), "
   "@@report_port, IFNULL(@@log_bin_basename, ''), IFNULL((SELECT GROUP_CONCAT(schema_name) "
@@ -464,23 +490,20 @@ expected<instance> inspect_server(std::uint16_t port) {
 
 // -- its life
 
+// A server enters its data directory first, and writes its pid file only after crash recovery.
 int process_id(const process& x) {
-  const auto number = number_at_start<int>(read_file(x.pid_file));
-  if (number <= 0)
-    return 0;
-  const auto folder = fs::path{"/proc"} / std::to_string(number);
-  const auto about = read_file(folder / "stat");
-  const auto after_name = about.rfind(')');
-  const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
-                         || about[after_name + 2] == 'Z';
-  return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
+  const auto number = process_in_pid_file(x);
+  return number != 0 ? number : process_in_data_directory(x);
 }
 
 bool is_running(const process& x) { return process_id(x) != 0; }
 
-// A server removes this file when it ends in order.
+// A clean shutdown removes both files. The pid file is usually in /run, which a boot empties, and
+// an option can move InnoDB's temporary tablespace, so either one counts.
 bool has_crashed(const process& x) {
-  return process_id(x) == 0 && fs::exists(x.pid_file);
+  auto ignored = std::error_code{};
+  return !is_running(x)
+         && (fs::exists(x.pid_file, ignored) || fs::exists(fs::path{x.data} / "ibtmp1", ignored));
 }
 
 expected<std::uint64_t> free_disk_of(const process& x) {
@@ -536,16 +559,18 @@ error start_server(const process& x) {
   return await_server(x);
 }
 
-error await_server(const process& x) {
+error await_server(const process& x, duration absence_max) {
   // A dump may have replaced the node's account. The server can rejoin without it.
   const auto answers = [&x] {
     const auto why = execute_locally(x, "SELECT 1");
     return !why || is_refused_login(why);
   };
-  auto silent = duration{0};
-  for (auto left = start_deadline; !answers(); left -= poll_time) {
-    silent = is_running(x) ? duration{0} : silent + poll_time;
-    if (left <= duration{0} || silent > duration{30s})
+  const auto begin = std::chrono::steady_clock::now();
+  for (auto seen_at = begin; !answers();) {
+    const auto now = std::chrono::steady_clock::now();
+    if (is_running(x))
+      seen_at = now;
+    if (now - begin > start_deadline || now - seen_at > absence_max)
       return fail(
         ec::system, "the server does not start; its error log in " + x.data
                       + " or the system's journal says why");

@@ -33,12 +33,12 @@ struct instance {
 /// refuses the node's login, and ec::wrong_state if troupe cannot override a setting.
 [[nodiscard]] expected<instance> inspect_server(std::uint16_t port);
 
-/// Returns the server's pid, or 0 if it is not running.
+/// Returns the server's pid, also while it starts or shuts down, or 0 if it is not running.
 [[nodiscard]] int process_id(const process& x);
 
 [[nodiscard]] bool is_running(const process& x);
 
-/// Whether the server has exited without being told to.
+/// Whether the server has exited without being told to, also by a loss of power.
 [[nodiscard]] bool has_crashed(const process& x);
 
 /// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.
@@ -51,9 +51,10 @@ struct instance {
 [[nodiscard]] error start_server(const process& x);
 
 /// These only wait, with a timeout: until the pid `process` has exited, or the server answers. The
-/// first fails after about 10 minutes; the second after 30, or 30 s without a running server.
+/// first fails after about 10 minutes; the second after 30, or `absence_max` without a process.
 [[nodiscard]] error await_exit(const sql::process& x, int process);
-[[nodiscard]] error await_server(const sql::process& x);
+[[nodiscard]] error
+await_server(const sql::process& x, duration absence_max = std::chrono::seconds{30});
 
 /// Writes troupe's option file for the server, and includes it in any `--defaults-file`. For
 /// MariaDB, also creates a certificate, unless the operator has configured or disabled TLS.

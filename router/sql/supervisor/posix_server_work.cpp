@@ -81,6 +81,22 @@ error restart_with(const member& on, std::uint32_t domain, bool cuts_log, bool a
   return start_server(x);
 }
 
+error start_after_crash(const member& on) {
+  const auto& x = on.process;
+  if (is_running(x)) // It is starting, or shutting down.
+    if (auto why = await_server(x, 0s); !why || is_running(x))
+      return why;
+  if (has_crashed(x))
+    return start_server(x);
+  // A start that fails late ends like a clean shutdown.
+  return fail(
+    ec::wrong_state,
+    fmt::format(
+      "somebody has stopped it, or its start has failed; start it, {}",
+      on.task == member_task::leave ? "so that it can hand over its writes and leave"
+                                    : "or remove it from the group"));
+}
+
 error install(const member& on, std::uint32_t domain, const sql::owner& owner) {
   if (auto why = restart_with(on, domain, false, false))
     return why;
@@ -311,11 +327,7 @@ error run_server_job(
       return is_mysql ? install_mysql(on, domain, owner)
                       : sql::install(on, domain, owner);
     case start:
-      if (is_running(on.process) || has_crashed(on.process))
-        return start_server(on.process);
-      return fail(
-        ec::wrong_state,
-        "somebody has stopped it; start it, or remove it from the group");
+      return start_after_crash(on);
     case restart:
       if (is_mysql)
         return restart_with(on, domain, false, true);

@@ -5,9 +5,11 @@ import os
 import shutil
 import signal
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
-from integration.lib import main, troupe, wait_until
+from integration.lib import is_gone, main, troupe, wait_until
 from integration.sql.server_kind import IS_MYSQL, USER, either
 from integration.sql.supervised_servers import SupervisedGroupTest
 
@@ -224,9 +226,7 @@ class SqlGroup(SupervisedGroupTest):
         wait_until(lambda: all(self.last_relay_log(x).stat().st_size > 20e6 for x in slaves),
                    "the large transaction")
         for server in *slaves, master:
-            pid = self.servers.pid(server)
-            (self.servers.folder / str(server) / "pid").unlink()  # So its node does not start it.
-            self.end(pid)
+            self.servers.kill_for_good(server)
         for slave, locker in zip(slaves, lockers):
             locker.join()
             log = self.last_relay_log(slave)
@@ -249,6 +249,74 @@ class SqlGroup(SupervisedGroupTest):
         wait_until(lambda: "it has writes of its own" in self.remedies(), "its discovery")
         self.wait_until_whole(self.is_whole_again)
         self.assertNotIn(-8, self.check_writes([]))
+
+
+class StartOfServers(SupervisedGroupTest):
+    def test_only_crashed_servers_are_started(self):
+        self.start_group(1, servers=2)
+        self.servers.sql(0, "insert into app.written values (1)")
+        self.check_loss_of_power()
+        self.check_recovering_slave()
+        self.check_recovering_master()
+        self.check_clean_shutdown()
+        self.check_writes([1])
+
+    def cut_power(self, server):
+        """A boot empties /run, where packages have the pid file."""
+        pid = self.servers.pid(server)
+        (self.servers.folder / str(server) / "pid").unlink()
+        self.end(pid)
+
+    def check_loss_of_power(self):
+        self.settle()
+        for server in 0, 1:
+            self.cut_power(server)
+        wait_until(lambda: self.servers.pid(0) and self.servers.pid(1), "the start of both")
+        self.wait_until_whole()
+
+    def begin_long_recovery(self, server):
+        """The system starts the server at the boot, before the node. Returns its process."""
+        node = self.pids()[0]
+        os.kill(node, signal.SIGSTOP)
+        try:
+            for _ in range(5):  # On a busy machine, the signal can come after the recovery.
+                self.cut_power(server)
+                self.servers.start(server)
+                [pid] = wait_until(lambda: [
+                    x for x in self.servers.processes(server)
+                    if Path(f"/proc/{x}/cwd").samefile(self.servers.data(server))], "its start")
+                os.kill(pid, signal.SIGSTOP)
+                if not self.servers.pid(server):
+                    return pid
+        finally:
+            os.kill(node, signal.SIGCONT)
+        raise AssertionError("the server has always ended its recovery before the signal")
+
+    def check_recovering_slave(self):
+        slave = 1 - self.master()
+        pid = self.begin_long_recovery(slave)
+        wait_until(lambda: self.state(slave) == "down", "its absence")
+        time.sleep(3)  # The node starts a crashed server after 1 s.
+        self.assertEqual(list(self.servers.processes(slave)), [pid])
+        os.kill(pid, signal.SIGCONT)
+        self.wait_until_whole()
+
+    def check_recovering_master(self):
+        """It must return with the options of a slave, so the node replaces its process."""
+        self.settle()
+        former = self.master()
+        pid = self.begin_long_recovery(former)
+        wait_until(lambda: is_gone(pid), "the end of its process")
+        self.wait_until_whole()
+        self.assertNotEqual(self.master(), former)
+
+    def check_clean_shutdown(self):
+        slave = 1 - self.master()
+        self.end(self.servers.pid(slave), signal.SIGTERM)
+        wait_until(lambda: "somebody has stopped it" in json.dumps(self.rows()), "the reason")
+        self.assertEqual(list(self.servers.processes(slave)), [])
+        self.servers.start(slave)
+        self.wait_until_whole()
 
 
 if __name__ == "__main__":

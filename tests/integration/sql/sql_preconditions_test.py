@@ -163,9 +163,7 @@ class SqlPreconditions(SupervisedGroupTest):
         self.await_alert("sql_commit_unconfirmed")
         wait_until(lambda: self.servers.sql(0, f"show status like '{SEMI}_status'").endswith("ON"),
                    "a master that waits again")
-        pid = self.servers.pid(0)
-        (self.servers.folder / "0" / "pid").unlink()  # So its node does not start it.
-        self.end(pid)
+        self.servers.kill_for_good(0)
         self.servers.start(1)
         self.await_alert("sql_group_down", "may have writes that no other server has")
         self.servers.start(0)

@@ -157,6 +157,14 @@ class SupervisedServers:
             wait_until(lambda: "\nState:\tT" in Path(f"/proc/{pid}/status").read_text("utf-8"),
                        f"the stop of server {server}")
 
+    def kill_for_good(self, server):
+        """Removes the traces of the crash, so its node does not start it."""
+        pid = self.pid(server)
+        (self.folder / str(server) / "pid").unlink()
+        (self.data(server) / "ibtmp1").unlink()
+        os.kill(pid, signal.SIGKILL)
+        wait_until(lambda: is_gone(pid), f"the end of server {server}")
+
     def isolate(self, server, is_cut):
         self.relay_processes[server].send_signal(signal.SIGSTOP if is_cut else signal.SIGCONT)
 
