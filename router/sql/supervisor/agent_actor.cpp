@@ -22,7 +22,7 @@ constexpr auto script_deadline = std::chrono::minutes{1};
 
 void worker_state::on(const work_request& x) {
   if (x.what != server_job_kind::copy)
-    return end(x, run_server_job(x.what, x.on, x.domain, environment_->owner));
+    return end(x, run_server_job(x.what, x.on, x.domain, environment_->owner, history_));
   if (x.on.process.dialect == sql_dialect::mysql)
     return clone(x);
   auto target = copy_target::open(x.on);

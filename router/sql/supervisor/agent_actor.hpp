@@ -142,6 +142,7 @@ private:
   worker_pointer self_;
   const agent_environment* environment_ = nullptr;
   agent_actor agent_;
+  server_history history_;
   std::unique_ptr<copy_target> target_;
   std::unique_ptr<copy_source> source_;
   std::uint64_t next_part_ = 0;

@@ -4,6 +4,7 @@
 #include "actors/base/posix_folder.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/posix_program.hpp"
+#include "actors/os/read_text.hpp"
 #include "router/sql/protocol/certificate.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
@@ -16,7 +17,6 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <set>
 #include <sstream>
@@ -40,13 +40,15 @@ namespace fs = std::filesystem;
 constexpr auto answer_deadline = duration{1min};
 constexpr auto poll_time = duration{50ms};
 
-// Crash recovery of a large database takes its time.
+// The crash recovery of a large database can take hours, and a new start would repeat it.
+constexpr auto recovery_deadline = duration{24h};
 constexpr auto start_deadline = duration{30min};
 constexpr auto end_deadline = duration{10min};
 
+/// Empty if the file cannot be read, as when its process ends meanwhile.
 std::string read_file(const fs::path& path) {
-  auto file = std::ifstream{path, std::ios::binary};
-  return {std::istreambuf_iterator<char>{file}, {}};
+  auto text = actors::read_text("the file", path);
+  return text ? std::move(*text) : std::string{};
 }
 
 /// Returns 0 or an errno.
@@ -252,6 +254,15 @@ bool is_sql_server(const std::vector<std::string>& command) {
          && (command.front().ends_with("mariadbd") || command.front().ends_with("mysqld"));
 }
 
+/// False if that is not known, as for the process of another user, or a deleted directory.
+bool has_other_data(const fs::path& process, const sql::process& x) {
+  struct stat its {};
+  struct stat ours {};
+  return ::stat((process / "cwd").c_str(), &its) == 0 && its.st_nlink > 0
+         && ::stat(x.data.c_str(), &ours) == 0
+         && (its.st_dev != ours.st_dev || its.st_ino != ours.st_ino);
+}
+
 int process_in_pid_file(const process& x) {
   const auto number = number_at_start<int>(read_file(x.pid_file));
   if (number <= 0)
@@ -261,7 +272,10 @@ int process_in_pid_file(const process& x) {
   const auto after_name = about.rfind(')');
   const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
                          || about[after_name + 2] == 'Z';
-  return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
+  if (has_ended || !is_sql_server(command_of(folder)))
+    return 0;
+  // After a boot, another server can have the number in a file that a crash has left.
+  return has_other_data(folder, x) ? 0 : number;
 }
 
 int process_in_data_directory(const process& x) {
@@ -269,9 +283,13 @@ int process_in_data_directory(const process& x) {
   for (auto at = fs::directory_iterator{"/proc", ignored}; at != fs::directory_iterator{};
        at.increment(ignored)) {
     const auto number = number_at_start<int>(at->path().filename().string());
-    // The directory comes last, because that of another program may be on a hung mount.
+    if (number <= 0)
+      continue;
+    // The name comes first, because a hung program can block who reads its command or directory.
+    const auto name = read_file(at->path() / "comm");
     if (
-      number > 0 && is_sql_server(command_of(at->path()))
+      (has_substring(name, "mariadbd") || has_substring(name, "mysqld"))
+      && is_sql_server(command_of(at->path()))
       && fs::equivalent(at->path() / "cwd", x.data, ignored))
       return number;
   }
@@ -499,11 +517,12 @@ int process_id(const process& x) {
 bool is_running(const process& x) { return process_id(x) != 0; }
 
 // A clean shutdown removes both files. The pid file is usually in /run, which a boot empties, and
-// an option can move InnoDB's temporary tablespace, so either one counts.
-bool has_crashed(const process& x) {
+// an option can move InnoDB's temporary tablespace, so either one counts. But after a shutdown,
+// that tablespace may be part of the data that an operator is copying from another server.
+bool has_crashed(const process& x, bool was_shut_down) {
   auto ignored = std::error_code{};
   return !is_running(x)
-         && (fs::exists(x.pid_file, ignored) || fs::exists(fs::path{x.data} / "ibtmp1", ignored));
+         && (fs::exists(x.pid_file, ignored) || (!was_shut_down && fs::exists(fs::path{x.data} / "ibtmp1", ignored)));
 }
 
 expected<std::uint64_t> free_disk_of(const process& x) {
@@ -543,7 +562,7 @@ error start_server(const process& x) {
       ::unlink((fs::path{x.data} / (x.socket + ".lock")).c_str());
     if (!x.unit.empty()) {
       if (const auto done = actors::run_program(
-            {.command = {"systemctl", "restart", x.unit}}, {}, start_deadline);
+            {.command = {"systemctl", "restart", x.unit}}, {}, recovery_deadline);
           !done)
         return done.error();
     } else if (const auto begun = actors::launch(
@@ -566,11 +585,15 @@ error await_server(const process& x, duration absence_max) {
     return !why || is_refused_login(why);
   };
   const auto begin = std::chrono::steady_clock::now();
-  for (auto seen_at = begin; !answers();) {
+  for (auto seen_at = begin, recovered_at = begin; !answers();) {
     const auto now = std::chrono::steady_clock::now();
-    if (is_running(x))
+    if (process_in_pid_file(x) != 0)
       seen_at = now;
-    if (now - begin > start_deadline || now - seen_at > absence_max)
+    else if (process_in_data_directory(x) != 0)
+      seen_at = recovered_at = now;
+    if (
+      now - begin > recovery_deadline || now - recovered_at > start_deadline
+      || now - seen_at > absence_max)
       return fail(
         ec::system, "the server does not start; its error log in " + x.data
                       + " or the system's journal says why");
@@ -593,11 +616,11 @@ error write_options(const process& x, sql::options options) {
   if (place->including.empty())
     return {};
   // A file that cannot be read would count as empty, and lose the operator's options.
-  if (!std::ifstream{place->including}.is_open())
-    return fail(ec::system, "cannot read " + place->including);
-  const auto main = read_file(place->including);
-  const auto with = with_include(main, *place);
-  return main == with ? error{} : write_file(place->including, with);
+  const auto main = actors::read_text("the options in", place->including);
+  if (!main)
+    return fail(ec::system, sentence_of(main.error()));
+  const auto with = with_include(*main, *place);
+  return *main == with ? error{} : write_file(place->including, with);
 }
 
 // Other wrong settings raise an alert. They must not fail the copies of an existing group.

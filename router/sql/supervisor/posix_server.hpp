@@ -39,7 +39,8 @@ struct instance {
 [[nodiscard]] bool is_running(const process& x);
 
 /// Whether the server has exited without being told to, also by a loss of power.
-[[nodiscard]] bool has_crashed(const process& x);
+/// `was_shut_down` says that the caller has found it shut down since it last saw it run.
+[[nodiscard]] bool has_crashed(const process& x, bool was_shut_down);
 
 /// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
@@ -51,7 +52,8 @@ struct instance {
 [[nodiscard]] error start_server(const process& x);
 
 /// These only wait, with a timeout: until the pid `process` has exited, or the server answers. The
-/// first fails after about 10 minutes; the second after 30, or `absence_max` without a process.
+/// first fails after about 10 minutes. The second fails after `absence_max` without a process,
+/// 30 minutes after the crash recovery, or after a day.
 [[nodiscard]] error await_exit(const sql::process& x, int process);
 [[nodiscard]] error
 await_server(const sql::process& x, duration absence_max = std::chrono::seconds{30});

@@ -81,12 +81,15 @@ error restart_with(const member& on, std::uint32_t domain, bool cuts_log, bool a
   return start_server(x);
 }
 
-error start_after_crash(const member& on) {
+error start_after_crash(const member& on, server_history& history) {
   const auto& x = on.process;
-  if (is_running(x)) // It is starting, or shutting down.
+  if (is_running(x)) { // It is starting, or shutting down.
+    history.was_shut_down = false;
     if (auto why = await_server(x, 0s); !why || is_running(x))
       return why;
-  if (has_crashed(x))
+  }
+  history.was_shut_down = !has_crashed(x, history.was_shut_down);
+  if (!history.was_shut_down)
     return start_server(x);
   // A start that fails late ends like a clean shutdown.
   return fail(
@@ -319,7 +322,8 @@ error fetch_clone(const sql::process& x, const member& from, const sql::owner& o
 } // namespace
 
 error run_server_job(
-  server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner) {
+  server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner,
+  server_history& history) {
   using enum server_job_kind;
   const auto is_mysql = on.process.dialect == sql_dialect::mysql;
   switch (what) {
@@ -327,7 +331,7 @@ error run_server_job(
       return is_mysql ? install_mysql(on, domain, owner)
                       : sql::install(on, domain, owner);
     case start:
-      return start_after_crash(on);
+      return start_after_crash(on, history);
     case restart:
       if (is_mysql)
         return restart_with(on, domain, false, true);

@@ -20,9 +20,15 @@ struct owner {
   std::string password;
 };
 
+/// What earlier jobs have found out about one server. A node forgets it when it restarts.
+struct server_history {
+  bool was_shut_down = false;
+};
+
 /// Runs any job except `copy` on the server `on`. Copies use the classes below or `clone_mysql`.
 [[nodiscard]] error run_server_job(
-  server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
+  server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner,
+  server_history& history);
 
 /// Streams a backup of a running MariaDB server (mariadb-backup). Call `open`, then `read`.
 class copy_source : public noncopyable {

@@ -256,6 +256,7 @@ class StartOfServers(SupervisedGroupTest):
         self.start_group(1, servers=2)
         self.servers.sql(0, "insert into app.written values (1)")
         self.check_loss_of_power()
+        self.check_reused_pid()
         self.check_recovering_slave()
         self.check_recovering_master()
         self.check_clean_shutdown()
@@ -273,6 +274,17 @@ class StartOfServers(SupervisedGroupTest):
             self.cut_power(server)
         wait_until(lambda: self.servers.pid(0) and self.servers.pid(1), "the start of both")
         self.wait_until_whole()
+
+    def check_reused_pid(self):
+        """After a boot, another server has the number in the pid file of the crashed one."""
+        master = self.master()
+        slave = 1 - master
+        crashed, other = self.servers.pid(slave), self.servers.pid(master)
+        (self.servers.folder / str(slave) / "pid").write_text(f"{other}\n")
+        self.end(crashed)
+        wait_until(lambda: self.servers.pid(slave) not in (0, other), "the start of the slave")
+        self.wait_until_whole()
+        self.assertEqual(self.servers.pid(master), other)
 
     def begin_long_recovery(self, server):
         """The system starts the server at the boot, before the node. Returns its process."""
@@ -314,6 +326,9 @@ class StartOfServers(SupervisedGroupTest):
         slave = 1 - self.master()
         self.end(self.servers.pid(slave), signal.SIGTERM)
         wait_until(lambda: "somebody has stopped it" in json.dumps(self.rows()), "the reason")
+        # The operator has begun to copy the files of a running server.
+        (self.servers.data(slave) / "ibtmp1").touch()
+        time.sleep(7)  # The node tries again after 5 s.
         self.assertEqual(list(self.servers.processes(slave)), [])
         self.servers.start(slave)
         self.wait_until_whole()

@@ -256,10 +256,12 @@ class SupervisedGroupTest(LocalClusterTest):
     def check_writes(self, acknowledged):
         """The tables are equal, and have these numbers."""
         query = "select count(*), sum(id) from app.written"
-        newest = self.servers.sql(self.master(), query)
+        master = self.master()
+        if master is None:
+            self.fail(json.dumps(self.rows(), indent=1))
+        newest = self.servers.sql(master, query)
         for server in range(self.members):
             wait_until(lambda x=server: self.servers.sql(x, query) == newest, "equal tables")
-        present = set(map(int, self.servers.sql(
-            self.master(), "select id from app.written").split()))
+        present = set(map(int, self.servers.sql(master, "select id from app.written").split()))
         self.assertEqual(set(acknowledged) - present, set())
         return present
