@@ -39,7 +39,7 @@ struct instance {
 [[nodiscard]] bool is_running(const process& x);
 
 /// Whether the server has exited without being told to, also by a loss of power.
-/// `was_shut_down` says that the caller has found it shut down since it last saw it run.
+/// If the caller has found it shut down before, only a pid file counts as the trace of a crash.
 [[nodiscard]] bool has_crashed(const process& x, bool was_shut_down);
 
 /// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.

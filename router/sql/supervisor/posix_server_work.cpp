@@ -83,14 +83,22 @@ error restart_with(const member& on, std::uint32_t domain, bool cuts_log, bool a
 
 error start_after_crash(const member& on, server_history& history) {
   const auto& x = on.process;
-  if (is_running(x)) { // It is starting, or shutting down.
-    history.was_shut_down = false;
+  if (is_running(x)) // It is starting, or shutting down.
     if (auto why = await_server(x, 0s); !why || is_running(x))
       return why;
-  }
-  history.was_shut_down = !has_crashed(x, history.was_shut_down);
-  if (!history.was_shut_down)
+  // This comes first, because after a boot the volume with the data can be mounted at any time.
+  auto unreadable = std::error_code{};
+  const auto has_data = fs::exists(fs::path{x.data} / "mysql", unreadable);
+  if (has_crashed(x, history.was_shut_down)) {
+    history.was_shut_down = false;
     return start_server(x);
+  }
+  if (!has_data && !unreadable && !history.was_shut_down)
+    return fail(
+      ec::wrong_state, "its node finds no data in " + x.data
+                         + "; mount its volume, or remove the server from the group");
+  if (has_data)
+    history.was_shut_down = true;
   // A start that fails late ends like a clean shutdown.
   return fail(
     ec::wrong_state,
@@ -325,6 +333,8 @@ error run_server_job(
   server_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner,
   server_history& history) {
   using enum server_job_kind;
+  if (is_running(on.process))
+    history.was_shut_down = false;
   const auto is_mysql = on.process.dialect == sql_dialect::mysql;
   switch (what) {
     case server_job_kind::install:

@@ -256,6 +256,7 @@ class StartOfServers(SupervisedGroupTest):
         self.start_group(1, servers=2)
         self.servers.sql(0, "insert into app.written values (1)")
         self.check_loss_of_power()
+        self.check_late_volume()
         self.check_reused_pid()
         self.check_recovering_slave()
         self.check_recovering_master()
@@ -273,6 +274,21 @@ class StartOfServers(SupervisedGroupTest):
         for server in 0, 1:
             self.cut_power(server)
         wait_until(lambda: self.servers.pid(0) and self.servers.pid(1), "the start of both")
+        self.wait_until_whole()
+
+    def check_late_volume(self):
+        """After a boot, the node runs before the volume with the data is mounted."""
+        slave = 1 - self.master()
+        data, node = self.servers.data(slave), self.pids()[0]
+        os.kill(node, signal.SIGSTOP)
+        try:
+            self.cut_power(slave)
+            volume = data.rename(data.with_name("volume"))
+            data.mkdir()
+        finally:
+            os.kill(node, signal.SIGCONT)
+        wait_until(lambda: "mount its volume" in json.dumps(self.rows()), "the reason")
+        volume.rename(data)
         self.wait_until_whole()
 
     def check_reused_pid(self):
