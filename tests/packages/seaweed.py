@@ -13,6 +13,8 @@ import threading
 
 KEY_ID, KEY = "TROUPETEST", "a/test+secret"
 PORT, RELAY_PORT = 8333, 8334
+# Their defaults, such as 19333, are among the ports that tests give to nodes.
+GRPC_PORTS = {"master": 8341, "volume": 8342, "filer": 8343, "s3": 8344}
 CLONE_NEWNET = 0x40000000
 
 
@@ -37,7 +39,8 @@ class Seaweed:
             self.process = subprocess.Popen(
                 [self.weed, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3",
                  f"-s3.port={PORT}", "-s3.config=identities.json", "-master.telemetry=false",
-                 "-master.volumeSizeLimitMB=512", "-volume.max=40"],
+                 "-master.volumeSizeLimitMB=512", "-volume.max=40",
+                 *(f"-{part}.port.grpc={port}" for part, port in GRPC_PORTS.items())],
                 cwd=self.folder, stdout=log, stderr=log,
                 env={"HOME": str(self.folder), "TMPDIR": str(self.folder)})
 
