@@ -186,8 +186,7 @@ test-builds: setup-tests build/build.ninja ## Build troupe anew within an app's 
 	cmake --build build -j $(JOBS) --target programs package
 	@tools/ctest.sh build -L '^rebuild$$'
 
-test-upgrade: setup-tests build/build.ninja ## Run clusters that are upgraded from each release, which it builds once
-	cmake --build build -j $(JOBS) --target programs till_app service_bench archive_app
+test-upgrade: setup-tests build ## Run clusters that are upgraded from each release, which it builds once
 	python3 tests/upgrade/run.py build --jobs $(JOBS)
 
 test-packages: build dist image ## Test archive, packages, image, workflow, Kubernetes manifests and backups to S3; needs root and micromamba

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the integration scripts that need an earlier release.
 
-Releases that the cache lacks are built first. The scripts run one at a time, because most keep a
-cluster under load. A script that skips anything fails.
+The programs that the scripts need, and releases that the cache lacks, are built first. The scripts
+run one at a time, because most keep a cluster under load. A script that skips anything fails.
 """
 
 import argparse
@@ -19,6 +19,7 @@ from pathlib import Path
 import releases
 from releases import RELEASES, ROOT
 
+BUILD_SECONDS_MAX = 7200
 SCRIPT_SECONDS_MAX = 1200
 DOWN_SECONDS_MAX = 120
 
@@ -69,6 +70,13 @@ RUNS = (
     Run("recovery_test", "0.4", "EARLIER_TROUPE", "troupe"),
     Run("upgrade_test", "0.4", "EARLIER_TROUPE", "troupe"),
 )
+
+
+def build_programs(runs: list[Run], build: Path, jobs: int) -> None:
+    targets = sorted({Path(path).name for x in runs for path in ("bin/troupe", *x.needs)})
+    if subprocess.run(["cmake", "--build", build, "-j", str(jobs), "--target", *targets],
+                      check=False, timeout=BUILD_SECONDS_MAX).returncode != 0:
+        sys.exit(f"could not build {', '.join(targets)} in {build}; `make build` sets it up")
 
 
 def stop_clusters(build: Path, folder: Path) -> None:
@@ -133,7 +141,7 @@ def main() -> int:
         "%(prog)s BUILD_DIR [--jobs N] [--from NUMBER] [SCRIPT...]\n"
         "       %(prog)s --build-only [NUMBER...] [--jobs N]"))
     parser.add_argument("build", metavar="BUILD_DIR", type=Path, nargs="?",
-                        help="has the programs of the current tree")
+                        help="where the current tree is built")
     parser.add_argument("scripts", metavar="SCRIPT", nargs="*",
                         help="such as upgrade_test; all by default")
     parser.add_argument("--jobs", metavar="N", type=int, default=len(os.sched_getaffinity(0)),
@@ -161,9 +169,7 @@ def main() -> int:
     if not runs:
         parser.error(f"none of these scripts upgrades from {options.release}")
     build = options.build.resolve()
-    needs = sorted({path for x in runs for path in ("bin/troupe", *x.needs)})
-    if missing := [Path(x).name for x in needs if not (build / x).is_file()]:
-        sys.exit(f"{build} lacks programs; run: cmake --build {build} --target {' '.join(missing)}")
+    build_programs(runs, build, options.jobs)
     releases.provide([RELEASES[x] for x in sorted({x.release for x in runs})], options.jobs)
     return run_all(runs, build)
 
