@@ -11,14 +11,18 @@ import fnmatch
 import os
 import re
 import sys
+import tempfile
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
 import elf
-from program import HERE, Refusal, System, license_text, read_facts, read_system, require
+from program import (HERE, Refusal, System, license_text, output_of, owners_of, read_facts,
+                     read_system, require)
 
 PRIVATE_FOLDER = "$ORIGIN/../"  # The beginning of the RPATH of cmake/relocatable.cmake.
+LIBSTDCXX = "libstdc++.so.6"
+SYSTEM_FOLDERS = ("lib", "lib64", "usr/lib", "usr/lib64")
 
 Files = dict[str, bytes]  # By their path from a prefix.
 
@@ -75,6 +79,44 @@ def libraries_of(program: Path, system: System, *loaded_later: str,
     return result
 
 
+def packaged_libraries(program: Path, system: System, *loaded_later: str) -> dict[str, Path]:
+    """Like `libraries_of`, but with the files of Debian's packages where these suffice.
+
+    ldconfig points a name at the newest file beside it, which somebody may have copied there."""
+    result = libraries_of(program, system, *loaded_later)
+    needs = [elf.read(x).needs for x in (program, *result.values())]
+    for name, file in result.items():
+        if len(candidates := sorted(file.parent.glob(f"{name}.*"))) > 1:
+            versions = {version for x in needs for version in x.get(name, ())}
+            result[name] = next((x for x in owners_of(candidates, system)
+                                 if versions <= elf.read(x).versions), file)
+    return result
+
+
+def compiler_runtime(system: System) -> list[Path]:
+    """The libraries of a compiler that is newer than the system's, such as GCC 16 on Debian 12.
+
+    Other machines have only the system's, which are too old for its programs."""
+    def is_of_system(file: Path) -> bool:
+        return any(file.resolve().is_relative_to((system.root / x).resolve())
+                   for x in SYSTEM_FOLDERS)
+    found = [file for folder in system.library_folders
+             for file in sorted(folder.glob(f"{LIBSTDCXX}*")) if elf.is_elf(file)]
+    if not found or is_of_system(found[0]):
+        return []
+    versions = elf.read(found[0]).versions
+    if all(versions <= elf.read(x).versions for x in found if is_of_system(x)):
+        return []  # It would hide a newer one, which the system's libraries need.
+    return [file for name in (LIBSTDCXX, "libgcc_s.so.1")
+            if (file := found[0].with_name(name)).is_file()]
+
+
+def stripped(library: Path, system: System) -> bytes:
+    with tempfile.TemporaryDirectory() as folder:
+        output_of(system.strip, "--strip-unneeded", "-o", Path(folder, "copy"), library)
+        return Path(folder, "copy").read_bytes()
+
+
 def private_folder(program: Path) -> str:
     """From the prefix, such as lib/troupe. Empty if the program looks into none."""
     return next((x.removeprefix(PRIVATE_FOLDER) for x in elf.read(program).search_path
@@ -85,7 +127,8 @@ def private_libraries(program: Path, system: System) -> Files:
     if not (folder := private_folder(program)):
         return {}
     return {f"{folder}/{name}": file.read_bytes()
-            for name, file in libraries_of(program, system, only_bundled=True).items()}
+            for name, file in libraries_of(program, system, only_bundled=True).items()} | {
+        f"{folder}/{file.name}": stripped(file, system) for file in compiler_runtime(system)}
 
 
 def copyright_of(package: str, system: System) -> bytes | None:
@@ -105,6 +148,8 @@ def licences(name: str, system: System) -> Files:
     """The terms of all that is in a program or beside it, except those of troupe and the app."""
     result = {x.package: text for x in LIBRARIES
               if x.package and (text := copyright_of(x.package, system))}
+    if compiler_runtime(system) and (text := copyright_of("libstdc++6", system)):
+        result["gcc"] = text
     installed = HERE / "licenses"
     of_console = installed if installed.exists() else HERE.parent / "monitor/console/licenses"
     result |= {file.stem: file.read_bytes() for file in sorted(of_console.glob("*.txt"))}

@@ -16,7 +16,7 @@ import tempfile
 from pathlib import Path
 
 import elf
-from bundle import libraries_of, licences, private_folder, private_libraries, write_files
+from bundle import licences, packaged_libraries, private_folder, private_libraries, write_files
 from program import HERE, Program, Refusal, main, output_of, owners_of, require
 
 DEV = "libtroupe-dev"
@@ -37,7 +37,7 @@ def check_names(program: Program) -> None:
 
 def check_libraries(program: Program) -> None:
     private = {Path(x).name for x in private_libraries(program.file, program.system)}
-    files = [file for name, file in libraries_of(program.file, program.system).items()
+    files = [file for name, file in packaged_libraries(program.file, program.system).items()
              if name not in private]
     if alone := sorted(set(files) - set(owners_of(files, program.system))):
         raise Refusal(f"no Debian package has {', '.join(map(str, alone))}, so other machines "
@@ -108,15 +108,16 @@ def stage_troupe(program: Program, build: str, source: Path) -> None:
           filled(HERE / "files/protoc-gen-troupe.1", program))
 
 
-def cross_settings(program: Program) -> tuple[list[str], dict[str, str]]:
-    """The flags of dpkg-buildpackage and the variables of debian/rules in a cross build."""
+def build_settings(program: Program) -> tuple[list[str], dict[str, str]]:
+    """The flags of dpkg-buildpackage and the variables of debian/rules."""
+    # Otherwise, dpkg would take the libraries that ld.so.conf prefers, such as another compiler's.
+    flags = [f"-l{x}" for x in program.system.library_folders]
     if not program.system.emulator:
-        return [], {"SYSROOT_FLAGS": ""}
+        return [], {"SHLIBDEPS_FLAGS": shlex.join(flags)}
     if (machine := elf.read(program.file).machine) not in ARCHITECTURES:
         raise Refusal(f"cannot cross-build a package for the processor {machine}")
-    flags = [*(f"-l{x}" for x in program.system.library_folders),
-             f"--admindir={program.system.database}"]
-    return [f"--host-arch={ARCHITECTURES[machine]}"], {"SYSROOT_FLAGS": shlex.join(flags)}
+    flags.append(f"--admindir={program.system.database}")
+    return [f"--host-arch={ARCHITECTURES[machine]}"], {"SHLIBDEPS_FLAGS": shlex.join(flags)}
 
 
 def make_packages(program: Program) -> list[Path]:
@@ -134,7 +135,7 @@ def make_packages(program: Program) -> list[Path]:
         stage_program(program, source / "root" / program.package)
         if build := os.environ.get("PACKAGE_BUILD_DIR"):
             stage_troupe(program, build, source)
-        flags, variables = cross_settings(program)
+        flags, variables = build_settings(program)
         # The flags and the job server of an outer make are not meant for debian/rules.
         output_of("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-pre-clean",
                   "--no-check-builddeps", *flags, folder=source,

@@ -18,6 +18,7 @@ class Elf:
     loader: str  # Empty in a library.
     needs: Needs
     search_path: tuple[str, ...]  # RPATH or RUNPATH
+    versions: frozenset[str]  # The symbol versions that a library defines.
 
 
 def is_elf(file: Path) -> bool:
@@ -37,7 +38,8 @@ def read(file: Path) -> Elf:
     paths = re.findall(r"\((?:RPATH|RUNPATH)\).*?\[(.*)\]", text)
     return Elf(MACHINES.get(machine, machine),
                "".join(re.findall(r"\[Requesting program interpreter: (.*)\]", text)), needs,
-               tuple(folder for path in paths for folder in path.split(":")))
+               tuple(folder for path in paths for folder in path.split(":")),
+               frozenset(re.findall(r"Index: \d+ +Cnt: \d+ +Name: (\S+)", text)))
 
 
 def needs_of(folder: Path) -> Needs:

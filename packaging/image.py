@@ -21,7 +21,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 import elf
-from bundle import LIBRARIES, copyright_of, libraries_of, licences, private_libraries
+from bundle import LIBRARIES, copyright_of, licences, packaged_libraries, private_libraries
 from program import Program, Refusal, architecture, main, output_of, owners_of
 
 USER = 65532  # The convention of images without a distribution, which call it nonroot.
@@ -106,7 +106,7 @@ def package_records(program: Program, packages: set[str]) -> Tree:
 def system_layer(program: Program) -> Tree:
     """It stays the same while the program needs the same libraries."""
     # A program loads libcurl only when it needs it.
-    libraries = libraries_of(program.file, program.system, "libcurl.so.4")
+    libraries = packaged_libraries(program.file, program.system, "libcurl.so.4")
     private = private_libraries(program.file, program.system)
     # The loader searches this folder without a cache.
     folder = libraries["libc.so.6"].parent

@@ -24,6 +24,7 @@ class System:
     root: Path  # The sysroot of a cross build.
     library_folders: tuple[Path, ...]
     emulator: tuple[str, ...] = ()  # The words before a cross-built program, to run it.
+    strip: str = "strip"
 
     @property
     def database(self) -> Path:
@@ -112,7 +113,7 @@ def read_system(facts: Mapping[str, str]) -> System:
     root = Path(facts["SYSROOT"] or "/")
     folders = [Path(x) for x in facts["LIBRARY_FOLDERS"].split(";") if x]
     return System(root, (*folders, root / "usr/local/lib"),
-                  tuple(x for x in facts["EMULATOR"].split(";") if x))
+                  tuple(x for x in facts["EMULATOR"].split(";") if x), facts["STRIP"] or "strip")
 
 
 def version_of(facts: Mapping[str, str]) -> str:

@@ -3,12 +3,16 @@
 import re
 import shutil
 import sys
+import sysconfig
 from pathlib import Path
+from unittest import mock
 
 from integration.lib import MALL, ROOT, TROUPE, LocalClusterTest, main, run_program
 
 sys.path.append(str(ROOT / "packaging"))
+import bundle  # noqa: E402
 import host  # noqa: E402
+from program import read_facts, read_system  # noqa: E402
 
 FACTS = Path("apps/troupe/troupe-package.json").resolve()
 PROTOC = Path("apps/troupe/troupe_protoc").resolve()
@@ -49,6 +53,45 @@ class Relocation(LocalClusterTest):
         [boost] = texts.glob("copyright.libboost*")
         self.assertIn(b"Boost Software License", boost.read_bytes())
         self.assertEqual(list(texts.glob("*crypt*")), [])
+
+    def compile(self, output, source, *flags):
+        output.parent.mkdir(exist_ok=True)
+        (self.folder / "a.c").write_text(source, "utf-8")
+        self.tool("cc", self.folder / "a.c", "-o", output, *flags)
+
+    def library(self, output, name, versions):
+        (self.folder / "versions").write_text(versions, "utf-8")
+        self.compile(output, "int old(void) { return 0; } int young(void) { return 0; }", "-shared",
+                     f"-Wl,-soname,{name},--version-script={self.folder}/versions")
+
+    def test_only_a_newer_libstdcxx_than_the_systems_is_private(self):
+        system, gcc = Path("/usr/lib", sysconfig.get_config_var("MULTIARCH")), self.folder / "gcc"
+        for folders, version, is_private in (((gcc, system), "3.4.99", True),
+                                             ((gcc, system), "3.4.20", False),
+                                             ((system, gcc), "3.4.99", False)):
+            self.library(gcc / "libstdc++.so.6", "libstdc++.so.6", f"GLIBCXX_{version} {{ old; }};")
+            files = bundle.bundle(Path(TROUPE), read_facts(FACTS) | {
+                "LIBRARY_FOLDERS": ";".join(map(str, folders))}, "troupe")
+            self.assertEqual("lib/troupe/libstdc++.so.6" in files, is_private, (folders, version))
+            self.assertEqual("share/doc/troupe/copyright.gcc" in files, is_private)
+
+    def test_packages_take_debians_file_of_a_library_if_it_suffices(self):
+        facts, folder = read_facts(FACTS), self.folder / "lib"
+        self.library(folder / "liba.so.1.0", "liba.so.1", "V1 { old; };")
+        self.library(folder / "liba.so.1.1", "liba.so.1", "V1 { old; }; V2 { young; };")
+        (folder / "liba.so.1").symlink_to("liba.so.1.1")
+        self.compile(folder / "libb.so", "int young(void); int other(void) { return young(); }",
+                     "-shared", "-fPIC", "-Wl,-soname,libb.so", folder / "liba.so.1")
+        system = read_system(facts | {"LIBRARY_FOLDERS": f"{folder};{facts['LIBRARY_FOLDERS']}"})
+        for function, expected in (("old", "liba.so.1.0"), ("young", "liba.so.1"),
+                                   ("other", "liba.so.1")):
+            self.compile(self.folder / "a",
+                         f"int {function}(void); int main(void) {{ return {function}(); }}",
+                         "-Wl,--as-needed", folder / "libb.so", folder / "liba.so.1")
+            with mock.patch.object(bundle, "owners_of", lambda files, _: {
+                    x: "liba1" for x in files if x.name == "liba.so.1.0"}):
+                found = bundle.packaged_libraries(self.folder / "a", system)
+            self.assertEqual(found["liba.so.1"], folder / expected, function)
 
     def test_the_sdks_refuse_a_folder_without_a_node(self):
         self.fails(run_program(sys.executable, ROOT / "tools/sdk_packages.py", self.folder / "out",
