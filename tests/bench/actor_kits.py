@@ -19,7 +19,7 @@ from upgrade.releases import RELEASES  # noqa: E402
 
 APPS = ROOT / "tests/bench/actors"
 PEERS = APPS / "peers"
-NODE_MAJOR = 22  # Debian 12 has 18, which Restate's SDK does not support.
+NODE_MAJOR = 26  # Debian 12 has 18, which Restate's SDK does not support.
 PYTHON = "/usr/bin/python3"  # The one that has Debian's packages.
 
 

@@ -9,6 +9,7 @@ TypeScript gets eslint. Java gets Checkstyle, and must compile without any warni
 list.
 """
 
+import json
 import os
 import posixpath
 import re
@@ -94,7 +95,13 @@ def lint_typescript(tree: Tree, paths: list[str], _build: Path) -> list[str]:
         for path in paths:
             (copy / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(tree.root / path, copy / path)
-        found = complaints([modules / ".bin/eslint", "--max-warnings=0", *paths], copy)
+        # eslint's default format needs a newer Node.js than Debian 12 has.
+        report = copy / "report.json"
+        found = complaints([modules / ".bin/eslint", "--max-warnings=0", "--format=json",
+                            f"--output-file={report}", *paths], copy)
+        if found and report.exists():
+            found += [f"{file['filePath']}:{x.get('line', 1)}: {x['message']} [{x['ruleId']}]"
+                      for file in json.loads(report.read_text("utf-8")) for x in file["messages"]]
         return [text.replace(f"{copy}/", "") for text in found]
 
 

@@ -50,7 +50,7 @@ function manifestFor(project: string, before: object): string {
       ...before,
     },
     devDependencies: {
-      "@types/node": own.devDependencies!["@types/node"],
+      "@types/node": `<=${parseInt(process.versions.node)}`, // It skips some major versions.
       typescript: `^${own.devDependencies!.typescript}`,
     },
   }, null, 2) + "\n";

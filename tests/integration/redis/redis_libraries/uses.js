@@ -79,7 +79,9 @@ const uses = {
   },
 
   async 'connect-redis'() {
-    const { RedisStore } = require('connect-redis');
+    // It is only an ES module, and `import` does not search NODE_PATH.
+    const { RedisStore } =
+      await import(`${process.env.NODE_PATH}/connect-redis/dist/connect-redis.js`);
     const one = new RedisStore({ client: await nodeRedis(url) });
     const other = new RedisStore({ client: await nodeRedis(otherUrl) });
     const call = (store, name, ...rest) => promisify(store[name]).call(store, ...rest);

@@ -4,10 +4,12 @@
 
 const http = require('node:http')
 const session = require('express-session')
-const { RedisStore } = require('connect-redis')
 const { createCluster } = require('redis')
 
 async function main (port, nodes) {
+  // It is only an ES module, and `import` does not search NODE_PATH.
+  const { RedisStore } =
+    await import(`${process.env.NODE_PATH}/connect-redis/dist/connect-redis.js`)
   const client = createCluster({
     rootNodes: nodes.map((address) => ({ url: `redis://${address}` })),
     RESP: 2
