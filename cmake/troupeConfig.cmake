@@ -1,10 +1,16 @@
 # The package of `make install`: find_package(troupe) gives troupe_app().
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 
 # With /bin first in the PATH, CMake finds the Debian package in /lib, which is a link to /usr/lib.
 if(CMAKE_CURRENT_LIST_DIR STREQUAL "/lib/cmake/troupe" AND IS_SYMLINK /lib)
   include(/usr/lib/cmake/troupe/troupeConfig.cmake)
   return()
+endif()
+
+# CMake would scan an app's own targets for modules, with a program that Debian's clang lacks.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CXX_COMPILER_CLANG_SCAN_DEPS
+   AND NOT DEFINED CMAKE_CXX_SCAN_FOR_MODULES)
+  set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 endif()
 
 list(PREPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_LIST_DIR}")

@@ -1,5 +1,9 @@
 # The functions that apps are built with. docs/services/building.md describes them.
 
+# The targets of these functions take the policies that hold here. Newer policies would change the
+# builds of existing apps: they reorder libraries, and scan each source for modules.
+cmake_policy(VERSION 3.25)
+
 # They are called in the app's directories, which see neither the variables nor the imported
 # targets of this one if troupe is a subdirectory.
 set_property(GLOBAL PROPERTY TROUPE_PROTOC protobuf::protoc)

@@ -41,7 +41,7 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   endif()
   foreach(level IN ITEMS 0 2)
     set(output "${TROUPE_PRECOMPILED}-${level}.pch")
-    set(compile "${CMAKE_CXX_COMPILER}" ${flags} -O${level} -std=c++20
+    set(compile "${CMAKE_CXX_COMPILER}" ${flags} -O${level} ${CMAKE_CXX23_STANDARD_COMPILE_OPTION}
       -ffp-contract=off -pthread ${TROUPE_HARDENING_COMPILE} -I "${PROJECT_SOURCE_DIR}"
       -isystem "${TROUPE_GENERATED_DIR}" -DFMT_SHARED -include "${TROUPE_FIRST_HEADER}"
       -x c++-header "${header}")

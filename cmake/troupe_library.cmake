@@ -19,7 +19,7 @@ include(troupe_batches)
 execute_process(COMMAND "${PROJECT_SOURCE_DIR}/tools/is_reference_system.sh"
   RESULT_VARIABLE TROUPE_IS_OTHER_SYSTEM)
 if(NOT DEFINED TROUPE_WERROR AND NOT TROUPE_IS_OTHER_SYSTEM
-   AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(Clang 19|GNU 12)[.]")
+   AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(Clang 19|GNU 12|GNU 16)[.]")
   set(TROUPE_WERROR ON)
 endif()
 
@@ -39,9 +39,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     -Wno-sign-conversion -Wno-deprecated-declarations)
 else()
   # A batch includes sources, whose own types look to the compiler as if they were a header's.
-  # And g++ 12 takes some variants for uninitialized when it inlines.
+  # g++ 12 takes some variants for uninitialized when it inlines. And Debian's Abseil includes
+  # <ciso646>, which has a #warning in libstdc++ 16.
   target_compile_options(troupe_warnings INTERFACE
-    -Wno-subobject-linkage -Wno-maybe-uninitialized)
+    -Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-cpp)
 endif()
 
 # All generated headers, for checks that compile single files.

@@ -7,11 +7,19 @@ import json
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CLANG_VERSION = ROOT / "tools" / "clang_version.sh"
+SYSTEM_GCC = "/usr/bin/g++"  # Version 12 on Debian 12, the oldest that apps may use.
 INCLUDED = re.compile(r'^#include "(.*)"$', re.MULTILINE)
+
+
+def gccs() -> list[str]:
+    """The default g++, and last the system's, which is older if they differ."""
+    is_same = pathlib.Path(shutil.which("g++") or SYSTEM_GCC).samefile(SYSTEM_GCC)
+    return ["g++"] if is_same else ["g++", SYSTEM_GCC]
 
 
 def clang() -> str:
@@ -64,6 +72,8 @@ def portable_flags(words):
     for word in rest:
         if word in ("-I", "-isystem", "-iquote"):
             result += [word, next(rest)]
+        elif word == "-std=c++23":
+            result.append("-std=c++2b")  # Its only name in clang-tidy 14 and clangd 14.
         elif word.startswith(("-D", "-U", "-I", "-std=", "-pthread")):
             result.append(word)
     return result

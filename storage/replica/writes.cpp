@@ -156,10 +156,10 @@ const record_ptr& append_write(turn& t, const write_request& request, evaluation
     if (e.space == space::outbox)
       t.s.master->last_urgent = t.s.log.end().seq.next();
   }
-  const auto& appended = append_to_log(
-    t, write_record{
-         request.request, request.answered_below, request.in, std::move(done.effects),
-         std::move(done.reply)});
+  const auto write = write_record{
+    request.request, request.answered_below, request.in, std::move(done.effects),
+    std::move(done.reply)};
+  const auto& appended = append_to_log(t, write);
   auto& m = *t.s.master;
   if (!done.notes.empty()) {
     if (t.s.order != nullptr)

@@ -282,7 +282,7 @@ class CompilersTest(InRepository):
         self.enterContext(mock.patch.object(build_commands, "ROOT", self.root))
         self.build = self.root / "build"
         batch = self.build / "Unity/unity_0_cxx.cxx"
-        command = (f"env A=b ccache clang++-19 -I{self.root} -DANSWER=42 -O2 -std=c++20 "
+        command = (f"env A=b ccache clang++-19 -I{self.root} -DANSWER=42 -O2 -std=c++23 "
                    f"-include-pch none.pch -ffile-prefix-map={self.root}/= -o a.o -c {batch}")
         self.commit({
             ".clang-tidy": (ROOT / ".clang-tidy").read_text(),
@@ -331,6 +331,11 @@ class CompilersTest(InRepository):
     def test_a_header_that_does_not_compile_alone_fails(self):
         self.notices(lambda tree: headers_alone.check_all(tree, self.build, "changed"),
                      {"actors/a.hpp": "#pragma once\nstd::string f();\n"}, "not compile alone")
+
+    def test_a_header_that_needs_cpp23_fails(self):
+        header = "#pragma once\n#include <bit>\nconstexpr int a = std::byteswap(1);\n"
+        self.notices(lambda tree: headers_alone.check_all(tree, self.build, "changed"),
+                     {"actors/a.hpp": header}, "byteswap")
 
     def test_a_source_that_only_clang_compiles_fails(self):
         self.notices(lambda tree: gcc_sources.check_all(tree, self.build),

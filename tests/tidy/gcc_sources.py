@@ -3,7 +3,8 @@
 
     gcc_sources.py BUILD_DIR
 
-The build uses clang, but the code must compile with g++ as well. `make gcc` builds all of it.
+The build uses clang, but the code must compile with the default g++ and the system's as well.
+`make gcc` builds all of it with the default one.
 """
 
 import os
@@ -12,10 +13,10 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from headers_alone import GCC, SECONDS_MAX
+from headers_alone import FLAGS, SECONDS_MAX
 from tree import Tree, built_sources
 
-from build_commands import commands_by_source, portable_flags
+from build_commands import commands_by_source, gccs, portable_flags
 from proof import Passed
 from sample import History, announce, choose
 
@@ -32,21 +33,23 @@ def check_all(tree: Tree, build: Path) -> bool:
     commands = commands_by_source(build)
     passed = Passed(build / "passed" / "gcc")
 
-    def compiles(source: str) -> bool:
+    def compiles(source: str, compiler: str) -> bool:
         path = str(tree.root / source)
-        command = [*GCC, *portable_flags(commands[path]), path]
+        # Debian's Abseil includes <ciso646>, which has a #warning in libstdc++ 16.
+        command = [compiler, *FLAGS, "-Wno-cpp", *portable_flags(commands[path]), path]
         digest = tree.digest(source, *command)
         if digest not in passed:
             run = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False,
                                  timeout=SECONDS_MAX)
             if run.returncode != 0:
-                print(f"{source} does not compile alone with g++:\n{run.stderr}", flush=True)
+                print(f"{source} does not compile alone with {compiler}:\n{run.stderr}", flush=True)
                 return False
             passed.add(digest)
         return True
 
     with ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count() or 1))) as pool:
-        return all(list(pool.map(compiles, chosen)))
+        runs = [pool.submit(compiles, source, x) for source in chosen for x in gccs()]
+        return all([run.result() for run in runs])
 
 
 if __name__ == "__main__":

@@ -2,9 +2,9 @@
 """Each header compiles alone: it includes what it uses.
 
 The build compiles sources in batches, where one may see what another has included. This
-compiles headers for themselves, with g++, which apps use. The build directory remembers those
-that passed. One is compiled again when its code has changed, or the list of files that it
-includes, directly or not.
+compiles headers for themselves, as the oldest apps do: with the system's g++ and C++20. Public
+headers also get the default g++. The build directory remembers those that passed. One is compiled
+again when its code has changed, or the list of files that it includes, directly or not.
 
     headers_alone.py BUILD_DIR changed|all
 
@@ -20,11 +20,11 @@ from pathlib import Path
 
 from tree import PUBLIC, Tree
 
+from build_commands import SYSTEM_GCC, gccs
 from proof import Passed, without_comments
 from sample import History, announce, choose, with_includes
 
-GCC = ("g++", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion",
-       "-Werror")
+FLAGS = ("-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion", "-Werror")
 HEADERS_MAX = 20  # One takes 1 to 4 s.
 HEADERS_ROTATING = 6
 SECONDS_MAX = 1_800  # In CI, a step gets only the time that the tests leave.
@@ -39,11 +39,13 @@ def compile_alone(tree, path, command):
     """What the compiler says against `path`; empty when nothing."""
     if path.startswith(("apps/", "examples/", "tests/")):
         command = ["env", f"CPATH={tree.root / PUBLIC}", *command]
-    run = subprocess.run(command, input=f'#include "{path}"\n', cwd=tree.root,
-                         capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
-    if run.returncode == 0:
-        return ""
-    return f"{path} does not compile alone:\n{run.stderr}"
+    for compiler in gccs() if path.startswith(PUBLIC) else [SYSTEM_GCC]:
+        run = subprocess.run([compiler if x == SYSTEM_GCC else x for x in command],
+                             input=f'#include "{path}"\n', cwd=tree.root,
+                             capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
+        if run.returncode != 0:
+            return f"{path} does not compile alone with {compiler}:\n{run.stderr}"
+    return ""
 
 
 def command_of(tree, build, path=""):
@@ -51,8 +53,8 @@ def command_of(tree, build, path=""):
     # Two folders may each have a shop.proto, and a header means the one of its own.
     generated.sort(key=lambda x: (x.parent != (build / path).parent, x))
     of_apps = [f"-isystem{x}" for x in (build / "generated/options", *generated)]
-    return [*GCC, "-std=c++20", "-I", str(tree.root), "-isystem", str(build / "generated"),
-            *of_apps, "-x", "c++", "-"]
+    return [SYSTEM_GCC, *FLAGS, "-std=c++20", "-I", str(tree.root),
+            "-isystem", str(build / "generated"), *of_apps, "-x", "c++", "-"]
 
 
 def check_all(tree, build, what):

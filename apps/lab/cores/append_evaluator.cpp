@@ -29,8 +29,10 @@ evaluation append_evaluator::evaluate(
   const auto key = what.bytes.substr(0, space);
   auto found = rows.get(in, key);
   const auto is_gone = found && has_expired(*found, wall_ms);
+  if (space == std::string::npos && is_gone)
+    return {{{key, std::nullopt}}, {}};
   if (space == std::string::npos)
-    return is_gone ? evaluation{{{key, std::nullopt}}, {}} : evaluation{};
+    return {};
   if (is_gone)
     found.reset();
   auto value = (found ? found->bytes : std::string{}) + what.bytes.substr(space + 1);

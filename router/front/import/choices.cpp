@@ -131,7 +131,9 @@ private:
       choices_.add_to_trail(std::move(question));
       repeat();
     }
-    auto result = last_ ? branch_list{{branch{{}, *last_}}, true} : branch_list{};
+    auto result = branch_list{};
+    if (last_)
+      result = branch_list{{branch{{}, *last_}}, true};
     for (auto x = chain.rbegin(); x != chain.rend() && !is_too_large_; ++x)
       result = joined(std::move(x->first), std::move(x->second), std::move(result));
     return result;

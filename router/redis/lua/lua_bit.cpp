@@ -48,7 +48,7 @@ std::uint32_t shifted_with_sign(std::uint32_t x, int by) {
 int bit_tobit(lua_State* in) { return push_bits(in, bits_argument(in, 1)); }
 int bit_bnot(lua_State* in) { return push_bits(in, ~bits_argument(in, 1)); }
 int bit_bswap(lua_State* in) {
-  return push_bits(in, __builtin_bswap32(bits_argument(in, 1)));
+  return push_bits(in, std::byteswap(bits_argument(in, 1)));
 }
 
 int bit_tohex(lua_State* in) {

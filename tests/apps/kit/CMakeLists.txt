@@ -56,12 +56,12 @@ troupe_test(RING simulation NAME apps_kit_sessions LONG 15 FOLDERS apps/kit rout
   SOURCES sessions_sim.cpp DEPS troupe::kit)
 troupe_generate(apps_kit_sessions sessions.proto)
 
-# With the compiler of apps, whichever one builds troupe.
-function(troupe_header_test TARGET SOURCE TITLE LEVEL)
+# With a compiler of apps, whichever one builds troupe.
+function(troupe_header_test TARGET SOURCE TITLE COMPILER LEVEL)
   cmake_path(GET SOURCE STEM NAME)
   set(program "${PROJECT_BINARY_DIR}/tests-bin/${NAME}")
   add_custom_command(OUTPUT "${program}"
-    COMMAND g++ -std=c++20 -O${LEVEL} -I "${PROJECT_SOURCE_DIR}/apps/kit/include"
+    COMMAND ${COMPILER} -std=c++20 -O${LEVEL} -I "${PROJECT_SOURCE_DIR}/apps/kit/include"
       -MD -MF "${program}.d" -o "${program}" "${CMAKE_CURRENT_SOURCE_DIR}/${SOURCE}"
     DEPENDS ${SOURCE}
     DEPFILE "${program}.d"
@@ -71,5 +71,7 @@ function(troupe_header_test TARGET SOURCE TITLE LEVEL)
   troupe_label_test("${TITLE}" RING unit NEEDS ${TARGET})
 endfunction()
 
-troupe_header_test(miscompiled miscompiled_method.cpp "kit: a miscompiled method is recognised" 2)
-troupe_header_test(hidden hidden_names.cpp "kit: an app's own sleep, random and now are called" 0)
+troupe_header_test(miscompiled miscompiled_method.cpp "kit: a miscompiled method is recognised"
+  /usr/bin/g++ 2)
+troupe_header_test(hidden hidden_names.cpp "kit: an app's own sleep, random and now are called"
+  g++ 0)

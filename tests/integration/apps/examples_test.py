@@ -7,6 +7,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from build_commands import SYSTEM_GCC, gccs
 from integration.apps.app_builds import cached_below
 from integration.lib import LONG, ROOT, LocalClusterTest, Process, main, run_program, wait_until
 from integration.releases.released_examples import RELEASES, files_of, unpack
@@ -192,7 +193,9 @@ class Examples(LocalClusterTest):
 
     def test_checkout(self):
         """The example's own test has the flow. g++ compiles its coroutines."""
-        self.build("checkout")
+        for compiler in gccs():
+            with self.subTest(compiler):
+                self.build("checkout", options=[f"-DCMAKE_CXX_COMPILER={compiler}"])
 
     if LONG:  # g++ needs one and a half minutes for it.
         def test_shop(self):
@@ -214,9 +217,11 @@ class Examples(LocalClusterTest):
             for name in apps:
                 if (files := files_of(origin / name)) not in known and (LONG or name != "shop"):
                     known.append(files)
-                    with self.subTest(f"{name} of {release}"):
-                        print("building", name, "of", release, flush=True)
-                        self.build(name, origin=origin)
+                    for compiler in gccs() if LONG else [SYSTEM_GCC]:
+                        with self.subTest(f"{name} of {release} with {compiler}"):
+                            print("building", name, "of", release, "with", compiler, flush=True)
+                            self.build(name, origin=origin,
+                                       options=[f"-DCMAKE_CXX_COMPILER={compiler}"])
 
     def test_services_that_cannot_be_generated(self):
         for method, why in (

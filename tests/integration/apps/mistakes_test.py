@@ -6,7 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from build_commands import clang
+from build_commands import clang, gccs
 from integration.lib import ROOT, main, run_program
 
 BUILD = Path.cwd()
@@ -119,7 +119,9 @@ class Mistakes(unittest.TestCase):
         self.assertRegex(output, r"note: .*Pay", "the method that is not overridden")
 
     def test_with_gcc(self):
-        self.check("g++")
+        for compiler in gccs():
+            with self.subTest(compiler):
+                self.check(compiler)
 
     def test_with_clang(self):
         self.check(clang(), "-ferror-limit=0")

@@ -1,4 +1,4 @@
-"""Apps with the installed package: the manual's C++ with both compilers, and hidden functions.
+"""Apps with the installed package: the manual's C++ with each compiler, and hidden functions.
 
 AddressSanitizer instruments only the app's sources, but sees each allocation."""
 
@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from build_commands import clang
+from build_commands import clang, gccs
 from integration.lib import ROOT, main, run_program
 
 SNIPPETS = ROOT / "tests/integration/manual/snippets"
@@ -74,13 +74,13 @@ class Snippets(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout)
 
     def configure(self, source: Path, compiler: str, *options: str) -> Path:
-        built = self.folder / compiler
+        built = self.folder / compiler.replace("/", "_")
         self.tool("cmake", "-G", "Ninja", "-S", source, "-B", built, "-DCMAKE_CXX_STANDARD=20",
                   f"-DCMAKE_CXX_COMPILER={compiler}", f"-DCMAKE_PREFIX_PATH={self.package}",
                   *options)
         return built
 
-    def test_the_manual_works_with_both_compilers(self) -> None:
+    def test_the_manual_works_with_each_compiler(self) -> None:
         include, messages = f"-I{self.package}/include", self.folder / "messages.cpp"
         self.tool("protoc", f"--plugin={self.package}/bin/protoc-gen-troupe", include,
                   f"--troupe_out={self.folder}", f"--cpp_out={self.folder}",
@@ -90,7 +90,7 @@ class Snippets(unittest.TestCase):
             f"#define schemas schemas_{x.stem}\n#define file_default_instances all_{x.stem}\n"
             f'#include "{x.stem}.pb.cc"\n' for x in PROTOS), encoding="utf-8")
         self.tool(clang(), "-w", include, "-c", messages, "-o", messages.with_suffix(".o"))
-        for compiler in "g++", clang():
+        for compiler in *gccs(), clang():
             with self.subTest(compiler):
                 built = self.configure(SNIPPETS, compiler, f"-DGENERATED={self.folder}",
                                        "-DCMAKE_CXX_FLAGS=-fsanitize=address",

@@ -1,6 +1,6 @@
 # snippets_test.py generates the classes of the .proto files, and compiles their messages once for
-# both compilers.
-cmake_minimum_required(VERSION 3.25)
+# all compilers.
+cmake_minimum_required(VERSION 3.25...4.4)
 project(snippets CXX)
 find_package(troupe REQUIRED)
 
