@@ -408,7 +408,12 @@ class FullOfQueues(Nodes):
         self.drain_a_list(lambda: None)
 
     def test_consumers_drain_a_list_while_a_node_is_down(self):
-        self.drain_a_list(lambda: self.kill(3))
+        def kill_a_node():
+            # A replica that lacks entries could not store them later, so no majority would remain.
+            self.wait(lambda: all(str(y["lag"]) == "0" for x in self.shards(1)
+                                  for y in x["replicas"]), "all slaves have the entries")
+            self.kill(3)
+        self.drain_a_list(kill_a_node)
 
     def test_a_stream_and_a_database_are_deleted(self):
         third = self.client(1)
