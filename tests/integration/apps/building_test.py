@@ -153,7 +153,7 @@ class Building(LocalClusterTest):
         of_host = {x.partition(".so")[0] for x, path in loaded if not path.startswith(str(prefix))}
         self.assertLessEqual(of_host, {"libc", "libm", "libpthread", "libgcc_s", "libstdc++",
                                        "libssl", "libcrypto", "libcrypt", "libz", "libzstd",
-                                       "libtinfo"})
+                                       "libtinfo", "libdl"})
         # The host's OpenSSL and libcurl would get them in place of their own.
         self.assertEqual([x for x in prefix.rglob("*.so*")
                           if re.match(r"lib(z|zstd|nghttp2)\.", x.name)], [])

@@ -45,9 +45,9 @@ public:
     auto old = found && !expired ? found->bytes : std::string{};
     if (words[0] == "slow") {
       const auto made = row{1, 0, 0, old + words[2]};
-      return rows.has_time(1s)
-               ? evaluation{{{"x", made}, {"y", made}, {words[1], made}}, made.bytes}
-               : evaluation{{}, "stopped"};
+      if (!rows.has_time(1s))
+        return {{}, "stopped"};
+      return {{{"x", made}, {"y", made}, {words[1], made}}, made.bytes};
     }
     if (words[0] == "get" && expired) {
       static_cast<void>(rows.get(in, "deletions")); // As the family of a hash.
