@@ -58,7 +58,8 @@ def clone(machine: Machine, commit: str) -> None:
     folder = machine.path(CLONE)
     if folder.exists():
         shutil.rmtree(folder)
-    output_of("git", "clone", "--quiet", "--no-checkout", ROOT, folder)
+    # ROOT may borrow objects from another repository, which that Debian cannot see.
+    output_of("git", "clone", "--quiet", "--no-checkout", "--dissociate", ROOT, folder)
     output_of("git", "checkout", "--quiet", "--detach", commit, folder=folder)
 
 
