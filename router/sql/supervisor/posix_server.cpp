@@ -468,6 +468,24 @@ std::string without_line_breaks(std::string_view x) {
   return result;
 }
 
+// A dump may have replaced the node's account. The server can rejoin without it.
+bool answers_locally(const process& x) {
+  const auto why = execute_locally(x, "SELECT 1");
+  return !why || is_refused_login(why);
+}
+
+/// `process_id` misses a server whose data directory was replaced while it ran. Its answers must
+/// not pass for those of a restarted one, which would then get the position of other data.
+error check_data_directory(const process& x) {
+  // The last condition is for a server that somebody has started meanwhile.
+  if (is_running(x) || !answers_locally(x) || is_running(x))
+    return {};
+  return fail(
+    ec::wrong_state,
+    "it runs with other data than that in " + x.data
+      + "; restore the link or mount of that folder, or stop the server");
+}
+
 } // namespace
 
 expected<instance> inspect_server(std::uint16_t port) {
@@ -536,6 +554,8 @@ expected<std::uint64_t> free_disk_of(const process& x) {
 }
 
 error end_server(const sql::process& x, bool at_once) {
+  if (auto why = check_data_directory(x))
+    return why;
   const auto process = process_id(x);
   if (process == 0)
     return {};
@@ -556,6 +576,8 @@ error await_exit(const sql::process& x, int process) {
 error start_server(const process& x) {
   if (!is_sql_server(x.command))
     return fail(ec::invalid_argument, "it is not known how the server was started");
+  if (auto why = check_data_directory(x))
+    return why;
   if (!is_running(x)) {
     // MySQL does not start while the process in this file exists, even as a zombie.
     if (x.dialect == sql_dialect::mysql)
@@ -579,13 +601,8 @@ error start_server(const process& x) {
 }
 
 error await_server(const process& x, duration absence_max) {
-  // A dump may have replaced the node's account. The server can rejoin without it.
-  const auto answers = [&x] {
-    const auto why = execute_locally(x, "SELECT 1");
-    return !why || is_refused_login(why);
-  };
   const auto begin = std::chrono::steady_clock::now();
-  for (auto seen_at = begin, recovered_at = begin; !answers();) {
+  for (auto seen_at = begin, recovered_at = begin; !answers_locally(x);) {
     const auto now = std::chrono::steady_clock::now();
     if (process_in_pid_file(x) != 0)
       seen_at = now;

@@ -46,6 +46,7 @@ struct instance {
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
 /// Stops the server, with SIGKILL if `at_once` and gracefully otherwise, and waits for its exit.
+/// This and `start_server` fail with ec::wrong_state if the server runs in another data directory.
 [[nodiscard]] error end_server(const process& x, bool at_once);
 
 /// Starts the server, and waits until it answers. Does nothing if it is running.

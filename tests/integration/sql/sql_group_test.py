@@ -260,6 +260,7 @@ class StartOfServers(SupervisedGroupTest):
         self.check_reused_pid()
         self.check_recovering_slave()
         self.check_recovering_master()
+        self.check_replaced_data_directory()
         self.check_clean_shutdown()
         self.check_writes([1])
 
@@ -337,6 +338,22 @@ class StartOfServers(SupervisedGroupTest):
         wait_until(lambda: is_gone(pid), "the end of its process")
         self.wait_until_whole()
         self.assertNotEqual(self.master(), former)
+
+    def check_replaced_data_directory(self):
+        """Another volume is mounted over the data of a running server that must be restarted."""
+        self.settle()
+        former = self.master()
+        data, pid = self.servers.data(former), self.servers.pid(former)
+        volume = data.rename(data.with_name("volume"))
+        data.mkdir()
+        self.servers.isolate(former, True)
+        wait_until(lambda: "it runs with other data" in json.dumps(self.rows()), "the reason")
+        self.assertEqual(list(self.servers.processes(former)), [pid])
+        data.rename(data.with_name("other volume"))
+        volume.rename(data)
+        wait_until(lambda: is_gone(pid), "the end of its process")
+        self.servers.isolate(former, False)
+        self.wait_until_whole()
 
     def check_clean_shutdown(self):
         slave = 1 - self.master()
