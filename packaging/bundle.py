@@ -140,16 +140,26 @@ def copyright_of(package: str, system: System) -> bytes | None:
     return None
 
 
-def lacking_licences(system: System) -> list[str]:
-    return [x.package for x in LIBRARIES if x.package and not copyright_of(x.package, system)]
+def licence_packages(system: System) -> dict[str, str]:
+    """The packages that have the licences, by the ending of each licence's file."""
+    result = {x.package: x.package for x in LIBRARIES if x.package}
+    return result | ({"gcc": "libstdc++6"} if compiler_runtime(system) else {})
+
+
+def lack_of_licences(system: System) -> str:
+    """Names them and the remedy. Empty if the system has all."""
+    lacking = " ".join(x for x in licence_packages(system).values() if not copyright_of(x, system))
+    return lacking and ("licences are missing in /usr/share/doc; run: "
+                        f"apt-get install --reinstall {lacking}")
 
 
 def licences(name: str, system: System) -> Files:
     """The terms of all that is in a program or beside it, except those of troupe and the app."""
-    result = {x.package: text for x in LIBRARIES
-              if x.package and (text := copyright_of(x.package, system))}
-    if compiler_runtime(system) and (text := copyright_of("libstdc++6", system)):
-        result["gcc"] = text
+    # No refusal: an app that is not passed on needs no licences, and small systems must pack it.
+    if lack := lack_of_licences(system):
+        print(f"warning: {name} is packed although {lack}", file=sys.stderr)
+    result = {part: text for part, package in licence_packages(system).items()
+              if (text := copyright_of(package, system))}
     installed = HERE / "licenses"
     of_console = installed if installed.exists() else HERE.parent / "monitor/console/licenses"
     result |= {file.stem: file.read_bytes() for file in sorted(of_console.glob("*.txt"))}

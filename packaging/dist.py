@@ -19,16 +19,15 @@ from typing import IO, cast
 
 import elf
 import host
-from bundle import bundle, lacking_licences, private_libraries, write_files
+from bundle import bundle, lack_of_licences, private_libraries, write_files
 from program import (HERE, Refusal, output_of, read_facts, read_system, require, time_of,
                      version_of)
 
 
 def fill(folder: Path, facts: Mapping[str, str], troupe: Path, mall: Path, protoc: Path) -> None:
     system = read_system(facts)
-    if lacking := lacking_licences(system):
-        raise Refusal("licences are missing in /usr/share/doc; run: "
-                      f"apt-get install --reinstall {' '.join(lacking)}")
+    if lack := lack_of_licences(system):
+        raise Refusal(lack)
     for path, program in {"bin/troupe": troupe, "bin/mall": mall,
                           "libexec/troupe/protoc": protoc}.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)

@@ -1,5 +1,7 @@
 """What troupe's programs need from the host, and that they run from a folder of their own."""
 
+import contextlib
+import io
 import re
 import shutil
 import sys
@@ -11,8 +13,9 @@ from integration.lib import MALL, ROOT, TROUPE, LocalClusterTest, main, run_prog
 
 sys.path.append(str(ROOT / "packaging"))
 import bundle  # noqa: E402
+import dist  # noqa: E402
 import host  # noqa: E402
-from program import read_facts, read_system  # noqa: E402
+from program import Refusal, read_facts, read_system  # noqa: E402
 
 FACTS = Path("apps/troupe/troupe-package.json").resolve()
 PROTOC = Path("apps/troupe/troupe_protoc").resolve()
@@ -74,6 +77,21 @@ class Relocation(LocalClusterTest):
                 "LIBRARY_FOLDERS": ";".join(map(str, folders))}, "troupe")
             self.assertEqual("lib/troupe/libstdc++.so.6" in files, is_private, (folders, version))
             self.assertEqual("share/doc/troupe/copyright.gcc" in files, is_private)
+
+    def test_a_missing_licence_is_named_to_an_app_and_stops_a_release(self):
+        facts, gcc, copyright_of = read_facts(FACTS), self.folder / "gcc", bundle.copyright_of
+        self.library(gcc / "libstdc++.so.6", "libstdc++.so.6", "GLIBCXX_3.4.99 { old; };")
+        facts["LIBRARY_FOLDERS"] = f"{gcc};{facts['LIBRARY_FOLDERS']}"
+        for lacking in "libstdc++6", "libcaf-dev":
+            remedy = f"apt-get install --reinstall {re.escape(lacking)}$"
+            with mock.patch.object(bundle, "copyright_of", lambda package, system: (
+                    None if package == lacking else copyright_of(package, system))):
+                with contextlib.redirect_stderr(io.StringIO()) as warnings:
+                    files = bundle.bundle(Path(TROUPE), facts, "shop")
+                self.assertRegex(warnings.getvalue(), f"^warning: shop .*{remedy}")
+                self.assertIn("share/doc/shop/copyright.libfmt-dev", files)
+                with self.assertRaisesRegex(Refusal, remedy):
+                    dist.fill(self.folder / "release", facts, Path(TROUPE), Path(MALL), PROTOC)
 
     def test_packages_take_debians_file_of_a_library_if_it_suffices(self):
         facts, folder = read_facts(FACTS), self.folder / "lib"
