@@ -12,6 +12,7 @@ import resource
 import shutil
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from integration.lib import (LONG, MALL, TIMEOUT, Connection, LocalClusterTest, Process, RespError,
@@ -414,6 +415,22 @@ class FullOfQueues(Nodes):
                                   for y in x["replicas"]), "all slaves have the entries")
             self.kill(3)
         self.drain_a_list(kill_a_node)
+
+    def test_a_pop_waits_until_the_only_slave_has_room_to_catch_up(self):
+        self.kill(2)
+        queue = self.entries(2000)  # More than a slave takes without room.
+        for at in range(0, len(queue), 100):
+            self.do("RPUSH", "queue", *queue[at:at + 100])
+        self.kill(3)
+        filler = self.take_disk(2)
+        self.start(2)
+        with ThreadPoolExecutor(1) as pool:
+            popped = pool.submit(self.do, "LPOP", "queue", 100)
+            with self.assertRaises(TimeoutError):
+                popped.result(12)  # Two attempts of resp.deadline.
+            filler.unlink()
+            self.assertTrue(popped.result(TIMEOUT) == queue[:100])
+        self.assertTrue(self.do("LRANGE", "queue", 0, -1) == queue[100:])
 
     def test_a_stream_and_a_database_are_deleted(self):
         third = self.client(1)
