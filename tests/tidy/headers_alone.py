@@ -35,12 +35,12 @@ def digest_of(tree, path):
     return hashlib.sha256(f"{names}\0{without_comments(tree.text(path))}".encode()).hexdigest()
 
 
-def compile_alone(tree, path, command):
+def compile_alone(tree, path, build):
     """What the compiler says against `path`; empty when nothing."""
-    if path.startswith(("apps/", "examples/", "tests/")):
-        command = ["env", f"CPATH={tree.root / PUBLIC}", *command]
+    sees_public = path.startswith(("apps/", "examples/", "tests/"))
+    prefix = ["env", f"CPATH={tree.root / PUBLIC}"] if sees_public else []
     for compiler in gccs() if path.startswith(PUBLIC) else [SYSTEM_GCC]:
-        run = subprocess.run([compiler if x == SYSTEM_GCC else x for x in command],
+        run = subprocess.run([*prefix, compiler, *arguments_of(tree, build, path)],
                              input=f'#include "{path}"\n', cwd=tree.root,
                              capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
         if run.returncode != 0:
@@ -48,12 +48,12 @@ def compile_alone(tree, path, command):
     return ""
 
 
-def command_of(tree, build, path=""):
+def arguments_of(tree, build, path):
     generated = [*build.glob("apps/*/*_generated"), *build.glob("tests/apps/kit/*_generated")]
     # Two folders may each have a shop.proto, and a header means the one of its own.
     generated.sort(key=lambda x: (x.parent != (build / path).parent, x))
     of_apps = [f"-isystem{x}" for x in (build / "generated/options", *generated)]
-    return [SYSTEM_GCC, *FLAGS, "-std=c++20", "-I", str(tree.root),
+    return [*FLAGS, "-std=c++20", "-I", str(tree.root),
             "-isystem", str(build / "generated"), *of_apps, "-x", "c++", "-"]
 
 
@@ -70,7 +70,7 @@ def check_all(tree, build, what):
     failures = 0
     with ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count()))) as pool:
         for path, trouble in zip(headers, pool.map(
-                lambda path: compile_alone(tree, path, command_of(tree, build, path)), headers)):
+                lambda path: compile_alone(tree, path, build), headers)):
             if trouble:
                 failures += 1
                 print(trouble, flush=True)

@@ -398,9 +398,7 @@ class HeadersAloneTest(RuleTest):
     def problems(self, header):
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "a.hpp").write_text(header, encoding="utf-8")
-            tree = Tree(folder)
-            command = headers_alone.command_of(tree, Path(folder))
-            return headers_alone.compile_alone(tree, "a.hpp", command)
+            return headers_alone.compile_alone(Tree(folder), "a.hpp", Path(folder))
 
     def test_a_header_that_includes_what_it_uses_passes(self):
         self.assertEqual(self.problems("#pragma once\n#include <string>\nstd::string f();\n"),
