@@ -474,18 +474,6 @@ bool answers_locally(const process& x) {
   return !why || is_refused_login(why);
 }
 
-/// `process_id` misses a server whose data directory was replaced while it ran. Its answers must
-/// not pass for those of a restarted one, which would then get the position of other data.
-error check_data_directory(const process& x) {
-  // The last condition is for a server that somebody has started meanwhile.
-  if (is_running(x) || !answers_locally(x) || is_running(x))
-    return {};
-  return fail(
-    ec::wrong_state,
-    "it runs with other data than that in " + x.data
-      + "; restore the link or mount of that folder, or stop the server");
-}
-
 } // namespace
 
 expected<instance> inspect_server(std::uint16_t port) {
@@ -551,6 +539,17 @@ expected<std::uint64_t> free_disk_of(const process& x) {
   // Its path is absolute, or relative to the data.
   const auto binlogs = fs::space((fs::path{x.data} / x.binlog).parent_path(), failure);
   return failure ? data.available : std::min(data.available, binlogs.available);
+}
+
+// `process_id` misses such a server, so only its answer reveals it.
+error check_data_directory(const process& x) {
+  // The last condition is for a server that somebody has started meanwhile.
+  if (is_running(x) || !answers_locally(x) || is_running(x))
+    return {};
+  return fail(
+    ec::wrong_state,
+    "it runs with other data than that in " + x.data
+      + "; restore its datadir, link or mount, or remove it from the group and add it again");
 }
 
 error end_server(const sql::process& x, bool at_once) {

@@ -45,8 +45,11 @@ struct instance {
 /// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
+/// Fails with ec::wrong_state if the server runs in another directory than `x.data`. It must then
+/// not count as restarted, nor get the position of a copy. The next two functions begin with this.
+[[nodiscard]] error check_data_directory(const process& x);
+
 /// Stops the server, with SIGKILL if `at_once` and gracefully otherwise, and waits for its exit.
-/// This and `start_server` fail with ec::wrong_state if the server runs in another data directory.
 [[nodiscard]] error end_server(const process& x, bool at_once);
 
 /// Starts the server, and waits until it answers. Does nothing if it is running.

@@ -483,6 +483,8 @@ error copy_target::finish(std::uint32_t domain) {
     return why;
   if (auto why = start_server(x))
     return why;
+  if (auto why = check_data_directory(x))
+    return why;
   if (auto why = check_options(to_, domain))
     return why;
   // As a master, it would not check the position of slaves in domains that its binlog lacks.

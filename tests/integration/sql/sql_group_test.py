@@ -263,6 +263,8 @@ class StartOfServers(SupervisedGroupTest):
         self.check_replaced_data_directory()
         self.check_clean_shutdown()
         self.check_writes([1])
+        if not IS_MYSQL:  # CLONE writes into the directory that the server uses.
+            self.check_copy_after_change_of_datadir()
 
     def cut_power(self, server):
         """A boot empties /run, where packages have the pid file."""
@@ -365,6 +367,32 @@ class StartOfServers(SupervisedGroupTest):
         self.assertEqual(list(self.servers.processes(slave)), [])
         self.servers.start(slave)
         self.wait_until_whole()
+
+    def check_copy_after_change_of_datadir(self):
+        """The server starts with stale data, which must not get the position of the copy."""
+        master = self.master()
+        slave = 1 - master
+        data = self.servers.data(slave)
+        self.end(self.servers.pid(slave), signal.SIGTERM)
+        moved = shutil.copytree(data, data.with_name("moved"))
+        self.servers.start(slave)
+        self.wait_until_whole()
+        self.servers.sql(master, "insert into app.written values (2)")
+        self.check_writes([1, 2])
+
+        options = data.with_name("my.cnf")
+        text = options.read_text("utf-8")
+        options.write_text(text.replace(f"datadir = {data}", f"datadir = {moved}"), "utf-8")
+        self.servers.sql(slave, "insert into app.written values (-8)")
+        self.servers.sql(master, "insert into app.written values (-8)")
+        wait_until(lambda: self.state(slave) == "waits", "the refusal of the slave")
+        self.succeeds(self.shell(f"sql rejoin shop {self.servers.addresses()[slave]}"))
+        wait_until(lambda: "it runs with other data" in json.dumps(self.rows()), "the reason")
+
+        options.write_text(text, "utf-8")
+        self.end(self.servers.pid(slave), signal.SIGTERM)
+        self.wait_until_whole()
+        self.check_writes([1, 2, -8])
 
 
 if __name__ == "__main__":
