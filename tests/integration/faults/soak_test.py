@@ -21,7 +21,7 @@ from pathlib import Path
 from integration.faults.soak_load import Load, Receiver
 from integration.lib import (MALL, ROOT, Connection, LocalClusterTest, Origin, Process, environment,
                              free_base_port, main, skip_script, troupe, wait_until)
-from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
+from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK, preloaded_libraries
 from integration.lib.seeds import SEED
 from integration.sql.supervised_servers import TABLES, SupervisedServers
 
@@ -110,7 +110,8 @@ class Soak(LocalClusterTest):
         if not MINUTES:
             self.set_clocks(0)
             self.variables |= {
-                "LD_PRELOAD": str(FAKETIME), "FAKETIME_TIMESTAMP_FILE": str(self.clock_file),
+                "LD_PRELOAD": preloaded_libraries(),
+                "FAKETIME_TIMESTAMP_FILE": str(self.clock_file),
                 "FAKETIME_CACHE_DURATION": "1", "FAKETIME_ONLY_CMDS": "mall",
                 "FAKETIME_DONT_FAKE_MONOTONIC": "0", "NO_FAKE_STAT": "1", **WITHOUT_DEADLOCK}
         for node in self.members:

@@ -8,7 +8,7 @@ from unittest import mock
 
 from integration.flows.chores_app import ChoresTest
 from integration.lib import TROUPE, BareNodes
-from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
+from integration.lib.fake_time import FAKETIME, wall_clock_variables
 
 
 class ChoresSampleTest(ChoresTest):
@@ -39,6 +39,4 @@ class ChoresSampleTest(ChoresTest):
             self.skipTest("libfaketime is not installed")
         written = int((self.data / "written").read_text(encoding="utf-8"))
         offset = written + 3600 * hours - time.time()
-        self.start_node(
-            **WITHOUT_DEADLOCK, LD_PRELOAD=str(FAKETIME), FAKETIME=f"{offset:+.0f}",
-            FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0", NO_FAKE_STAT="1")
+        self.start_node(**wall_clock_variables(FAKETIME=f"{offset:+.0f}"))

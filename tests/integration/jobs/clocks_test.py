@@ -6,7 +6,7 @@ import time
 
 from integration.lib import (Connection, LocalClusterTest, environment, main, skip_script, troupe,
                              wait_until)
-from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
+from integration.lib.fake_time import FAKETIME, wall_clock_variables
 
 DAY = 86_400
 LIFE = 1_800
@@ -18,9 +18,7 @@ class Clocks(LocalClusterTest):
     def start(self, nodes):
         """Each node reads the offset of its clock from a file in its working directory."""
         self.variables = environment(
-            **WITHOUT_DEADLOCK,
-            LD_PRELOAD=str(FAKETIME), FAKETIME_TIMESTAMP_FILE="clock", FAKETIME_CACHE_DURATION="1",
-            FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0", NO_FAKE_STAT="1",
+            **wall_clock_variables(FAKETIME_TIMESTAMP_FILE="clock", FAKETIME_CACHE_DURATION="1"),
             TROUPE_ALERTS_INTERVAL="200ms", TROUPE_ALERTS_END_AFTER="1s",
             TROUPE_STORAGE_BALANCE_AFTER="1s")
         self.first_up(nodes, env=self.variables)

@@ -4,11 +4,13 @@ import os
 import socket
 import sys
 import threading
+import time
 import unittest
 from unittest import mock
 
 from integration.lib import (TIMEOUT, Process, Workers, free_base_port, is_gone, local_cluster,
                              release_ports, run_cases, run_program, wait_until)
+from integration.lib.fake_time import FAKETIME, wall_clock_variables
 from integration.lib.skipping import SKIPPED
 
 CASE = """
@@ -18,6 +20,16 @@ class Case(unittest.TestCase):
     def test_it(self):
         {}
 run_cases()
+"""
+
+# Sets a monotonic timer as Asio does for one that is overdue, and prints the wall clock's time.
+OVERDUE_TIMER = """
+import ctypes, select, time
+libc = ctypes.CDLL(None)
+timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
+assert libc.timerfd_settime(timer, 1, (ctypes.c_long * 4)(0, 0, 0, 1), None) == 0
+assert select.select([timer], [], [], 10)[0]
+print(time.time())
 """
 
 
@@ -80,6 +92,18 @@ class Background(unittest.TestCase):
         with Workers(lambda _: released.wait(TIMEOUT)) as workers:
             self.assertRaises(TimeoutError, workers.stop, 0.01)
             released.set()
+
+
+class FakeTime(unittest.TestCase):
+    def test_an_overdue_timer_expires_although_the_wall_clock_is_shifted(self):
+        if FAKETIME is None:
+            self.skipTest("libfaketime is not installed")
+        for offset in -400_000, 90_000:
+            with self.subTest(offset=offset):
+                run = run_program(sys.executable, "-c", OVERDUE_TIMER,
+                                  env=wall_clock_variables(FAKETIME=f"{offset:+d}"))
+                self.assertEqual(run.returncode, 0, run.stderr)
+                self.assertAlmostEqual(float(run.stdout), time.time() + offset, delta=TIMEOUT)
 
 
 class Skips(unittest.TestCase):

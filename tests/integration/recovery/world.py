@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from integration.lib import TIMEOUT, Connection, Process, environment, run_program
-from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
+from integration.lib.fake_time import wall_clock_variables
 
 HOST = "127.0.0.1"
 NODES = 1, 2, 3
@@ -22,12 +22,6 @@ LINK, RESP, API, FRONT, FRONT_TLS, SQL, ZOOKEEPER = range(7400, 8100, 100)  # Pl
 DAY = 86_400
 ANSWER_SECONDS = 15
 X509_V_FLAG_NO_CHECK_TIME = 0x200000
-# libfaketime also shifts the monotonic timers of Asio, which then do not expire.
-REAL_TIMERS = """#include <sys/syscall.h>
-#include <unistd.h>
-int timerfd_settime(int timer, int flags, const void* next, void* former) {
-  return syscall(SYS_timerfd_settime, timer, flags, next, former);
-}"""
 
 
 class Refused(Exception):
@@ -77,8 +71,6 @@ class World(contextlib.ExitStack):
             "membership.probe_interval": "2s", "membership.probe_timeout": "1500ms"}
         self.idle_clients: dict[int, list[http.client.HTTPSConnection]] = {x: [] for x in NODES}
         self.key_locks: dict[str, threading.Lock] = {}
-        run_program("cc", "-shared", "-fPIC", "-xc", "-", "-o", folder / "timers.so",
-                    input=REAL_TIMERS, check=True)
         self.run(program, "key", "init", "--out", "cluster.key")
         self.tls = ssl.create_default_context(
             cadata=self.run(program, "key", "ca", "--key-file", "cluster.key"))
@@ -93,9 +85,7 @@ class World(contextlib.ExitStack):
 
     def variables(self, **more: str) -> dict[str, str]:
         if self.seconds_behind:
-            more |= {**WITHOUT_DEADLOCK, "LD_PRELOAD": f"{self.folder}/timers.so:{FAKETIME}",
-                     "FAKETIME": f"-{self.seconds_behind}", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                     "FAKETIME_FORCE_MONOTONIC_FIX": "0", "NO_FAKE_STAT": "1"}
+            more |= wall_clock_variables(FAKETIME=f"-{self.seconds_behind}")
         return environment(**more)
 
     def run(self, *words: object, **variables: str) -> str:

@@ -9,7 +9,7 @@ from unittest import mock
 
 from integration.lib import (MALL, PROGRAMS, TROUPE, Connection, environment, main, metric_values,
                              troupe, wait_until)
-from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
+from integration.lib.fake_time import FAKETIME, wall_clock_variables
 from integration.releases.data_samples import SAMPLES, SampleTest
 
 
@@ -77,9 +77,7 @@ class EarlierDataTest(SampleTest):
         written = int((self.folder / "written").read_text(encoding="utf-8"))
         offset = written + 3600 * hours - time.time()
         with mock.patch.dict(
-                os.environ, WITHOUT_DEADLOCK, LD_PRELOAD=str(FAKETIME), FAKETIME=f"{offset:+.0f}",
-                FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0",
-                NO_FAKE_STAT="1", **variables):
+                os.environ, wall_clock_variables(FAKETIME=f"{offset:+.0f}"), **variables):
             nodes.start(PROGRAMS / "till_app", 1, *flags)
         nodes.wait_until_served(1)
 
