@@ -20,7 +20,9 @@ constexpr auto script_deadline = std::chrono::minutes{1};
 
 // -- the worker
 
-void worker_state::on(const work_request& x) {
+void worker_state::on(const work_request& request) {
+  auto x = request;
+  x.on.process = follow_datadir(x.on.process);
   if (x.what != server_job_kind::copy)
     return end(x, run_server_job(x.what, x.on, x.domain, environment_->owner, history_));
   if (x.on.process.dialect == sql_dialect::mysql)
@@ -74,7 +76,7 @@ caf::result<copy_part> worker_state::on(const copy_read& x) {
     return copy_part{};
   }
   if (x.number == 0) {
-    auto source = copy_source::open(x.from);
+    auto source = copy_source::open(follow_datadir(x.from));
     if (!source)
       return source.error();
     source_ = std::move(*source);
@@ -115,7 +117,7 @@ worker_actor::behavior_type make_worker(
       return found.error();
     },
     [](const disk_query& x) -> caf::result<free_disk> {
-      const auto free = free_disk_of(x.of);
+      const auto free = free_disk_of(follow_datadir(x.of));
       if (free)
         return free_disk{*free};
       return free.error();

@@ -541,15 +541,32 @@ expected<std::uint64_t> free_disk_of(const process& x) {
   return failure ? data.available : std::min(data.available, binlogs.available);
 }
 
-// `process_id` misses such a server, so only its answer reveals it.
+process follow_datadir(const process& x) {
+  if (is_running(x))
+    return x;
+  auto row = query_local_row(x, "SELECT @@datadir AS data, @@pid_file AS pid_file");
+  if (!row)
+    return x;
+  auto moved = x;
+  moved.data = (*row)["data"];
+  moved.pid_file = (fs::path{moved.data} / (*row)["pid_file"]).string();
+  const auto number = process_in_pid_file(moved);
+  // With another command, it can be a stranger at the same socket, whose data a copy would erase.
+  const auto is_same
+    = number != 0
+      && describe(fs::path{"/proc"} / std::to_string(number)).command == x.command;
+  return is_same ? moved : x;
+}
+
+// `process_id` misses a server in another directory, so only its answer reveals it.
 error check_data_directory(const process& x) {
-  // The last condition is for a server that somebody has started meanwhile.
+  // The second `is_running` finds a server that somebody has started meanwhile.
   if (is_running(x) || !answers_locally(x) || is_running(x))
     return {};
   return fail(
     ec::wrong_state,
     "it runs with other data than that in " + x.data
-      + "; restore its datadir, link or mount, or remove it from the group and add it again");
+      + "; restore its arguments, link or mount, or remove it from the group and add it again");
 }
 
 error end_server(const sql::process& x, bool at_once) {

@@ -45,8 +45,12 @@ struct instance {
 /// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
-/// Fails with ec::wrong_state if the server runs in another directory than `x.data`. It must then
-/// not count as restarted, nor get the position of a copy. The next two functions begin with this.
+/// Returns `x` with the data directory and pid file that the server has now, if an operator has
+/// changed `datadir` in its option files. Returns `x` unchanged if the server does not answer.
+[[nodiscard]] process follow_datadir(const process& x);
+
+/// Fails with ec::wrong_state if the server runs in another directory than `x.data`, whose files
+/// are then not its own. `end_server` and `start_server` begin with this check.
 [[nodiscard]] error check_data_directory(const process& x);
 
 /// Stops the server, with SIGKILL if `at_once` and gracefully otherwise, and waits for its exit.

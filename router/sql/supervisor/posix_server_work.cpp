@@ -198,6 +198,8 @@ error replay(const member& on, std::uint32_t domain) {
   const auto part = unapplied_by(x);
   if (!part)
     return part.error();
+  if (auto why = check_data_directory(x))
+    return why;
   if (!*part)
     return {};
   const auto& [begin, end, last] = **part;
@@ -368,6 +370,8 @@ error run_server_job(
 // -- the source of a copy
 
 expected<std::unique_ptr<copy_source>> copy_source::open(const sql::process& from) {
+  if (auto why = check_data_directory(from))
+    return fail(ec::wrong_state, "the source cannot be copied: " + sentence_of(why));
   auto errors = std::make_unique<actors::memory_descriptor>();
   const auto ends = make_pipe();
   const auto process = actors::launch(
