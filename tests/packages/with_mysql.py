@@ -18,6 +18,7 @@ SCRIPTS = [
     "sql_mysql_test",
     "sql_test",
     "sql_group_test",
+    "sql_datadir_test",
     "sql_failover_test",
     "sql_preconditions_test",
     "sql_dumps_test",

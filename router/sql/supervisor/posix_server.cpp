@@ -258,9 +258,11 @@ bool is_sql_server(const std::vector<std::string>& command) {
 bool has_other_data(const fs::path& process, const sql::process& x) {
   struct stat its {};
   struct stat ours {};
-  return ::stat((process / "cwd").c_str(), &its) == 0 && its.st_nlink > 0
-         && ::stat(x.data.c_str(), &ours) == 0
-         && (its.st_dev != ours.st_dev || its.st_ino != ours.st_ino);
+  if (::stat((process / "cwd").c_str(), &its) != 0 || its.st_nlink == 0)
+    return false;
+  if (::stat(x.data.c_str(), &ours) != 0)
+    return errno == ENOENT;
+  return its.st_dev != ours.st_dev || its.st_ino != ours.st_ino;
 }
 
 int process_in_pid_file(const process& x) {
@@ -544,17 +546,24 @@ expected<std::uint64_t> free_disk_of(const process& x) {
 process follow_datadir(const process& x) {
   if (is_running(x))
     return x;
-  auto row = query_local_row(x, "SELECT @@datadir AS data, @@pid_file AS pid_file");
-  if (!row)
-    return x;
+  const auto folder_in = [](const std::string& pid_file) {
+    return fs::path{"/proc"} / std::to_string(number_at_start<int>(read_file(pid_file)));
+  };
   auto moved = x;
-  moved.data = (*row)["data"];
-  moved.pid_file = (fs::path{moved.data} / (*row)["pid_file"]).string();
-  const auto number = process_in_pid_file(moved);
-  // With another command, it can be a stranger at the same socket, whose data a copy would erase.
-  const auto is_same
-    = number != 0
-      && describe(fs::path{"/proc"} / std::to_string(number)).command == x.command;
+  auto ignored = std::error_code{}; // Then one of the last conditions is false.
+  if (const auto answer = query_locally(x, "SELECT @@datadir, @@pid_file", 5s)) {
+    auto values = split(answer->substr(0, answer->find('\n')), '\t');
+    values.resize(2);
+    moved.data = values[0];
+    moved.pid_file = (fs::path{values[0]} / values[1]).string();
+  } else { // It hangs, or its socket has moved with the data.
+    moved.data = (fs::read_symlink(folder_in(x.pid_file) / "cwd", ignored) / "").string();
+  }
+  // With another command, it may be another server, whose data a copy would erase.
+  const auto folder = folder_in(moved.pid_file);
+  const auto is_same = fs::equivalent(folder / "cwd", moved.data, ignored)
+                       && fs::exists(fs::path{moved.data} / "mysql", ignored)
+                       && describe(folder).command == x.command;
   return is_same ? moved : x;
 }
 
@@ -595,6 +604,7 @@ error start_server(const process& x) {
   if (auto why = check_data_directory(x))
     return why;
   if (!is_running(x)) {
+    auto ignored = std::error_code{}; // `x.folder` is gone if the data was moved.
     // MySQL does not start while the process in this file exists, even as a zombie.
     if (x.dialect == sql_dialect::mysql)
       ::unlink((fs::path{x.data} / (x.socket + ".lock")).c_str());
@@ -605,7 +615,7 @@ error start_server(const process& x) {
         return done.error();
     } else if (const auto begun = actors::launch(
                  {.command = x.command,
-                  .folder = x.folder,
+                  .folder = fs::exists(x.folder, ignored) ? x.folder : "/",
                   .user = x.user,
                   .group = x.group,
                   .is_independent = true});

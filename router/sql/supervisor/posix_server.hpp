@@ -46,7 +46,7 @@ struct instance {
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
 /// Returns `x` with the data directory and pid file that the server has now, if an operator has
-/// changed `datadir` in its option files. Returns `x` unchanged if the server does not answer.
+/// changed `datadir` in its option files. Returns `x` unchanged if the server does not run.
 [[nodiscard]] process follow_datadir(const process& x);
 
 /// Fails with ec::wrong_state if the server runs in another directory than `x.data`, whose files

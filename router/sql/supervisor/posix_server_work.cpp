@@ -179,11 +179,14 @@ expected<std::optional<relay_range>> unapplied_by(const process& x) {
   auto applied = position{*logged};
   applied.add(position{*replicated});
   auto names = std::set<std::string>{};
-  auto ignored = std::error_code{}; // Then there are no files.
-  for (const auto& entry : fs::directory_iterator{folder_of(x), ignored})
+  auto failure = std::error_code{};
+  for (const auto& entry : fs::directory_iterator{folder_of(x), failure})
     if (const auto name = entry.path().filename().string();
         name.starts_with("troupe-relay.0"))
       names.insert(name);
+  if (failure)
+    return fail(
+      ec::system, "cannot read the relay log in " + x.data + ": " + failure.message());
   auto contents = std::deque<mapped_file>{};
   auto files = std::vector<relay_file>{};
   for (const auto& name : names)

@@ -17,7 +17,7 @@ WITHOUT_DEADLOCK = {"MIMALLOC_ALLOW_DECOMMIT": "0", "MIMALLOC_SEGMENT_DECOMMIT_D
                     "MIMALLOC_PURGE_DELAY": "-1"}  # The last one is for mimalloc 3.
 
 # Asio sets a timer that is overdue to the absolute time of 1 ns. libfaketime shifts that by the
-# offset of the wall clock, and then no timer of that loop expires for as long.
+# offset of the wall clock, and then no timer of that loop expires until that offset has passed.
 REAL_TIMERS = """#include <sys/syscall.h>
 #include <unistd.h>
 int timerfd_settime(int timer, int flags, const void* next, void* former) {
@@ -27,7 +27,8 @@ int timerfd_settime(int timer, int flags, const void* next, void* former) {
 
 @functools.cache
 def preloaded_libraries() -> str:
-    """Returns LD_PRELOAD. That allows no spaces in paths, which a test's folder may have."""
+    """Returns the value of LD_PRELOAD."""
+    # LD_PRELOAD allows no spaces in a path, and the folder of a test may have some.
     folder = tempfile.mkdtemp(prefix="troupe-timers-")
     atexit.register(shutil.rmtree, folder)
     library = f"{folder}/timers.so"

@@ -263,10 +263,6 @@ class StartOfServers(SupervisedGroupTest):
         self.check_replaced_data_directory()
         self.check_clean_shutdown()
         self.check_writes([1])
-        if not IS_MYSQL:  # CLONE writes into the directory that the server uses.
-            moved = self.check_copy_after_change_of_datadir()
-            self.check_copy_from(moved)
-            self.check_restart_of(moved)
 
     def cut_power(self, server):
         """A boot empties /run, where packages have the pid file."""
@@ -369,52 +365,6 @@ class StartOfServers(SupervisedGroupTest):
         self.assertEqual(list(self.servers.processes(slave)), [])
         self.servers.start(slave)
         self.wait_until_whole()
-
-    def check_copy_after_change_of_datadir(self):
-        """The server starts with stale data, which must not get the position of the copy."""
-        master = self.master()
-        slave = 1 - master
-        data = self.servers.data(slave)
-        self.end(self.servers.pid(slave), signal.SIGTERM)
-        moved = shutil.copytree(data, data.with_name("moved"))
-        self.servers.start(slave)
-        self.wait_until_whole()
-        self.servers.sql(master, "insert into app.written values (2)")
-        self.check_writes([1, 2])
-
-        options = data.with_name("my.cnf")
-        text = options.read_text("utf-8")
-        options.write_text(text.replace(f"datadir = {data}", f"datadir = {moved}"), "utf-8")
-        self.force_copy(slave, -8)
-        self.check_writes([1, 2, -8])
-        self.assertEqual(self.servers.sql(slave, "select @@datadir").strip(), f"{moved}/")
-        return slave
-
-    def force_copy(self, slave, number):
-        for server in slave, 1 - slave:
-            self.servers.sql(server, f"insert into app.written values ({number})")
-        wait_until(lambda: self.state(slave) == "waits", "the refusal of the slave")
-        self.succeeds(self.shell(f"sql rejoin shop {self.servers.addresses()[slave]}"))
-        self.wait_until_whole()
-
-    def check_copy_from(self, moved):
-        """The directory with which the source has joined the group lacks the newest rows."""
-        self.settle()
-        self.succeeds(self.shell("sql switchover shop"))
-        self.wait_until_whole(lambda: self.master() == moved and self.is_whole())
-        self.servers.sql(moved, "insert into app.written values (3)")
-        self.check_writes([3])
-        self.force_copy(1 - moved, -9)
-        self.check_writes([1, 2, 3, -8, -9])
-
-    def check_restart_of(self, moved):
-        self.settle()
-        pid = self.servers.pid(moved)
-        self.servers.isolate(moved, True)
-        wait_until(lambda: is_gone(pid), "the end of the former master")
-        self.servers.isolate(moved, False)
-        self.wait_until_whole()
-        self.check_writes([1, 2, 3, -8, -9])
 
 
 if __name__ == "__main__":
