@@ -1,12 +1,11 @@
 """Calls that services make leave no memory behind."""
 
-from integration.lib import PROGRAMS, LocalClusterTest, main, memory_bytes, troupe, wait_until
+from integration.lib import (PROGRAMS, LocalClusterTest, environment, main, memory_bytes, troupe,
+                             wait_until)
 
 WARM_UP = 100_000
 MEASURED = 200_000
 GROWTH_MAX = 5_000_000
-
-# So many end within the deadline of a call, also on a busy machine.
 CALLS_OF_A_RUN = 10_000
 
 
@@ -21,7 +20,9 @@ class CallsMemoryTest(LocalClusterTest):
         return memory_bytes(self.pids()[0])
 
     def test_calls_of_services_leave_nothing_behind(self):
-        self.first_up(1, "--program", PROGRAMS / "service_bench")
+        # The driver makes all its calls within one call, which has only 1 s by default.
+        self.first_up(1, "--program", PROGRAMS / "service_bench",
+                      env=environment(TROUPE_CALL_DEADLINE="60s"))
         wait_until(lambda: troupe("shell", "--connect", f"127.0.0.1:{self.base + 1}", "-c",
                                   "call bench.Echo Echo").returncode == 0, "the services")
         before = self.run_calls(WARM_UP)

@@ -36,7 +36,8 @@ class CallsUpgradeTest(unittest.TestCase):
     def start(self, program, number):
         provides = {DRIVER: "driver", ECHO: "echo"}.get(number, "nothing")
         with mock.patch.dict(os.environ, BENCH_PROVIDES=provides):
-            self.nodes.start(program, number)
+            # The driver makes all its calls within one call, which has only 1 s by default.
+            self.nodes.start(program, number, "--call.deadline", "60s")
 
     def replace(self, program, number):
         self.nodes.kill(number)
