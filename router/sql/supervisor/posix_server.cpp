@@ -254,7 +254,8 @@ bool is_sql_server(const std::vector<std::string>& command) {
          && (command.front().ends_with("mariadbd") || command.front().ends_with("mysqld"));
 }
 
-/// False if that is not known, as for the process of another user, or a deleted directory.
+/// Whether the process runs outside `x.data`. Returns false if its working directory was deleted
+/// or cannot be read, as for the process of another user.
 bool has_other_data(const fs::path& process, const sql::process& x) {
   struct stat its {};
   struct stat ours {};
@@ -550,16 +551,17 @@ process follow_datadir(const process& x) {
     return fs::path{"/proc"} / std::to_string(number_at_start<int>(read_file(pid_file)));
   };
   auto moved = x;
-  auto ignored = std::error_code{}; // Then one of the last conditions is false.
+  auto ignored = std::error_code{}; // After a failure, `is_same` is false.
   if (const auto answer = query_locally(x, "SELECT @@datadir, @@pid_file", 5s)) {
     auto values = split(answer->substr(0, answer->find('\n')), '\t');
     values.resize(2);
     moved.data = values[0];
     moved.pid_file = (fs::path{values[0]} / values[1]).string();
-  } else { // It hangs, or its socket has moved with the data.
+  } else { // The server is down or hangs, or its socket has moved with the data.
     moved.data = (fs::read_symlink(folder_in(x.pid_file) / "cwd", ignored) / "").string();
   }
-  // With another command, it may be another server, whose data a copy would erase.
+  // A process with a different command line may be an unrelated server. Following that process
+  // would let a copy erase the unrelated server's data.
   const auto folder = folder_in(moved.pid_file);
   const auto is_same = fs::equivalent(folder / "cwd", moved.data, ignored)
                        && fs::exists(fs::path{moved.data} / "mysql", ignored)
@@ -567,9 +569,10 @@ process follow_datadir(const process& x) {
   return is_same ? moved : x;
 }
 
-// `process_id` misses a server in another directory, so only its answer reveals it.
+// `is_running` only finds a server that runs in `x.data`. So a server that answers on its socket
+// without being found must run in a different directory.
 error check_data_directory(const process& x) {
-  // The second `is_running` finds a server that somebody has started meanwhile.
+  // Check `is_running` again, because the server may have started after the first check.
   if (is_running(x) || !answers_locally(x) || is_running(x))
     return {};
   return fail(
@@ -604,7 +607,9 @@ error start_server(const process& x) {
   if (auto why = check_data_directory(x))
     return why;
   if (!is_running(x)) {
-    auto ignored = std::error_code{}; // `x.folder` is gone if the data was moved.
+    // The former working directory is gone if an operator has moved the data.
+    auto ignored = std::error_code{};
+    const auto folder = fs::exists(x.folder, ignored) ? x.folder : "/";
     // MySQL does not start while the process in this file exists, even as a zombie.
     if (x.dialect == sql_dialect::mysql)
       ::unlink((fs::path{x.data} / (x.socket + ".lock")).c_str());
@@ -615,7 +620,7 @@ error start_server(const process& x) {
         return done.error();
     } else if (const auto begun = actors::launch(
                  {.command = x.command,
-                  .folder = fs::exists(x.folder, ignored) ? x.folder : "/",
+                  .folder = folder,
                   .user = x.user,
                   .group = x.group,
                   .is_independent = true});

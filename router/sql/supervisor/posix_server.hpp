@@ -45,12 +45,13 @@ struct instance {
 /// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
-/// Returns `x` with the data directory and pid file that the server has now, if an operator has
-/// changed `datadir` in its option files. Returns `x` unchanged if the server does not run.
+/// Returns a copy of `x` with the current data directory and pid file of the running server. An
+/// operator may have changed `datadir` since the server joined the group. The copy is unchanged if
+/// the server is down, or was started with other arguments.
 [[nodiscard]] process follow_datadir(const process& x);
 
-/// Fails with ec::wrong_state if the server runs in another directory than `x.data`, whose files
-/// are then not its own. `end_server` and `start_server` begin with this check.
+/// Fails with ec::wrong_state if the server answers but does not run in the directory `x.data`.
+/// Call this before you rely on files in `x.data`. `end_server` and `start_server` call it first.
 [[nodiscard]] error check_data_directory(const process& x);
 
 /// Stops the server, with SIGKILL if `at_once` and gracefully otherwise, and waits for its exit.
