@@ -70,7 +70,7 @@ bool transaction_coordinator::admits_accesses(std::span<sql_access> all) {
     && transaction_.locks_reads(session().settings()))
     for (auto& x : all)
       if (x.what == sql_access::kind::read && command_.kind != command::prepare)
-        x.what = sql_access::kind::lock;
+        x.what = sql_access::kind::serializable_read;
   if (const auto why = transaction_.check(all, allows_several())) {
     fail(*why);
     return false;

@@ -154,7 +154,8 @@ sql_transaction::check(std::span<const sql_access> all, bool allows_several) con
         written->written, x.written));
     if (x.is_written())
       written = &x;
-    else if (x.has(kind::copy) && x.has_read_locks())
+    else if (
+      x.has(kind::copy) && (x.has_locking_reads() || x.has(kind::serializable_read)))
       return refusal(fmt::format(
         "The locks in the group '{}' would end before the write to a global table is committed",
         group));
@@ -168,16 +169,22 @@ void sql_transaction::note(const sql_access& x) {
     return;
   auto& at = parts_[std::string{x.group}];
   at.accesses |= 1U << static_cast<int>(x.what);
-  if (x.what == kind::read)
-    at.is_guarded = at.is_guarded || at.lock_rank == 0 || locked_count_ > 1;
-  else if (at.lock_rank == 0)
+  if (x.what != kind::read && at.lock_rank == 0)
     at.lock_rank = ++locked_count_;
   if (x.what == kind::lock)
     at.locked.emplace(x.schema);
-  if (x.what == kind::read && !at.locked.contains(x.schema))
-    for (const auto& [group, other] : parts_)
-      if (group != x.group && !other.locked.empty())
+  const auto is_locked = at.locked.contains(x.schema);
+  // A client with a lower isolation level may run the same reads without locks. It then depends
+  // on the order in which this transaction commits.
+  if (x.what == kind::read || (x.what == kind::serializable_read && !is_locked)) {
+    for (const auto& [group, other] : parts_) {
+      if (group == x.group)
+        continue;
+      at.is_guarded = at.is_guarded || other.locks_at_any_level();
+      if (!is_locked && !other.locked.empty())
         at.guards.insert(group);
+    }
+  }
   if (x.what == kind::write || x.what == kind::original)
     at.written = x.schema;
   if (x.what == kind::original)
@@ -196,7 +203,7 @@ std::vector<std::string> sql_transaction::commit_order() const {
       return other.second.is_written() && other.second.guards.contains(group);
     });
     return std::tuple{
-      x.has(sql_access::kind::original), guarded, !x.is_guarded, x.has_read_locks(),
+      x.has(sql_access::kind::original), guarded, !x.is_guarded, x.has_locking_reads(),
       locked_count_ - x.lock_rank};
   });
   return result;
@@ -206,8 +213,11 @@ std::optional<sql_error> sql_transaction::check_guards() const {
   auto committed = std::set<std::string>{};
   for (const auto& group : commit_order()) {
     const auto& x = part_in(group);
+    // If all clients use SERIALIZABLE, each order is right, so their programs must keep working.
+    const auto needs_guards
+      = x.is_written() && !x.has(sql_access::kind::serializable_read);
     for (const auto& guard : x.guards)
-      if (x.is_written() && committed.contains(guard))
+      if (needs_guards && committed.contains(guard))
         return sql_refusal(
           fmt::format(
             "The locks in the group '{}' would end before '{}' commits, which was read under them",

@@ -59,7 +59,8 @@ private:
 struct sql_access {
   enum class kind : std::uint8_t {
     read,
-    lock,   ///< A locking read.
+    serializable_read, ///< A plain read that locks only because of the isolation level.
+    lock,              ///< A locking read.
     search, ///< A write without the sharding key, which may change nothing there.
     call,   ///< A call of a function that may write.
     write,
@@ -98,7 +99,8 @@ public:
     const std::shared_ptr<const sharding_map>& map, const sql::settings& settings);
 
   /// Returns an error if these accesses would break atomicity. Otherwise, `note` each of them.
-  /// @param allows_several refuse only if a lock would end before the writes that it protects.
+  /// @param allows_several refuse only if a lock would end before the writes that it protects,
+  ///   and they were read without locks.
   [[nodiscard]] std::optional<sql_error>
   check(std::span<const sql_access> all, bool allows_several = false) const;
   void note(const sql_access& x);
@@ -154,7 +156,7 @@ private:
     std::uint32_t accesses = 0; ///< A bit for each kind.
     std::string written;        ///< A schema.
     std::size_t lock_rank = 0;  ///< 1 for the first group with locks. 0: it has none.
-    bool is_guarded = false; ///< It was read without locks while another group had some.
+    bool is_guarded = false;    ///< It had a plain read after another group was locked.
     std::set<std::string, std::less<>> locked; ///< The schemas with locking reads.
 
     /// The groups that had locking reads when it read a schema in which it had none.
@@ -163,8 +165,12 @@ private:
     [[nodiscard]] bool has(sql_access::kind x) const {
       return (accesses >> static_cast<int>(x) & 1U) != 0;
     }
-    [[nodiscard]] bool has_read_locks() const {
+    [[nodiscard]] bool has_locking_reads() const {
       return has(sql_access::kind::lock) || has(sql_access::kind::search);
+    }
+    [[nodiscard]] bool locks_at_any_level() const {
+      using kind = sql_access::kind;
+      return has_locking_reads() || is_written() || has(kind::call) || has(kind::copy);
     }
     [[nodiscard]] bool is_written() const {
       return has(sql_access::kind::write) || has(sql_access::kind::original);

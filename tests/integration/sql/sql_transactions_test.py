@@ -150,6 +150,8 @@ class SqlTransactions(unittest.TestCase):
                 ("notes", ["set transaction isolation level serializable", "begin",
                            "select v from notes"], "commit"),
                 ("notes", [SEVERAL, "begin", update], "commit"),
+                ("notes", [SEVERAL, "set transaction isolation level serializable", "begin",
+                           update], "commit"),
                 ("notes", [SEVERAL, "begin", "update logs set v = v + 1", update], "commit")):
             with self.subTest(before=before, end=end):
                 client = self.execute(

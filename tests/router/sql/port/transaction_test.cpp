@@ -115,6 +115,33 @@ TEST_CASE("sql transaction: with several, two written groups cannot guard each o
     == "ba");
 }
 
+TEST_CASE(
+  "sql transaction: a group that was read under a lock commits first at each level") {
+  for (const auto what : {access_kind::read, access_kind::serializable_read}) {
+    CAPTURE(static_cast<int>(what));
+    const auto read_a = in_group("a", what);
+    const auto read_b = in_group("b", what);
+    CHECK(commit_order({write_a, read_b, write_b}) == "ba");
+    CHECK(commit_order({write_b, read_a, write_a}) == "ab");
+    CHECK(commit_order({read_b, read_a, write_a, read_b, write_b}) == "ba");
+    CHECK(commit_order({read_a, lock_b, read_a, write_a, write_b}) == "ab");
+  }
+}
+
+TEST_CASE("sql transaction: with SERIALIZABLE, plain reads are locks, too") {
+  const auto read_a = sql_access{access_kind::serializable_read, "shop__00", "a"};
+  const auto read_b = sql_access{access_kind::serializable_read, "shop__01", "b"};
+  CHECK(commit_order({read_b, write_a, write_b}) == "ab");
+  CHECK(commit_order({read_a, read_b, write_b, write_a}) == "ba");
+  CHECK(commit_order({read_a, write_b, read_b, write_a}) == "ba");
+  const auto reread_a = in_group("a", access_kind::serializable_read);
+  CHECK(commit_order({lock_a, write_b, reread_a, write_a}) == "ba");
+  CHECK(transaction_after({read_b}).check(global_write));
+  CHECK(transaction_after(global_write).check(accesses{read_b}));
+  const auto x = transaction_after({lock_b, lock_a, read_b, write_a, write_b});
+  CHECK(!x.check(accesses{read_a}, true));
+}
+
 TEST_CASE("sql transaction: it has ended in a group that has none, or another one") {
   auto x = transaction_after({write_a});
   x.join("a", 2, nullptr, {});
