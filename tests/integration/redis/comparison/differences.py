@@ -55,6 +55,8 @@ DIFFERENCES = [
                errors(b"ERR string exceeds maximum", b"ERR string exceeds maximum")),
     Difference("`GETEX` with an invalid time fails even if the key is absent or not a string.",
                early_getex_error),
+    Difference("`RESTORE` refuses a time to live that overflows. Redis 7 answers `OK` and drops "
+               "the key."),
     Difference("A score of -0 is always 0. In Redis that depends on the encoding.",
                minus_zero_score),
     Difference("`ZSCAN` may write a score in another notation, such as 1e+17."),

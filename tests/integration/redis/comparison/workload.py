@@ -1,6 +1,6 @@
 """Draws batches of commands. They depend only on the seed, never on replies."""
 
-from .arguments import JUNK, LARGE_SIZE, Arguments, key_of, large_element
+from .arguments import INT64_MAX, JUNK, LARGE_SIZE, Arguments, key_of, large_element
 from .forms import Form, Step, name_of
 from .frames import Plain, Script, Transaction
 from .groups import GROUPS
@@ -20,6 +20,11 @@ def skips_sorting(words):
     """Such a SORT returns a set in a random order. A form of its own covers the other types."""
     return words[0].startswith(b"SORT") and any(
         option == b"BY" and b"*" not in pattern for option, pattern in zip(words, words[1:]))
+
+
+def overflows_expiry(words):
+    """Redis 7 answers OK and drops the key, which is a bug of it (redis/redis#15756)."""
+    return words[0].upper() == b"RESTORE" and words[2:3] == [as_bytes(INT64_MAX)]
 
 
 class Workload:
@@ -48,7 +53,7 @@ class Workload:
         if may_spoil and self.arguments.chance(0.1):
             spoiled = list(step.commands[0])
             self.spoil(spoiled)
-            if not skips_sorting(spoiled):
+            if not skips_sorting(spoiled) and not overflows_expiry(spoiled):
                 step.commands[0] = spoiled
         return step
 

@@ -103,6 +103,14 @@ TEST_CASE_FIXTURE(copy_fixture, "copy: RESTORE takes more fields than HGETALL re
   CHECK(dumped("{k}h").size() > 140'000);
 }
 
+TEST_CASE_FIXTURE(copy_fixture, "copy: RESTORE refuses a time to live that overflows") {
+  write("SET {k}a old");
+  CHECK(
+    reply_to_words({"RESTORE", "{k}a", "9223372036854775807", dumped("{k}a"), "REPLACE"})
+    == "-ERR invalid expire time in 'restore' command\r\n");
+  CHECK(reply_to("GET {k}a") == "$3\r\nold\r\n");
+}
+
 TEST_CASE("copy: a value above the limits is refused, and nothing changes") {
   auto source = copy_fixture{};
   source.fill(300);
