@@ -26,6 +26,7 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     newcomers.cpp
     options_file.cpp
     outages.cpp
+    posix_client.cpp
     posix_server.cpp
     posix_server_work.cpp
     record_wire.cpp

@@ -22,11 +22,17 @@ constexpr auto script_deadline = std::chrono::minutes{1};
 
 void worker_state::on(const work_request& request) {
   auto x = request;
-  x.on.process = follow_datadir(x.on.process);
+  const auto followed = follow_datadir(x.on.process);
+  if (!followed)
+    return end(x, followed.error());
+  x.on.process = *followed;
   if (x.what != server_job_kind::copy)
     return end(x, run_server_job(x.what, x.on, x.domain, environment_->owner, history_));
   if (x.on.process.dialect == sql_dialect::mysql)
     return clone(x);
+  if (x.on.process.data != request.on.process.data)
+    if (auto why = check_erasable(x.on.process))
+      return end(x, std::move(why));
   auto target = copy_target::open(x.on);
   if (!target)
     return end(x, target.error());
@@ -76,7 +82,10 @@ caf::result<copy_part> worker_state::on(const copy_read& x) {
     return copy_part{};
   }
   if (x.number == 0) {
-    auto source = copy_source::open(follow_datadir(x.from));
+    const auto from = follow_datadir(x.from);
+    if (!from)
+      return from.error();
+    auto source = copy_source::open(*from);
     if (!source)
       return source.error();
     source_ = std::move(*source);
@@ -117,7 +126,10 @@ worker_actor::behavior_type make_worker(
       return found.error();
     },
     [](const disk_query& x) -> caf::result<free_disk> {
-      const auto free = free_disk_of(follow_datadir(x.of));
+      const auto of = follow_datadir(x.of);
+      if (!of)
+        return of.error();
+      const auto free = free_disk_of(*of);
       if (free)
         return free_disk{*free};
       return free.error();

@@ -1,10 +1,12 @@
 #include "router/sql/supervisor/options_file.hpp"
 
 #include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <sstream>
 
 #include <fmt/format.h>
@@ -126,6 +128,46 @@ std::string with_include(std::string text, const options_place& place) {
   if (!text.empty() && !text.ends_with('\n'))
     text += '\n';
   return text + line;
+}
+
+process with_configured_paths(const process& x, std::string_view in_files) {
+  // A server also accepts abbreviations, `-h`, and the value as the next word.
+  const auto may_name_data = [](std::string_view word) {
+    return word.starts_with("-h")
+           || (word.starts_with("--") && has_substring(word.substr(0, word.find('=')), "-dat"));
+  };
+  if (std::ranges::any_of(x.command, may_name_data))
+    return x;
+  auto all = split(in_files, '\n');
+  all.insert(all.end(), x.command.begin(), x.command.end());
+  for (auto& each : all)
+    if (each.starts_with("--pid_file="))
+      each.replace(0, each.find('='), "--pid-file");
+  const auto data = std::filesystem::path{option_in(all, "--datadir")} / "";
+  if (!data.is_absolute())
+    return x;
+  auto result = x;
+  result.data = data.string();
+  if (const auto socket = option_in(all, "--socket");
+      !socket.empty() && socket != x.socket) {
+    if (!x.socket.starts_with(x.data) || !socket.starts_with(result.data))
+      return x;
+    result.socket = socket;
+  }
+  if (const auto pid_file = option_in(all, "--pid-file"); !pid_file.empty())
+    result.pid_file = (data / pid_file).string();
+  else if (x.pid_file.starts_with(x.data))
+    result.pid_file = (data / x.pid_file.substr(x.data.size())).string();
+  return result;
+}
+
+std::string certificate_in(std::string_view text) {
+  constexpr auto start = std::string_view{"\nssl-cert = \""};
+  const auto at = text.find(start);
+  if (at == std::string_view::npos)
+    return {};
+  text.remove_prefix(at + start.size());
+  return std::string{text.substr(0, text.find("\"\n"))};
 }
 
 bool has_own_tls(std::string_view options) {

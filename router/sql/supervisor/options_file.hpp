@@ -39,6 +39,14 @@ options_text(sql_dialect dialect, const options_place& place, const options& x);
 /// Returns `text`, the content of `place.including`, with an `!include` of `place.file` if missing.
 [[nodiscard]] std::string with_include(std::string text, const options_place& place);
 
+/// Returns `x` with the paths that its next start will use, if `in_files` names a `datadir`. It is
+/// unchanged if its command line names one, or if the options seem to be another server's.
+/// @param in_files one option in each line, as `my_print_defaults` prints them.
+[[nodiscard]] process with_configured_paths(const process& x, std::string_view in_files);
+
+/// Returns the certificate in a text of `options_text`, or empty if it has none.
+[[nodiscard]] std::string certificate_in(std::string_view text);
+
 /// The file with the certificate that troupe makes, in the data directory of the server.
 inline constexpr auto certificate_file = std::string_view{"troupe-tls.pem"};
 

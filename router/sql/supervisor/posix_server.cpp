@@ -8,6 +8,7 @@
 #include "router/sql/protocol/certificate.hpp"
 #include "router/sql/protocol/preconditions.hpp"
 #include "router/sql/supervisor/domains.hpp"
+#include "router/sql/supervisor/posix_client.hpp"
 #include "router/sql/supervisor/statements.hpp"
 
 #include <algorithm>
@@ -25,7 +26,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -266,11 +266,13 @@ bool has_other_data(const fs::path& process, const sql::process& x) {
   return its.st_dev != ours.st_dev || its.st_ino != ours.st_ino;
 }
 
+fs::path process_folder(int number) { return fs::path{"/proc"} / std::to_string(number); }
+
 int process_in_pid_file(const process& x) {
   const auto number = number_at_start<int>(read_file(x.pid_file));
   if (number <= 0)
     return 0;
-  const auto folder = fs::path{"/proc"} / std::to_string(number);
+  const auto folder = process_folder(number);
   const auto about = read_file(folder / "stat");
   const auto after_name = about.rfind(')');
   const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
@@ -334,13 +336,35 @@ error inspect_mysql(instance& x) {
   return {};
 }
 
+/// The section of options that only this version of MySQL reads, such as "mysqld-8.4".
+expected<std::string> versioned_group_of(const process& x) {
+  const auto shown = actors::run_program(
+    {.command = {program_beside(x, "mysqld"), "--no-defaults", "--version"}}, {},
+    answer_deadline);
+  if (!shown)
+    return shown.error();
+  const auto words = words_of(*shown); // "/usr/sbin/mysqld  Ver 8.4.3 for Linux"
+  const auto label = std::ranges::find(words, "Ver");
+  if (words.end() - label < 2)
+    return fail(ec::system, "mysqld does not print its version");
+  const auto& version = *(label + 1);
+  return "mysqld-" + version.substr(0, version.find('.', version.find('.') + 1));
+}
+
 /// What its files of options have, as one argument in each line.
 expected<std::string> options_in_files(const process& x) {
   auto command = std::vector<std::string>{program_beside(x, "my_print_defaults")};
   for (const auto& each : x.command)
     if (each.starts_with("--defaults-"))
       command.push_back(each);
-  command.emplace_back(x.dialect == sql_dialect::mysql ? "mysqld" : "--mysqld");
+  if (x.dialect == sql_dialect::mysql) {
+    const auto group = versioned_group_of(x);
+    if (!group)
+      return group.error();
+    command.insert(command.end(), {"mysqld", "server", *group});
+  } else {
+    command.emplace_back("--mysqld");
+  }
   return actors::run_program({.command = command}, {}, answer_deadline);
 }
 
@@ -416,65 +440,74 @@ std::string provide_certificate(const process& x) {
   return {};
 }
 
-// -- the client program
-
-std::string own_user() {
-  auto entry = passwd{};
-  auto buffer = std::vector<char>(std::size_t{1} << 14);
-  passwd* found = nullptr;
-  ::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
-  return found != nullptr ? found->pw_name : "USER";
-}
-
-/// Quoted if SQL needs that.
-std::string own_account() {
-  const auto name = own_user();
-  const auto is_plain
-    = std::ranges::all_of(name, [](char x) { return x >= 'a' && x <= 'z'; });
-  return (is_plain ? name : quote_text(name)) + "@localhost";
-}
-
-expected<std::string> run_client(
-  const process& x, std::string_view statements, duration deadline, bool has_names) {
-  auto command = std::vector<std::string>{
-    program_beside(x, x.dialect == sql_dialect::mysql ? "mysql" : "mariadb"),
-    "--no-defaults",
-    "--socket=" + (x.socket.starts_with('/') ? x.socket : x.data + x.socket),
-    "--batch",
-    has_names ? "--column-names" : "--skip-column-names",
-    "--binary-mode"};
-  if (x.dialect == sql_dialect::mariadb) { // The statement may have a password.
-    command.emplace_back("--loose-skip-print-query-on-error");
-    return actors::run_program({.command = command}, statements, deadline);
-  }
-  const auto user = own_user();
-  command.insert(command.end(), {"--default-character-set=utf8mb4", "--user=" + user});
-  auto result = actors::run_program({.command = command}, statements, deadline);
-  if (result || user == "root" || !is_refused_login(result.error()))
-    return result;
-  command.back() = "--user=root";
-  auto as_root = actors::run_program({.command = command}, statements, deadline);
-  if (as_root || !is_refused_login(as_root.error()))
-    return as_root;
-  return result;
-}
-
-/// The client writes a line break within a value as `\n`.
-std::string without_line_breaks(std::string_view x) {
-  auto result = std::string{};
-  for (auto i = std::size_t{0}; i < x.size(); ++i) {
-    const auto is_escape = x[i] == '\\' && i + 1 < x.size();
-    i += is_escape ? 1 : 0;
-    if (!is_escape || x[i] != 'n')
-      result += x[i];
-  }
-  return result;
-}
-
 // A dump may have replaced the node's account. The server can rejoin without it.
 bool answers_locally(const process& x) {
   const auto why = execute_locally(x, "SELECT 1");
   return !why || is_refused_login(why);
+}
+
+/// A certificate that is gone, such as with a former data directory, would prevent the start.
+error replace_lost_certificate(const process& x) {
+  const auto place = options_place_of(x);
+  const auto text = place ? read_file(place->file) : std::string{};
+  const auto lost = certificate_in(text);
+  auto ignored = std::error_code{};
+  if (lost.empty() || fs::exists(lost, ignored))
+    return {};
+  const auto made = provide_certificate(x);
+  if (made.empty() || made == lost)
+    return {};
+  return write_file(place->file, replace_all(text, lost, made));
+}
+
+// -- a server whose data has moved
+
+// A process with a different command line may be an unrelated server. Following that process
+// would let a copy erase the unrelated server's data.
+bool runs_with_its_command(const process& x) {
+  const auto number = process_id(x);
+  return number != 0 && describe(process_folder(number)).command == x.command;
+}
+
+/// Finds the server in a directory that neither the group's record nor its options name.
+std::optional<process> running_elsewhere(const process& x) {
+  const auto folder_in = [](const std::string& pid_file) {
+    return process_folder(number_at_start<int>(read_file(pid_file)));
+  };
+  auto moved = x;
+  auto ignored = std::error_code{}; // After a failure, `is_same` is false.
+  if (const auto answer = query_locally(x, "SELECT @@datadir, @@pid_file", 5s)) {
+    auto values = split(answer->substr(0, answer->find('\n')), '\t');
+    values.resize(2);
+    moved.data = values[0];
+    moved.pid_file = (fs::path{values[0]} / values[1]).string();
+  } else { // The server is down or hangs.
+    moved.data = (fs::read_symlink(folder_in(x.pid_file) / "cwd", ignored) / "").string();
+  }
+  const auto folder = folder_in(moved.pid_file);
+  const auto is_same = fs::equivalent(folder / "cwd", moved.data, ignored)
+                       && fs::exists(fs::path{moved.data} / "mysql", ignored)
+                       && describe(folder).command == x.command;
+  return is_same ? std::optional{moved} : std::nullopt;
+}
+
+/// Whether the pid file is from a run that began after the last shutdown in `x.data`. A shutdown
+/// deletes InnoDB's temporary tablespace, and so changes the time of that directory.
+bool has_crashed_with_other_data(const process& x) {
+  const auto data = fs::path{x.data};
+  auto ignored = std::error_code{}; // A missing pid file has the earliest time.
+  if (
+    !fs::exists(data / "mysql", ignored) || fs::exists(data / "ibtmp1", ignored)
+    || fs::last_write_time(x.pid_file, ignored) <= fs::last_write_time(data, ignored))
+    return false;
+  const auto in_files = options_in_files(x);
+  if (!in_files)
+    return false;
+  auto all = fmt::format("{}\n{}", fmt::join(x.command, "\n"), *in_files);
+  std::ranges::replace(all, '_', '-');
+  // These can put that tablespace elsewhere.
+  return !has_substring(all, "innodb-temp-data")
+         && !has_substring(all, "innodb-data-home");
 }
 
 } // namespace
@@ -499,6 +532,8 @@ expected<instance> inspect_server(std::uint16_t port) {
   x.data = values[0];
   x.pid_file = fs::path{values[1]}.is_absolute() ? values[1] : values[0] + values[1];
   x.binlog = values[6].empty() ? "troupe-bin" : values[6];
+  if (x.binlog.starts_with(x.data)) // So it moves with the data.
+    x.binlog.erase(0, x.data.size());
   result.id = number_at_start<std::uint32_t>(values[2]);
   result.version = values[3];
   result.report_host = values[4];
@@ -544,29 +579,29 @@ expected<std::uint64_t> free_disk_of(const process& x) {
   return failure ? data.available : std::min(data.available, binlogs.available);
 }
 
-process follow_datadir(const process& x) {
-  if (is_running(x))
+expected<process> follow_datadir(const process& x) {
+  if (runs_with_its_command(x))
     return x;
-  const auto folder_in = [](const std::string& pid_file) {
-    return fs::path{"/proc"} / std::to_string(number_at_start<int>(read_file(pid_file)));
-  };
-  auto moved = x;
-  auto ignored = std::error_code{}; // After a failure, `is_same` is false.
-  if (const auto answer = query_locally(x, "SELECT @@datadir, @@pid_file", 5s)) {
-    auto values = split(answer->substr(0, answer->find('\n')), '\t');
-    values.resize(2);
-    moved.data = values[0];
-    moved.pid_file = (fs::path{values[0]} / values[1]).string();
-  } else { // The server is down or hangs, or its socket has moved with the data.
-    moved.data = (fs::read_symlink(folder_in(x.pid_file) / "cwd", ignored) / "").string();
-  }
-  // A process with a different command line may be an unrelated server. Following that process
-  // would let a copy erase the unrelated server's data.
-  const auto folder = folder_in(moved.pid_file);
-  const auto is_same = fs::equivalent(folder / "cwd", moved.data, ignored)
-                       && fs::exists(fs::path{moved.data} / "mysql", ignored)
-                       && describe(folder).command == x.command;
-  return is_same ? moved : x;
+  const auto in_files = options_in_files(x);
+  auto next = in_files ? with_configured_paths(x, *in_files) : x;
+  auto ignored = std::error_code{};
+  const auto has_moved
+    = next.data != x.data && !fs::equivalent(next.data, x.data, ignored);
+  if (!has_moved)
+    return is_running(x) ? x : running_elsewhere(x).value_or(x);
+  // Whatever runs in the former directory now is another server.
+  if (!is_running(next))
+    return running_elsewhere(x).value_or(next);
+  if (runs_with_its_command(next))
+    return next;
+  if (!is_running(x))
+    return x;
+  return fail(
+    ec::wrong_state,
+    fmt::format(
+      "servers with other arguments than its own run in both {} and {}; remove it from the "
+      "group and add it again",
+      x.data, next.data));
 }
 
 // `is_running` only finds a server that runs in `x.data`. So a server that answers on its socket
@@ -607,6 +642,13 @@ error start_server(const process& x) {
   if (auto why = check_data_directory(x))
     return why;
   if (!is_running(x)) {
+    if (has_crashed_with_other_data(x))
+      return fail(
+        ec::wrong_state,
+        "it crashed while it used a data directory other than " + x.data
+          + ", which may lack writes; start it with the data that it had");
+    if (auto why = replace_lost_certificate(x))
+      return why;
     // The former working directory is gone if an operator has moved the data.
     auto ignored = std::error_code{};
     const auto folder = fs::exists(x.folder, ignored) ? x.folder : "/";
@@ -691,67 +733,6 @@ error check_options(const member& on, std::uint32_t domain) {
       "it does not use the options of troupe; remove {} from its command line, and from the "
       "files that it reads after that of troupe",
       wrong.empty() ? "read_only, log_bin and server_id" : to_string(wrong)));
-}
-
-std::string program_beside(const process& x, const std::string& name) {
-  const auto beside
-    = std::filesystem::path{x.command.empty() ? "" : x.command.front()}.replace_filename(
-      name);
-  return ::access(beside.c_str(), X_OK) == 0 ? beside.string() : name;
-}
-
-expected<std::string>
-query_locally(const process& x, std::string_view statements, duration deadline) {
-  return run_client(x, statements, deadline, false);
-}
-
-expected<sql_row> query_local_row(const process& x, std::string_view query) {
-  const auto answer = run_client(x, query, std::chrono::minutes{1}, true);
-  if (!answer)
-    return answer.error();
-  auto lines = std::istringstream{*answer};
-  const auto next_line = [&lines] {
-    auto line = std::string{};
-    std::getline(lines, line);
-    return std::istringstream{line};
-  };
-  auto names = next_line();
-  auto values = next_line();
-  auto result = sql_row{};
-  auto value = std::string{};
-  for (auto name = std::string{};
-       std::getline(names, name, '\t') && std::getline(values, value, '\t');)
-    result.emplace(name, without_line_breaks(value));
-  return result;
-}
-
-// The error of a statement has "at line" before its colon.
-bool is_refused_login(const error& x) {
-  return has_substring(sentence_of(x), "(28000): Access denied");
-}
-
-error explain_refusal(sql_dialect x, std::uint16_t port, const error& why) {
-  const auto text = sentence_of(why);
-  if (!has_substring(text, "Access denied"))
-    return fail(
-      ec::unauthorized,
-      fmt::format(
-        "the node cannot ask the server on port {} through its Unix socket: {}", port,
-        text));
-  const auto is_mysql = x == sql_dialect::mysql;
-  return fail(
-    ec::unauthorized,
-    fmt::format(
-      "the server on port {0} refuses the node's login through its Unix socket: {1}. Run "
-      "there: {2}CREATE USER {3} IDENTIFIED {4}; GRANT ALL ON *.* TO {3} WITH GRANT OPTION "
-      "(ALTER USER, if the account exists)",
-      port, text, is_mysql ? "INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; " : "",
-      own_account(), is_mysql ? "WITH auth_socket" : "VIA unix_socket"));
-}
-
-error execute_locally(const process& x, const std::string& statements) {
-  const auto done = query_locally(x, statements);
-  return done ? error{} : done.error();
 }
 
 } // namespace troupe::sql

@@ -1,17 +1,15 @@
-/// Inspects, starts, stops, configures and queries this machine's SQL servers, for automatic
-/// failover. All functions block. The node must see the servers' processes and files, and log in
+/// Inspects, starts, stops and configures this machine's SQL servers, for automatic failover.
+/// All functions block. The node must see the servers' processes and files, and log in
 /// through their Unix sockets: it runs as root, or as the user of the servers.
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/sql/protocol/result.hpp"
 #include "router/sql/supervisor/options_file.hpp"
 #include "router/sql/supervisor/record.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 namespace troupe::sql {
 
@@ -45,10 +43,10 @@ struct instance {
 /// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
-/// Returns a copy of `x` with the current data directory and pid file of the running server. An
-/// operator may have changed `datadir` since the server joined the group. The copy is unchanged if
-/// the server is down, or was started with other arguments.
-[[nodiscard]] process follow_datadir(const process& x);
+/// Returns `x` with the paths that the server runs with, or else with those of its next start. An
+/// operator may have changed `datadir` since the server joined the group. A server that was started
+/// with other arguments is not followed. Fails with ec::wrong_state if two servers could be it.
+[[nodiscard]] expected<process> follow_datadir(const process& x);
 
 /// Fails with ec::wrong_state if the server answers but does not run in the directory `x.data`.
 /// Call this before you rely on files in `x.data`. `end_server` and `start_server` call it first.
@@ -57,7 +55,8 @@ struct instance {
 /// Stops the server, with SIGKILL if `at_once` and gracefully otherwise, and waits for its exit.
 [[nodiscard]] error end_server(const process& x, bool at_once);
 
-/// Starts the server, and waits until it answers. Does nothing if it is running.
+/// Starts the server, and waits until it answers. Does nothing if it is running. Fails with
+/// ec::wrong_state if it has crashed with other data than that in `x.data`.
 [[nodiscard]] error start_server(const process& x);
 
 /// These only wait, with a timeout: until the pid `process` has exited, or the server answers. The
@@ -73,28 +72,5 @@ await_server(const sql::process& x, duration absence_max = std::chrono::seconds{
 
 /// Verifies that a started server uses troupe's options, which arguments or files can override.
 [[nodiscard]] error check_options(const member& on, std::uint32_t domain);
-
-// -- statements, through the Unix socket and the client program of a server
-
-/// Returns the path of the tool `name` beside the server's binary (as in tarballs), or else `name`.
-[[nodiscard]] std::string program_beside(const process& x, const std::string& name);
-
-/// Executes statements as the account that has the name of the node's user. If MySQL refuses
-/// that, as `root` without a password. Returns the values with tabs and newlines.
-[[nodiscard]] expected<std::string> query_locally(
-  const process& x, std::string_view statements,
-  duration deadline = std::chrono::minutes{1});
-
-/// Like `query_locally`, for statements without a result.
-[[nodiscard]] error execute_locally(const process& x, const std::string& statements);
-
-/// The first row of a query. Empty if it has none. Values lose their line breaks.
-[[nodiscard]] expected<sql_row> query_local_row(const process& x, std::string_view query);
-
-/// Whether an error of `query_locally` means that the server has refused the login.
-[[nodiscard]] bool is_refused_login(const error& x);
-
-/// Turns `why`, an error of `query_locally`, into ec::unauthorized with advice for the operator.
-[[nodiscard]] error explain_refusal(sql_dialect x, std::uint16_t port, const error& why);
 
 } // namespace troupe::sql

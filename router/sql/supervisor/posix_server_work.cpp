@@ -4,6 +4,7 @@
 #include "actors/base/text.hpp"
 #include "router/sql/supervisor/accounts.hpp"
 #include "router/sql/supervisor/domains.hpp"
+#include "router/sql/supervisor/posix_client.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/relay_log.hpp"
 #include "router/sql/supervisor/statements.hpp"
@@ -411,6 +412,24 @@ expected<std::string> copy_source::read() {
 
 // -- the target
 
+error check_erasable(const process& x) {
+  const auto data = fs::path{x.data};
+  auto failure = std::error_code{};
+  // An interrupted copy leaves its folder, and may have erased the data already.
+  if (
+    fs::exists(data / "mysql" / "db.frm", failure) || fs::exists(copy_folder(x), failure))
+    return {};
+  auto is_empty = true;
+  for (const auto& entry : fs::directory_iterator{data, failure})
+    is_empty = is_empty && entry.path().filename() == certificate_file;
+  if (is_empty && !failure)
+    return {};
+  return fail(
+    ec::wrong_state, "its options name the directory " + x.data
+                       + ", which has no server's data; correct datadir, or provide an "
+                         "empty directory there");
+}
+
 expected<std::unique_ptr<copy_target>> copy_target::open(const member& to) {
   const auto folder = copy_folder(to.process);
   auto failure = std::error_code{};
@@ -552,6 +571,8 @@ error clone_mysql(
   if (!query_locally(x, "DO @@clone_valid_donor_list, @@rpl_semi_sync_source_enabled"))
     if (auto why = restart_mysql(x))
       return why;
+  if (auto why = check_data_directory(x))
+    return why;
   // It starts with a new server_uuid. With the former one, it would use the GTIDs of the
   // erased transactions again. A copy of a machine even has that of another server.
   auto failure = std::error_code{};

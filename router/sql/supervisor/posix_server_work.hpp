@@ -50,6 +50,10 @@ private:
   std::unique_ptr<actors::memory_descriptor> errors_;
 };
 
+/// Fails with ec::wrong_state unless `x.data` is empty, or has the data of a MariaDB server. Call
+/// this before a copy erases a directory that only the options name.
+[[nodiscard]] error check_erasable(const process& x);
+
 /// Replaces a MariaDB server's data. Call `open`, `write` each chunk of a `copy_source`, `finish`.
 class copy_target : public noncopyable {
 public:

@@ -1,12 +1,13 @@
 """An operator moves the data of a server that is in a group, and no write is lost."""
 
 import json
+import re
 import shutil
 import signal
 import threading
 
-from integration.lib import is_gone, main, wait_until
-from integration.sql.server_kind import IS_MYSQL
+from integration.lib import environment, is_gone, main, wait_until
+from integration.sql.server_kind import IS_MYSQL, either
 from integration.sql.supervised_servers import SupervisedGroupTest
 
 
@@ -23,6 +24,60 @@ class MovedData(SupervisedGroupTest):
             self.check_copy_from_moved_server()
             self.check_replay()
             self.check_other_arguments()
+
+    def test_the_former_directory_belongs_to_the_operator(self):
+        """Another server may get it, or it may be deleted."""
+        self.members = 2
+        self.start_group(1, options=either("log-bin = binlog\n", ""))
+        self.written = []
+        self.write(1)
+        moved = 1 - self.master()
+        former = self.servers.data(moved)
+        self.change_datadir(moved, self.stop_and_copy(moved, "moved"))
+        self.servers.start(moved)
+        self.write_when_whole(2)
+
+        self.down()  # A loss of power, after which the boot empties /run.
+        self.end(self.servers.pid(moved))
+        former.with_name("pid").unlink()
+        shutil.rmtree(former)
+        self.succeeds(self.up(env=environment(**self.servers.settings())))
+        self.write_when_whole(3)
+        if not IS_MYSQL:  # A MySQL slave refuses the write that asks for a copy.
+            self.check_stranger(moved, former)
+            self.check_mistyped_datadir(moved)
+
+    def check_stranger(self, moved, former):
+        stranger = 2
+        self.stop_and_copy(stranger, "copy").rename(former)
+        self.change_datadir(stranger, former)
+        self.servers.start(stranger)
+        self.servers.wait_for(stranger)
+        self.servers.sql(stranger, "create database kept")
+        pid = self.servers.pid(stranger)
+        self.assertEqual(self.master(), 1 - moved)
+        self.ask_for_copy(moved, -1)
+        self.write_when_whole(4)
+        self.assertEqual(self.servers.pid(stranger), pid)
+        self.assertTrue((former / "kept").exists())
+
+    def check_mistyped_datadir(self, slave):
+        """The option names the parent of the data, which a copy must not erase."""
+        parent = self.servers.data(slave).with_name("srv")
+        (parent / "mysql").mkdir(parents=True)
+        self.change_datadir(slave, parent)
+        self.ask_for_copy(slave, -2)
+        wait_until(lambda: "has no server's data" in json.dumps(self.rows()), "the refusal")
+        self.assertEqual([x.name for x in parent.iterdir() if x.is_dir()], ["mysql"])
+
+    def write_when_whole(self, number):
+        self.wait_until_whole()
+        self.write(number)
+
+    def change_datadir(self, server, path):
+        options = self.servers.data(server).with_name("my.cnf")
+        options.write_text(
+            re.sub("(?m)^datadir = .*", f"datadir = {path}", options.read_text("utf-8")), "utf-8")
 
     def write(self, number):
         self.servers.sql(self.master(), f"insert into app.written values ({number})")
@@ -41,9 +96,7 @@ class MovedData(SupervisedGroupTest):
             self.servers.start(self.moved)
             self.wait_until_whole()
             self.write(2)
-        options = self.new_data.with_name("my.cnf")
-        options.write_text(options.read_text("utf-8").replace(
-            f"datadir = {self.servers.data(self.moved)}", f"datadir = {self.new_data}"), "utf-8")
+        self.change_datadir(self.moved, self.new_data)
         if IS_MYSQL:
             self.servers.start(self.moved)
         else:
@@ -106,6 +159,12 @@ class MovedData(SupervisedGroupTest):
         """The node's command would not start the server in this directory, so it stays as it is."""
         data = self.stop_and_copy(self.other, "by argument")
         (data / "kept").touch()
+        self.servers.start(self.other, f"--datadir={data}")
+        self.write_when_whole(6)
+        self.end(self.servers.pid(self.other))
+        wait_until(lambda: "a data directory other than" in json.dumps(self.rows()),
+                   "the refusal to start it with stale data")
+        self.assertEqual(list(self.servers.processes(self.other)), [])
         self.servers.start(self.other, f"--datadir={data}")
         self.wait_until_whole()
         self.ask_for_copy(self.other, -3)

@@ -120,6 +120,31 @@ TEST_CASE("sql options: the certificate of an operator stays") {
   CHECK_FALSE(has_own_tls("--ssl-cipher=x\n--ssl-cert=/data/troupe-tls.pem\n"));
 }
 
+TEST_CASE("sql options: the paths in the data directory move with it") {
+  auto x = sql::process{
+    .command = {"mariadbd", "--defaults-file=/my-data/my.cnf"},
+    .socket = "/old/socket",
+    .data = "/old/",
+    .pid_file = "/old/host.pid"};
+  auto moved = x;
+  moved.socket = "/new/socket";
+  moved.data = "/new/";
+  moved.pid_file = "/new/host.pid";
+  const auto options
+    = std::string{"--datadir=/old\n--datadir=/new\n--socket=/new/socket\n"};
+  CHECK(with_configured_paths(x, options) == moved);
+  CHECK(with_configured_paths(x, options + "--pid_file=pid\n").pid_file == "/new/pid");
+  CHECK(
+    with_configured_paths(x, options + "--pid-file=/run/pid\n").pid_file == "/run/pid");
+  for (const auto* other : {"", "--datadir=new", "--datadir=/new\n--socket=/run/other"})
+    CHECK(with_configured_paths(x, other) == x);
+  for (const auto* word :
+       {"--datadir=/old", "--datadir", "--loose-datad=/old", "-h/old"}) {
+    x.command.back() = word;
+    CHECK(with_configured_paths(x, options) == x);
+  }
+}
+
 TEST_CASE("sql server commands: texts are quoted") {
   CHECK(quote_text(R"(it's \)") == R"('it\'s \\')");
 }
