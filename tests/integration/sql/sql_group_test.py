@@ -303,11 +303,12 @@ class StartOfServers(SupervisedGroupTest):
         self.wait_until_whole()
         self.assertEqual(self.servers.pid(master), other)
 
-    def begin_long_recovery(self, server):
+    def begin_long_recovery(self, server, is_isolated=False):
         """The system starts the server at the boot, before the node. Returns its process."""
         node = self.pids()[0]
         os.kill(node, signal.SIGSTOP)
         try:
+            self.servers.isolate(server, is_isolated)
             for _ in range(5):  # On a busy machine, the signal can come after the recovery.
                 self.cut_power(server)
                 self.servers.start(server)
@@ -334,8 +335,10 @@ class StartOfServers(SupervisedGroupTest):
         """It must return with the options of a slave, so the node replaces its process."""
         self.settle()
         former = self.master()
-        pid = self.begin_long_recovery(former)
+        # A node that is refused for a second before the failover awaits the recovery instead.
+        pid = self.begin_long_recovery(former, is_isolated=True)
         wait_until(lambda: is_gone(pid), "the end of its process")
+        self.servers.isolate(former, False)
         self.wait_until_whole()
         self.assertNotEqual(self.master(), former)
 
