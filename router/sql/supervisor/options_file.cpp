@@ -131,7 +131,7 @@ std::string with_include(std::string text, const options_place& place) {
 }
 
 process with_configured_paths(const process& x, std::string_view in_files) {
-  // A server also accepts abbreviations, `-h`, and the value as the next word.
+  // Besides `--datadir=DIR`, a server accepts `--datadir DIR`, `-h DIR` and `--datad=DIR`.
   const auto may_name_data = [](std::string_view word) {
     return word.starts_with("-h")
            || (word.starts_with("--") && has_substring(word.substr(0, word.find('=')), "-dat"));

@@ -39,8 +39,9 @@ options_text(sql_dialect dialect, const options_place& place, const options& x);
 /// Returns `text`, the content of `place.including`, with an `!include` of `place.file` if missing.
 [[nodiscard]] std::string with_include(std::string text, const options_place& place);
 
-/// Returns `x` with the paths that its next start will use, if `in_files` names a `datadir`. It is
-/// unchanged if its command line names one, or if the options seem to be another server's.
+/// Returns a copy of `x` with the data directory, socket and pid file from its option files. The
+/// copy is unchanged if the files have no absolute `datadir`, if the command line may override it,
+/// or if the files name a different socket, which suggests that they belong to another server.
 /// @param in_files one option in each line, as `my_print_defaults` prints them.
 [[nodiscard]] process with_configured_paths(const process& x, std::string_view in_files);
 

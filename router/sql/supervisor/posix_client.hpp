@@ -16,8 +16,9 @@ namespace troupe::sql {
 /// Returns the path of the tool `name` beside the server's binary (as in tarballs), or else `name`.
 [[nodiscard]] std::string program_beside(const process& x, const std::string& name);
 
-/// Executes statements as the account that has the name of the node's user. If MySQL refuses
-/// that, as `root` without a password. Returns the values with tabs and newlines.
+/// Executes statements, logged in as the SQL account that is named after the node's Unix user. If
+/// MySQL refuses that login, tries `root` without a password. Returns one line for each row, with
+/// tabs between the values.
 [[nodiscard]] expected<std::string> query_locally(
   const process& x, std::string_view statements,
   duration deadline = std::chrono::minutes{1});
@@ -25,7 +26,7 @@ namespace troupe::sql {
 /// Like `query_locally`, for statements without a result.
 [[nodiscard]] error execute_locally(const process& x, const std::string& statements);
 
-/// The first row of a query. Empty if it has none. Values lose their line breaks.
+/// Returns the first row of the result, or an empty row. Line breaks in values are removed.
 [[nodiscard]] expected<sql_row> query_local_row(const process& x, std::string_view query);
 
 /// Whether an error of `query_locally` means that the server has refused the login.

@@ -336,7 +336,7 @@ error inspect_mysql(instance& x) {
   return {};
 }
 
-/// The section of options that only this version of MySQL reads, such as "mysqld-8.4".
+/// Returns the name of the my.cnf section for this MySQL version, such as "mysqld-8.4".
 expected<std::string> versioned_group_of(const process& x) {
   const auto shown = actors::run_program(
     {.command = {program_beside(x, "mysqld"), "--no-defaults", "--version"}}, {},
@@ -469,7 +469,8 @@ bool runs_with_its_command(const process& x) {
   return number != 0 && describe(process_folder(number)).command == x.command;
 }
 
-/// Finds the server in a directory that neither the group's record nor its options name.
+/// Asks the running server for its data directory, or reads that from /proc if the server hangs.
+/// Returns nothing if the server is down, or has a different command line.
 std::optional<process> running_elsewhere(const process& x) {
   const auto folder_in = [](const std::string& pid_file) {
     return process_folder(number_at_start<int>(read_file(pid_file)));
@@ -491,8 +492,9 @@ std::optional<process> running_elsewhere(const process& x) {
   return is_same ? std::optional{moved} : std::nullopt;
 }
 
-/// Whether the pid file is from a run that began after the last shutdown in `x.data`. A shutdown
-/// deletes InnoDB's temporary tablespace, and so changes the time of that directory.
+/// Whether the crashed server was using a directory other than `x.data`. A clean shutdown deletes
+/// `ibtmp1` (InnoDB's temporary tablespace), which updates the directory's modification time. So if
+/// that file is missing and the pid file is newer than the directory, the last run was elsewhere.
 bool has_crashed_with_other_data(const process& x) {
   const auto data = fs::path{x.data};
   auto ignored = std::error_code{}; // A missing pid file has the earliest time.
@@ -505,7 +507,7 @@ bool has_crashed_with_other_data(const process& x) {
     return false;
   auto all = fmt::format("{}\n{}", fmt::join(x.command, "\n"), *in_files);
   std::ranges::replace(all, '_', '-');
-  // These can put that tablespace elsewhere.
+  // With these options, `ibtmp1` can be elsewhere, so its absence proves nothing.
   return !has_substring(all, "innodb-temp-data")
          && !has_substring(all, "innodb-data-home");
 }
@@ -589,7 +591,7 @@ expected<process> follow_datadir(const process& x) {
     = next.data != x.data && !fs::equivalent(next.data, x.data, ignored);
   if (!has_moved)
     return is_running(x) ? x : running_elsewhere(x).value_or(x);
-  // Whatever runs in the former directory now is another server.
+  // The options name a new directory, so a process in the old one is taken for another server.
   if (!is_running(next))
     return running_elsewhere(x).value_or(next);
   if (runs_with_its_command(next))

@@ -43,9 +43,10 @@ struct instance {
 /// Returns the free bytes on the disk of the data or of the binlogs, whichever has fewer.
 [[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
-/// Returns `x` with the paths that the server runs with, or else with those of its next start. An
-/// operator may have changed `datadir` since the server joined the group. A server that was started
-/// with other arguments is not followed. Fails with ec::wrong_state if two servers could be it.
+/// Returns a copy of `x` with current paths, because an operator may have changed `datadir` since
+/// the server joined the group. A stopped server gets the paths in its option files. The copy is
+/// unchanged if the server's command line differs from `x.command`. Fails with ec::wrong_state if
+/// both the old and the new directory are in use, and neither process has that command line.
 [[nodiscard]] expected<process> follow_datadir(const process& x);
 
 /// Fails with ec::wrong_state if the server answers but does not run in the directory `x.data`.
@@ -56,7 +57,7 @@ struct instance {
 [[nodiscard]] error end_server(const process& x, bool at_once);
 
 /// Starts the server, and waits until it answers. Does nothing if it is running. Fails with
-/// ec::wrong_state if it has crashed with other data than that in `x.data`.
+/// ec::wrong_state if it crashed while using a directory other than `x.data`, which is then stale.
 [[nodiscard]] error start_server(const process& x);
 
 /// These only wait, with a timeout: until the pid `process` has exited, or the server answers. The
