@@ -52,8 +52,6 @@ function(troupe_script_form NAME WEIGHT SECONDS)
   endif()
   set(test "integration: ${NAME} ${variable}")
   troupe_script_run("${test}" ${NAME} ${WEIGHT} ${SECONDS})
-  math(EXPR limit "${TROUPE_TIMEOUT_integration} + 3 * ${SECONDS}")
-  set_property(TEST "${test}" PROPERTY TIMEOUT ${limit})
   set_property(TEST "${test}" APPEND PROPERTY ENVIRONMENT ${variable})
   troupe_label_test("${test}" RING integration FULL ${${NAME}_facts})
 endfunction()
@@ -64,7 +62,9 @@ function(troupe_script_run TEST NAME WEIGHT SECONDS)
     COMMAND "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/run"
       "${CMAKE_CURRENT_SOURCE_DIR}/${NAME}.py" ${ARGN}
     WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-  set_tests_properties("${TEST}" PROPERTIES SKIP_RETURN_CODE 77)
+  # The limit is for a script that hangs. Beside others on a slow machine, one takes thrice as long.
+  math(EXPR limit "${TROUPE_TIMEOUT_integration} + 3 * ${SECONDS}")
+  set_tests_properties("${TEST}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT ${limit})
   if(WEIGHT STREQUAL "ALONE")
     # At the end, when the checks that CI runs beside the tests are done, too.
     set_tests_properties("${TEST}" PROPERTIES RUN_SERIAL ON COST 1)

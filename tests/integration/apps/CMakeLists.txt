@@ -5,8 +5,6 @@ troupe_script_test(actors_test 1 8 FOLDERS apps/kit NEEDS switchboard_app)
 troupe_script_test(mistakes_test 4 10 LONG FOLDERS apps/kit NEEDS protoc-gen-troupe)
 troupe_script_test(shop_test 3 40 LONG FOLDERS apps/mall router/front)
 troupe_script_test(run_test 4 50 LONG FOLDERS apps/mall monitor/live monitor/console)
-# It compiles apps, which takes ten minutes beside other tests on a slow machine.
-set_tests_properties("integration: examples_test" PROPERTIES TIMEOUT 1200)
 
 troupe_script_covers(examples_test cmake examples)
 troupe_script_case(examples_test test_hello 40)

@@ -41,7 +41,7 @@ int main(int, char** argv) {
 
 class Examples(LocalClusterTest):
     def run_tool(self, *command):
-        return self.succeeds(run_program(*command, timeout=1150, env=os.environ))
+        return self.succeeds(run_program(*command, timeout=1050, env=os.environ))
 
     def build(self, name, more_files=None, more_targets="", origin=EXAMPLES, options=()):
         """Builds an example, runs its own tests, and returns the folder of its programs."""

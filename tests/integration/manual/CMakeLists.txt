@@ -2,8 +2,6 @@ troupe_script_test(snippets_test 4 110 LONG FOLDERS apps/kit NEEDS package)
 troupe_script_test(tutorial_test 4 170 LONG FOLDERS apps/lab apps/local apps/shell apps/kit
   NEEDS package)
 troupe_script_test(guides_test 2 290 LONG FOLDERS apps/local apps/shell)
-# It compiles apps, which takes ten minutes beside other tests on a slow machine.
-set_tests_properties("integration: tutorial_test" PROPERTIES TIMEOUT 1200)
 
 troupe_script_covers(guides_test
   docs/services docs/redis docs/proxy docs/sql docs/operate examples sdk)

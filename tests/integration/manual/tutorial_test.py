@@ -13,7 +13,7 @@ class Tutorial(unittest.TestCase):
     def test_commands(self):
         steps = steps_of((ROOT / "docs/start/tutorial.md").read_text(encoding="utf-8"))
         self.assertGreater(len(steps), 10)
-        check_steps(self, steps, MAKE, seconds=1150)
+        check_steps(self, steps, MAKE, seconds=1050)
 
 
 if __name__ == "__main__":
