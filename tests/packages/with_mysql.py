@@ -19,6 +19,7 @@ SCRIPTS = [
     "sql_test",
     "sql_group_test",
     "sql_datadir_test",
+    "sql_old_data_test",
     "sql_failover_test",
     "sql_preconditions_test",
     "sql_dumps_test",

@@ -62,6 +62,11 @@ void give_back(record& next) {
   master.why.clear();
 }
 
+std::string what_it_has(const record& x, member_id id, const position& has) {
+  return fmt::format(
+    "{} has {}. ", x.name_of(id), has.empty() ? "no GTID" : to_string(has));
+}
+
 /// Says what is missing, and what an operator can do.
 void report_missing(const observed_group& in, record& next, const server_ids& missing) {
   auto text = join(missing, ", ", [&](member_id id) {
@@ -73,11 +78,8 @@ void report_missing(const observed_group& in, record& next, const server_ids& mi
   text += ", and may have writes that no other server has. ";
   for (const auto& x : next.members)
     if (const auto* known = in.find(x.id);
-        known != nullptr && known->info && !missing.contains(x.id)) {
-      const auto& has = known->info->received;
-      text += to_string(x.address) + " has " + (has.empty() ? "no GTID" : to_string(has))
-              + ". ";
-    }
+        known != nullptr && known->info && !missing.contains(x.id))
+      text += what_it_has(next, x.id, known->info->received);
   auto newest = next.newest;
   newest.add(in.newest);
   next.what = state::lost;
@@ -85,6 +87,29 @@ void report_missing(const observed_group& in, record& next, const server_ids& mi
     text += "The newest acknowledged write that was seen is " + to_string(newest) + ". ";
   next.failure = text + "Start what is missing, or accept the loss: sql switchover "
                  + in.group + " SERVER --accept-loss";
+}
+
+/// Returns a holder that has less than it had, as after a start from a snapshot of its disk, or 0.
+/// @pre all holders are sealed.
+member_id holder_with_old_data(const observed_group& in, const record& x) {
+  for (const auto& [id, had] : x.committed)
+    if (x.holders.contains(id) && !in.info_of(id)->received.covers(had))
+      return id;
+  return 0;
+}
+
+/// @pre all holders are sealed.
+void report_old_data(const observed_group& in, record& next, member_id id) {
+  next.what = state::lost;
+  next.failure = fmt::format(
+    "{} has lost data: it had {}, and perhaps writes that no other server has. ",
+    next.name_of(id), to_string(next.committed.at(id)));
+  for (const auto each : next.holders)
+    next.failure += what_it_has(next, each, in.info_of(each)->received);
+  next.failure += fmt::format(
+    "Start it with the data that it had, or accept the loss: sql switchover {} SERVER "
+    "--accept-loss",
+    in.group);
 }
 
 /// An administrator has written at a holder just before the failover, and another holder has
@@ -97,8 +122,7 @@ bool report_conflict(const observed_group& in, record& next, const position& all
   next.what = record::state::lost;
   next.failure = "each server lacks writes that another one has. ";
   for (const auto id : next.holders)
-    next.failure += fmt::format(
-      "{} has {}. ", next.name_of(id), to_string(in.info_of(id)->received));
+    next.failure += what_it_has(next, id, in.info_of(id)->received);
   next.failure += fmt::format(
     "Choose one, and accept the loss: sql switchover {} SERVER --accept-loss", in.group);
   return true;
@@ -186,12 +210,15 @@ void choose_master(const observed_group& in, record& next, time_point now) {
       all.add(in.info_of(id)->received);
   }
   const auto has_returned = !is_planned && next.holders.contains(next.former);
-  if (is_open && (fails || !missing.empty() || has_returned))
+  const auto set_back = is_ready && missing.empty() ? holder_with_old_data(in, next) : 0;
+  if (is_open && (fails || !missing.empty() || has_returned || set_back != 0))
     return give_back(next);
   if (fails) // It is closed, and may have been restarted. Any holder will do.
     next.wanted = 0;
   if (!missing.empty())
     return report_missing(in, next, missing);
+  if (set_back != 0)
+    return report_old_data(in, next, set_back);
   next.what = state::switching;
   next.failure.clear();
   if (!is_ready || report_conflict(in, next, all))
@@ -201,6 +228,7 @@ void choose_master(const observed_group& in, record& next, time_point now) {
     chosen->task = member_task::none;
     chosen->was_master = false;
     next.newest = all;
+    next.committed.clear(); // The new master has it all, and the others may drop some.
   }
 }
 

@@ -38,6 +38,7 @@ void note_outage(std::optional<time_point>& since, bool is_out, time_point now) 
 void observed_group::forget_servers(time_point now) {
   admitted.reset();
   masterless_since.reset();
+  committed_.clear();
   has_taken_charge = false;
   had_slave_at = phase_since = leads_since = now;
   for (auto& [_, x] : servers) {
@@ -59,6 +60,7 @@ void observed_group::note_record_read(sql::record x, time_point now) {
   const auto is_first = !record || record->epoch != x.epoch;
   record = std::move(x);
   newest.add(record->newest);
+  forget_committed();
   if (is_first) {
     phase_since = now;
     for (auto& [_, each] : servers)
@@ -73,6 +75,7 @@ void observed_group::note_record_read(sql::record x, time_point now) {
 
 void observed_group::note_record_written(time_point now) {
   const auto before = std::exchange(record, std::exchange(pending, std::nullopt));
+  forget_committed();
   if (before->what != record->what || before->master != record->master) {
     phase_since = had_slave_at = now;
     for (auto& [_, x] : servers) {
@@ -160,6 +163,7 @@ void observed_group::note_check(member_id id, member_info info, time_point now) 
     newest.add(x.info->received);
   }
   watch_confirmations(id, now);
+  note_committed(id);
   if (!x.info->wrong_settings.empty()) {
     x.wrong_settings = x.info->wrong_settings;
     x.wrong_at = now;
@@ -229,8 +233,10 @@ void observed_group::note_heartbeat_end(member_id id, const error& failure) {
   auto& x = servers[id];
   x.is_beating = false;
   x.beat_failure = failure ? sentence_of(failure) : std::string{};
-  if (!failure)
+  if (!failure) {
     x.unproven_since.reset();
+    x.before_good_beat = std::exchange(x.before_beat, std::nullopt);
+  }
 }
 
 void observed_group::note_job_end(
@@ -339,6 +345,27 @@ void observed_group::watch_lone_writes(const member_info& master, time_point now
   x.has_lone_writes = x.has_lone_writes || now - x.unshared_since >= lone_after;
 }
 
+/// The position of a master includes commits that still wait for a slave or for the disk, which a
+/// crash may drop. But a heartbeat is committed after all that came before it.
+void observed_group::note_committed(member_id id) {
+  if (!is_in_charge() || record->former != 0 || !record->keeps_data(id))
+    return;
+  const auto& x = servers[id];
+  if (id == record->master && !x.info->is_read_only && x.before_good_beat)
+    committed_[id] = *x.before_good_beat;
+  else if (is_confirming(*record, id) && x.info->is_read_only)
+    committed_[id] = x.info->applied;
+}
+
+/// Drops the positions that a new record has outdated.
+void observed_group::forget_committed() {
+  const auto is_switched
+    = std::exchange(committed_epoch_, record->epoch) != record->epoch;
+  std::erase_if(committed_, [&](const auto& x) {
+    return is_switched || !record->keeps_data(x.first);
+  });
+}
+
 /// Notes after a check whether the master may have acknowledged commits that no holder has.
 void observed_group::watch_confirmations(member_id id, time_point now) {
   if (!is_in_charge() || record->is_outdated)
@@ -431,6 +458,13 @@ bool observed_group::is_out(const member& x) const {
 
 const observed_server* observed_group::find(member_id id) const {
   return find_or_null(servers, id);
+}
+
+sql::record observed_group::current_record() const {
+  auto result = *record;
+  for (const auto& [id, has] : committed_)
+    result.committed[id] = has;
+  return result;
 }
 
 const member_info* observed_group::info_of(member_id id) const {

@@ -14,6 +14,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace troupe::sql {
 
@@ -60,6 +61,8 @@ struct observed_server {
   time_point beat_at{};
   std::string beat_failure;
   std::optional<time_point> unproven_since; // The first heartbeat without success.
+  std::optional<position> before_beat;      // What it had when its last heartbeat began.
+  std::optional<position> before_good_beat; // The same for the last one that succeeded.
   std::optional<time_point> stalled_since;  // Commits wait, and none is confirmed.
   time_point acknowledge_at{};
   std::optional<time_point> behind_since; // It lacks writes, and receives no byte.
@@ -98,6 +101,8 @@ struct observed_server {
   /// Discards the GTID comparisons. Call it when the master or the server's data have changed.
   void forget_writes() {
     had.reset();
+    before_beat.reset();
+    before_good_beat.reset();
     unconfirmed.reset();
     unshared.reset();
     unlogged.clear();
@@ -107,6 +112,9 @@ struct observed_server {
 
 class observed_group {
 public:
+  observed_group(std::string group, std::string self, supervisor_rules rules)
+      : group{std::move(group)}, self{std::move(self)}, rules{std::move(rules)} {}
+
   std::string group; ///< The name of the group.
   std::string self;  ///< The name of this supervisor.
   supervisor_rules rules;
@@ -157,6 +165,10 @@ public:
   [[nodiscard]] bool is_mysql() const { return record->dialect == sql_dialect::mysql; }
   [[nodiscard]] const observed_server* find(member_id id) const;
 
+  /// Returns the record with the latest `record::committed` that this supervisor knows.
+  /// @pre `record` is known.
+  [[nodiscard]] sql::record current_record() const;
+
   /// Returns the result of the server's last check, or null if it may be stale.
   [[nodiscard]] const member_info* info_of(member_id id) const;
 
@@ -190,10 +202,16 @@ private:
   void compare_positions(const member_info& master);
   void watch_confirmations(member_id id, time_point now);
   void watch_lone_writes(const member_info& master, time_point now);
+  void note_committed(member_id id);
+  void forget_committed();
   void watch_commits(member_id id, const member_info& info, time_point now);
   [[nodiscard]] bool awaits_disk_of_master(const member_info& slave) const;
   [[nodiscard]] bool lacks_master() const;
   [[nodiscard]] bool is_out(const member& x) const;
+
+  // What is newer than `record->committed`. It outlasts the connections to the servers.
+  std::map<member_id, position> committed_;
+  std::uint64_t committed_epoch_ = 0;
 };
 
 } // namespace troupe::sql

@@ -150,6 +150,7 @@ void take_master(
   next.former = next.wanted = 0;
   next.what = record::state::serving;
   next.failure.clear();
+  next.committed.clear();
   next.is_outdated = false;
   next.is_alone = !master.waits_for_slaves;
   if (!acts_as_master(&master))

@@ -39,6 +39,11 @@ member* record::find(member_id id) {
   return found == members.end() ? nullptr : &*found;
 }
 
+bool record::keeps_data(member_id id) const {
+  const auto* x = find(id);
+  return x != nullptr && holders.contains(id) && x->task != member_task::copy;
+}
+
 std::string record::name_of(member_id id) const {
   const auto* x = find(id);
   return x != nullptr ? to_string(x->address) : std::to_string(id);

@@ -10,6 +10,7 @@
 #include "router/sql/protocol/roles.hpp"
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -102,10 +103,17 @@ struct record {
   std::string cluster{};                      ///< The supervisor's cluster, if known.
   bool is_outdated = false; ///< May be older than the servers, as after a restore.
 
+  /// What holders are known to have committed. One that has less in a switch has lost data, and
+  /// with it perhaps writes that no other server has.
+  std::map<member_id, position> committed{};
+
   bool operator==(const record&) const = default;
 
   [[nodiscard]] const member* find(member_id id) const;
   [[nodiscard]] member* find(member_id id);
+
+  /// Whether the server is a holder whose data no copy is about to replace.
+  [[nodiscard]] bool keeps_data(member_id id) const;
 
   /// Returns the address of a server, or its number if it is no member.
   [[nodiscard]] std::string name_of(member_id id) const;

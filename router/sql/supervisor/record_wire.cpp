@@ -84,6 +84,11 @@ std::string encode(const record& x) {
   out.set_cluster(x.cluster);
   out.set_outdated(x.is_outdated);
   out.set_newest(to_string(x.newest));
+  for (const auto& [id, has] : x.committed) {
+    auto* each = out.add_committed();
+    each->set_holder(id);
+    each->set_position(to_string(has));
+  }
   for (const auto& each : x.members)
     to_wire(each, *out.add_members());
   return out.SerializeAsString();
@@ -114,6 +119,8 @@ expected<record> decode_record(std::string_view bytes) {
   result.cluster = in.cluster();
   result.is_outdated = in.outdated();
   result.newest = position{in.newest()};
+  for (const auto& each : in.committed())
+    result.committed[each.holder()] = position{each.position()};
   for (const auto& each : in.members())
     result.members.push_back(from_wire(each));
   return result;

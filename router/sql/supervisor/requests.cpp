@@ -91,6 +91,7 @@ error accept_loss(const observed_group& in, const group_change& x, record& next)
   for (auto& member : next.members)
     member.was_master = false; // It may have acknowledged writes that nobody else has.
   next.holders = present;
+  next.committed.clear();
   next.wanted = x.server;
   next.what = state::switching;
   next.failure.clear();

@@ -18,6 +18,10 @@ constexpr auto displaced_pause = duration{2s};
 
 constexpr auto disk_interval = duration{5s};
 constexpr auto heartbeat_interval = duration{1s};
+
+// `record::committed` changes with each heartbeat. A successor gets it at most this old.
+constexpr auto committed_interval = duration{1min};
+
 constexpr auto requests_max = std::size_t{100};
 
 void finish_tasks(const observed_group& in, record& next) {
@@ -31,7 +35,7 @@ void finish_tasks(const observed_group& in, record& next) {
 }
 
 record next_record(const observed_group& in, time_point now) {
-  auto next = *in.record;
+  auto next = in.current_record();
   finish_tasks(in, next);
   if (next.is_outdated)
     find_master(in, next, now);
@@ -259,7 +263,7 @@ void supervisor::decide_record(output& out, time_point now) {
   while (!requests_.empty()) {
     const auto request = requests_.front();
     requests_.erase(requests_.begin());
-    auto next = *observed_.record;
+    auto next = observed_.current_record();
     if (auto why = apply_change(observed_, request, next)) {
       out.answers.push_back({request.ticket, std::move(why), {}});
       continue;
@@ -267,12 +271,19 @@ void supervisor::decide_record(output& out, time_point now) {
     applying_ = request;
     return put(out, std::move(next));
   }
-  if (auto next = next_record(observed_, now); next != *observed_.record)
+  auto next = next_record(observed_, now);
+  if (next != observed_.current_record())
+    return put(out, std::move(next));
+  if (next != *observed_.record && now >= store_committed_at_) {
+    store_committed_at_ = now + committed_interval;
     put(out, std::move(next));
+  }
 }
 
 void supervisor::put(output& out, sql::record next) {
   next.newest.add(observed_.newest);
+  std::erase_if(
+    next.committed, [&next](const auto& x) { return !next.keeps_data(x.first); });
   out.put = write{next, version_};
   observed_.pending = std::move(next);
   is_catalog_busy_ = true;
@@ -331,6 +342,7 @@ void supervisor::beat_next(output& out, time_point now) {
     return;
   master.is_beating = true;
   master.beat_at = now + heartbeat_interval;
+  master.before_beat = info->applied;
   if (!master.unproven_since)
     master.unproven_since = now;
   out.heartbeat = r.master;

@@ -7,8 +7,8 @@
 /// `record::holders` together have all acknowledged writes. Before a new master is chosen, each
 /// holder stops receiving and reports its position. The old master then gets no acks and so
 /// acknowledges nothing, whether it is dead, paused or isolated. The new master has all that any
-/// holder has received. If a holder is missing, the supervisor waits, or an operator accepts a
-/// loss.
+/// holder has received. If a holder is missing, or is back with older data, the supervisor waits,
+/// or an operator accepts a loss.
 ///
 /// Each decision is first a conditional write in the catalog. A stalled supervisor is fenced: only
 /// one connection at a time may send commands to a server (`control_io.hpp`), the next supervisor
@@ -144,6 +144,7 @@ private:
   bool is_catalog_busy_ = false;
   bool needs_new_term_ = false; // A node has refused work, because it knows a later term.
   time_point catalog_at_{};     // The earliest time for the next operation.
+  time_point store_committed_at_{}; // The same for a write of only `record::committed`.
 
   std::vector<group_change> requests_;   // These have not begun.
   std::optional<group_change> applying_; // This one is in the pending record.

@@ -86,6 +86,14 @@ void modelled_server::start() {
   stop_threads();
 }
 
+void modelled_server::set_back(const modelled_server& earlier) {
+  is_up = is_paused = false;
+  controller = 0;
+  log_ = earlier.log_;
+  relay_ = earlier.relay_;
+  committed_ = flushed_ = earlier.committed_;
+}
+
 void modelled_server::stop_threads() { receives_ = is_connected_ = applies_ = false; }
 
 // Their commits go on, but nobody gets the answers.

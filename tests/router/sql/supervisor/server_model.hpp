@@ -36,6 +36,8 @@ public:
   // -- its process
   void crash(random_source& random);
   void start();
+  /// It crashes, and its disk is replaced by a snapshot from the time of `earlier`.
+  void set_back(const modelled_server& earlier);
   bool is_up = true;
   bool is_paused = false;
   bool is_isolated = false;

@@ -24,6 +24,7 @@ sql::record three_members() {
   result.checks_hosts = result.runs_events = true;
   result.holders = {2, 3};
   result.newest = sql::position{"0-1-17"};
+  result.committed = {{2, sql::position{"0-1-16"}}};
   for (const auto id : {1U, 2U, 3U}) {
     auto member = sql::member{};
     member.id = id;

@@ -1,0 +1,53 @@
+"""A server returns with an older copy of its data, and no acknowledged write is lost silently."""
+
+import json
+import shutil
+import signal
+
+from integration.lib import main, wait_until
+from integration.sql.supervised_servers import SupervisedGroupTest
+
+
+class OldData(SupervisedGroupTest):
+    def test_a_failover_waits_for_the_data_that_the_slave_had(self):
+        self.start_group(1, servers=2)
+        master = self.master()
+        slave = 1 - master
+        data = self.servers.data(slave)
+        self.end(self.servers.pid(slave), signal.SIGTERM)
+        snapshot = shutil.copytree(data, data.with_name("snapshot"))
+        self.servers.start(slave)
+        self.settle()
+        self.servers.sql(master, "insert into app.written values (1)")
+        self.await_heartbeats_at(slave)
+
+        self.end(self.servers.pid(slave), signal.SIGTERM)
+        self.servers.kill_for_good(master)
+        own = data.rename(data.with_name("own"))
+        snapshot.rename(data)
+        self.servers.start(slave)
+        name = self.servers.addresses()[slave]
+        wait_until(lambda: f"{name} has lost data" in json.dumps(self.rows()), "the refusal")
+        self.assertIsNone(self.master())
+        self.assertEqual(self.servers.sql(slave, "select count(*) from app.written"), "0")
+
+        self.end(self.servers.pid(slave), signal.SIGTERM)
+        shutil.rmtree(data)
+        own.rename(data)
+        self.servers.start(slave)
+        self.wait_until_whole(lambda: self.master() == slave)
+        self.assertEqual(self.servers.sql(slave, "select id from app.written"), "1")
+
+    def await_heartbeats_at(self, slave):
+        """After a few heartbeats, the supervisor has seen the slave apply all earlier writes."""
+        name = self.servers.addresses()[slave]
+        seen = set()
+
+        def has_moved_on():
+            seen.update(row["position"] for row in self.rows() if row["server"] == name)
+            return len(seen) > 3
+        wait_until(has_moved_on, "heartbeats at the slave")
+
+
+if __name__ == "__main__":
+    main()
