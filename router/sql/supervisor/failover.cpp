@@ -89,27 +89,24 @@ void report_missing(const observed_group& in, record& next, const server_ids& mi
                  + in.group + " SERVER --accept-loss";
 }
 
-/// Returns a holder that has less than it had, as after a start from a snapshot of its disk, or 0.
-/// @pre all holders are sealed.
-member_id holder_with_old_data(const observed_group& in, const record& x) {
-  for (const auto& [id, had] : x.committed)
-    if (x.holders.contains(id) && !in.info_of(id)->received.covers(had))
-      return id;
-  return 0;
-}
-
-/// @pre all holders are sealed.
-void report_old_data(const observed_group& in, record& next, member_id id) {
+/// @pre each of `set_back` has old data.
+void report_old_data(const observed_group& in, record& next, const server_ids& set_back) {
+  auto text = std::string{};
+  for (const auto id : set_back)
+    text += fmt::format(
+      "{} has lost data: it had {}, and perhaps writes that no other server has. ",
+      next.name_of(id), to_string(next.committed.at(id)));
+  for (const auto& x : next.members) {
+    const auto* known = in.find(x.id);
+    text += known != nullptr && known->info
+              ? what_it_has(next, x.id, known->info->received)
+              : to_string(x.address) + " does not answer. ";
+  }
   next.what = state::lost;
   next.failure = fmt::format(
-    "{} has lost data: it had {}, and perhaps writes that no other server has. ",
-    next.name_of(id), to_string(next.committed.at(id)));
-  for (const auto each : next.holders)
-    next.failure += what_it_has(next, each, in.info_of(each)->received);
-  next.failure += fmt::format(
-    "Start it with the data that it had, or accept the loss: sql switchover {} SERVER "
-    "--accept-loss",
-    in.group);
+    "{}Start the servers with the data that they had, or accept the loss: sql switchover {} "
+    "SERVER --accept-loss",
+    text, in.group);
 }
 
 /// An administrator has written at a holder just before the failover, and another holder has
@@ -200,8 +197,11 @@ void choose_master(const observed_group& in, record& next, time_point now) {
   }
   auto missing = server_ids{};
   auto is_ready = !is_planned || (old != nullptr && !must_close_former(in));
+  auto set_back = server_ids{};
   auto all = position{};
   for (const auto id : next.holders) {
+    if (in.has_old_data(id))
+      set_back.insert(id);
     if (is_missing(in, id, now))
       missing.insert(id);
     else if (!is_sealed(in, id))
@@ -210,14 +210,13 @@ void choose_master(const observed_group& in, record& next, time_point now) {
       all.add(in.info_of(id)->received);
   }
   const auto has_returned = !is_planned && next.holders.contains(next.former);
-  const auto set_back = is_ready && missing.empty() ? holder_with_old_data(in, next) : 0;
-  if (is_open && (fails || !missing.empty() || has_returned || set_back != 0))
+  if (is_open && (fails || !missing.empty() || has_returned || !set_back.empty()))
     return give_back(next);
   if (fails) // It is closed, and may have been restarted. Any holder will do.
     next.wanted = 0;
   if (!missing.empty())
     return report_missing(in, next, missing);
-  if (set_back != 0)
+  if (is_ready && !set_back.empty()) // Until then, a relay log may have the rest.
     return report_old_data(in, next, set_back);
   next.what = state::switching;
   next.failure.clear();
@@ -228,7 +227,7 @@ void choose_master(const observed_group& in, record& next, time_point now) {
     chosen->task = member_task::none;
     chosen->was_master = false;
     next.newest = all;
-    next.committed.clear(); // The new master has it all, and the others may drop some.
+    next.committed = {{next.master, all}}; // The others may drop some of it.
   }
 }
 
@@ -239,6 +238,8 @@ void finish_switch(const observed_group& in, record& next, time_point now) {
   // A server of a former group answers before its installation has restarted it.
   if (info == nullptr || next.find(next.master)->task == member_task::install)
     return;
+  if (in.has_old_data(next.master))
+    return report_old_data(in, next, {next.master});
   next.failure.clear();
   next.what = state::switching;
   if (info->is_read_only || info->waits_for_slaves == next.is_alone)

@@ -48,7 +48,7 @@ std::optional<server_command>
 command_for_switch(const observed_group& in, const member& x, time_point now) {
   const auto& r = *in.record;
   const auto& info = *in.info_of(x.id);
-  if (r.master == x.id) {
+  if (r.master == x.id && !in.has_old_data(x.id)) {
     auto slaves = r.holders;
     slaves.erase(x.id);
     if (info.is_read_only || info.waits_for_slaves == r.is_alone)

@@ -145,7 +145,8 @@ void observed_group::note_check(member_id id, member_info info, time_point now) 
   auto& x = servers[id];
   x.busy.reset();
   x.answered_at = now;
-  const auto hurries = record && record->former != 0;
+  const auto hurries
+    = record && record->former != 0 && record->what != sql::record::state::lost;
   x.check_at = now + (hurries ? hurried_interval : rules.check_interval);
   if (hurries && id == record->former && !info.is_read_only)
     x.check_at = now + count_interval;
@@ -346,12 +347,14 @@ void observed_group::watch_lone_writes(const member_info& master, time_point now
 }
 
 /// The position of a master includes commits that still wait for a slave or for the disk, which a
-/// crash may drop. But a heartbeat is committed after all that came before it.
+/// crash may drop. But a heartbeat is committed after all that came before it. The entry of a slave
+/// with old data goes down when it confirms again, because the master is a holder by then.
 void observed_group::note_committed(member_id id) {
   if (!is_in_charge() || record->former != 0 || !record->keeps_data(id))
     return;
   const auto& x = servers[id];
-  if (id == record->master && !x.info->is_read_only && x.before_good_beat)
+  const auto keeps_log = id == record->master && x.cuts_log == false;
+  if (keeps_log && !x.info->is_read_only && x.before_good_beat)
     committed_[id] = *x.before_good_beat;
   else if (is_confirming(*record, id) && x.info->is_read_only)
     committed_[id] = x.info->applied;
@@ -481,6 +484,12 @@ bool observed_group::is_down(member_id id, time_point now) const {
 bool observed_group::is_short_of_disk(member_id id) const {
   const auto* x = find(id);
   return x != nullptr && x->disk_free_bytes && *x->disk_free_bytes < rules.disk_free_min;
+}
+
+bool observed_group::has_old_data(member_id id) const {
+  const auto* info = info_of(id);
+  const auto* had = find_or_null(record->committed, id);
+  return info != nullptr && had != nullptr && !info->received.covers(*had);
 }
 
 bool observed_group::is_attached(const sql::record& x, member_id id) const {

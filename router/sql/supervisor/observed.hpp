@@ -176,6 +176,9 @@ public:
   [[nodiscard]] bool is_down(member_id id, time_point now) const;
   [[nodiscard]] bool is_short_of_disk(member_id id) const;
 
+  /// Whether a holder has less than the record says it had, as after a start from a snapshot.
+  [[nodiscard]] bool has_old_data(member_id id) const;
+
   /// Whether the server replicates from the master of `x`.
   [[nodiscard]] bool is_attached(const sql::record& x, member_id id) const;
 
@@ -209,7 +212,7 @@ private:
   [[nodiscard]] bool lacks_master() const;
   [[nodiscard]] bool is_out(const member& x) const;
 
-  // What is newer than `record->committed`. It outlasts the connections to the servers.
+  // The results of the last checks, for `record->committed`. They outlast the connections.
   std::map<member_id, position> committed_;
   std::uint64_t committed_epoch_ = 0;
 };

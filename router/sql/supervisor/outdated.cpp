@@ -37,6 +37,12 @@ std::optional<std::uint64_t> epoch_at(const observed_group& in, member_id id) {
     x->server_id, in.record->domain != 0 ? in.record->domain : x->domain, id);
 }
 
+/// If not, it is the server that is older than the record.
+bool has_all_committed(const record& group, const member_info& x) {
+  return std::ranges::all_of(
+    group.committed, [&x](const auto& each) { return x.received.covers(each.second); });
+}
+
 /// A master that has been replaced may still look like one. But it waits for slaves, and none
 /// confirms to it.
 bool can_commit(const observed_group& in, const member& x) {
@@ -65,7 +71,8 @@ bool is_contradicted(const observed_group& in) {
     if (epoch_at(in, x.id) > r.epoch)
       return true;
     if (x.id == r.master)
-      return r.former == 0 && info->is_read_only && info->master.has_value();
+      return r.former == 0 && info->is_read_only && info->master.has_value()
+             && has_all_committed(r, *info);
     return !is_open && x.id != r.former && x.task == member_task::none
            && acts_as_master(info);
   });

@@ -19,7 +19,7 @@ constexpr auto displaced_pause = duration{2s};
 constexpr auto disk_interval = duration{5s};
 constexpr auto heartbeat_interval = duration{1s};
 
-// `record::committed` changes with each heartbeat. A successor gets it at most this old.
+// `record::committed` changes with each heartbeat. It is stored this often for a successor.
 constexpr auto committed_interval = duration{1min};
 
 constexpr auto requests_max = std::size_t{100};
@@ -274,7 +274,8 @@ void supervisor::decide_record(output& out, time_point now) {
   auto next = next_record(observed_, now);
   if (next != observed_.current_record())
     return put(out, std::move(next));
-  if (next != *observed_.record && now >= store_committed_at_) {
+  const auto has_new_entry = next.committed.size() > observed_.record->committed.size();
+  if (has_new_entry || (next != *observed_.record && now >= store_committed_at_)) {
     store_committed_at_ = now + committed_interval;
     put(out, std::move(next));
   }

@@ -63,6 +63,58 @@ TEST_CASE("sql supervisor: an only server does not open with older data") {
   world.run(10s);
   CHECK(blames_old_data(world, 1));
   CHECK(world.server(1).is_read_only());
+  CHECK_FALSE(world.ask({.server = 1, .accepts_loss = true}, 10s).failure);
+  CHECK_FALSE(world.server(1).is_read_only());
+}
+
+TEST_CASE("sql supervisor: a master does not pass for the slave that it once was") {
+  auto world = group_world{1, 2, each_dialect()};
+  world.run(10s);
+  const auto as_slave = world.server(2);
+  world.run(3s);
+  world.server(1).is_isolated = true;
+  auto as_master = duration{4s};
+  SUBCASE("before its first commit") {}
+  SUBCASE("after it has gone on alone") { as_master = 20s; }
+  world.run(as_master);
+  REQUIRE(world.record().master == 2);
+  world.server(2).set_back(as_slave);
+  world.set_back(world.record(), false); // Both supervisors lose their power, too.
+  world.crash(1);
+  world.start(1);
+  world.run(20s);
+  CHECK(blames_old_data(world, 2));
+}
+
+TEST_CASE("sql supervisor: a chosen master does not open with older data") {
+  auto world = group_world{1, 2, each_dialect()};
+  world.run(10s);
+  const auto snapshot = world.server(2);
+  world.run(3s);
+  world.server(1).is_isolated = true;
+  for (auto i = 0; i < 1'000 && world.record().master != 2; ++i)
+    world.run(10ms);
+  REQUIRE(world.record().former == 1);
+  world.server(2).set_back(snapshot);
+  world.run(10s);
+  CHECK(blames_old_data(world, 2));
+  CHECK(world.server(2).is_read_only());
+}
+
+TEST_CASE("sql supervisor: a planned switch does not wait for a slave's own data") {
+  const auto dialect = each_dialect();
+  for (auto delay = duration{0}; delay < 800ms; delay += 100ms) {
+    CAPTURE(delay.count());
+    auto world = group_world{1, 3, dialect};
+    world.run(5s);
+    const auto snapshot = world.server(2);
+    world.run(2s);
+    world.server(2).set_back(snapshot);
+    world.start(2);
+    world.run(delay);
+    (void)world.ask({.server = 3}, 10s);
+    CHECK(world.record().what == sql::record::state::serving);
+  }
 }
 
 TEST_CASE("sql supervisor: a new one knows what the holders had a minute ago") {

@@ -91,6 +91,7 @@ void modelled_server::set_back(const modelled_server& earlier) {
   controller = 0;
   log_ = earlier.log_;
   relay_ = earlier.relay_;
+  master_ = earlier.master_;
   committed_ = flushed_ = earlier.committed_;
 }
 
