@@ -77,6 +77,13 @@ supervisor::output supervisor::seen(std::optional<stored_record> x, time_point n
   }
   version_ = x->version;
   observed_.note_record_read(std::move(x->record), now);
+  // Only the catalog's answer was lost. A second attempt would be refused, or switch once more.
+  if (std::exchange(in_doubt_, std::nullopt) == observed_.record) {
+    note_applied(requests_.front(), out);
+    requests_.erase(requests_.begin());
+  }
+  if (is_in_charge())
+    answer_switches(out);
   if (observed_.has_taken_charge && observed_.record->supervisor != observed_.self) {
     observed_.forget_servers(now);
     catalog_at_ = now + displaced_pause;
@@ -93,19 +100,10 @@ supervisor::output supervisor::written(std::uint64_t version, time_point now) {
     observed_.pending.reset();
     return tick(now);
   }
-  const auto former_master = observed_.record->master;
   version_ = version;
   observed_.note_record_written(now);
-  if (auto done = std::exchange(applying_, std::nullopt)) {
-    if (
-      done->what == group_change::kind::switchover
-      || done->what == group_change::kind::domain) {
-      done->former = former_master;
-      switches_.push_back(*done);
-    } else {
-      out.answers.push_back({done->ticket, {}, {}});
-    }
-  }
+  if (const auto done = std::exchange(applying_, std::nullopt))
+    note_applied(*done, out);
   answer_switches(out);
   decide(out, now);
   return out;
@@ -113,9 +111,11 @@ supervisor::output supervisor::written(std::uint64_t version, time_point now) {
 
 supervisor::output supervisor::not_written(time_point now) {
   is_catalog_busy_ = false;
-  observed_.pending.reset();
-  if (const auto again = std::exchange(applying_, std::nullopt))
-    requests_.push_back(*again);
+  auto written = std::exchange(observed_.pending, std::nullopt);
+  if (const auto again = std::exchange(applying_, std::nullopt)) {
+    requests_.insert(requests_.begin(), *again);
+    in_doubt_ = std::move(written);
+  }
   observed_.record.reset(); // Read it again. Until then, nothing is decided.
   catalog_at_ = now + catalog_pause / 10;
   return tick(now);
@@ -185,6 +185,13 @@ supervisor::output supervisor::ask(group_change x, time_point now) {
     requests_.push_back(std::move(x));
   decide(out, now);
   return out;
+}
+
+void supervisor::note_applied(const group_change& x, output& out) {
+  if (x.what == group_change::kind::switchover || x.what == group_change::kind::domain)
+    switches_.push_back(x);
+  else
+    out.answers.push_back({x.ticket, {}, {}});
 }
 
 /// Tells operators how their switches have ended.
@@ -269,6 +276,7 @@ void supervisor::decide_record(output& out, time_point now) {
       continue;
     }
     applying_ = request;
+    applying_->former = observed_.record->master;
     return put(out, std::move(next));
   }
   auto next = next_record(observed_, now);

@@ -136,6 +136,7 @@ private:
   void command_next(const member& x, output& out, time_point now);
   void job_next(const member& x, output& out, time_point now);
   void beat_next(output& out, time_point now);
+  void note_applied(const group_change& x, output& out);
   void answer_switches(output& out);
   void plan_wake(time_point now);
 
@@ -148,6 +149,7 @@ private:
 
   std::vector<group_change> requests_;   // These have not begun.
   std::optional<group_change> applying_; // This one is in the pending record.
+  std::optional<sql::record> in_doubt_;  // The first request may have written this.
   std::vector<group_change> switches_;   // These are under way.
   time_point wakes_at_ = time_point::max();
 };

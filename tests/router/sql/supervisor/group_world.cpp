@@ -212,7 +212,7 @@ void group_world::perform(std::size_t i, output out) {
 
 void group_world::write(std::size_t i, const sql::supervisor::write& x) {
   after(some(1ms, 30ms), [this, i, x] {
-    const auto is_lost = random_.chance(0.02); // On the way there, or back.
+    const auto is_lost = random_.chance(lost_writes); // On the way there, or back.
     const auto arrives = !is_lost || random_.chance(0.5);
     const auto succeeds = arrives && x.expected == stored_.version;
     if (succeeds)

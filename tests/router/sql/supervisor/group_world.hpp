@@ -77,7 +77,9 @@ public:
   bool has_clients = true;
   server_ids stopped; ///< By an operator, so their nodes do not start them.
   std::map<member_id, duration>
-    login_times;            ///< Until they end, a supervisor hears nothing.
+    login_times; ///< Until they end, a supervisor hears nothing.
+  double lost_writes
+    = 0.02; ///< The share of catalog writes whose request or answer is lost.
   duration catalog_delay{}; ///< Of each read.
 
   /// What must never happen, and has.

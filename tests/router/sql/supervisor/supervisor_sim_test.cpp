@@ -333,6 +333,17 @@ TEST_CASE("sql supervisor: a master goes on without slaves after a while") {
   CHECK(world.record().holders == server_ids{2});
 }
 
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: a lost answer refuses no switchover") {
+  for (auto i = 0; i < 6; ++i) {
+    const auto epoch = world.record().epoch;
+    world.lost_writes = 1;
+    world.after(40ms, [this] { world.lost_writes = 0; });
+    CHECK_FALSE(world.ask({}, 20s).failure);
+    CHECK(world.record().epoch == epoch + 1);
+    world.run(5s);
+  }
+}
+
 TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
   const auto dialect = each_dialect();
   for (const auto servers : {2U, 3U, 4U}) {
