@@ -103,6 +103,7 @@ void report_old_data(const observed_group& in, record& next, const server_ids& s
               : to_string(x.address) + " does not answer. ";
   }
   next.what = state::lost;
+  next.wanted = 0; // Or a planned switch would begin anew by closing the former master.
   next.failure = fmt::format(
     "{}Start the servers with the data that they had, or accept the loss: sql switchover {} "
     "SERVER --accept-loss",
@@ -117,6 +118,7 @@ bool report_conflict(const observed_group& in, record& next, const position& all
         next.holders, [&](member_id id) { return in.info_of(id)->received.covers(all); }))
     return false;
   next.what = record::state::lost;
+  next.wanted = 0;
   next.failure = "each server lacks writes that another one has. ";
   for (const auto id : next.holders)
     next.failure += what_it_has(next, id, in.info_of(id)->received);

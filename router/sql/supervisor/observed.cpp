@@ -353,8 +353,8 @@ void observed_group::note_committed(member_id id) {
   if (!is_in_charge() || record->former != 0 || !record->keeps_data(id))
     return;
   const auto& x = servers[id];
-  const auto keeps_log = id == record->master && x.cuts_log == false;
-  if (keeps_log && !x.info->is_read_only && x.before_good_beat)
+  const auto may_drop = !is_mysql() && x.cuts_log == true; // Also committed writes.
+  if (id == record->master && !may_drop && !x.info->is_read_only && x.before_good_beat)
     committed_[id] = *x.before_good_beat;
   else if (is_confirming(*record, id) && x.info->is_read_only)
     committed_[id] = x.info->applied;
@@ -489,7 +489,9 @@ bool observed_group::is_short_of_disk(member_id id) const {
 bool observed_group::has_old_data(member_id id) const {
   const auto* info = info_of(id);
   const auto* had = find_or_null(record->committed, id);
-  return info != nullptr && had != nullptr && !info->received.covers(*had);
+  // A server starts read-only. One with a replication filter shows less once it is opened.
+  return info != nullptr && had != nullptr && info->is_read_only
+         && !info->received.covers(*had);
 }
 
 bool observed_group::is_attached(const sql::record& x, member_id id) const {

@@ -112,8 +112,8 @@ struct observed_server {
 
 class observed_group {
 public:
-  observed_group(std::string group, std::string self, supervisor_rules rules)
-      : group{std::move(group)}, self{std::move(self)}, rules{std::move(rules)} {}
+  observed_group(std::string name, std::string own_name, supervisor_rules given)
+      : group{std::move(name)}, self{std::move(own_name)}, rules{std::move(given)} {}
 
   std::string group; ///< The name of the group.
   std::string self;  ///< The name of this supervisor.

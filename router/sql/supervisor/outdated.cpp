@@ -37,7 +37,8 @@ std::optional<std::uint64_t> epoch_at(const observed_group& in, member_id id) {
     x->server_id, in.record->domain != 0 ? in.record->domain : x->domain, id);
 }
 
-/// If not, it is the server that is older than the record.
+/// Whether a server has what the record says that the holders had. One that lacks some of it is
+/// older than the record, so its role proves nothing.
 bool has_all_committed(const record& group, const member_info& x) {
   return std::ranges::all_of(
     group.committed, [&x](const auto& each) { return x.received.covers(each.second); });

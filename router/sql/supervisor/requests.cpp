@@ -86,7 +86,8 @@ error accept_loss(const observed_group& in, const group_change& x, record& next)
   else if (const auto lost = std::exchange(next.master, 0); lost != 0) {
     next.find(lost)->task = member_task::restart;
     ++next.epoch;
-    next.former = lost;
+    if (x.server != next.former || info->is_read_only) // Else it gets its role back.
+      next.former = lost;
   }
   for (auto& member : next.members)
     member.was_master = false; // It may have acknowledged writes that nobody else has.

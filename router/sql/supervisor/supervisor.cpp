@@ -58,9 +58,7 @@ supervisor::output supervisor::leads(bool yes, time_point now) {
   observed_.record.reset();
   observed_.forget_servers(now);
   if (!yes)
-    for (const auto& x : std::exchange(switches_, {}))
-      out.answers.push_back(
-        {x.ticket, fail(ec::wrong_state, "another node supervises the servers now")});
+    drop_requests(out);
   decide(out, now);
   return out;
 }
@@ -185,6 +183,17 @@ supervisor::output supervisor::ask(group_change x, time_point now) {
     requests_.push_back(std::move(x));
   decide(out, now);
   return out;
+}
+
+/// A request that stayed would run when this node leads again, perhaps days later.
+void supervisor::drop_requests(output& out) {
+  in_doubt_.reset();
+  if (const auto x = std::exchange(applying_, std::nullopt))
+    requests_.push_back(*x);
+  for (auto* each : {&switches_, &requests_})
+    for (const auto& x : std::exchange(*each, {}))
+      out.answers.push_back(
+        {x.ticket, fail(ec::wrong_state, "another node supervises the servers now")});
 }
 
 void supervisor::note_applied(const group_change& x, output& out) {

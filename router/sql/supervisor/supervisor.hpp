@@ -136,6 +136,7 @@ private:
   void command_next(const member& x, output& out, time_point now);
   void job_next(const member& x, output& out, time_point now);
   void beat_next(output& out, time_point now);
+  void drop_requests(output& out);
   void note_applied(const group_change& x, output& out);
   void answer_switches(output& out);
   void plan_wake(time_point now);

@@ -5,6 +5,7 @@ import shutil
 import signal
 
 from integration.lib import main, wait_until
+from integration.sql.server_kind import either
 from integration.sql.supervised_servers import SupervisedGroupTest
 
 
@@ -35,6 +36,21 @@ class OldData(SupervisedGroupTest):
         shutil.rmtree(data)
         own.rename(data)
         self.servers.start(slave)
+        self.wait_until_whole(lambda: self.master() == slave)
+        self.assertEqual(self.servers.sql(slave, "select id from app.written"), "1")
+
+    def test_filtered_writes_are_no_lost_data(self):
+        """A group of an earlier release may have a filter, which drops the heartbeats."""
+        self.start_group(1, servers=2)
+        master = self.master()
+        slave = 1 - master
+        change = either("set global replicate_do_db = 'app'",
+                        "change replication filter replicate_do_db = (app)")
+        self.servers.sql(slave, f"stop replica sql_thread; {change}; start replica sql_thread")
+        self.settle()
+        self.servers.sql(master, "insert into app.written values (1)")
+        self.await_heartbeats_at(slave)
+        self.servers.kill_for_good(master)
         self.wait_until_whole(lambda: self.master() == slave)
         self.assertEqual(self.servers.sql(slave, "select id from app.written"), "1")
 

@@ -87,7 +87,7 @@ TEST_CASE("sql supervisor: a master does not pass for the slave that it once was
 }
 
 TEST_CASE("sql supervisor: a chosen master does not open with older data") {
-  auto world = group_world{1, 2, each_dialect()};
+  auto world = group_world{1, 2, each_dialect(), false};
   world.run(10s);
   const auto snapshot = world.server(2);
   world.run(3s);
@@ -99,6 +99,27 @@ TEST_CASE("sql supervisor: a chosen master does not open with older data") {
   world.run(10s);
   CHECK(blames_old_data(world, 2));
   CHECK(world.server(2).is_read_only());
+  world.start(1);
+  world.run(3s);
+  CHECK_FALSE(world.ask({.server = 1, .accepts_loss = true}, 10s).failure);
+  world.check_writes();
+}
+
+TEST_CASE("sql supervisor: a planned switch that meets older data stays lost") {
+  auto world = group_world{1, 3, each_dialect()};
+  world.run(10s);
+  const auto snapshot = world.server(2);
+  world.run(3s);
+  (void)world.ask({.server = 3}, 0s);
+  for (auto i = 0; i < 1'000 && !world.server(1).is_read_only(); ++i)
+    world.run(10ms);
+  world.server(2).set_back(snapshot);
+  world.start(2);
+  world.run(3s);
+  for (auto i = 0; i < 100; ++i) {
+    world.run(10ms);
+    REQUIRE(blames_old_data(world, 2));
+  }
 }
 
 TEST_CASE("sql supervisor: a planned switch does not wait for a slave's own data") {

@@ -344,6 +344,13 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: a lost answer refuses no switc
   }
 }
 
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: a request ends with its supervisor") {
+  world.lost_writes = 1;
+  world.catalog_delay = 5s;
+  world.after(100ms, [this] { world.change_supervisor(); });
+  CHECK(world.ask({}, 4s).failure == ec::wrong_state);
+}
+
 TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
   const auto dialect = each_dialect();
   for (const auto servers : {2U, 3U, 4U}) {
