@@ -346,9 +346,13 @@ void observed_group::watch_lone_writes(const member_info& master, time_point now
   x.has_lone_writes = x.has_lone_writes || now - x.unshared_since >= lone_after;
 }
 
-/// The position of a master includes commits that still wait for a slave or for the disk, which a
-/// crash may drop. But a heartbeat is committed after all that came before it. The entry of a slave
-/// with old data goes down when it confirms again, because the master is a holder by then.
+/// Notes a position that this holder will still have after a crash.
+///
+/// For a master, that is its position before the last successful heartbeat. Its current position
+/// also includes commits that wait for a slave or for the disk, and a crash may drop those.
+///
+/// For a slave, it is the applied position, even if that is lower than the one noted before. A
+/// slave with old data replicates again only after the master has become a holder in its place.
 void observed_group::note_committed(member_id id) {
   if (!is_in_charge() || record->former != 0 || !record->keeps_data(id))
     return;
@@ -360,7 +364,8 @@ void observed_group::note_committed(member_id id) {
     committed_[id] = x.info->applied;
 }
 
-/// Drops the positions that a new record has outdated.
+/// Forgets what a server has committed when it stops being a holder or is to get a copy, and
+/// forgets it for all servers when the master changes. After that, a server may rightly have less.
 void observed_group::forget_committed() {
   const auto is_switched
     = std::exchange(committed_epoch_, record->epoch) != record->epoch;
@@ -489,7 +494,8 @@ bool observed_group::is_short_of_disk(member_id id) const {
 bool observed_group::has_old_data(member_id id) const {
   const auto* info = info_of(id);
   const auto* had = find_or_null(record->committed, id);
-  // A server starts read-only. One with a replication filter shows less once it is opened.
+  // Old data need a restart, which leaves the server read-only. A writable server is not checked:
+  // with a replication filter, becoming the master lowers its position although nothing is lost.
   return info != nullptr && had != nullptr && info->is_read_only
          && !info->received.covers(*had);
 }

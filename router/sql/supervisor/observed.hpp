@@ -176,7 +176,8 @@ public:
   [[nodiscard]] bool is_down(member_id id, time_point now) const;
   [[nodiscard]] bool is_short_of_disk(member_id id) const;
 
-  /// Whether a holder has less than the record says it had, as after a start from a snapshot.
+  /// Whether the server lacks transactions that `record::committed` lists for it. That happens if
+  /// it is started from an old snapshot of its disk, for example.
   [[nodiscard]] bool has_old_data(member_id id) const;
 
   /// Whether the server replicates from the master of `x`.

@@ -37,8 +37,8 @@ std::optional<std::uint64_t> epoch_at(const observed_group& in, member_id id) {
     x->server_id, in.record->domain != 0 ? in.record->domain : x->domain, id);
 }
 
-/// Whether a server has what the record says that the holders had. One that lacks some of it is
-/// older than the record, so its role proves nothing.
+/// Whether the server has all transactions in `record::committed`. If it lacks some, it runs with
+/// old data. Its replication settings are then old too, and do not show that the record is wrong.
 bool has_all_committed(const record& group, const member_info& x) {
   return std::ranges::all_of(
     group.committed, [&x](const auto& each) { return x.received.covers(each.second); });

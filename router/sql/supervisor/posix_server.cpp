@@ -446,7 +446,8 @@ bool answers_locally(const process& x) {
   return !why || is_refused_login(why);
 }
 
-/// A certificate that is gone, such as with a former data directory, would prevent the start.
+/// Provides a certificate if the one that troupe's option file names is missing, because the server
+/// would not start without it. That happens when an operator deletes a former data directory.
 error replace_lost_certificate(const process& x) {
   const auto place = options_place_of(x);
   const auto text = place ? read_file(place->file) : std::string{};

@@ -103,8 +103,8 @@ struct record {
   std::string cluster{};                      ///< The supervisor's cluster, if known.
   bool is_outdated = false; ///< May be older than the servers, as after a restore.
 
-  /// What holders are known to have committed. One that has less in a switch has lost data, and
-  /// with it perhaps writes that no other server has.
+  /// The last position that each holder is known to have committed. A holder that later reports
+  /// an earlier position has lost data, so a failover or switchover waits for an operator.
   std::map<member_id, position> committed{};
 
   bool operator==(const record&) const = default;
@@ -112,7 +112,7 @@ struct record {
   [[nodiscard]] const member* find(member_id id) const;
   [[nodiscard]] member* find(member_id id);
 
-  /// Whether the server is a holder whose data no copy is about to replace.
+  /// Whether the server is a holder, and is not about to be overwritten with a copy of another.
   [[nodiscard]] bool keeps_data(member_id id) const;
 
   /// Returns the address of a server, or its number if it is no member.
