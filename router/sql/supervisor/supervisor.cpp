@@ -190,10 +190,13 @@ void supervisor::drop_requests(output& out) {
   in_doubt_.reset();
   if (const auto x = std::exchange(applying_, std::nullopt))
     requests_.push_back(*x);
+  const auto why = fail(
+    ec::wrong_state,
+    "another node supervises the servers now, and may still carry out this request. "
+    "Look at 'sql status' before you repeat it");
   for (auto* each : {&switches_, &requests_})
     for (const auto& x : std::exchange(*each, {}))
-      out.answers.push_back(
-        {x.ticket, fail(ec::wrong_state, "another node supervises the servers now")});
+      out.answers.push_back({x.ticket, why});
 }
 
 void supervisor::note_applied(const group_change& x, output& out) {

@@ -151,6 +151,18 @@ TEST_CASE("sql supervisor: a new one knows what the holders had a minute ago") {
   CHECK(blames_old_data(world, 2));
 }
 
+TEST_CASE("sql supervisor: a restored record accepts servers from an earlier backup") {
+  auto world = group_world{1, 1, each_dialect()};
+  world.run(10s);
+  const auto snapshot = world.server(1);
+  world.run(62s);
+  world.server(1).set_back(snapshot);
+  world.set_back(world.record(), true);
+  world.run(20s);
+  CHECK(world.record().what == sql::record::state::serving);
+  CHECK_FALSE(world.server(1).is_read_only());
+}
+
 TEST_CASE_FIXTURE(
   three_servers, "sql supervisor: a slave with older data catches up with its master") {
   const auto snapshot = world.server(2);

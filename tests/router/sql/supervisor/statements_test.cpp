@@ -1,8 +1,10 @@
+#include "actors/os/read_text.hpp"
 #include "router/sql/protocol/certificate.hpp"
 #include "router/sql/supervisor/options_file.hpp"
 #include "router/sql/supervisor/record.hpp"
 #include "router/sql/supervisor/statements.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
+#include "tests/support/source_path.hpp"
 
 #include <algorithm>
 #include <string>
@@ -233,6 +235,15 @@ TEST_CASE("sql record: the catalog gives back what was stored") {
   const auto read = decode_record(encode(group));
   REQUIRE(read);
   CHECK(*read == group);
+}
+
+TEST_CASE("sql record: the stored form stays readable") {
+  const auto stored = actors::read_text(
+    "the sample", troupe::test::source_path("tests/data/sql-group-record"));
+  REQUIRE(stored);
+  const auto read = decode_record(*stored);
+  REQUIRE(read);
+  CHECK(*read == three_members());
 }
 
 TEST_CASE("sql options: they are where the server reads them last") {

@@ -348,7 +348,9 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: a request ends with its superv
   world.lost_writes = 1;
   world.catalog_delay = 5s;
   world.after(100ms, [this] { world.change_supervisor(); });
-  CHECK(world.ask({}, 4s).failure == ec::wrong_state);
+  const auto why = world.ask({}, 4s).failure;
+  CHECK(why == ec::wrong_state);
+  CHECK(sentence_of(why).contains("may still carry out this request"));
 }
 
 TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
