@@ -105,10 +105,11 @@ bool request_context::has_room_for_body() const {
          && exchange_->wants_body();
 }
 
-// A service tells its limit in the form of its other errors.
+// As in nginx, only the route that forwards chunks limits them. Otherwise the result would depend on
+// whether they arrive while an earlier route looks for a file. A service checks its own limit.
 bool request_context::is_too_large() const {
   const auto& route = *walk_.route();
-  return !is_tunnel_ && route.service.empty() && body_bytes_ > route.body_bytes_max();
+  return !is_tunnel_ && !route.group.empty() && body_bytes_ > route.body_bytes_max();
 }
 
 /// Whether the request has a login that no field shows, or begins one.

@@ -324,6 +324,21 @@ class Guards(BesideNginxTest):
             self.assertFalse([x for x in trials if x.theirs.passes() and not x.ours.passes()])
         self.assert_no_findings()
 
+    def test_chunks_meet_the_limit_of_the_route_that_forwards_them(self) -> None:
+        small = "client_max_body_size 10;"
+        self.start_both(Configuration(
+            [Location("/"), Location("/small/", small),
+             Location("/large/", small, answer="try_files $uri /x;"),
+             Location("/on/", answer="try_files $uri /small/x;"),
+             Location("/login/", small + PASSWORD, answer="try_files $uri /x;")]).text())
+        statuses = {("/large/x", True): 200, ("/large/x", False): 413, ("/on/x", True): 413,
+                    ("/small/x", True): 413, ("/login/x", True): 200}
+        for client in (self.theirs, self.ours):
+            self.assertEqual(
+                {(path, is_chunked): client.ask(
+                    Probe(path, (LOGIN,), "POST", body="b" * 11, is_chunked=is_chunked)).status
+                 for path, is_chunked in statuses}, statuses)
+
     def test_a_session_meets_the_limits_of_both_readings(self) -> None:
         self.start_both(Configuration(
             [Location("/", "limit_req zone=all burst=9 nodelay;"),
