@@ -105,8 +105,9 @@ bool request_context::has_room_for_body() const {
          && exchange_->wants_body();
 }
 
-// As in nginx, only the route that forwards chunks limits them. Otherwise the result would depend on
-// whether they arrive while an earlier route looks for a file. A service checks its own limit.
+// Whether the body received so far exceeds the route's limit. As in nginx, a chunked body only has
+// to fit the route that sends it to a server. If the routes before that one also checked it, the
+// answer would depend on how early the chunks arrive. Calls of services are checked in call_io.cpp.
 bool request_context::is_too_large() const {
   const auto& route = *walk_.route();
   return !is_tunnel_ && !route.group.empty() && body_bytes_ > route.body_bytes_max();
