@@ -106,8 +106,8 @@ bool request_context::has_room_for_body() const {
 }
 
 // Whether the body received so far exceeds the route's limit. As in nginx, a chunked body only has
-// to fit the route that sends it to a server. If the routes before that one also checked it, the
-// answer would depend on how early the chunks arrive. Calls of services are checked in call_io.cpp.
+// to fit the route that sends it to a server, once its other checks have passed. An earlier check
+// would make the answer depend on when the chunks arrive. call_io.cpp checks calls of services.
 bool request_context::is_too_large() const {
   const auto& route = *walk_.route();
   return !is_tunnel_ && !route.group.empty() && body_bytes_ > route.body_bytes_max();
@@ -136,7 +136,7 @@ void request_context::receive(std::string_view payload, bool last) {
     return;
   guarded([&] {
     body_bytes_ += payload.size();
-    if (is_too_large()) {
+    if (phase_ != phase::routing && is_too_large()) {
       if (report_.result.status != 0)
         phase_ = phase::aborted;
       else
@@ -337,9 +337,7 @@ void request_context::enter(const route_refusal& refusal) {
     about_.where = &about_.plan->at(walk_.route_number());
   if (refusal)
     return fail(refusal);
-  if (const auto screened = walk_.screen())
-    return pass_gates(screened.status);
-  pass_gates(!drops_body_ && is_too_large() ? 413 : 0);
+  pass_gates(walk_.screen().status);
 }
 
 void request_context::check_password() {
@@ -463,6 +461,8 @@ void request_context::ask_origin() {
   const auto& route = *walk_.route();
   if (route.group.empty())
     return call_service();
+  if (!drops_body_ && is_too_large())
+    return fail({413});
   if (!route.buffer_request || has_all_body_ || drops_body_)
     return ask_servers();
   if (head_.get().body_bytes > tools_.shared.spools.bytes_max + spool::memory_bytes_max)

@@ -44,6 +44,8 @@ private:
   reach most_ = reach::refusal;
   std::set<std::string> sure_checks_;
   std::set<std::string> possible_checks_;
+  // Of the last route, because only the route that sends a body to a server checks its chunks.
+  std::uint64_t body_max_ = 0;
 };
 
 namespace {
@@ -60,8 +62,7 @@ reach reach_of(const route& x) {
 }
 
 /// The checks whose result is not known yet. Equal texts stand for the same check.
-std::set<std::string>
-open_checks_of(const route& x, const request_head& head, bool needs_password) {
+std::set<std::string> open_checks_of(const route& x, bool needs_password) {
   auto result = std::set<std::string>{};
   if (needs_password)
     result.insert("passwords " + x.passwords);
@@ -69,11 +70,14 @@ open_checks_of(const route& x, const request_head& head, bool needs_password) {
     result.insert("limit " + name);
   if (!x.room.empty())
     result.insert("room " + x.room);
-  if (
-    x.body_max.bytes > 0
-    && (head.body == body_kind::chunked || head.body_bytes > x.body_max.bytes))
-    result.insert("body " + std::to_string(x.body_max.bytes));
   return result;
+}
+
+/// The limit that the body may still exceed at this route, or 0.
+std::uint64_t open_body_max_of(const route& x, const request_head& head) {
+  const auto is_open
+    = head.body == body_kind::chunked || head.body_bytes > x.body_max.bytes;
+  return is_open && reach_of(x) == reach::servers ? x.body_max.bytes : 0;
 }
 
 } // namespace
@@ -89,11 +93,12 @@ bool route_guards::add(
   bool needs_password) {
   least_ = is_refused ? reach::refusal : reach_of(route);
   if (!is_refused) {
-    auto checks = open_checks_of(route, head, needs_password);
+    auto checks = open_checks_of(route, needs_password);
     // Only the first route with limits counts a request, and a file ends its way.
     if (sure_checks_.empty() && most_ == reach::refusal)
       sure_checks_ = checks;
     possible_checks_.merge(checks);
+    body_max_ = open_body_max_of(route, head);
     most_ = std::max({most_, least_, route.has_files() ? reach::files : least_});
   }
   if (passes_errors_on(route))
@@ -115,8 +120,10 @@ bool route_guards::cover(const route_guards& other) const {
   // Of two refusals, an error page may pass only one on.
   if (*this == other && (least_ >= reach::files || most_ < reach::servers))
     return true;
+  const auto limits_body
+    = most_ < reach::servers || other.body_max_ == 0 || body_max_ == other.body_max_;
   return most_ == reach::refusal
-         || (most_ <= other.least_ && std::ranges::includes(sure_checks_, other.possible_checks_));
+         || (most_ <= other.least_ && limits_body && std::ranges::includes(sure_checks_, other.possible_checks_));
 }
 
 namespace {

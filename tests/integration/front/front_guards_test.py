@@ -22,7 +22,7 @@ from urllib.parse import unquote
 from integration.front.beside_nginx import OURS, THEIRS, BesideNginxTest, main_with_nginx
 from integration.front.guard_configurations import (BURST_MAX, PASSWORD, REAL_IP, TOKEN_SECONDS,
                                                     TRUSTED, Configuration, Generator, Location)
-from integration.front.guard_requests import LOGIN, Probe, probes
+from integration.front.guard_requests import LOGIN, Probe, basic, probes
 from integration.lib import LONG, TIMEOUT, wait_until
 from integration.lib.seeds import SEED
 
@@ -338,6 +338,19 @@ class Guards(BesideNginxTest):
                 {(path, is_chunked): client.ask(
                     Probe(path, (LOGIN,), "POST", body="b" * 11, is_chunked=is_chunked)).status
                  for path, is_chunked in statuses}, statuses)
+
+    def test_chunks_that_arrive_during_the_check_of_a_password_wait_for_its_result(self) -> None:
+        guards = "client_max_body_size 10;" + PASSWORD
+        self.start_both(Configuration(
+            [Location("/", guards), Location("/guest/", guards + "error_page 401 = @rest;"),
+             Location("@rest")]).text())
+        wrong_login = f"Authorization: Basic {basic('ann:wrong')}"
+        statuses = {("/x", LOGIN): 413, ("/x", wrong_login): 401, ("/guest/x", wrong_login): 200}
+        for client in (self.theirs, self.ours):
+            self.assertEqual(
+                {(path, login): client.ask(
+                    Probe(path, (login,), "POST", body="b" * 11, is_chunked=True)).status
+                 for path, login in statuses}, statuses)
 
     def test_a_session_meets_the_limits_of_both_readings(self) -> None:
         self.start_both(Configuration(
