@@ -425,8 +425,8 @@ std::string text_for_loss(const group_view& x, member_id next) {
                 + (kept.empty() ? "that it lacks" : "after " + to_string(kept))
                 + " are lost";
   if (!x.record.newest.empty())
-    result
-      += "; the newest acknowledged write that was seen is " + to_string(x.record.newest);
+    result += "; the newest acknowledged write that was seen is "
+              + to_string(x.record.newest) + ", but there may be later ones";
   return result;
 }
 

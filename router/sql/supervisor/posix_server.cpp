@@ -648,8 +648,10 @@ error start_server(const process& x) {
     if (has_crashed_with_other_data(x))
       return fail(
         ec::wrong_state,
-        "it crashed while it used a data directory other than " + x.data
-          + ", which may lack writes; start it with the data that it had");
+        "it crashed while it used a data directory other than the one that is now at "
+          + x.data
+          + ", which may lack writes; start it with the data that it had. If that data is gone, "
+            "start it by hand");
     if (auto why = replace_lost_certificate(x))
       return why;
     // The former working directory is gone if an operator has moved the data.
@@ -676,6 +678,19 @@ error start_server(const process& x) {
   return await_server(x);
 }
 
+namespace {
+
+error failed_start(const process& x) {
+  auto failure = std::error_code{};
+  const auto lacks_data = !fs::exists(x.data, failure) && !failure;
+  return fail(
+    ec::system,
+    "the server does not start; "
+      + (lacks_data ? "its data directory " + x.data + " does not exist" : "its error log, by default in " + x.data + ", or the system's journal says why"));
+}
+
+} // namespace
+
 error await_server(const process& x, duration absence_max) {
   const auto begin = std::chrono::steady_clock::now();
   for (auto seen_at = begin, recovered_at = begin; !answers_locally(x);) {
@@ -687,9 +702,7 @@ error await_server(const process& x, duration absence_max) {
     if (
       now - begin > recovery_deadline || now - recovered_at > start_deadline
       || now - seen_at > absence_max)
-      return fail(
-        ec::system, "the server does not start; its error log in " + x.data
-                      + " or the system's journal says why");
+      return failed_start(x);
     sleep_for(poll_time);
   }
   return {};

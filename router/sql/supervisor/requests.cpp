@@ -138,6 +138,8 @@ error apply_change(const observed_group& in, const group_change& x, record& next
     member->unlogged.clear();
     return {};
   }
+  if (next.what == state::lost && next.former != 0)
+    return refuse(next.failure);
   const auto name = to_string(member->address);
   if (member->id == next.master || next.former != 0)
     return refuse(

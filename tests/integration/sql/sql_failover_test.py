@@ -159,7 +159,7 @@ class SqlFailover(SupervisedGroupTest):
         accepted = self.succeeds(self.shell(f"sql switchover shop {name} --accept-loss"))
         self.assertEqual(self.master(), left)
         self.assertIn(f"Writes after {kept} are lost", accepted.stdout)
-        self.assertIn(newest, accepted.stdout)
+        self.assertIn(f"{newest}, but there may be later ones", accepted.stdout)
         print(accepted.stdout)
         self.check_return_with_own_writes(other, master)
 

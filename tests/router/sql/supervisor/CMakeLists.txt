@@ -7,6 +7,7 @@ troupe_test(RING unit
     mysql_statements_test.cpp
     newcomers_test.cpp
     old_data_sim_test.cpp
+    posix_server_test.cpp
     relay_log_test.cpp
     restored_catalog_test.cpp
     server_model.cpp

@@ -37,6 +37,9 @@ struct old_slave {
 
 TEST_CASE_FIXTURE(old_slave, "sql supervisor: a failover waits for a holder's own data") {
   CHECK(blames_old_data(world, 2));
+  const auto refused
+    = world.ask({.what = sql::group_change::kind::rejoin, .server = 2}, 10s);
+  CHECK(sentence_of(refused.failure).contains("--accept-loss"));
   world.server(2).set_back(own);
   world.stopped.clear();
   CHECK(world.recover(60s));

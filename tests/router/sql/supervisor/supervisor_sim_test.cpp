@@ -423,6 +423,19 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(world.commit_wait());
 }
 
+TEST_CASE("sql supervisor: no lock is blamed for a dead master") {
+  auto world = group_world{1, 1, each_dialect()};
+  world.run(10s);
+  world.server(1).is_locked = true;
+  world.run(4s);
+  REQUIRE(world.commit_wait());
+  world.stopped = {1};
+  world.crash(1);
+  world.run(5s);
+  const auto wait = world.commit_wait().value_or(sql::commit_wait{});
+  CHECK(wait.why == "it does not answer; start it if it is down");
+}
+
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: a switch waits for a transaction") {
   auto& master = world.server(1);
   auto was_open = false;
