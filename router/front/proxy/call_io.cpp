@@ -52,13 +52,13 @@ bool reads_events(const front::route& route, const request_head& x) {
 call_exchange::~call_exchange() { all_held_bytes_ -= held_bytes_; }
 
 void call_exchange::prepare(
-  const request_head& head, std::string_view path, const request_info& info,
-  bool is_from_proxy) {
+  const request_head& head, const route_walk& walk, bool is_from_proxy) {
+  const auto& info = walk.info();
   const auto& about = client_.about();
   const auto& rule = *about.where->rule;
   client_.report().result.server = rule.service;
   call_.service = rule.service;
-  call_.method = rule.method.empty() ? path : rule.method;
+  call_.method = rule.method.empty() ? walk.rest() : rule.method;
   call_.request = request_of(head);
   call_.trace = trace_for_service(about, call_.request.fields);
   is_head_ = head.method == "HEAD";
@@ -73,7 +73,7 @@ void call_exchange::prepare(
       return !is_allowed_name(x.first, rule.field_names);
     });
   }
-  call_.body_bytes_max = rule.body_bytes_max();
+  call_.body_bytes_max = walk.body_bytes_max();
   call_.attachments.emplace(client_address, about.client);
   for (const auto& name : rule.attached_fields)
     if (const auto value = head.find(name); !value.empty() && is_ascii(value))

@@ -8,7 +8,7 @@
 #include "router/calls/event_stream_io.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/front/proxy/request.hpp"
-#include "router/front/routes/request_info.hpp"
+#include "router/front/routes/route_walk.hpp"
 #include "router/http/exchange.hpp"
 #include "router/http/handler_io.hpp"
 
@@ -64,12 +64,10 @@ public:
       : caller_{caller}, all_held_bytes_{all_held_bytes}, loop_{loop}, client_{client} {}
   ~call_exchange() override;
 
-  /// Call it first. `path` names the method, unless the route does. `is_from_proxy`: the client is
-  /// a trusted proxy. If `head` announces too large a body, it makes the call at once, with
-  /// `is_too_large`.
-  void prepare(
-    const request_head& head, std::string_view path, const request_info& info,
-    bool is_from_proxy);
+  /// Call it first. `walk.rest()` names the method, unless the route does. `is_from_proxy`: the
+  /// client is a trusted proxy. If `head` announces too large a body, it makes the call at once,
+  /// with `is_too_large`.
+  void prepare(const request_head& head, const route_walk& walk, bool is_from_proxy);
 
   void receive(std::string_view payload, bool last) override;
   [[nodiscard]] bool wants_body() const override { return !called_; }

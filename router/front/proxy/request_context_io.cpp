@@ -109,8 +109,8 @@ bool request_context::has_room_for_body() const {
 // to fit the route that sends it to a server, once its other checks have passed. An earlier check
 // would make the answer depend on when the chunks arrive. call_io.cpp checks calls of services.
 bool request_context::is_too_large() const {
-  const auto& route = *walk_.route();
-  return !is_tunnel_ && !route.group.empty() && body_bytes_ > route.body_bytes_max();
+  return !is_tunnel_ && !walk_.route()->group.empty()
+         && body_bytes_ > walk_.body_bytes_max();
 }
 
 /// Whether the request has a login that no field shows, or begins one.
@@ -495,7 +495,7 @@ void request_context::call_service() {
     tools_.caller, tools_.shared.call_bytes, tools_.loop, *this);
   auto& caller = *exchange;
   use(std::move(exchange));
-  caller.prepare(head_.get(), walk_.rest(), walk_.info(), from_proxy_);
+  caller.prepare(head_.get(), walk_, from_proxy_);
 }
 
 // -- errors
@@ -725,7 +725,7 @@ request_context::ask_origin_for(downstream& other, const request_head& head) con
   if (walk_.route()->group.empty()) {
     auto result = std::make_unique<call_exchange>(
       tools_.caller, tools_.shared.call_bytes, tools_.loop, other);
-    result->prepare(head, walk_.rest(), walk_.info(), from_proxy_);
+    result->prepare(head, walk_, from_proxy_);
     return result;
   }
   auto result = std::make_unique<front::exchange>(other);

@@ -24,9 +24,7 @@ public:
 
   /// Adds the next route on the way. `is_refused`: its checks refuse this request.
   /// Returns whether the request may follow its `go_to`.
-  [[nodiscard]] bool add(
-    const front::route& route, const request_head& head, bool is_refused,
-    bool needs_password);
+  [[nodiscard]] bool add(const front::route& route, bool is_refused, bool needs_password);
 
   /// From now on, it is no guard that the way ends with `x`.
   void tolerate(reach x);
@@ -44,8 +42,6 @@ private:
   reach most_ = reach::refusal;
   std::set<std::string> sure_checks_;
   std::set<std::string> possible_checks_;
-  // Of the last route, because only the route that sends a body to a server checks its chunks.
-  std::uint64_t body_max_ = 0;
 };
 
 namespace {
@@ -73,13 +69,6 @@ std::set<std::string> open_checks_of(const route& x, bool needs_password) {
   return result;
 }
 
-/// The limit that the body may still exceed at this route, or 0.
-std::uint64_t open_body_max_of(const route& x, const request_head& head) {
-  const auto is_open
-    = head.body == body_kind::chunked || head.body_bytes > x.body_max.bytes;
-  return is_open && reach_of(x) == reach::servers ? x.body_max.bytes : 0;
-}
-
 } // namespace
 
 bool passes_errors_on(const route& x) {
@@ -88,9 +77,7 @@ bool passes_errors_on(const route& x) {
   });
 }
 
-bool route_guards::add(
-  const front::route& route, const request_head& head, bool is_refused,
-  bool needs_password) {
+bool route_guards::add(const front::route& route, bool is_refused, bool needs_password) {
   least_ = is_refused ? reach::refusal : reach_of(route);
   if (!is_refused) {
     auto checks = open_checks_of(route, needs_password);
@@ -98,7 +85,6 @@ bool route_guards::add(
     if (sure_checks_.empty() && most_ == reach::refusal)
       sure_checks_ = checks;
     possible_checks_.merge(checks);
-    body_max_ = open_body_max_of(route, head);
     most_ = std::max({most_, least_, route.has_files() ? reach::files : least_});
   }
   if (passes_errors_on(route))
@@ -120,10 +106,8 @@ bool route_guards::cover(const route_guards& other) const {
   // Of two refusals, an error page may pass only one on.
   if (*this == other && (least_ >= reach::files || most_ < reach::servers))
     return true;
-  const auto limits_body
-    = most_ < reach::servers || other.body_max_ == 0 || body_max_ == other.body_max_;
   return most_ == reach::refusal
-         || (most_ <= other.least_ && limits_body && std::ranges::includes(sure_checks_, other.possible_checks_));
+         || (most_ <= other.least_ && std::ranges::includes(sure_checks_, other.possible_checks_));
 }
 
 namespace {
@@ -205,7 +189,7 @@ route_refusal route_walk::go_to(const route_template& where) {
 
 route_refusal route_walk::go_to_page(const route_template& where, unsigned status) {
   // nginx discards a body that it has refused, but not one that a server has refused.
-  if (status == 413 && route() != nullptr && sent_body_bytes_ > route()->body_bytes_max())
+  if (status == 413 && route() != nullptr && sent_body_bytes_ > body_bytes_max())
     sent_body_bytes_ = 0;
   return go_by(where, nullptr);
 }
@@ -320,7 +304,11 @@ route_guards route_walk::guards_of(const reading& x, limits_of_readings& limits)
           = limits.keys_differ
             || trial.key_of(name, trial.info_.path) != key_of(name, info_.path);
       }
-      if (!result.add(*trial.route(), *info_.head, is_refused, trial.needs_password()))
+      // Only the route that sends a body to a server checks its chunks.
+      if (const auto bytes = trial.route()->body_max.bytes;
+          bytes > 0 && !is_refused && reach_of(*trial.route()) == reach::servers)
+        limits.body_bytes_max = std::min(limits.body_bytes_max, bytes);
+      if (!result.add(*trial.route(), is_refused, trial.needs_password()))
         break;
     }
   if (!has_given_up())
@@ -371,6 +359,7 @@ bool route_walk::choose_reading(std::string_view name) {
   guards.reserve(all.size());
   for (const auto& x : all)
     guards.push_back(guards_of(x, limits));
+  carried_body_bytes_max_ = std::min(carried_body_bytes_max_, limits.body_bytes_max);
   if (choose_covering(all, guards))
     return true;
   auto carried = carried_limits_;
@@ -441,7 +430,7 @@ route_refusal route_walk::screen() const {
   // A service tells the limit in the form of its other errors.
   const auto body_bytes
     = std::max(info_.head->body_bytes, rule.like_nginx ? sent_body_bytes_ : 0);
-  if (body_bytes > rule.body_bytes_max() && rule.service.empty())
+  if (body_bytes > body_bytes_max() && rule.service.empty())
     return {413};
   const auto has_second_way = rule.allow_suffices && !rule.passwords.empty();
   if (
@@ -449,6 +438,10 @@ route_refusal route_walk::screen() const {
     && rule.addresses.judge(info_.client) == address_rules::verdict::denied)
     return {403};
   return {};
+}
+
+std::uint64_t route_walk::body_bytes_max() const {
+  return std::min(route()->body_bytes_max(), carried_body_bytes_max_);
 }
 
 bool route_walk::needs_password() const {

@@ -66,6 +66,9 @@ public:
   [[nodiscard]] route_refusal screen() const;
   [[nodiscard]] bool needs_password() const;
 
+  /// The route's limit for a body, or that of another reading of the path if it is lower.
+  [[nodiscard]] std::uint64_t body_bytes_max() const;
+
   [[nodiscard]] route_refusal redirect() const; ///< The route's configured redirect.
 
   [[nodiscard]] std::vector<file_candidate> candidates() const; ///< Files to try.
@@ -118,6 +121,7 @@ private:
   struct limits_of_readings {
     std::set<std::string> names;
     bool keys_differ = false; // From those of the path as it is written.
+    std::uint64_t body_bytes_max = UINT64_MAX;
   };
 
   [[nodiscard]] route_refusal
@@ -152,6 +156,7 @@ private:
   bool has_one_reading_ = false; // It is a copy that only collects guards.
   std::vector<reading>* noted_readings_ = nullptr;
   std::vector<std::string> carried_limits_;
+  std::uint64_t carried_body_bytes_max_ = UINT64_MAX;
 };
 
 } // namespace troupe::router::front

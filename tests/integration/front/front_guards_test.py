@@ -8,6 +8,7 @@ LONG=1 sends 100,000 requests over 200 configurations. SEED chooses others."""
 
 import http.client
 import itertools
+import os
 import posixpath
 import random
 import re
@@ -92,9 +93,13 @@ class Outcome:
     passed_fields: frozenset[tuple[str, str]] = field(default=frozenset(), compare=False)
     strays: bool = field(default=False, compare=False)
     forwards_body: bool = field(default=False, compare=False)
+    lacks_index: bool = field(default=False, compare=False)
 
     def passes(self) -> bool:
         return self.status < 300
+
+    def is_guarded(self) -> bool:
+        return self.status in (401, 403, 444) and not self.lacks_index
 
     def __str__(self) -> str:
         return f"{self.status} {self.reached!a}" if self.reached else str(self.status)
@@ -179,7 +184,7 @@ class Trial:
             return ""
         if not theirs.passes() and (ours.passes() or ours.reached and not theirs.reached):
             return "passes what nginx " + ("limits" if theirs.status == LIMITED else "refuses")
-        if ours.passes() and self.readings[0].status in (401, 403, 444) and ";" in ours.reached:
+        if ours.passes() and self.readings[0].is_guarded() and ";" in ours.reached:
             return "passes a path whose other reading nginx refuses"
         if theirs.status >= 400:
             return "" if ours.status >= 400 else "redirects what nginx refuses"
@@ -217,11 +222,18 @@ class Guards(BesideNginxTest):
         self.theirs.close()
         self.ours.close()
 
+    def other_reading(self, probe: Probe, visitor: int) -> Outcome:
+        """Only the log of nginx tells a folder without an index from a guard: both give 403."""
+        with open(self.srv / "error.log", "rb") as log:
+            log.seek(0, os.SEEK_END)
+            result = self.theirs.ask(probe, visitor)
+            return replace(result, lacks_index=b"directory index of" in log.read())
+
     def trial(self, probe: Probe, visitor: int, has_limits: bool) -> Trial:
         theirs = self.theirs.ask(probe, visitor)
         # The other readings must not use up the tokens of the visitor.
         others = [theirs if path == probe.path
-                  else self.theirs.ask(replace(probe, path=path), visitor + i * has_limits)
+                  else self.other_reading(replace(probe, path=path), visitor + i * has_limits)
                   for i, path in enumerate(readings(probe.path), 1)]
         return Trial(probe, theirs, self.ours.ask(probe, visitor), others)
 
@@ -351,6 +363,18 @@ class Guards(BesideNginxTest):
                 {(path, login): client.ask(
                     Probe(path, (login,), "POST", body="b" * 11, is_chunked=True)).status
                  for path, login in statuses}, statuses)
+
+    def test_chunks_meet_the_limit_of_each_reading(self) -> None:
+        small = "client_max_body_size 10;"
+        for first in (Location("/"), Location("/", small, answer="try_files $uri @rest;"),
+                      Location("/", small + PASSWORD + "error_page 401 = @rest;")):
+            self.start_both(Configuration(
+                [first, Location("/small/", small), Location("@rest")]).text())
+            statuses = {("/small;x/f", 10): 200, ("/small;x/f", 11): 413, ("/other;x/f", 11): 200}
+            self.assertEqual(
+                {(path, size): self.ours.ask(
+                    Probe(path, (), "POST", body="b" * size, is_chunked=True)).status
+                 for path, size in statuses}, statuses, first)
 
     def test_a_session_meets_the_limits_of_both_readings(self) -> None:
         self.start_both(Configuration(

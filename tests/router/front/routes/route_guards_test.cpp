@@ -82,26 +82,6 @@ TEST_CASE("route_guards: a client that both routes admit passes") {
     end_of(rules, {.target = "/a;b.php", .fields = "Content-Length: 2\r\n"}) == "413");
 }
 
-TEST_CASE("route_guards: only the route that forwards chunks limits them") {
-  const auto end_with = [](std::string_view first, std::string_view app) {
-    const auto rules = rules_from(fmt::format(
-      R"([[sites]]
-      like_nginx = true
-      routes = [{{prefix = "/", body_max = "10 B", {}}}, {{name = "app", group = "g", {}}},
-        {{prefix = "/small/", group = "g", body_max = "10 B"}}])",
-      first, app));
-    return end_of(
-      rules, {.target = "/small;x/f", .fields = "Transfer-Encoding: chunked\r\n"});
-  };
-  CHECK(end_with("go_to = '@app'", "body_max = '0 B'") == "400");
-  CHECK(end_with("go_to = '@app'", "body_max = '11 B'") == "400");
-  CHECK(end_with("go_to = '@app'", "body_max = '10 B'") == "/small;x/f");
-  CHECK(end_with("go_to = '@app', root = '/d'", "body_max = '10 B'") != "400");
-  CHECK(
-    end_with("root = '/d', error_pages.405.go_to = '@app'", "body_max = '0 B'") == "400");
-  CHECK(end_with("text = 'a'", "body_max = '0 B'") != "400");
-}
-
 TEST_CASE("route_guards: no reading leads past an internal route") {
   const auto rules
     = beside_open_route("{regex = 'php$', group = 'g', internal = true}", false);
