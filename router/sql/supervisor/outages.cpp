@@ -119,7 +119,7 @@ std::optional<commit_wait> commit_wait_of(const observed_group& in, time_point n
   if (now - since < in.rules.silent_max)
     return std::nullopt;
   auto result = sql::commit_wait{now - since, {}};
-  if (in.info_of(in.record->master) == nullptr)
+  if (!master->is_connected)
     result.why = "it does not answer; start it if it is down";
   else if (master->stalled_since)
     result.why = in.rules.alone_after > duration{0}
