@@ -29,7 +29,7 @@ from integration.lib.seeds import SEED
 
 CONFIGURATIONS, REQUESTS_EACH = (200, 500) if LONG else (15, 200)
 LIMITED = 503
-READINGS_MAX = 7
+READINGS_MAX = 9
 PATH_CLASSES = {"a parameter": ";", "%3B": "(?i)%3B", "#": "#", "a line feed": "%0A",
                 "dots": r"(?i)(/|%2F)(\.|%2E){1,2}($|[/;%])", "slashes": "(?i)//|%2F",
                 "bytes above ASCII": "(?i)%[89A-F][0-9A-F]|[\x80-\xff]", "a backslash": r"\\|%5C"}
@@ -81,8 +81,12 @@ def readings(path: str) -> list[str]:
     proxy that changes a path decodes %2F and %3B, and Windows takes a backslash for a slash."""
     with_slashes = re.sub("(?i)%2F", "/", path) if re.search("(?i);|%3B", path) else path
     forms = [path, with_slashes, re.sub("(?i)%3B", ";", with_slashes)]
-    forms += [re.sub(r"(?i)\\|%5C", "/", x) for x in forms]
-    return list(dict.fromkeys([re.sub(";[^/]*", "", x) for x in forms] + forms[3:4]))
+    if ";" in path:
+        # If one server removes the parameters and decodes the rest, the next one finds new ones.
+        forms.append(re.sub("(?i)%3B", ";", re.sub("(?i)%2F", "/", re.sub(";[^/]*", "", path))))
+    for_windows = [re.sub(r"(?i)\\|%5C", "/", x) for x in forms]
+    return list(dict.fromkeys(
+        [re.sub(";[^/]*", "", x) for x in forms + for_windows] + for_windows[:1]))
 
 
 @dataclass(frozen=True)

@@ -78,6 +78,7 @@ REWRITES = ("rewrite ^/[^/]+/(.*)$ /admin/$1 last;", "rewrite ^/[^/]+(/.*)$ $1 l
 STRAYING_REWRITES = ("rewrite ^/[a-z]+(.+)$ /public/$1 last;",
                      "if ($arg_to) { rewrite ^ /$arg_to? last; }")
 STRAYING_MAPS = r"""map $uri $climbs { volatile; "~/\.(\.?;|\./|\.$)" yes; }
+map $uri $loses_slash { volatile; "~^(?=.*//).*[;\x5c]" yes; }
 map $uri $lacks_slash { volatile; ~^/api[^/] yes; }"""
 ERROR_PAGES = ("error_page 403 /404.html;", "error_page 401 403 = @rest;",
                "error_page 404 = /login;", "error_page 403 405 413 =200 /docs/page.html;")
@@ -104,7 +105,7 @@ class Location:
         mark = guards + ("" if self.answer.startswith("proxy_pass") else self.answer)
         mark = f"{zlib.crc32(mark.encode()):x}." if mark or self.match[0] == "@" else ""
         adds_slash = self.match == "/api" and re.search("alias|/inner/", self.answer)
-        strays = "$strays$climbs" + ("$lacks_slash" if adds_slash else "")
+        strays = "$strays$climbs$loses_slash" + ("$lacks_slash" if adds_slash else "")
         # `set` does not run under limit_except, so the field repeats the last mark.
         telling = (f'set $met "${{met}}{mark}"; add_header X-Guards "${{met}}{mark}" always; '
                    f"set $strays {strays}; add_header X-Strays {strays} always;")
@@ -124,7 +125,8 @@ class Configuration:
     def text(self, tells_guards: bool = False) -> str:
         """With `tells_guards`, the field X-Guards of a response stands for the guards of the
         locations that the request has met, and for its error pages. X-Strays says that nginx
-        has made a path with a dot segment, or has given /apix the meaning of /api/x."""
+        has made a path with a dot segment, or one whose other readings lose a double slash, or
+        has given /apix the meaning of /api/x."""
         return "\n".join(filter(None, (
             STRAYING_MAPS if tells_guards else "",
             "upstream app { server 127.0.0.1:8001;"
