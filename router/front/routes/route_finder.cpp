@@ -263,13 +263,18 @@ route_finder::finding route_finder::find(
     return {found};
   if (const auto found = trial.first_at(own.exact, path); found != none)
     return {found};
+  // The conditions of a prefix may look up maps. If another route wins, the request must not keep
+  // those values, because they would be wrong for the new path after a `go_to`.
+  auto map_values = x.map_values;
   const auto longest = trial.longest_prefix(own.prefixes, path);
+  std::swap(map_values, x.map_values);
   if (longest == none || rules.routes[longest].location != path)
     if (const auto found = trial.first_at(own.without_slash, path); found != none)
       return {found, true};
   if (longest == none || !rules.routes[longest].before_regex)
     if (const auto found = first_with_path(own.patterns); found != none)
       return {found};
+  x.map_values = std::move(map_values);
   return {longest != none ? longest : own.rest};
 }
 

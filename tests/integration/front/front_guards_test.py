@@ -380,6 +380,15 @@ class Guards(BesideNginxTest):
                     Probe(path, (), "POST", body="b" * size, is_chunked=True)).status
                  for path, size in statuses}, statuses, first)
 
+    def test_only_the_location_that_applies_looks_up_a_map(self) -> None:
+        self.start_both(Configuration(
+            [Location("/", "if ($hidden) { return 403; } rewrite ^/old /a.php last;"),
+             Location("~ ^/app", answer="try_files $uri /a.php;")],
+            in_http=r"map $uri $hidden { ~\.php$ 1; }").text())
+        statuses = {"/x": 200, "/a.php": 403, "/app": 403, "/old": 200}
+        for client in (self.theirs, self.ours):
+            self.assertEqual({x: client.ask(Probe(x)).status for x in statuses}, statuses)
+
     def test_a_session_meets_the_limits_of_both_readings(self) -> None:
         self.start_both(Configuration(
             [Location("/", "limit_req zone=all burst=9 nodelay;"),
