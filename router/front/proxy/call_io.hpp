@@ -64,9 +64,9 @@ public:
       : caller_{caller}, all_held_bytes_{all_held_bytes}, loop_{loop}, client_{client} {}
   ~call_exchange() override;
 
-  /// Call it first. `walk.rest()` names the method, unless the route does. `is_from_proxy`: the
-  /// client is a trusted proxy. If `head` announces too large a body, it makes the call at once,
-  /// with `is_too_large`.
+  /// Call this before the other functions. If the route names no method, the rest of the path does.
+  /// `is_from_proxy` says that the client is a trusted proxy. If `head` announces too large a body,
+  /// the call begins without waiting for that body, and has `is_too_large` set.
   void prepare(const request_head& head, const route_walk& walk, bool is_from_proxy);
 
   void receive(std::string_view payload, bool last) override;

@@ -263,8 +263,8 @@ route_finder::finding route_finder::find(
     return {found};
   if (const auto found = trial.first_at(own.exact, path); found != none)
     return {found};
-  // The conditions of a prefix may look up maps. If another route wins, the request must not keep
-  // those values, because they would be wrong for the new path after a `go_to`.
+  // A request keeps the first value that it looks up in a map, even after a `go_to` has changed
+  // its path. So the look-ups for the conditions of the prefix count only if the prefix wins.
   auto map_values = x.map_values;
   const auto longest = trial.longest_prefix(own.prefixes, path);
   std::swap(map_values, x.map_values);

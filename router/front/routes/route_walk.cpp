@@ -304,7 +304,7 @@ route_guards route_walk::guards_of(const reading& x, limits_of_readings& limits)
           = limits.keys_differ
             || trial.key_of(name, trial.info_.path) != key_of(name, info_.path);
       }
-      // Only the route that sends a body to a server checks its chunks.
+      // A route that only passes the request on does not limit a chunked body, so skip its limit.
       if (const auto bytes = trial.route()->body_max.bytes;
           bytes > 0 && !is_refused && reach_of(*trial.route()) == reach::servers)
         limits.body_bytes_max = std::min(limits.body_bytes_max, bytes);

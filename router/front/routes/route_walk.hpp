@@ -66,7 +66,8 @@ public:
   [[nodiscard]] route_refusal screen() const;
   [[nodiscard]] bool needs_password() const;
 
-  /// The route's limit for a body, or that of another reading of the path if it is lower.
+  /// The largest body that the request may have. That is the route's limit, unless servers could
+  /// read the path as that of another route with a lower one.
   [[nodiscard]] std::uint64_t body_bytes_max() const;
 
   [[nodiscard]] route_refusal redirect() const; ///< The route's configured redirect.
