@@ -4,14 +4,15 @@ import json
 import shutil
 import signal
 
-from integration.lib import main, wait_until
-from integration.sql.server_kind import either
+from integration.lib import free_base_port, main, run_program, wait_until
+from integration.sql.server_kind import CLIENT, either
 from integration.sql.supervised_servers import SupervisedGroupTest
 
 
 class OldData(SupervisedGroupTest):
     def test_a_failover_waits_for_the_data_that_the_slave_had(self):
-        self.start_group(1, servers=2)
+        port = free_base_port()
+        self.start_group(1, servers=2, TROUPE_SQL_LISTEN=f"127.0.0.1:{port}")
         master = self.master()
         slave = 1 - master
         data = self.servers.data(slave)
@@ -31,6 +32,10 @@ class OldData(SupervisedGroupTest):
         wait_until(lambda: f"{name} has lost data" in json.dumps(self.rows()), "the refusal")
         self.assertIsNone(self.master())
         self.assertEqual(self.servers.sql(slave, "select count(*) from app.written"), "0")
+        read = (CLIENT, "--no-defaults", "--comments", "-N", "-uapp", "-pa", "-h127.0.0.1",
+                *either([], ["--get-server-public-key"]), f"-P{port}", "-e",
+                "select /* troupe_reads=any */ count(*) from app.written")
+        wait_until(lambda: run_program(*read).stdout == "0\n", "a read of the old data")
 
         self.end(self.servers.pid(slave), signal.SIGTERM)
         shutil.rmtree(data)
