@@ -251,8 +251,10 @@ void request_context::send(const response_part& x) {
     return report_memory();
   }
   auto head = *x.head;
-  const auto has_body = head.status != 204 && head.status != 101;
-  if (page_status_ != 0 && head.status < 300 && has_body) {
+  const auto has_body = head.status != 204 && head.status != 304 && head.status != 101;
+  const auto* route = walk_.route();
+  const auto is_like_nginx = route != nullptr && route->like_nginx;
+  if (page_status_ != 0 && (head.status < 300 || is_like_nginx) && has_body) {
     head.status = page_status_;
     head.reason = {};
   }
@@ -266,7 +268,6 @@ void request_context::send(const response_part& x) {
   for (const auto* others : {&accel_fields_, &added_fields_})
     if (!others->empty())
       head.fields = fields = with_fields(head.fields, *others);
-  const auto* route = walk_.route();
   if (route != nullptr && edits_responses(*route))
     head.fields = fields = edit_response(
       *route, walk_.info(), {head.status, is_from_server_, tools_.clock.wall_time()},
@@ -337,7 +338,11 @@ void request_context::enter(const route_refusal& refusal) {
     about_.where = &about_.plan->at(walk_.route_number());
   if (refusal)
     return fail(refusal);
-  pass_gates(walk_.screen().status);
+  const auto screened = walk_.screen();
+  // nginx refuses a large body before any rate limit counts the request.
+  if (screened.status == 413 && walk_.route()->like_nginx)
+    return fail(screened);
+  pass_gates(screened.status);
 }
 
 void request_context::check_password() {
@@ -651,6 +656,7 @@ void request_context::take_verdict(const gate_verdict& x) {
 }
 
 void request_context::answer_for_room(const gate_verdict& x) {
+  page_status_ = 0;
   if (postpones_events(x.answer->status))
     return;
   if (!x.fill_page)

@@ -176,7 +176,7 @@ private:
   bool drops_body_ = false;
   bool is_tunnel_ = false;
 
-  unsigned page_status_ = 0;  // Replaces an error page's success status.
+  unsigned page_status_ = 0;  // Replaces the status that an error page would have.
   unsigned error_status_ = 0; // The status that caused the error page.
   bool shows_page_ = false;
   std::string added_fields_;      // For the response, whoever answers.

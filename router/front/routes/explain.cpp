@@ -121,13 +121,13 @@ private:
       return false;
     }
     const auto has_readings = !readings_.empty();
-    for (const auto& [path, found] : std::exchange(readings_, {}))
+    for (const auto& x : std::exchange(readings_, {}))
       say(
-        "reading",
-        fmt::format(
-          "{}: {}", printable_path(path),
-          found.route != route_finder::none ? name_of_route(rules_.routes[found.route])
-                                            : "no route"));
+        "reading", fmt::format(
+                     "{}: {}", printable_path(x.path),
+                     x.found.route != route_finder::none
+                       ? name_of_route(rules_.routes[x.found.route])
+                       : "no route"));
     if (refusal.status == 400) {
       say(
         "answer",
@@ -157,6 +157,10 @@ private:
     for (const auto& name : walk_.carried_limits())
       if (!has_element(route->named_limits, name))
         say("limit", name + ": applies too, for another reading of the path");
+    if (walk_.body_bytes_max() < route->body_bytes_max())
+      say(
+        "check", "413 for a body above " + to_text(byte_size{walk_.body_bytes_max()})
+                   + ", the limit of another reading of the path");
     if (!route->room.empty())
       say("room", route->room + ": 503 until it is the visitor's turn");
     if (walk_.needs_password())

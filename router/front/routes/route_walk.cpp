@@ -6,6 +6,7 @@
 #include "router/http/characters.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 
 namespace troupe::router::front {
@@ -131,6 +132,18 @@ bool changes_path(const route& x) {
          || passes_errors_on(x);
 }
 
+bool looks_for_folders(const route& x) {
+  return x.has_files()
+         && (x.tries.empty() || std::ranges::any_of(x.tries, [](const route_template& y) {
+               return y.source().ends_with('/');
+             }));
+}
+
+/// Whether a server may get the request's path from this route, or from a named one after it.
+bool may_forward_path(const route& x) {
+  return reach_of(x) == reach::servers || x.go_to.source().starts_with('@');
+}
+
 bool names_semicolon(const route& x) {
   return x.location.find(';') != std::string::npos
          || (x.when_path && x.when_path->expression().find(';') != std::string::npos);
@@ -226,9 +239,13 @@ route_refusal route_walk::move_to(std::string_view target, const front::route* f
   return find_and_enter({});
 }
 
-std::optional<route_refusal> route_walk::go_to_index(std::string_view path) {
+void route_walk::begin_internal_redirect() {
   search_.is_first = false;
   search_.is_again = true;
+}
+
+std::optional<route_refusal> route_walk::go_to_index(std::string_view path) {
+  begin_internal_redirect();
   const auto next = find_for(path).route;
   // In the short form, the folder's route sends the file unless that would avoid a check.
   const auto stays = next == route_ || next == route_finder::none
@@ -284,6 +301,28 @@ std::vector<route_walk::reading> route_walk::readings(std::string_view name) con
     normal_path(sent, space).is_ambiguous
     && find_for(without_parameters(info_.path, space), name) != result.front().found)
     result.clear();
+  for (std::size_t i = 0, count = result.size(); i < count; ++i)
+    if (
+      result[i].path != info_.path
+      && (rule == nullptr || result[i].found != written || may_forward_path(*rule)))
+      std::ranges::move(index_files_of(result[i]), std::back_inserter(result));
+  return result;
+}
+
+/// A server that reads the path as a folder may send an index file, which can have its own guards.
+std::vector<route_walk::reading> route_walk::index_files_of(const reading& x) const {
+  auto result = std::vector<reading>{};
+  if (
+    !x.path.ends_with('/') || x.found.route == route_finder::none
+    || !looks_for_folders(rules_.routes[x.found.route]))
+    return result;
+  auto trial = *this;
+  trial.begin_internal_redirect();
+  for (const auto& name : rules_.routes[x.found.route].index)
+    if (const auto found = trial.find_for(x.path + name);
+        found.route != route_finder::none && found != x.found)
+      result.push_back({x.path + name, found, true});
+  search_.budget = trial.search_.budget;
   return result;
 }
 
@@ -292,6 +331,8 @@ route_guards route_walk::guards_of(const reading& x, limits_of_readings& limits)
   trial.has_one_reading_ = true;
   trial.search_.left_out = nullptr;
   trial.info_.path = trial.info_.bare = x.path;
+  if (x.is_index)
+    trial.begin_internal_redirect();
   auto result = route_guards{};
   auto is_refused = false;
   if (x.found.route != route_finder::none)

@@ -113,6 +113,8 @@ public:
   struct reading {
     std::string path;
     route_finder::finding found;
+    bool is_index
+      = false; ///< Another reading names a folder, and this is its index file.
   };
 
   /// Makes the walk append a path's readings to `list` whenever they lead to different routes.
@@ -128,6 +130,7 @@ private:
   [[nodiscard]] route_refusal
   go_by(const route_template& where, const front::route* from);
   [[nodiscard]] route_refusal move_to(std::string_view target, const front::route* from);
+  void begin_internal_redirect();
   [[nodiscard]] route_refusal find_and_enter(std::string_view name);
   [[nodiscard]] route_refusal enter(route_finder::finding found);
   [[nodiscard]] route_finder::finding
@@ -135,6 +138,7 @@ private:
   [[nodiscard]] route_finder::finding
   find_for(std::string_view path, std::string_view name = {}) const;
   [[nodiscard]] std::vector<reading> readings(std::string_view name) const;
+  [[nodiscard]] std::vector<reading> index_files_of(const reading& x) const;
   [[nodiscard]] route_guards
   guards_of(const reading& x, limits_of_readings& limits) const;
   [[nodiscard]] std::string

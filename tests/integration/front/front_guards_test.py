@@ -389,6 +389,21 @@ class Guards(BesideNginxTest):
         for client in (self.theirs, self.ours):
             self.assertEqual({x: client.ask(Probe(x)).status for x in statuses}, statuses)
 
+    def test_error_pages_have_the_status_that_nginx_gives(self) -> None:
+        self.start_both(Configuration(
+            [Location("/", "error_page 403 =200 /text; deny all;"),
+             Location("/kept/", "error_page 403 /text; deny all;"),
+             Location("/failed/", "error_page 403 =200 /gone; deny all;"),
+             Location("= /text", "return 401 no;"), Location("= /gone", "return 404;"),
+             Location("/large/", "error_page 413 =200 /page; client_max_body_size 10; "
+                                 "limit_req zone=few;"),
+             Location("= /page")],
+            in_http="limit_req_zone $binary_remote_addr zone=few:1m rate=1r/m;").text())
+        statuses = {"/x": 200, "/kept/x": 403, "/failed/x": 404, "/large/a": 200, "/large/b": 200}
+        for client in (self.theirs, self.ours):
+            self.assertEqual({x: client.ask(Probe(x, body="b" * 11)).status for x in statuses},
+                             statuses)
+
     def test_a_session_meets_the_limits_of_both_readings(self) -> None:
         self.start_both(Configuration(
             [Location("/", "limit_req zone=all burst=9 nodelay;"),

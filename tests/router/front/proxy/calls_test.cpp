@@ -89,5 +89,17 @@ TEST_CASE_FIXTURE(
     " 413 "));
 }
 
+TEST_CASE_FIXTURE(
+  calls_fixture, "proxy_port: a service gets the body limit of another reading") {
+  add_service("/cart/").body_max = kib(1);
+  auto& other = add_service("/");
+  other.method = "Add";
+  other.like_nginx = true;
+  open();
+  const auto large = std::string(1'025, 'x');
+  CHECK(says(exchange(post("/other;x/Add", large)), " 200 "));
+  CHECK(says(exchange(post("/cart;x/Add", large)), " 413 "));
+}
+
 } // namespace
 } // namespace troupe::router

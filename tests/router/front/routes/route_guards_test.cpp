@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "router/front/routes/explain.hpp"
 #include "tests/router/front/routes/site_world.hpp"
 
@@ -80,6 +81,28 @@ TEST_CASE("route_guards: a client that both routes admit passes") {
   CHECK(end_of(rules, {.target = "/a;b.php", .client = "11.0.0.1"}) == "403");
   CHECK(
     end_of(rules, {.target = "/a;b.php", .fields = "Content-Length: 2\r\n"}) == "413");
+}
+
+TEST_CASE("route_guards: no reading leads past the guard of an index file") {
+  const auto rules = rules_from(R"([[sites]]
+    like_nginx = true
+    routes = [{prefix = "/", root = "/d", try = ["{path}", "{path}/"], go_to = "@app"},
+      {name = "app", group = "g"}, {exact = "/docs/index.html", status = 403},
+      {exact = "/own/index.html", group = "g", internal = true},
+      {exact = "/index.html", root = "/d"}])");
+  CHECK(end_of(rules, {"/docs;a/"}) == "400");
+  CHECK(end_of(rules, {"/docs/;jsessionid=1"}) == "400");
+  for (const auto* path : {"/docs;a/b", "/other;a/", "/own;a/", "/;jsessionid=1"})
+    CHECK(end_of(rules, {path}) == path);
+}
+
+TEST_CASE("route_guards: explain names the body limit of another reading") {
+  const auto rules
+    = beside_open_route("{prefix = '/s/', group = 'g', body_max = '10 B'}", true);
+  CHECK(has_element(
+    *explain_request(rules, {"http://a/s;x/f"}),
+    explained_step{
+      "check", "413 for a body above 10 B, the limit of another reading of the path"}));
 }
 
 TEST_CASE("route_guards: no reading leads past an internal route") {
