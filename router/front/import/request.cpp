@@ -371,8 +371,11 @@ symbolic_request::built_in(const directive& by, const std::string& name) {
 bool symbolic_request::may_be_kept(const directive& by, const map_source& map) const {
   const auto& readers = map.early_readers;
   const auto& all = *server.block;
-  if (readers.empty() || now_.is_rewritten)
-    return readers.size() > readers.count(&by);
+  if (readers.empty())
+    return false;
+  // The path after a `rewrite` has its own table, whose value no later run of `by` would find.
+  if (now_.is_rewritten)
+    return readers.size() > readers.count(&by) || may_start_again(all);
   if (now_.is_past)
     return !everywhere(all, "try_files error_page").empty()
            || !context.http.own("error_page").empty();

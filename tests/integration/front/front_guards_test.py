@@ -97,13 +97,14 @@ class Outcome:
     passed_fields: frozenset[tuple[str, str]] = field(default=frozenset(), compare=False)
     strays: bool = field(default=False, compare=False)
     forwards_body: bool = field(default=False, compare=False)
-    lacks_index: bool = field(default=False, compare=False)
+    lacks_file: bool = field(default=False, compare=False)
+    forwards_encoded_slash: bool = field(default=False, compare=False)
 
     def passes(self) -> bool:
         return self.status < 300
 
     def is_guarded(self) -> bool:
-        return self.status in (401, 403, 444) and not self.lacks_index
+        return self.status in (401, 403, 444) and not self.lacks_file
 
     def __str__(self) -> str:
         return f"{self.status} {self.reached!a}" if self.reached else str(self.status)
@@ -150,7 +151,9 @@ class Client:
                        response.headers.get("X-Guards", ""), frozenset(sent & arrived),
                        "X-Strays" in response.headers,
                        any(name in ("content-length", "transfer-encoding") and value != "0"
-                           for name, value in arrived))
+                           for name, value in arrived),
+                       forwards_encoded_slash=any("%2F" in head[0].partition("?")[0].upper()
+                                                  for head in Recorder.heads))
 
 
 @dataclass
@@ -182,13 +185,19 @@ class Trial:
         return (self.probe.is_chunked and self.theirs.status == 413 and not self.theirs.reached
                 and self.ours.reached.startswith("GET ") and not self.ours.forwards_body)
 
+    def reading_of_tomcat(self) -> Outcome:
+        """A %2F in a parameter ends that parameter if the server gets it decoded."""
+        ends_parameter = (re.search("(?i);[^/]*%2F", self.probe.path)
+                          and not self.ours.forwards_encoded_slash)
+        return self.readings[1 if ends_parameter else 0]
+
     def fault(self) -> str:
         theirs, ours = self.theirs, self.ours
         if self.withholds_body():
             return ""
         if not theirs.passes() and (ours.passes() or ours.reached and not theirs.reached):
             return "passes what nginx " + ("limits" if theirs.status == LIMITED else "refuses")
-        if ours.passes() and self.readings[0].is_guarded() and ";" in ours.reached:
+        if ours.passes() and self.reading_of_tomcat().is_guarded() and ";" in ours.reached:
             return "passes a path whose other reading nginx refuses"
         if theirs.status >= 400:
             return "" if ours.status >= 400 else "redirects what nginx refuses"
@@ -227,11 +236,13 @@ class Guards(BesideNginxTest):
         self.ours.close()
 
     def other_reading(self, probe: Probe, visitor: int) -> Outcome:
-        """Only the log of nginx tells a folder without an index from a guard: both give 403."""
+        """A folder without an index gives 403, and so may the error page for a missing file. Only
+        the log of nginx tells them from a guard."""
         with open(self.srv / "error.log", "rb") as log:
             log.seek(0, os.SEEK_END)
             result = self.theirs.ask(probe, visitor)
-            return replace(result, lacks_index=b"directory index of" in log.read())
+            return replace(
+                result, lacks_file=bool(re.search(b"directory index of|No such file", log.read())))
 
     def trial(self, probe: Probe, visitor: int, has_limits: bool) -> Trial:
         theirs = self.theirs.ask(probe, visitor)

@@ -125,6 +125,12 @@ TEST_CASE("nginx import: a map keeps its first value only if a step reads it") {
   check_has(
     with("set $a $m; location / { if ($a) { return 403; } try_files $uri /b; }"),
     "refused: nginx may still have the value");
+  const auto after_rewrite
+    = std::string{"rewrite ^/old(/.*) $1; if ($m) { return 403; }"};
+  check_lacks(with(after_rewrite), "refused:");
+  check_has(
+    with(after_rewrite + "error_page 403 /b;"),
+    "refused: nginx may still have the value");
 }
 
 TEST_CASE("nginx import: an empty Referer is not a missing one") {
