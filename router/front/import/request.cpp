@@ -373,9 +373,10 @@ bool symbolic_request::may_be_kept(const directive& by, const map_source& map) c
   const auto& all = *server.block;
   if (readers.empty())
     return false;
-  // The path after a `rewrite` has its own table, whose value no later run of `by` would find.
+  // If nginx runs `by` again after an internal redirect, it reuses the value from this run. The
+  // routes would look the map up again, because they do so in another way after a `rewrite`.
   if (now_.is_rewritten)
-    return readers.size() > readers.count(&by) || may_start_again(all);
+    return readers.size() > readers.count(&by) || may_start_again(*location.block);
   if (now_.is_past)
     return !everywhere(all, "try_files error_page").empty()
            || !context.http.own("error_page").empty();

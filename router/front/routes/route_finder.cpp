@@ -3,6 +3,8 @@
 #include "actors/base/containers.hpp"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 namespace troupe::router::front {
 
@@ -62,7 +64,7 @@ struct route_trial {
 
   [[nodiscard]] bool takes(std::size_t route) const {
     const auto result = conditions_hold(finder, rules, route, request, how.budget);
-    if (!result && how.left_out != nullptr)
+    if (!result && how.left_out != nullptr && !has_element(*how.left_out, route))
       how.left_out->push_back(route);
     return result;
   }
@@ -265,16 +267,19 @@ route_finder::finding route_finder::find(
     return {found};
   // A request keeps the first value that it looks up in a map, even after a `go_to` has changed
   // its path. So the look-ups for the conditions of the prefix count only if the prefix wins.
-  auto map_values = x.map_values;
+  const auto earlier_values = x.map_values;
   const auto longest = trial.longest_prefix(own.prefixes, path);
-  std::swap(map_values, x.map_values);
+  auto values_of_prefix = std::exchange(x.map_values, earlier_values);
   if (longest == none || rules.routes[longest].location != path)
     if (const auto found = trial.first_at(own.without_slash, path); found != none)
       return {found, true};
   if (longest == none || !rules.routes[longest].before_regex)
     if (const auto found = first_with_path(own.patterns); found != none)
       return {found};
-  x.map_values = std::move(map_values);
+  if (x.map_values == earlier_values)
+    x.map_values = std::move(values_of_prefix);
+  else // Add the prefix's values to those of the expressions that have failed.
+    std::ignore = trial.longest_prefix(own.prefixes, path);
   return {longest != none ? longest : own.rest};
 }
 

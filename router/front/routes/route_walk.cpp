@@ -6,7 +6,6 @@
 #include "router/http/characters.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <tuple>
 
 namespace troupe::router::front {
@@ -58,6 +57,10 @@ reach reach_of(const route& x) {
   return x.status != 0 && x.status < 300 ? reach::text : reach::refusal;
 }
 
+bool passes_path_on(const error_page& x) {
+  return x.go_to.source().find_first_of("@{") != std::string::npos;
+}
+
 /// The checks whose result is not known yet. Equal texts stand for the same check.
 std::set<std::string> open_checks_of(const route& x, bool needs_password) {
   auto result = std::set<std::string>{};
@@ -73,9 +76,8 @@ std::set<std::string> open_checks_of(const route& x, bool needs_password) {
 } // namespace
 
 bool passes_errors_on(const route& x) {
-  return std::ranges::any_of(x.error_pages, [](const auto& page) {
-    return page.second.go_to.source().find_first_of("@{") != std::string::npos;
-  });
+  return std::ranges::any_of(
+    x.error_pages, [](const auto& page) { return passes_path_on(page.second); });
 }
 
 bool route_guards::add(const front::route& route, bool is_refused, bool needs_password) {
@@ -122,6 +124,10 @@ std::string_view last_parameters(std::string_view path) {
   return rest.find_first_of("/\\") == std::string_view::npos ? rest : std::string_view{};
 }
 
+bool has_only_session(std::string_view path) {
+  return !last_parameters(path).empty() && !path.contains('\\');
+}
+
 bool may_have_readings(std::string_view path) {
   return path.find(';') != std::string_view::npos
          || path.find('\\') != std::string_view::npos;
@@ -139,9 +145,14 @@ bool looks_for_folders(const route& x) {
              }));
 }
 
-/// Whether a server may get the request's path from this route, or from a named one after it.
+/// Whether a server may get the request's path if this route has no file for it.
 bool may_forward_path(const route& x) {
-  return reach_of(x) == reach::servers || x.go_to.source().starts_with('@');
+  const auto has_page_for = [&x](unsigned status) {
+    const auto* page = find_or_null(x.error_pages, status);
+    return page != nullptr && passes_path_on(*page);
+  };
+  return reach_of(x) == reach::servers || x.go_to.source().starts_with('@')
+         || has_page_for(404) || has_page_for(405);
 }
 
 bool names_semicolon(const route& x) {
@@ -301,11 +312,17 @@ std::vector<route_walk::reading> route_walk::readings(std::string_view name) con
     normal_path(sent, space).is_ambiguous
     && find_for(without_parameters(info_.path, space), name) != result.front().found)
     result.clear();
-  for (std::size_t i = 0, count = result.size(); i < count; ++i)
-    if (
-      result[i].path != info_.path
-      && (rule == nullptr || result[i].found != written || may_forward_path(*rule)))
-      std::ranges::move(index_files_of(result[i]), std::back_inserter(result));
+  for (std::size_t i = 0, count = result.size(); i < count; ++i) {
+    const auto has_same_route = rule != nullptr && result[i].found == written;
+    if (result[i].path == info_.path || (has_same_route && !may_forward_path(*rule)))
+      continue;
+    // The index file may not exist, so a guard for all files of a kind, such as `\.php$`, would
+    // refuse a session in every folder.
+    const auto needs_exact = has_same_route && has_only_session(info_.path);
+    for (auto& x : index_files_of(result[i]))
+      if (!needs_exact || rules_.routes[x.found.route].how == front::route::match::exact)
+        result.push_back(std::move(x));
+  }
   return result;
 }
 
@@ -354,7 +371,7 @@ route_guards route_walk::guards_of(const reading& x, limits_of_readings& limits)
     }
   if (!has_given_up())
     search_.budget = trial.search_.budget;
-  if (last_parameters(info_.path).empty() || info_.path.find('\\') != std::string::npos)
+  if (!has_only_session(info_.path))
     return result;
   // A session must not keep /cart;jsessionid=1 from the route for exactly /cart.
   result.tolerate(route_guards::reach::files);

@@ -128,6 +128,11 @@ TEST_CASE("nginx import: a map keeps its first value only if a step reads it") {
   const auto after_rewrite
     = std::string{"rewrite ^/old(/.*) $1; if ($m) { return 403; }"};
   check_lacks(with(after_rewrite), "refused:");
+  check_lacks(
+    with(
+      "location /old/ {" + after_rewrite
+      + "return 404; } location / { try_files $uri /b; }"),
+    "refused:");
   check_has(
     with(after_rewrite + "error_page 403 /b;"),
     "refused: nginx may still have the value");

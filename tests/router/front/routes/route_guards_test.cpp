@@ -96,6 +96,25 @@ TEST_CASE("route_guards: no reading leads past the guard of an index file") {
     CHECK(end_of(rules, {path}) == path);
 }
 
+TEST_CASE("route_guards: a guard for a kind of file lets a session into a folder") {
+  const auto rules = rules_from(R"([[sites]]
+    like_nginx = true
+    routes = [{prefix = "/", root = "/d", index = ["index.php"], error_pages.404.go_to = "@app"},
+      {name = "app", group = "g"}, {regex = 'php$', status = 404}])");
+  CHECK(walked_request{rules, {"/shop;a/"}}.refusal.status == 400);
+  CHECK_FALSE(walked_request{rules, {"/shop/;jsessionid=1"}}.refusal);
+}
+
+TEST_CASE(
+  "route_guards: a request keeps the values of maps from conditions that have failed") {
+  const auto rules = rules_from(R"(maps.a = {of = "{path}", exact = {"/x" = "a"}}
+    maps.b = {of = "{path}", exact = {"/x" = "b"}}
+    routes = [{regex = 'x', when = {"{map.a}" = 'no'}, status = 403},
+      {prefix = "/", when = {"{map.b}" = 'b'}, go_to = "/y"},
+      {exact = "/y", text = "{map.a}{map.b}"}])");
+  CHECK(end_of(rules, {"/x"}) == "ab");
+}
+
 TEST_CASE("route_guards: explain names the body limit of another reading") {
   const auto rules
     = beside_open_route("{prefix = '/s/', group = 'g', body_max = '10 B'}", true);
