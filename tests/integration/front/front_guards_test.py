@@ -29,7 +29,7 @@ from integration.lib.seeds import SEED
 
 CONFIGURATIONS, REQUESTS_EACH = (200, 500) if LONG else (15, 200)
 LIMITED = 503
-READINGS_MAX = 9
+READINGS_MAX = 10
 PATH_CLASSES = {"a parameter": ";", "%3B": "(?i)%3B", "#": "#", "a line feed": "%0A",
                 "dots": r"(?i)(/|%2F)(\.|%2E){1,2}($|[/;%])", "slashes": "(?i)//|%2F",
                 "bytes above ASCII": "(?i)%[89A-F][0-9A-F]|[\x80-\xff]", "a backslash": r"\\|%5C"}
@@ -89,6 +89,19 @@ def readings(path: str) -> list[str]:
         [re.sub(";[^/]*", "", x) for x in forms + for_windows] + for_windows[:1]))
 
 
+def reading_of_tomcat(path: str, forwarded: str) -> str:
+    """Tomcat removes the parameters first. What they contain depends on whether the proxy has
+    decoded %2F and resolved `..` before, which the `forwarded` path shows."""
+    if "%2F" not in forwarded.upper():
+        path = re.sub("(?i)%2F", "/", path)
+    up = rf"(?i)/{DOT}{{2}}(/|$)"
+    if re.search(up, path) and not re.search(up, forwarded):
+        path = re.sub("(?i)%2E", ".", path)
+        ends_in_folder = path.endswith(("/", "/.", "/.."))
+        path = posixpath.normpath("/" + path.lstrip("/")) + "/" * ends_in_folder
+    return re.sub(";[^/]*", "", path)
+
+
 @dataclass(frozen=True)
 class Outcome:
     status: int  # 444 stands for a closed connection.
@@ -98,7 +111,7 @@ class Outcome:
     strays: bool = field(default=False, compare=False)
     forwards_body: bool = field(default=False, compare=False)
     lacks_file: bool = field(default=False, compare=False)
-    forwards_encoded_slash: bool = field(default=False, compare=False)
+    raw_path: str = field(default="", compare=False)  # At the server.
 
     def passes(self) -> bool:
         return self.status < 300
@@ -152,8 +165,7 @@ class Client:
                        "X-Strays" in response.headers,
                        any(name in ("content-length", "transfer-encoding") and value != "0"
                            for name, value in arrived),
-                       forwards_encoded_slash=any("%2F" in head[0].partition("?")[0].upper()
-                                                  for head in Recorder.heads))
+                       raw_path="".join(re.split("[ ?]", head[0])[1] for head in Recorder.heads))
 
 
 @dataclass
@@ -163,6 +175,7 @@ class Trial:
     theirs: Outcome
     ours: Outcome
     readings: list[Outcome]
+    at_tomcat: Outcome | None  # Of nginx for `reading_of_tomcat`, if a server has got a parameter.
 
     def guards_differ(self) -> bool:
         return len({(x.status, x.guards) for x in (self.theirs, *self.readings)}) > 1
@@ -185,19 +198,13 @@ class Trial:
         return (self.probe.is_chunked and self.theirs.status == 413 and not self.theirs.reached
                 and self.ours.reached.startswith("GET ") and not self.ours.forwards_body)
 
-    def reading_of_tomcat(self) -> Outcome:
-        """A %2F in a parameter ends that parameter if the server gets it decoded."""
-        ends_parameter = (re.search("(?i);[^/]*%2F", self.probe.path)
-                          and not self.ours.forwards_encoded_slash)
-        return self.readings[1 if ends_parameter else 0]
-
     def fault(self) -> str:
         theirs, ours = self.theirs, self.ours
         if self.withholds_body():
             return ""
         if not theirs.passes() and (ours.passes() or ours.reached and not theirs.reached):
             return "passes what nginx " + ("limits" if theirs.status == LIMITED else "refuses")
-        if ours.passes() and self.reading_of_tomcat().is_guarded() and ";" in ours.reached:
+        if ours.passes() and self.at_tomcat and self.at_tomcat.is_guarded():
             return "passes a path whose other reading nginx refuses"
         if theirs.status >= 400:
             return "" if ours.status >= 400 else "redirects what nginx refuses"
@@ -250,7 +257,13 @@ class Guards(BesideNginxTest):
         others = [theirs if path == probe.path
                   else self.other_reading(replace(probe, path=path), visitor + i * has_limits)
                   for i, path in enumerate(readings(probe.path), 1)]
-        return Trial(probe, theirs, self.ours.ask(probe, visitor), others)
+        ours = self.ours.ask(probe, visitor)
+        at_tomcat = None
+        if ";" in ours.reached:
+            at_tomcat = self.other_reading(
+                replace(probe, path=reading_of_tomcat(probe.path, ours.raw_path)),
+                visitor + READINGS_MAX * has_limits)
+        return Trial(probe, theirs, ours, others, at_tomcat)
 
     def beyond_the_burst(self, probe: Probe, pause: float) -> list[Trial]:
         """Repeats the request as a visitor whom no limit knows. Returns nothing if the machine
