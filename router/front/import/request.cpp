@@ -182,7 +182,7 @@ void symbolic_request::check_other_blocks(
   const auto is_early = location.how == location_info::kind::server;
   if (!server.checked_reads.emplace(location.block, name, is_set, reads_path).second)
     return;
-  const auto captures = [&](const directive* x) {
+  const auto has_group = [&](const directive* x) {
     return names_group(*x, name) && (x->name != "if" || x->parent != &all)
            && may_precede(*x, *location.block);
   };
@@ -190,7 +190,7 @@ void symbolic_request::check_other_blocks(
   const auto sets = [&](const directive* x) { return sets_variable(*x, name); };
   if (
     is_carried
-    || (!is_early && std::ranges::any_of(everywhere(all, "location rewrite if"), captures)))
+    || (!is_early && std::ranges::any_of(everywhere(all, "location rewrite if"), has_group)))
     context.verdicts.refuse(
       by, "$" + name + " may come from another location; set it here"
             + (is_carried ? "" : ", under a name that no group has"));
