@@ -373,8 +373,8 @@ bool symbolic_request::may_be_kept(const directive& by, const map_source& map) c
   const auto& all = *server.block;
   if (readers.empty())
     return false;
-  // If nginx runs `by` again after an internal redirect, it reuses the value from this run. The
-  // routes would look the map up again, because they do so in another way after a `rewrite`.
+  // After an internal redirect, nginx may run `by` again, and then reuses the value from this run.
+  // The routes cannot, because they have separate maps for the original and the rewritten path.
   if (now_.is_rewritten)
     return readers.size() > readers.count(&by) || may_start_again(*location.block);
   if (now_.is_past)

@@ -265,8 +265,8 @@ route_finder::finding route_finder::find(
     return {found};
   if (const auto found = trial.first_at(own.exact, path); found != none)
     return {found};
-  // A request keeps the first value that it looks up in a map, even after a `go_to` has changed
-  // its path. So the look-ups for the conditions of the prefix count only if the prefix wins.
+  // A request keeps the first value that it gets from a map, even after a `go_to`. The prefix's
+  // conditions may read maps, but a regular expression can still win. So set those values aside.
   const auto earlier_values = x.map_values;
   const auto longest = trial.longest_prefix(own.prefixes, path);
   auto values_of_prefix = std::exchange(x.map_values, earlier_values);

@@ -316,8 +316,8 @@ std::vector<route_walk::reading> route_walk::readings(std::string_view name) con
     const auto has_same_route = rule != nullptr && result[i].found == written;
     if (result[i].path == info_.path || (has_same_route && !may_forward_path(*rule)))
       continue;
-    // The index file may not exist, so a guard for all files of a kind, such as `\.php$`, would
-    // refuse a session in every folder.
+    // For a path with a session id, only an index file with an exact route counts. Otherwise a
+    // guard for `\.php$` would refuse /shop/;jsessionid=1 even if /shop/index.php does not exist.
     const auto needs_exact = has_same_route && has_only_session(info_.path);
     for (auto& x : index_files_of(result[i]))
       if (!needs_exact || rules_.routes[x.found.route].how == front::route::match::exact)

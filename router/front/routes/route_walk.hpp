@@ -66,8 +66,8 @@ public:
   [[nodiscard]] route_refusal screen() const;
   [[nodiscard]] bool needs_password() const;
 
-  /// The largest body that the request may have. That is the route's limit, unless servers could
-  /// read the path as that of another route with a lower one.
+  /// The largest body that the request may have. This is usually the route's limit. If a server
+  /// could read the path differently, the limit of that path's route applies too.
   [[nodiscard]] std::uint64_t body_bytes_max() const;
 
   [[nodiscard]] route_refusal redirect() const; ///< The route's configured redirect.
